@@ -2,6 +2,7 @@
 
 mod update;
 
+use mainstay_machinery::limits::INLINE_BODY_BYTES;
 use std::rc::Rc;
 
 use bytes::Bytes;
@@ -389,7 +390,7 @@ impl ResourceRequest<'_> {
     async fn create(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let object = self.decode(body, &context)?;
+        let object = self.decode_any_size(body, &context).await?;
         let created = self.kube.registry.create(&self.target, object, &context).await;
         self.pass_on_warnings(&context);
         self.saved(created?)
@@ -398,6 +399,25 @@ impl ResourceRequest<'_> {
     fn decode(&self, body: &Bytes, context: &WriteContext) -> Result<object::Object, ApiError> {
         let entry = &self.target.entry;
         self.read(entry.gvk(), context, |format| entry.decode_body(format, body))
+    }
+
+    /// Like [`decode`](Self::decode), on another thread if the body is large.
+    async fn decode_any_size(
+        &self,
+        body: &Bytes,
+        context: &WriteContext,
+    ) -> Result<object::Object, ApiError> {
+        let (format, body) = (self.body_format()?.into(), body.clone());
+        let is_large = body.len() > INLINE_BODY_BYTES;
+        let decoding = self.kube.registry.compute(
+            &self.target,
+            context,
+            is_large,
+            [],
+            move |target, _, []| target.entry.decode_body(format, &body),
+        );
+        let decoded = decoding.await;
+        self.read(self.target.entry.gvk(), context, |_| decoded)
     }
 
     /// Decodes a body of the subresource's own kind.

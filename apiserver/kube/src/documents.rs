@@ -28,13 +28,13 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
         "metrics" if path == "/metrics" => return Ok(metrics_page(kube).await),
         ".well-known" | "openid" => return Ok(issuer(kube, call)),
         "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call).await,
-        "openapi" => return openapi(kube, call),
+        "openapi" => return openapi(kube, call).await,
         "debug" => return Ok(fairness_page(kube, call).await),
         _ => {}
     }
     let documents = kube.discovery();
-    if let Some(document) = aggregated(&documents, call) {
-        return Ok(with_etag(call, &document, AGGREGATED_CONTENT_TYPE));
+    if let Some(response) = aggregated(&documents, call) {
+        return Ok(response);
     }
     if let Some(document) = documents.document(path) {
         if call.head.method != Method::GET && path.trim_end_matches('/') == "/version" {
@@ -59,7 +59,7 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
 fn issuer(kube: &Kube, call: &RequestContext) -> HttpResponse {
     let settings = &kube.authentication.settings;
     let issuer = &settings.issuer;
-    let (document, content_type) = match call.info.path.as_str() {
+    let (document, content_type) = match call.info.path.trim_end_matches('/') {
         discovery::CONFIGURATION_PATH => {
             let configuration =
                 discovery::configuration(issuer.name(), &settings.keys_url, issuer.keys());
@@ -94,7 +94,7 @@ async fn swagger(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, Api
 }
 
 /// `/openapi/v3` and the documents below it.
-fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
+async fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.trim_matches('/');
     let (open_api, custom) = (OpenApi::builtin(), kube.custom_open_api());
     let (document, content_type) = match path.strip_prefix("openapi/v3/") {
@@ -103,6 +103,8 @@ fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError>
             return Ok(with_etag(call, &index, "text/plain; charset=utf-8"));
         }
         Some(name) => {
+            open_api.build(name).await;
+            custom.build(name).await;
             (open_api.document(name).or_else(|| custom.document(name)), accepted(call, &[]))
         }
         None => (None, None),
@@ -152,16 +154,34 @@ fn cache_by_hash(
     response
 }
 
-/// The aggregated document, when the client prefers it.
-fn aggregated(documents: &Discovery, call: &RequestContext) -> Option<Rc<Document>> {
+/// The aggregated document, unless the client prefers the legacy one.
+fn aggregated(documents: &Discovery, call: &RequestContext) -> Option<HttpResponse> {
+    const YAML: &str = "application/yaml;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+    const PROTOBUF: &str =
+        "application/vnd.kubernetes.protobuf;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
     let document = documents.aggregated(&call.info.path)?;
-    let preferred = call.accept().split(',').next().unwrap_or("");
-    let has = |part: &str| preferred.split(';').any(|one| one.trim() == part);
-    let fits = has("application/json")
-        && has("g=apidiscovery.k8s.io")
-        && has("as=APIGroupDiscoveryList")
-        && (has("v=v2"));
-    fits.then_some(document)
+    for range in call.accept().split(',') {
+        let has = |part: &str| range.split(';').any(|one| one.trim() == part);
+        let is_offered = |offer: &&str| offer.split(';').all(has);
+        let Some(content_type) =
+            [AGGREGATED_CONTENT_TYPE, YAML, PROTOBUF].into_iter().find(is_offered)
+        else {
+            if range.contains("as=") {
+                continue;
+            }
+            return None;
+        };
+        if content_type == AGGREGATED_CONTENT_TYPE {
+            return Some(with_etag(call, &document, content_type));
+        }
+        let list = mainstay_json::parser::parse_value(&document.bytes).ok()?;
+        let bytes = match content_type {
+            YAML => mainstay_machinery::codec::yaml_text::write(&list).into_bytes(),
+            _ => super::discovery::aggregated_protobuf(&list),
+        };
+        return Some(with_etag(call, &Document::new(bytes.into()), content_type));
+    }
+    None
 }
 
 fn with_etag(
@@ -212,8 +232,12 @@ fn reencoded(
     if representation.encoding == Encoding::Json && !representation.pretty {
         return Ok(response::encoded(StatusCode::OK, document.bytes.clone(), Encoding::Json));
     }
-    let value: Value = serde_json::from_slice(&document.bytes)
+    let mut value: Value = serde_json::from_slice(&document.bytes)
         .map_err(|error| ApiError::internal(error.to_string()))?;
+    // The core group's documents have no `apiVersion`, which selects the protobuf type.
+    if representation.encoding == Encoding::Protobuf && value.get("kind").is_some() {
+        value["apiVersion"] = "v1".into();
+    }
     Ok(response::document(StatusCode::OK, &value, representation))
 }
 

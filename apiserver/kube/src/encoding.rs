@@ -63,6 +63,8 @@ pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> 
 }
 
 /// Parses an apply patch without checking its types.
+#[doc(hidden)]
+#[deprecated(note = "use `codec::yaml::parse_patch`")]
 pub fn decode_patch_yaml(body: &[u8]) -> Result<Value, ApiError> {
     codec::yaml::parse_untyped(body).map_err(|error| ApiError::bad_request(error.to_string()))
 }

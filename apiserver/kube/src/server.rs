@@ -214,10 +214,10 @@ impl Kube {
             let remotes = self.remotes();
             let entries = catalog.all();
             let rows: Vec<_> = entries.iter().map(|entry| entry.resource.clone()).collect();
-            let custom = entries.iter().filter_map(|entry| {
-                Some((&entry.resource, entry.custom.as_ref()?.schema.packed()))
-            });
-            known.custom = Rc::new(known.custom.after(custom).with_remotes(&remotes));
+            let custom = entries
+                .iter()
+                .filter_map(|entry| Some((&entry.resource, &entry.custom.as_ref()?.schema)));
+            known.custom = Rc::new(known.custom.updated(custom).with_remotes(&remotes));
             known.documents = Rc::new(known.documents.after(&rows).with_remotes(&remotes));
             known.generation = generation;
         }

@@ -128,7 +128,7 @@ pub fn shape_list(
             }
             let items: Vec<Value> =
                 objects.into_iter().map(|object| shape_item(context, object, shape)).collect();
-            let kind = format!("{}List", context.entry.resource.kind);
+            let kind = context.entry.list_kind();
             with(head(&kind, &context.entry.api_version, metadata), "items", items.into())
         }
     }

@@ -4,13 +4,15 @@
 //! needs the core. A core that always has a runnable task also polls its sockets rarely. So only
 //! one slice is runnable at a time, and periodically none.
 
+use futures_util::lock::Mutex;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
-use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::{blocking, timer};
 
 /// Work after which the core polls its sockets: too short for a client to notice.
 const POLL_EVERY_US: u64 = 5000;
@@ -27,6 +29,8 @@ pub struct Slices {
     worked_us: Cell<u64>,
     /// False in tests and benchmarks that run outside an executor and cannot sleep.
     is_of_a_core: bool,
+    /// Held during an offloaded job, so that requests leave pool threads for the store.
+    offloaded: Mutex<()>,
 }
 
 /// A position in the queue. Dropping it wakes the next task.
@@ -45,6 +49,20 @@ impl Slices {
     /// For a core that also serves connections.
     pub fn of_a_core() -> Slices {
         Slices { is_of_a_core: true, ..Slices::default() }
+    }
+
+    /// Runs work that cannot be sliced on another thread, one job of this core at a time.
+    pub(crate) async fn offload<T: Send + 'static>(
+        &self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> T {
+        if !self.is_of_a_core {
+            return work();
+        }
+        let _turn = self.offloaded.lock().await;
+        // A panic belongs to the request, and must not end the pool thread.
+        let result = blocking(move || catch_unwind(AssertUnwindSafe(work))).await;
+        result.unwrap_or_else(|panic| resume_unwind(panic))
     }
 
     /// Waits for the caller's turn.

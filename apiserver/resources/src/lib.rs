@@ -50,6 +50,7 @@ type CheckChange = fn(&Object, &Object) -> Vec<FieldError>;
 type CheckPart = fn(&str, &Object, &Object) -> Vec<FieldError>;
 
 /// How one resource differs from the generic create, update and delete logic.
+#[derive(Clone)]
 pub struct Strategy {
     /// Sets defaults. Runs on every object that a client sends.
     pub defaults: Change,

@@ -1,8 +1,11 @@
 //! The table columns of custom resources.
 
+use mainstay_cel::string_format::is_date_time;
 use mainstay_json::{Value, json};
+use mainstay_machinery::codec::json_text;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::patch::go_value;
 use mainstay_resources::table::age_of_time;
 
 use super::json_path::JsonPath;
@@ -52,22 +55,19 @@ impl Column {
 
     fn cell(&self, object: &Value, now_unix_seconds: i64) -> Value {
         let Some(path) = &self.path else { return Value::Null };
-        let found = path.find_all(object);
-        let Some(first) = found.first().filter(|value| !value.is_null()) else {
-            return Value::Null;
-        };
-        match (self.kind.as_str(), *first) {
+        let Some(first) = path.find(object) else { return Value::Null };
+        match (self.kind.as_str(), first) {
             ("integer", Value::Number(number)) => number
                 .as_i64()
                 .or(number.as_f64().map(|n| n as i64))
                 .map_or(Value::Null, Value::from),
             ("number", Value::Number(number)) => Value::Number(number.clone()),
             ("boolean", Value::Bool(value)) => Value::Bool(*value),
-            ("date", Value::String(time)) => age_of_time(time, now_unix_seconds).into(),
-            ("string", _) => {
-                let texts: Vec<String> = found.iter().map(|value| text(value)).collect();
-                texts.join(",").into()
+            ("date", Value::String(time)) if time.is_empty() || is_date_time(time) => {
+                age_of_time(time, now_unix_seconds).into()
             }
+            ("date", Value::String(_)) => "<invalid>".into(),
+            ("string", value) => text(value).into(),
             _ => Value::Null,
         }
     }
@@ -76,7 +76,13 @@ impl Column {
 fn text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone().into(),
-        other => other.to_string(),
+        Value::Null => "<no value>".to_owned(),
+        Value::Array(_) | Value::Object(_) => {
+            let mut text = String::new();
+            json_text::write_any(value, &mut text);
+            text
+        }
+        scalar => go_value(scalar),
     }
 }
 
@@ -122,7 +128,7 @@ mod tests {
             ("string", ".spec.color", json!("red")),
             ("integer", ".spec.size", json!(3)),
             ("string", ".spec.tags", json!("[\"a\",\"b\"]")),
-            ("string", ".spec.tags[*]", json!("a,b")),
+            ("string", ".spec.tags[*]", json!("a")),
             ("boolean", ".spec.on", json!(true)),
             ("boolean", ".spec.nope", json!(null)),
             ("integer", ".spec.color", json!(null)),

@@ -14,8 +14,8 @@ use mainstay_machinery::{object, value};
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
-use super::definition::is_true;
-use super::{CLEANUP_FINALIZER, names};
+use super::definition::{is_true, storage_row};
+use super::{CLEANUP_FINALIZER, approval, names};
 use crate::registry::catalog::Entry;
 use crate::registry::context::WriteContext;
 use crate::registry::list::ListReader;
@@ -148,18 +148,18 @@ impl CrdController {
         if !finalizers.iter().any(|own| own == CLEANUP_FINALIZER) {
             return Ok(true);
         }
-        if is_true(outline, "Established")
-            && let Some(objects) = self.registry.catalog.custom_of(name)
-            && !delete_objects(&self.registry, objects, now).await?
-        {
-            return Ok(false);
-        }
         finalizers.retain(|own| own != CLEANUP_FINALIZER);
         let target = self.target(name, "");
         let Some((mut current, stored)) = self.registry.find(&target).await? else {
             return Ok(true);
         };
         if !is_same_version(&current, outline) {
+            return Ok(false);
+        }
+        // The storage version needs no conversion, and has objects even if no version is served.
+        if let Some(row) = storage_row(&current)
+            && !delete_objects(&self.registry, Rc::new(Entry::of_custom(row)), now).await?
+        {
             return Ok(false);
         }
         let bytes = match finalizers.is_empty() {
@@ -179,7 +179,9 @@ fn outline(mut definition: Object) -> Object {
     object::map_mut(&mut definition, "spec").remove("versions");
     let metadata = object::metadata_mut(&mut definition);
     metadata.remove("managedFields");
-    metadata.remove("annotations");
+    if let Some(Value::Object(annotations)) = metadata.get_mut("annotations") {
+        annotations.retain(|key, _| approval::is_annotation(key));
+    }
     definition
 }
 
@@ -187,9 +189,19 @@ fn outline(mut definition: Object) -> Object {
 fn is_reconciled(outline: &Object) -> bool {
     !object::is_being_deleted(outline)
         && is_true(outline, "NamesAccepted")
+        && has_approval_condition(outline)
         && is_true(outline, "Established")
         && object::at(outline, &["spec", "names"])
             == object::at(outline, &["status", "acceptedNames"])
+}
+
+fn has_approval_condition(outline: &Object) -> bool {
+    let conditions = object::list_at(outline, &["status", "conditions"]);
+    approval::state(outline).is_none_or(|(_, message)| {
+        conditions
+            .iter()
+            .any(|one| one["type"] == approval::CONDITION && one["message"] == message.as_str())
+    })
 }
 
 fn is_same_version(left: &Object, right: &Object) -> bool {

@@ -6,14 +6,12 @@ use mainstay_json::node::Node;
 use mainstay_machinery::codec;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
 use mainstay_machinery::patch::repeated_keys;
-use mainstay_machinery::schema::{GroupVersionKind, Schema};
+use mainstay_machinery::schema::GroupVersionKind;
 use mainstay_machinery::status::ApiError;
 
-use super::{CustomType, prune};
+use super::{CustomType, defaults, embedded, prune};
 
-const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
-
-/// Decodes a body. A wrong `kind` is accepted here and reported by validation.
+/// Decodes a request body. A wrong kind is left for validation to report.
 pub fn decode(
     custom: &CustomType,
     expected: &GroupVersionKind,
@@ -21,19 +19,64 @@ pub fn decode(
     body: &[u8],
 ) -> Result<Decoded, ApiError> {
     let (node, mut problems) = read(expected, format, body)?;
-    let cannot = |problem: String| {
-        let error = ObjectError::cannot_be_handled(expected, &expected.kind, problem);
-        ApiError::bad_request(error.to_string())
-    };
-    let mut value = node.into_value();
+    if let Some(digits) = out_of_range(&node) {
+        let problem =
+            format!("json: cannot unmarshal number {digits} into Go value of type float64");
+        return Err(cannot_be_handled(expected, problem));
+    }
+    let text = || String::from_utf8_lossy(body).into_owned();
+    let mut decoded = coerce(custom, expected, node.into_value(), text)?;
+    defaults::drop_nulls(&mut decoded.value, custom.schema.value());
+    problems.append(&mut decoded.strict_errors);
+    Ok(Decoded { strict_errors: problems, ..decoded })
+}
+
+/// Decodes the result of a patch. Server-side apply `keeps_nulls`, so that validation rejects them.
+pub(crate) fn decode_tree(
+    custom: &CustomType,
+    expected: &GroupVersionKind,
+    tree: &Value,
+    keeps_nulls: bool,
+) -> Result<Decoded, ApiError> {
+    let mut decoded = coerce(custom, expected, tree.clone(), || tree.to_string())?;
+    if !keeps_nulls {
+        defaults::drop_nulls(&mut decoded.value, custom.schema.value());
+    }
+    Ok(decoded)
+}
+
+fn cannot_be_handled(expected: &GroupVersionKind, problem: String) -> ApiError {
+    let error = ObjectError::cannot_be_handled(expected, &expected.kind, problem);
+    ApiError::bad_request(error.to_string())
+}
+
+/// The first number that does not fit a 64-bit float.
+fn out_of_range<'a>(node: &'a Node<'_>) -> Option<&'a str> {
+    match node {
+        Node::Number(digits) => digits.parse().is_ok_and(f64::is_infinite).then_some(digits),
+        Node::List(items) => items.iter().find_map(out_of_range),
+        Node::Object(members) => members.iter().find_map(|(_, value)| out_of_range(value)),
+        _ => None,
+    }
+}
+
+/// Checks type and object metadata and prunes unknown fields. `source` is the text for errors.
+fn coerce(
+    custom: &CustomType,
+    expected: &GroupVersionKind,
+    mut value: Value,
+    source: impl Fn() -> String,
+) -> Result<Decoded, ApiError> {
+    let schema = custom.schema.value();
+    let malformed = custom.schema.has_embedded().then(|| embedded::malformed(&value, schema));
     let Value::Object(members) = &mut value else {
-        return Err(cannot("the document is no object".to_owned()));
+        return Err(cannot_be_handled(expected, "the document is not an object".to_owned()));
     };
     let text = |name: &str| members.get(name).and_then(Value::as_str).unwrap_or("");
     for (name, label) in [("kind", "Kind"), ("apiVersion", "apiVersion")] {
         if text(name).is_empty() {
-            let body = String::from_utf8_lossy(body);
-            return Err(ApiError::bad_request(format!("Object '{label}' is missing in '{body}'")));
+            let message = format!("Object '{label}' is missing in '{}'", source());
+            return Err(ApiError::bad_request(message));
         }
     }
     let version = codec::api_version(expected);
@@ -43,21 +86,21 @@ pub fn decode(
             text("apiVersion")
         )));
     }
-    let schema = Schema::builtin();
-    if let (Some(metadata), Some(type_id)) =
-        (members.get_mut("metadata"), schema.type_named(OBJECT_META))
-    {
-        let decoded = codec::decode_node(schema, type_id, Node::from_value(metadata))
-            .map_err(|error| cannot(error.to_string()))?;
-        *metadata = decoded.value;
-        let own = decoded.strict_errors.iter().filter(|text| text.starts_with("unknown"));
-        problems.extend(own.map(|text| text.replacen("field \"", "field \"metadata.", 1)));
+    let mut strict_errors = match members.get_mut("metadata") {
+        Some(metadata) => embedded::decode_metadata(metadata, "metadata")
+            .map_err(|error| cannot_be_handled(expected, error.to_string()))?,
+        None => Vec::new(),
+    };
+    if let Some(error) = malformed.flatten() {
+        return Err(cannot_be_handled(expected, format!("{}: {}", error.field, error.message())));
     }
-    let mut unknown = Vec::new();
-    prune::prune(&mut value, custom.schema.value(), "", true, &mut unknown);
-    unknown.sort();
-    problems.extend(unknown);
-    Ok(Decoded { value, strict_errors: problems })
+    if !custom.schema.preserves_unknown_fields() {
+        let mut unknown = Vec::new();
+        prune::prune_root(members, schema, &mut unknown);
+        unknown.sort();
+        strict_errors.extend(unknown);
+    }
+    Ok(Decoded { value, strict_errors })
 }
 
 /// Parses the document and lists its duplicate fields.

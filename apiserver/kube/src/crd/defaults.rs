@@ -1,41 +1,33 @@
 //! Schema defaulting for custom objects.
 
-use mainstay_json::Value;
+use mainstay_json::{Map, Value};
 
-use super::flag;
+use super::{flag, walk};
 
-/// Sets defaults for fields that are absent, or null without being nullable.
+/// Defaults values that are absent, or null without being nullable.
 pub fn apply(value: &mut Value, schema: &Value) {
     match value {
-        Value::Object(members) => {
-            let properties = schema.get("properties").and_then(Value::as_object);
-            for (key, schema) in properties.into_iter().flatten() {
-                let absent = members.get(key).is_none_or(|value| is_wrong_null(value, schema));
-                if let Some(default) = schema.get("default")
-                    && absent
-                {
-                    members.insert(key.clone(), default.clone());
-                }
-                if let Some(value) = members.get_mut(key) {
-                    apply(value, schema);
-                }
-            }
-            let Some(additional) = schema.get("additionalProperties").filter(|s| s.is_object())
-            else {
-                return;
-            };
-            for (_, value) in members
-                .iter_mut()
-                .filter(|(key, _)| properties.is_none_or(|own| !own.contains_key(key)))
-            {
-                apply_to_element(value, additional);
-            }
-        }
+        Value::Object(members) => apply_to_fields(members, schema),
         Value::Array(list) => {
             let Some(items) = schema.get("items") else { return };
             list.iter_mut().for_each(|value| apply_to_element(value, items));
         }
         _ => {}
+    }
+}
+
+pub(super) fn apply_to_fields(members: &mut Map, schema: &Value) {
+    for (key, schema) in schema["properties"].as_object().into_iter().flatten() {
+        if let Some(default) = schema.get("default")
+            && !members.contains_key(key)
+        {
+            members.insert(key.clone(), default.clone());
+        }
+    }
+    for (key, value) in members.iter_mut() {
+        if let Some(schema) = walk::field_schema(schema, key) {
+            apply_to_element(value, schema);
+        }
     }
 }
 
@@ -52,29 +44,24 @@ fn is_wrong_null(value: &Value, schema: &Value) -> bool {
     value.is_null() && !flag(schema, "nullable")
 }
 
-/// Removes null fields that are not nullable.
+/// Removes null fields that are neither nullable nor have a default.
 pub fn drop_nulls(value: &mut Value, schema: &Value) {
     match value {
-        Value::Object(members) => {
-            let properties = schema.get("properties").and_then(Value::as_object);
-            let additional = schema.get("additionalProperties").filter(|s| s.is_object());
-            members.retain(|key, value| {
-                let Some(schema) = properties.and_then(|own| own.get(key)).or(additional) else {
-                    return true;
-                };
-                if is_wrong_null(value, schema) && schema.get("type").is_some() {
-                    return false;
-                }
-                drop_nulls(value, schema);
-                true
-            });
-        }
+        Value::Object(members) => drop_null_fields(members, schema),
         Value::Array(list) => {
             let Some(items) = schema.get("items") else { return };
             list.iter_mut().for_each(|value| drop_nulls(value, items));
         }
         _ => {}
     }
+}
+
+pub(super) fn drop_null_fields(members: &mut Map, schema: &Value) {
+    members.retain(|key, value| {
+        let Some(schema) = walk::field_schema(schema, key) else { return true };
+        drop_nulls(value, schema);
+        !value.is_null() || flag(schema, "nullable") || schema.get("default").is_some()
+    });
 }
 
 /// Whether a schema has a default anywhere.

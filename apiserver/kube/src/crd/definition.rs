@@ -6,11 +6,12 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Subresource};
 use mainstay_resources::Strategy;
+use std::sync::Arc;
 
 use super::columns::Column;
 use super::conversion::Conversion;
 use super::json_path::JsonPath;
-use super::schema::CustomSchema;
+use super::schema::{Compiled, CustomSchema, Shared};
 use super::{CLEANUP_FINALIZER, CustomType, Row, ScalePaths, defaults, flag, str_field, types};
 
 /// In the order of upstream's discovery documents.
@@ -37,8 +38,9 @@ pub fn strategy() -> Strategy {
         },
         generation: true,
         unconditional_update: false,
-        validate: super::rules::definition,
+        validate_new: super::rules::definition,
         validate_update: super::rules::change,
+        validate_status_update: |new, _| super::rules::status(new),
         ..Strategy::default()
     }
 }
@@ -52,8 +54,8 @@ fn complete(definition: &mut Object) {
         object::default_text(names, "singular", &kind.to_lowercase());
         object::default_text(names, "listKind", &format!("{kind}List"));
     }
+    object::default(spec, "conversion", json!({"strategy": "None"}));
     let conversion = object::map_mut(spec, "conversion");
-    object::default_text(conversion, "strategy", "None");
     if let Some(Value::Object(webhook)) = conversion.get_mut("webhook")
         && let Some(Value::Object(client)) = webhook.get_mut("clientConfig")
         && let Some(Value::Object(service)) = client.get_mut("service")
@@ -100,25 +102,53 @@ pub fn marked_for_deletion(definition: &Object, now: Now) -> Object {
 
 /// The served versions of an established CRD, the preferred one first.
 pub fn rows(definition: &Object) -> Vec<Row> {
+    rows_where(definition, "served")
+}
+
+/// The storage version of an established CRD, even if it is not served.
+pub(crate) fn storage_row(definition: &Object) -> Option<Row> {
+    rows_where(definition, "storage").pop()
+}
+
+fn rows_where(definition: &Object, version_flag: &str) -> Vec<Row> {
     if !is_true(definition, "Established") {
         return Vec::new();
     }
-    let mut versions: Vec<&Value> =
-        object::list_at(definition, &["spec", "versions"]).iter().collect();
-    versions.retain(|version| flag(version, "served"));
-    versions
-        .sort_by(|left, right| by_preference(str_field(left, "name"), str_field(right, "name")));
-    versions.iter().map(|version| row(definition, version)).collect()
+    let shared = Arc::new(shared(definition));
+    let versions = object::list_at(definition, &["spec", "versions"]).iter().enumerate();
+    let mut rows: Vec<Row> = versions
+        .filter(|(_, version)| flag(version, version_flag))
+        .map(|(index, version)| row(definition, version, CustomSchema::of_version(&shared, index)))
+        .collect();
+    rows.sort_by(|left, right| by_preference(&left.resource.version, &right.resource.version));
+    rows
 }
 
-fn row(definition: &Object, version: &Value) -> Row {
+fn shared(definition: &Object) -> Shared {
+    let group = object::text_at(definition, &["spec", "group"]);
+    let accepted = |name| object::text_at(definition, &["status", "acceptedNames", name]);
+    let compiled = |version: &Value| {
+        let api_version = format!("{group}/{}", str_field(version, "name"));
+        let name = format!("{api_version}.{}", accepted("kind"));
+        (api_version, Compiled::new(&version["schema"]["openAPIV3Schema"], name))
+    };
+    let preserves = object::at(definition, &["spec", "preserveUnknownFields"]);
+    let generation = object::integer_at(definition, &["metadata", "generation"]);
+    Shared {
+        versions: object::list_at(definition, &["spec", "versions"]).iter().map(compiled).collect(),
+        list_kind: accepted("listKind").to_owned(),
+        preserves_unknown_fields: preserves == Some(&Value::Bool(true)),
+        revision: (object::uid(definition).to_owned(), generation),
+    }
+}
+
+fn row(definition: &Object, version: &Value, schema: CustomSchema) -> Row {
     let group = object::text_at(definition, &["spec", "group"]).to_owned();
     let names = object::at(definition, &["status", "acceptedNames"]).unwrap_or(&Value::Null);
     let name = str_field(version, "name").to_owned();
     let kind = str_field(names, "kind").to_owned();
     let plural = str_field(names, "plural").to_owned();
-    let schema = &version["schema"]["openAPIV3Schema"];
-    let types_name = format!("{group}/{name}.{kind}");
+
     let texts = |field: &str| -> Vec<String> {
         let list = names.get(field).and_then(Value::as_array).into_iter().flatten();
         list.filter_map(Value::as_str).map(str::to_owned).collect()
@@ -147,7 +177,7 @@ fn row(definition: &Object, version: &Value) -> Row {
         plural,
         kind,
     };
-    let custom = custom_type(definition, version, &resource, schema, types_name);
+    let custom = custom_type(definition, version, &resource, schema);
     Row { resource, custom }
 }
 
@@ -155,8 +185,7 @@ fn custom_type(
     definition: &Object,
     version: &Value,
     resource: &Resource,
-    schema: &Value,
-    types_name: String,
+    schema: CustomSchema,
 ) -> CustomType {
     let columns = version.get("additionalPrinterColumns").and_then(Value::as_array);
     let columns = match columns.map(Vec::as_slice) {
@@ -170,9 +199,9 @@ fn custom_type(
         scale: scale_paths(version),
         has_status: version["subresources"].get("status").is_some(),
         is_terminating: object::is_being_deleted(definition),
-        has_defaults: defaults::has_any(schema),
+        has_defaults: defaults::has_any(&version["schema"]["openAPIV3Schema"]),
         conversion: Conversion::read(definition),
-        schema: CustomSchema::new(schema, types_name),
+        schema,
     }
 }
 

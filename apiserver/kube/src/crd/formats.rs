@@ -1,43 +1,15 @@
 //! The `format` values that validation recognizes. Others are ignored, with a warning.
 
+use mainstay_cel::string_format;
 use mainstay_json::Value;
 use mainstay_machinery::limits::JSON_DEPTH;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use std::collections::HashSet;
 
-/// String formats, with dashes removed.
-const STRING_FORMATS: [&str; 26] = [
-    "bsonobjectid",
-    "uri",
-    "email",
-    "hostname",
-    "ipv4",
-    "ipv6",
-    "cidr",
-    "mac",
-    "uuid",
-    "uuid3",
-    "uuid4",
-    "uuid5",
-    "isbn",
-    "isbn10",
-    "isbn13",
-    "creditcard",
-    "ssn",
-    "hexcolor",
-    "rgbcolor",
-    "byte",
-    "password",
-    "date",
-    "duration",
-    "datetime",
-    "k8sshortname",
-    "k8slongname",
-];
-
-fn is_known(kind: &str, format: &str) -> bool {
+pub(super) fn is_known(kind: &str, format: &str) -> bool {
     match kind {
-        "" | "string" => STRING_FORMATS.contains(&format.replace('-', "").as_str()),
+        "" | "string" => string_format::checker(format).is_some(),
         "integer" => matches!(format, "int32" | "int64"),
         "number" => matches!(format, "float" | "double"),
         _ => false,
@@ -63,7 +35,7 @@ const SUBSCHEMA_KEYWORDS: [&str; 12] = [
 fn unknown<'a>(schema: &'a Value, depth: usize, found: &mut Vec<&'a str>) {
     let Some(members) = schema.as_object().filter(|_| depth < JSON_DEPTH) else { return };
     let (kind, format) = (object::text(members, "type"), object::text(members, "format"));
-    if !format.is_empty() && !is_known(kind, format) && !found.contains(&format) {
+    if !format.is_empty() && !is_known(kind, format) {
         found.push(format);
     }
     for keyword in SUBSCHEMA_KEYWORDS {
@@ -94,7 +66,8 @@ pub fn warnings(definition: &Object, old: Option<&Object>) -> Vec<String> {
             unknown(&version["schema"]["openAPIV3Schema"], 0, found);
         }
     }
-    now.retain(|format| !before.contains(format));
+    let mut known: HashSet<&str> = before.into_iter().collect();
+    now.retain(|format| known.insert(format));
     now.into_iter().map(|format| format!("unrecognized format {format:?}")).collect()
 }
 

@@ -1,6 +1,12 @@
-//! The JSONPath subset that CRDs use for printer columns, scale paths and selectable fields.
+//! The JSONPath dialect of client-go, which CRDs use for printer columns and scale paths.
+
+use std::cmp::Ordering;
 
 use mainstay_json::Value;
+
+/// The number of values that one step may select. Chained recursive descents would otherwise
+/// multiply the size of an object with each step.
+const MAX_SELECTED: usize = 100_000;
 
 /// A path such as `.spec.replicas`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -12,28 +18,46 @@ pub struct JsonPath {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Step {
     Field(String),
-    /// From the end when negative.
-    Element(i64),
-    /// Every element.
-    All,
-    /// The elements whose field has this value: `[?(@.type=="Ready")]`
-    Where(Vec<String>, String),
+    /// `.*`: all values of an object or a list.
+    Wildcard,
+    /// `..`: the value and all its descendants that have children.
+    Descendants,
+    /// `[start:end:step]`, of which `[*]` and `[index]` are special cases. Negative bounds count
+    /// from the end.
+    Slice {
+        start: i64,
+        end: Option<i64>,
+        step: usize,
+    },
+    /// `[0,1]` or `['a','b']`
+    Union(Vec<Vec<Step>>),
+    /// `[?(@.a)]`: the items that have a value at a path.
+    Exists(Vec<Step>),
+    /// `[?(@.type=="Ready")]`: the items for which the operands compare in one of these ways.
+    Compare(Operand, &'static [Ordering], Operand),
 }
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+enum Operand {
+    Path(Vec<Step>),
+    Literal(Value),
+}
+
+/// Longer operators come first.
+const OPERATORS: [(&str, &[Ordering]); 6] = [
+    ("==", &[Ordering::Equal]),
+    ("!=", &[Ordering::Less, Ordering::Greater]),
+    ("<=", &[Ordering::Less, Ordering::Equal]),
+    (">=", &[Ordering::Greater, Ordering::Equal]),
+    ("<", &[Ordering::Less]),
+    (">", &[Ordering::Greater]),
+];
 
 impl JsonPath {
     /// Parses a path; `None` if it is invalid or unsupported.
     pub fn parse(text: &str) -> Option<JsonPath> {
-        let mut rest = text.strip_prefix('$').unwrap_or(text);
-        let mut steps = Vec::new();
-        while !rest.is_empty() {
-            let (step, after) = match rest.strip_prefix('[') {
-                Some(inner) => bracket(inner)?,
-                None => field(rest.strip_prefix('.')?)?,
-            };
-            steps.push(step);
-            rest = after;
-        }
-        (!steps.is_empty()).then(|| JsonPath { text: text.to_owned(), steps })
+        let steps = parse_steps(text).filter(|steps| !steps.is_empty())?;
+        Some(JsonPath { text: text.to_owned(), steps })
     }
 
     pub fn text(&self) -> &str {
@@ -42,13 +66,11 @@ impl JsonPath {
 
     /// The field names, if the path consists of fields only.
     pub fn fields(&self) -> Option<Vec<&str>> {
-        self.steps
-            .iter()
-            .map(|step| match step {
-                Step::Field(name) => Some(name.as_str()),
-                _ => None,
-            })
-            .collect()
+        let names = self.steps.iter().map(|step| match step {
+            Step::Field(name) => Some(name.as_str()),
+            _ => None,
+        });
+        names.collect()
     }
 
     /// The first value at the path.
@@ -56,78 +78,212 @@ impl JsonPath {
         self.find_all(value).into_iter().next()
     }
 
-    /// All values at the path.
+    /// All values at the path. There are none if a step does not apply to one of its inputs.
     pub fn find_all<'a>(&self, value: &'a Value) -> Vec<&'a Value> {
-        self.steps.iter().fold(vec![value], |values, step| {
-            values.into_iter().flat_map(|value| step.of(value)).collect()
-        })
+        select(&self.steps, vec![value]).unwrap_or_default()
     }
+}
+
+/// `None` if a step fails, such as an index out of bounds. A missing field is no failure.
+fn select<'a>(steps: &[Step], mut values: Vec<&'a Value>) -> Option<Vec<&'a Value>> {
+    for step in steps {
+        let mut selected = Vec::new();
+        if let Step::Union(branches) = step {
+            for branch in branches {
+                selected.extend(select(branch, values.clone())?);
+                selected.truncate(MAX_SELECTED);
+            }
+        } else {
+            for value in values {
+                if selected.len() < MAX_SELECTED {
+                    step.select(value, &mut selected)?;
+                }
+            }
+        }
+        values = selected;
+    }
+    Some(values)
+}
+
+fn children(value: &Value) -> impl Iterator<Item = &Value> {
+    let members = value.as_object().into_iter().flat_map(|members| members.values());
+    members.chain(value.as_array().into_iter().flatten())
 }
 
 impl Step {
-    fn of<'a>(&self, value: &'a Value) -> Vec<&'a Value> {
-        let list = value.as_array().map_or(&[][..], Vec::as_slice);
+    fn select<'a>(&self, value: &'a Value, selected: &mut Vec<&'a Value>) -> Option<()> {
         match self {
-            Step::Field(name) => value.get(name).into_iter().collect(),
-            Step::Element(position) => {
-                let position = if *position < 0 { position + list.len() as i64 } else { *position };
-                usize::try_from(position)
-                    .ok()
-                    .and_then(|position| list.get(position))
-                    .into_iter()
-                    .collect()
+            _ if value.is_null() => {}
+            Step::Field(name) => selected.extend(value.get(name.as_str())),
+            Step::Wildcard => selected.extend(children(value)),
+            Step::Descendants => {
+                selected.extend(children(value).next().map(|_| value));
+                children(value).try_for_each(|child| self.select(child, selected))?;
             }
-            Step::All => match value {
-                Value::Object(members) => members.values().collect(),
-                _ => list.iter().collect(),
-            },
-            Step::Where(path, operand) => {
-                list.iter()
-                    .filter(|element| {
-                        let found = path.iter().try_fold(*element, |value, name| value.get(name));
-                        match found {
-                            Some(Value::String(text)) => text == operand,
-                            Some(other) => serde_json::from_str::<Value>(operand)
-                                .is_ok_and(|one| one == *other),
-                            None => false,
-                        }
-                    })
-                    .collect()
+            Step::Slice { start, end, step } => {
+                let items = value.as_array()?;
+                let index = |bound: i64| {
+                    usize::try_from(if bound < 0 { bound + items.len() as i64 } else { bound }).ok()
+                };
+                let range = index(*start)?..end.map_or(Some(items.len()), index)?;
+                selected.extend(items.get(range)?.iter().step_by(*step));
             }
+            Step::Exists(_) | Step::Compare(..) => {
+                for item in value.as_array()? {
+                    if self.accepts(item)? {
+                        selected.push(item);
+                    }
+                }
+            }
+            Step::Union(_) => unreachable!("a union applies to all inputs at once"),
+        }
+        Some(())
+    }
+
+    /// Whether an item passes a filter; `None` if the operands cannot be compared.
+    fn accepts(&self, item: &Value) -> Option<bool> {
+        let (left, accepted, right) = match self {
+            Step::Compare(left, accepted, right) => {
+                (left.values(item)?, accepted, right.values(item)?)
+            }
+            Step::Exists(path) => {
+                return Some(select(path, vec![item]).is_some_and(|found| !found.is_empty()));
+            }
+            _ => return None,
+        };
+        let order = match (left.as_slice(), right.as_slice()) {
+            ([], _) | (_, []) => return Some(false),
+            ([Value::String(left)], [Value::String(right)]) => left.cmp(right),
+            ([Value::Bool(left)], [Value::Bool(right)]) => left.cmp(right),
+            ([Value::Number(left)], [Value::Number(right)]) => {
+                match (left.as_i64(), right.as_i64()) {
+                    (Some(left), Some(right)) => left.cmp(&right),
+                    _ => left.as_f64()?.partial_cmp(&right.as_f64()?)?,
+                }
+            }
+            _ => return None,
+        };
+        Some(accepted.contains(&order))
+    }
+}
+
+impl Operand {
+    fn parse(text: &str) -> Option<Operand> {
+        let text = text.trim();
+        let quoted = |quote| text.strip_prefix(quote)?.strip_suffix(quote);
+        if let Some(literal) = quoted('\'') {
+            return Some(Operand::Literal(literal.replace("\\'", "'").into()));
+        }
+        let literal =
+            text.strip_prefix('+').unwrap_or(text).parse::<Value>().ok().map(Operand::Literal);
+        literal.or_else(|| parse_steps(text).map(Operand::Path))
+    }
+
+    fn values<'a>(&'a self, item: &'a Value) -> Option<Vec<&'a Value>> {
+        match self {
+            Operand::Path(steps) => select(steps, vec![item]),
+            Operand::Literal(value) => Some(vec![value]),
         }
     }
 }
 
-fn field(rest: &str) -> Option<(Step, &str)> {
-    let mut name = String::new();
-    let mut characters = rest.char_indices();
-    while let Some((position, character)) = characters.next() {
-        match character {
-            '.' | '[' => return (!name.is_empty()).then(|| (Step::Field(name), &rest[position..])),
-            '\\' => name.push(characters.next()?.1),
-            other => name.push(other),
+fn parse_steps(text: &str) -> Option<Vec<Step>> {
+    let (mut steps, mut rest) = (Vec::new(), text);
+    loop {
+        rest = rest.trim_start_matches([' ', '@', '$']);
+        // A column's path stands in braces, and only the first expression is displayed.
+        if rest.is_empty() || rest.starts_with('}') {
+            return Some(steps);
         }
+        rest = if let Some(after) = rest.strip_prefix("..") {
+            steps.push(Step::Descendants);
+            match after.starts_with(|first: char| first.is_alphanumeric() || first == '_') {
+                true => field(after, &mut steps)?,
+                false => after,
+            }
+        } else if let Some(after) = rest.strip_prefix('.') {
+            field(after, &mut steps)?
+        } else if let Some(after) = rest.strip_prefix("[?(") {
+            filter(after, &mut steps)?
+        } else {
+            let (inside, after) = rest.strip_prefix('[')?.split_once(']')?;
+            let mut branches = inside.split(',').map(subscript).collect::<Option<Vec<_>>>()?;
+            match branches.len() {
+                1 => steps.append(&mut branches[0]),
+                _ => steps.push(Step::Union(branches)),
+            }
+            after
+        };
     }
-    (!name.is_empty()).then_some((Step::Field(name), ""))
 }
 
-fn bracket(inner: &str) -> Option<(Step, &str)> {
-    if let Some(filter) = inner.strip_prefix("?(@.") {
-        let (condition, after) = filter.split_once(")]")?;
-        let (path, operand) = condition.split_once("==")?;
-        let operand = operand.trim().trim_matches(['"', '\'']).to_owned();
-        let path = path.trim().split('.').map(str::to_owned).collect();
-        return Some((Step::Where(path, operand), after));
+/// Parses a field name, in which a backslash escapes the next character. Returns what follows it.
+fn field<'a>(text: &'a str, steps: &mut Vec<Step>) -> Option<&'a str> {
+    let (mut name, mut characters) = (String::new(), text.chars());
+    while characters.as_str().starts_with(|next: char| !" \t\r\n.,[]$@{}".contains(next)) {
+        name.extend(
+            characters
+                .next()
+                .and_then(|next| if next == '\\' { characters.next() } else { Some(next) }),
+        );
     }
-    let (content, after) = inner.split_once(']')?;
-    let step = match content {
-        "*" => Step::All,
-        quoted if quoted.starts_with(['\'', '"']) => {
-            Step::Field(quoted.trim_matches(['"', '\'']).to_owned())
-        }
-        number => Step::Element(number.parse().ok()?),
+    steps.push(match name.as_str() {
+        "" => return None,
+        "*" if !text.starts_with('\\') => Step::Wildcard,
+        _ => Step::Field(name),
+    });
+    Some(characters.as_str())
+}
+
+/// Parses one comma-separated part of a subscript.
+fn subscript(text: &str) -> Option<Vec<Step>> {
+    let text = text.trim();
+    // A quoted name is parsed like a name after a dot, so dots in it need escaping too.
+    if let Some(name) = text.strip_prefix('\'').and_then(|name| name.strip_suffix('\'')) {
+        return parse_steps(&format!(".{name}"));
+    }
+    let number =
+        |text: &str| if text.is_empty() { Some(None) } else { text.parse::<i64>().ok().map(Some) };
+    let numbers =
+        if text == "*" { ":" } else { text }.split(':').map(number).collect::<Option<Vec<_>>>()?;
+    let (start, end, step) = match numbers[..] {
+        [Some(index)] => (Some(index), index.checked_add(1).filter(|end| *end != 0), None),
+        [start, end] => (start, end, None),
+        [start, end, step] => (start, end, step),
+        _ => return None,
     };
-    Some((step, after))
+    let step = usize::try_from(step.unwrap_or(1)).ok().filter(|step| *step > 0)?;
+    Some(vec![Step::Slice { start: start.unwrap_or(0), end, step }])
+}
+
+/// Parses a filter after its `[?(`. Returns what follows its `)]`.
+fn filter<'a>(text: &'a str, steps: &mut Vec<Step>) -> Option<&'a str> {
+    // The filter ends at the first parenthesis outside quotes, so filters do not nest.
+    let mut quote = None;
+    let is_end = |(_, character): &(usize, char)| {
+        match quote {
+            Some(open) if open == *character => quote = None,
+            None if matches!(character, '"' | '\'') => quote = Some(*character),
+            _ => {}
+        }
+        quote.is_none() && *character == ')'
+    };
+    let (end, _) = text.char_indices().find(is_end)?;
+    let (condition, rest) = (&text[..end], text[end..].strip_prefix(")]")?);
+    steps.push(match condition.find(['!', '<', '>', '=']) {
+        None => Step::Exists(parse_steps(condition)?),
+        Some(at) => {
+            let (left, right) = condition.split_at(at);
+            let (operator, accepted) =
+                OPERATORS.into_iter().find(|(sign, _)| right.starts_with(sign))?;
+            Step::Compare(
+                Operand::parse(left)?,
+                accepted,
+                Operand::parse(&right[operator.len()..])?,
+            )
+        }
+    });
+    Some(rest)
 }
 
 #[cfg(test)]
@@ -137,24 +293,54 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_lead_to_values() {
-        let value = json!({"spec": {"a.b": 1, "list": [{"n": "x", "v": 1}, {"n": "y", "v": 2}]},
-            "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
+    fn paths_select_values() {
+        let value = json!({
+            "spec": {"a.b": 1, "tags": {"k": "v"},
+                "list": [{"n": "x", "v": 1}, {"n": "y)", "v": 2, "on": true}, {"n": "z", "v": 3}]},
+            "status": {"conditions": [{"type": "Ready", "status": "True"}]},
+        });
         for (path, expected) in [
-            (".spec['a.b']", vec![json!(1)]),
-            (".spec.a\\.b", vec![json!(1)]),
-            (".spec.list[0].n", vec![json!("x")]),
-            (".spec.list[-1].n", vec![json!("y")]),
-            (".spec.list[*].v", vec![json!(1), json!(2)]),
-            (".status.conditions[?(@.type==\"Ready\")].status", vec![json!("True")]),
-            (".nope.x", vec![]),
+            (".spec.a\\.b", json!([1])),
+            (".spec['a\\.b']", json!([1])),
+            (".spec.tags.*", json!(["v"])),
+            (".spec.list[0].n", json!(["x"])),
+            (".spec.list[-1].n", json!(["z"])),
+            (".spec.list[*].v", json!([1, 2, 3])),
+            (".spec.list[1:].v", json!([2, 3])),
+            (".spec.list[:-1].v", json!([1, 2])),
+            (".spec.list[::2].v", json!([1, 3])),
+            (".spec.list[2,0].v", json!([3, 1])),
+            (".spec.list[0]['v','n']", json!([1, "x"])),
+            ("..v", json!([1, 2, 3])),
+            (".spec.list[?(@.on)].v", json!([2])),
+            (".spec.list[?(@.on==true)].v", json!([2])),
+            (".spec.list[?(@.v >= 2)].v", json!([2, 3])),
+            (".spec.list[?(@.n!='x')].v", json!([2, 3])),
+            (".spec.list[?(@.n==\"y)\")].v", json!([2])),
+            (".status.conditions[?(@.type == \"Ready\")].status", json!(["True"])),
+            (".spec.list[?(@.v==\"1\")]", json!([])),
+            (".spec.list[3]", json!([])),
+            (".spec.tags[*]", json!([])),
+            (".nope.x", json!([])),
         ] {
-            let parsed = JsonPath::parse(path).expect("a path");
-            let found: Vec<Value> = parsed.find_all(&value).into_iter().cloned().collect();
-            assert_eq!(found, expected, "{path}");
+            let parsed = JsonPath::parse(path).expect(path);
+            assert_eq!(
+                parsed.find_all(&value).into_iter().cloned().collect::<Value>(),
+                expected,
+                "{path}"
+            );
         }
-        for wrong in ["", "spec", ".spec[", ".spec[x]", "."] {
-            assert_eq!(JsonPath::parse(wrong), None, "{wrong:?}");
+        for invalid in ["", "spec", ".spec[", ".spec[x]", ".", ".a[::0]", ".a[?(@.b=1)]"] {
+            assert_eq!(JsonPath::parse(invalid), None, "{invalid:?}");
+        }
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn never_panics(text in r#"(\.\.?|a|\*|\[\??|[\]()'",:@=<é\\]|-?[019]|9223372036854775807){0,12}"#) {
+            if let Some(path) = JsonPath::parse(&text) {
+                path.find_all(&json!({"a": [{"a": 1}, [2], null]}));
+            }
         }
     }
 }

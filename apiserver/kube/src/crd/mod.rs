@@ -2,6 +2,7 @@
 //! registry as built-in ones. Schemas stay JSON and drive `prune`, `defaults`, `validate`, and
 //! `types` for server-side apply.
 
+mod approval;
 pub mod cel;
 pub mod columns;
 mod controller;
@@ -9,6 +10,7 @@ pub mod conversion;
 mod decode;
 pub mod defaults;
 pub mod definition;
+mod embedded;
 pub mod formats;
 pub mod informer;
 pub mod json_path;
@@ -16,11 +18,17 @@ pub mod names;
 pub mod prune;
 pub mod rules;
 pub mod schema;
-mod schema_rules;
+pub(crate) mod schema_rules;
+mod stored;
 mod types;
+pub(crate) mod v1beta1;
 pub mod validate;
+mod walk;
 
 pub use decode::decode;
+pub(crate) use decode::decode_tree;
+use mainstay_cel::Budget;
+use mainstay_cel::limits::COST_PER_OBJECT;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
@@ -39,7 +47,7 @@ pub const PLURAL: &str = "customresourcedefinitions";
 pub const CLEANUP_FINALIZER: &str = "customresourcecleanup.apiextensions.k8s.io";
 
 /// The behavior of one version of a custom resource.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct CustomType {
     pub kind: String,
     pub schema: CustomSchema,
@@ -72,12 +80,9 @@ pub struct Row {
 }
 
 impl CustomType {
-    /// Applies defaults and drops nulls in an object from a request or from storage.
+    /// Applies the schema's defaults.
     pub fn complete(&self, object: &mut Object) {
-        let mut value = Value::Object(std::mem::take(object));
-        defaults::apply(&mut value, self.schema.value());
-        defaults::drop_nulls(&mut value, self.schema.value());
-        *object = mainstay_machinery::object::into_object(value);
+        defaults::apply_to_fields(object, self.schema.value());
     }
 
     /// Validates an object against the schema, ratcheting against `old`.
@@ -91,10 +96,11 @@ impl CustomType {
         let old = old.cloned().map(Value::Object);
         let (schema, patterns) = (self.schema.value(), self.schema.patterns());
         let mut errors = validate::validate(&value, old.as_ref(), schema, patterns, "");
-        errors.extend(self.lists(&value, old.as_ref(), schema));
-        if let Some(scale) = &self.scale {
-            errors.extend(scale_number(&value, &scale.replicas));
+        errors.extend(self.scale_errors(&value, true));
+        if self.schema.has_embedded() {
+            errors.extend(embedded::validate(&value, schema, ""));
         }
+        errors.extend(self.lists(&value, old.as_ref(), schema));
         errors
     }
 
@@ -107,12 +113,25 @@ impl CustomType {
         {
             let old = old.get("status");
             errors = validate::validate(status, old, schema, self.schema.patterns(), "status");
-            errors.extend(self.lists(status, old, schema));
         }
-        if let Some(scale) = &self.scale {
-            errors.extend(scale_number(&whole, &scale.status_replicas));
-        }
+        errors.extend(self.scale_errors(&whole, false));
+        let old = Value::Object(old.clone());
+        errors.extend(self.lists(&whole, Some(&old), self.schema.value()));
         errors
+    }
+
+    /// Validates the fields that the scale subresource reads.
+    fn scale_errors(&self, object: &Value, with_spec: bool) -> Vec<FieldError> {
+        let Some(scale) = &self.scale else { return Vec::new() };
+        let spec = scale_number(object, &scale.replicas).filter(|_| with_spec);
+        let selector = scale.selector.as_ref().and_then(|path| {
+            let value = path.find(object).filter(|value| !value.is_string() && !value.is_null())?;
+            Some(FieldError::invalid(path.text(), "", accessor_error(path, value, "string")))
+        });
+        [spec, scale_number(object, &scale.status_replicas), selector]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     /// Checks sets and map lists for duplicates, unless the old object had some too.
@@ -122,7 +141,7 @@ impl CustomType {
         if !errors.is_empty() && were_wrong() { Vec::new() } else { errors }
     }
 
-    /// Evaluates the CEL rules, unless earlier errors show that the object has the wrong structure.
+    /// Evaluates the CEL rules, unless `errors` shows that the object does not fit its types.
     pub fn check_rules(
         &self,
         object: &Object,
@@ -130,17 +149,36 @@ impl CustomType {
         errors: &mut Vec<FieldError>,
         warnings: &Warnings,
     ) {
-        let Some(rules) = self.schema.rules() else { return };
+        self.check_rules_within(COST_PER_OBJECT, object, old, errors, warnings);
+    }
+
+    /// Like [`check_rules`](Self::check_rules). If the rules cost more than `cost`, and that is
+    /// below the limit per object, it reports nothing and returns false.
+    pub(crate) fn check_rules_within(
+        &self,
+        cost: u64,
+        object: &Object,
+        old: Option<&Object>,
+        errors: &mut Vec<FieldError>,
+        warnings: &Warnings,
+    ) -> bool {
+        let Some(rules) = self.schema.rules() else { return true };
         if errors.iter().any(FieldError::is_structural) {
             let detail = "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
             errors.push(FieldError::invalid("<nil>", Value::Null, detail));
-            return;
+            return true;
         }
         let new = Value::Object(object.clone());
         let old = old.cloned().map(Value::Object);
-        let outcome = cel::evaluate::evaluate(rules, self.schema.value(), &new, old.as_ref());
+        let (schema, mut budget) = (self.schema.value(), Budget::new(cost));
+        let outcome =
+            cel::evaluate::evaluate_at("", rules, schema, &new, old.as_ref(), &mut budget);
+        if budget.left() == 0 && cost < COST_PER_OBJECT {
+            return false;
+        }
         errors.extend(outcome.errors);
         outcome.warnings.into_iter().for_each(|warning| warnings.add(warning));
+        true
     }
 }
 
@@ -159,22 +197,21 @@ fn scale_number(object: &Value, path: &JsonPath) -> Option<FieldError> {
             };
             Some(FieldError::invalid(path.text(), replicas, detail))
         }
-        other => {
-            let kind = match other {
-                Value::String(_) => "string",
-                Value::Bool(_) => "bool",
-                Value::Array(_) => "[]interface {}",
-                Value::Object(_) => "map[string]interface {}",
-                _ => "float64",
-            };
-            let formatted = mainstay_machinery::patch::go_value(other);
-            let detail = format!(
-                "{} accessor error: {formatted} is of the type {kind}, expected int64",
-                path.text()
-            );
-            Some(FieldError::invalid(path.text(), 0, detail))
-        }
+        other => Some(FieldError::invalid(path.text(), 0, accessor_error(path, other, "int64"))),
     }
+}
+
+fn accessor_error(path: &JsonPath, value: &Value, expected: &str) -> String {
+    let kind = match value {
+        Value::String(_) => "string",
+        Value::Bool(_) => "bool",
+        Value::Array(_) => "[]interface {}",
+        Value::Object(_) => "map[string]interface {}",
+        Value::Number(number) if number.is_i64() => "int64",
+        _ => "float64",
+    };
+    let value = mainstay_machinery::patch::go_value(value);
+    format!("{} accessor error: {value} is of the type {kind}, expected {expected}", path.text())
 }
 
 /// Whether a boolean keyword is set to true.

@@ -1,5 +1,6 @@
 //! Name conflict detection among the CRDs of a group.
 
+use super::approval::{self, State};
 use std::collections::BTreeSet;
 
 use mainstay_json::{Value, json};
@@ -32,7 +33,10 @@ pub fn status(definition: &Object, others: &[&Object], now: &str) -> Object {
         }
     };
     let mut conditions = before;
-    for new in [Some(names), established].into_iter().flatten() {
+    let approval = approval::state(definition).map(|(state, message)| {
+        condition(approval::CONDITION, state == State::Approved, state.reason(), &message)
+    });
+    for new in [approval, Some(names), established].into_iter().flatten() {
         set_condition(&mut conditions, new, now);
     }
     status.insert("acceptedNames", Value::Object(accepted));
@@ -94,8 +98,10 @@ fn accepted_names(definition: &Object, others: &[&Object]) -> (Object, Option<Co
         .collect();
     if taken.is_empty() {
         copy_list(requested, &mut accepted, "shortNames");
-    } else if conflict.is_none() {
-        conflict = Some(("ShortNamesConflict", taken.join(", ")));
+    } else if !conflict.as_ref().is_some_and(|(reason, _)| reason.ends_with("KindConflict")) {
+        let message =
+            if taken.len() == 1 { taken.concat() } else { format!("[{}]", taken.join(", ")) };
+        conflict = Some(("ShortNamesConflict", message));
     }
     copy_list(requested, &mut accepted, "categories");
     (accepted, conflict)

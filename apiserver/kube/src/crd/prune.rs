@@ -1,15 +1,12 @@
 //! Prunes fields that the schema does not specify.
 
-use mainstay_json::node::Node;
 use mainstay_json::{Map, Value};
-use mainstay_machinery::codec;
-use mainstay_machinery::schema::Schema;
 
-use super::{flag, str_field};
+use super::walk::{Path, property};
+use super::{embedded, flag};
 
-const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
-/// Fields that every resource has, whatever its schema says.
-const IMPLICIT: [&str; 3] = ["apiVersion", "kind", "metadata"];
+/// The schema of a value that has none: it specifies no field.
+static UNSPECIFIED: Value = Value::Null;
 
 /// Removes unknown fields and appends a message for each to `unknown`. `is_object` is set for a
 /// resource root.
@@ -20,63 +17,77 @@ pub fn prune(
     is_object: bool,
     unknown: &mut Vec<String>,
 ) {
+    let mut pruner = Pruner { path: Path::new(path), unknown };
     match value {
-        Value::Object(members) => prune_members(members, schema, path, is_object, unknown),
-        Value::Array(list) => {
-            let Some(items) = schema.get("items") else { return };
-            for (index, item) in list.iter_mut().enumerate() {
-                prune(item, items, &format!("{path}[{index}]"), false, unknown);
-            }
-        }
-        _ => {}
+        Value::Object(members) if is_object => pruner.resource(members, schema, false),
+        value => pruner.value(value, schema, false),
     }
 }
 
-fn prune_members(
-    members: &mut Map,
-    schema: &Value,
-    path: &str,
-    is_object: bool,
-    unknown: &mut Vec<String>,
-) {
-    let is_object = is_object || flag(schema, "x-kubernetes-embedded-resource");
-    let properties = schema.get("properties").and_then(Value::as_object);
-    let additional = schema.get("additionalProperties");
-    let keeps = flag(schema, "x-kubernetes-preserve-unknown-fields")
-        || additional == Some(&Value::Bool(true))
-        || (str_field(schema, "type").is_empty() && properties.is_none() && additional.is_none());
-    members.retain(|key, value| {
-        let field_path = if path.is_empty() { key.to_string() } else { format!("{path}.{key}") };
-        if is_object && IMPLICIT.contains(&key.as_str()) {
-            if key == "metadata" {
-                prune_metadata(value, &field_path, unknown);
-            }
-            return true;
-        }
-        let below = properties.and_then(|own| own.get(key));
-        let below = below.or(additional.filter(|schema| schema.is_object()));
-        match below {
-            Some(schema) => prune(value, schema, &field_path, false, unknown),
-            None if keeps => {}
-            None => {
-                unknown.push(format!("unknown field \"{field_path}\""));
-                return false;
-            }
-        }
-        true
-    });
+/// Prunes a custom object, except for its metadata, which the caller has decoded.
+pub(super) fn prune_root(object: &mut Map, schema: &Value, unknown: &mut Vec<String>) {
+    Pruner { path: Path::default(), unknown }.members(object, schema, false, true);
 }
 
-/// Prunes the metadata of a resource to the fields of ObjectMeta.
-fn prune_metadata(metadata: &mut Value, path: &str, unknown: &mut Vec<String>) {
-    let schema = Schema::builtin();
-    let Some(type_id) = schema.type_named(OBJECT_META) else { return };
-    let Ok(decoded) = codec::decode_node(schema, type_id, Node::from_value(metadata)) else {
-        return;
-    };
-    let own = decoded.strict_errors.iter();
-    unknown.extend(own.map(|text| text.replacen("field \"", &format!("field \"{path}."), 1)));
-    *metadata = decoded.value;
+struct Pruner<'a> {
+    path: Path,
+    unknown: &'a mut Vec<String>,
+}
+
+impl Pruner<'_> {
+    /// `preserves` is set for the items of a list that preserves unknown fields.
+    fn value(&mut self, value: &mut Value, schema: &Value, preserves: bool) {
+        match value {
+            Value::Object(members) if flag(schema, embedded::KEYWORD) => {
+                self.resource(members, schema, preserves);
+            }
+            Value::Object(members) => self.members(members, schema, preserves, false),
+            Value::Array(items) => {
+                let preserves = preserves || flag(schema, "x-kubernetes-preserve-unknown-fields");
+                let schema = schema.get("items").unwrap_or(&UNSPECIFIED);
+                for (index, item) in items.iter_mut().enumerate() {
+                    if item.is_object() || item.is_array() {
+                        let mark = self.path.enter_key(index);
+                        self.value(item, schema, preserves);
+                        self.path.leave(mark);
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn resource(&mut self, members: &mut Map, schema: &Value, preserves: bool) {
+        // Malformed metadata stays as it is, for `embedded` to report.
+        if let Some(metadata) = members.get_mut("metadata")
+            && let Ok(unknown) =
+                embedded::decode_metadata(metadata, &self.path.with_field("metadata"))
+        {
+            self.unknown.extend(unknown);
+        }
+        self.members(members, schema, preserves, true);
+    }
+
+    fn members(&mut self, members: &mut Map, schema: &Value, preserves: bool, is_resource: bool) {
+        let preserves = preserves || flag(schema, "x-kubernetes-preserve-unknown-fields");
+        // As a boolean it keeps the keys of a map, but no fields inside its values.
+        let additional = schema.get("additionalProperties");
+        members.retain(|key, value| {
+            if is_resource && embedded::IMPLICIT_FIELDS.contains(&key.as_str()) {
+                return true;
+            }
+            let Some(schema) = property(schema, key).or(additional) else {
+                if !preserves {
+                    self.unknown.push(format!("unknown field \"{}\"", self.path.with_field(key)));
+                }
+                return preserves;
+            };
+            let mark = self.path.enter_field(key);
+            self.value(value, schema, false);
+            self.path.leave(mark);
+            true
+        });
+    }
 }
 
 #[cfg(test)]

@@ -4,15 +4,20 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
+use mainstay_resources::validation::admission;
 use mainstay_resources::validation::common;
 use mainstay_resources::validation::field_ref::{Errors, FieldRef};
+use std::collections::{BTreeSet, HashSet};
 
-use super::{flag, is_same_everywhere, schema_rules, str_field};
+use super::v1beta1::SHARED_FIELDS;
+use super::{
+    approval, defaults, embedded, flag, is_same_everywhere, schema_rules, str_field, walk,
+};
 
 const SCOPES: [&str; 2] = ["Cluster", "Namespaced"];
 const SELECTABLE_FIELDS: usize = 8;
 
-/// Validates a CRD on create and update.
+/// Validates a new CRD.
 pub fn definition(definition: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(definition, "spec");
@@ -23,32 +28,66 @@ pub fn definition(definition: &Object) -> Errors {
         let detail = "must be spec.names.plural+\".\"+spec.group";
         errors.push(FieldError::invalid("metadata.name", name, detail));
     }
-    group(&spec.child("group"), &mut errors);
-    common::one_of(&spec.child("scope"), &SCOPES, &mut errors);
-    versions(&spec, &mut errors);
-    kind_names(&spec.child("names"), &mut errors);
-    common_parts(&spec, &mut errors);
-    conversion(&spec.child("conversion"), &mut errors);
+    errors.extend(spec_errors(&spec));
+    errors.extend(outside_spec(definition, None));
+    errors
+}
+
+/// Validates an update. A stored CRD may predate a rule, so errors that it has as well are ignored.
+pub fn change(new: &Object, old: &Object) -> Errors {
+    let (spec, old_spec) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
+    let mut errors = Errors::new();
+    if spec.value() != old_spec.value() {
+        errors = spec_errors(&spec);
+    }
+    if !errors.is_empty() {
+        let identity = |error: &FieldError| (error.field.clone(), error.message());
+        let existing: HashSet<_> = spec_errors(&old_spec).iter().map(identity).collect();
+        errors.retain(|error| !existing.contains(&identity(error)));
+    }
+    let fixed = [&["scope"][..], &["names", "kind"], &["group"], &["names", "plural"]];
+    let is_established = super::definition::is_true(old, "Established");
+    for path in &fixed[if is_established { 0 } else { 2 }..] {
+        common::immutable(&spec.descend(path), &old_spec.descend(path), &mut errors);
+    }
+    errors.extend(outside_spec(new, Some(old)));
+    errors
+}
+
+/// Validates an update of the status.
+pub(super) fn status(definition: &Object) -> Errors {
+    let mut errors = Errors::new();
+    name_syntax(&FieldRef::of(definition, "status").child("acceptedNames"), &mut errors);
+    errors
+}
+
+fn outside_spec(definition: &Object, old: Option<&Object>) -> Errors {
+    let mut errors = status(definition);
     stored_versions(definition, &mut errors);
-    if spec.child("preserveUnknownFields").is_true() {
+    errors.extend(approval::validate(definition, old));
+    let preserves = |definition| FieldRef::of(definition, "spec").child("preserveUnknownFields");
+    if preserves(definition).is_true() && !old.is_some_and(|old| preserves(old).is_true()) {
         let detail = "cannot set to true, set x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead";
-        errors.push(spec.child("preserveUnknownFields").invalid(detail));
+        errors.push(preserves(definition).invalid(detail));
     }
     errors
 }
 
-/// Checks the immutable fields of a CRD.
-pub fn change(new: &Object, old: &Object) -> Errors {
+fn spec_errors(spec: &FieldRef<'_>) -> Errors {
     let mut errors = Errors::new();
-    let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
-    for path in [&["group"][..], &["names", "plural"]] {
-        common::immutable(&now.descend(path), &before.descend(path), &mut errors);
+    group(&spec.child("group"), &mut errors);
+    common::one_of(&spec.child("scope"), &SCOPES, &mut errors);
+    versions(spec, &mut errors);
+    for name in ["plural", "singular", "kind", "listKind"] {
+        common::required(&spec.descend(&["names", name]), &mut errors);
     }
-    if super::definition::is_true(old, "Established") {
-        for path in [&["scope"][..], &["names", "kind"]] {
-            common::immutable(&now.descend(path), &before.descend(path), &mut errors);
-        }
+    name_syntax(&spec.child("names"), &mut errors);
+    common_parts(spec, &mut errors);
+    let strategy = spec.descend(&["conversion", "strategy"]);
+    if spec.child("preserveUnknownFields").is_true() && strategy.text() != "None" {
+        errors.push(strategy.invalid_text("must be None if spec.preserveUnknownFields is true"));
     }
+    conversion(&spec.child("conversion"), &mut errors);
     errors
 }
 
@@ -65,15 +104,6 @@ fn group(group: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-/// Per-version fields, and the top-level names under which their errors are reported when all
-/// versions agree.
-const PARTS: [(&str, &str); 4] = [
-    ("schema", "validation"),
-    ("subresources", "subresources"),
-    ("additionalPrinterColumns", "additionalPrinterColumns"),
-    ("selectableFields", "selectableFields"),
-];
-
 fn versions(spec: &FieldRef<'_>, errors: &mut Errors) {
     let list = spec.child("versions");
     let versions = list.items();
@@ -83,17 +113,33 @@ fn versions(spec: &FieldRef<'_>, errors: &mut Errors) {
             errors.push(schema.required(""));
         }
     }
+    let preserves = spec.child("preserveUnknownFields");
+    let has_defaults =
+        |one: &FieldRef<'_>| defaults::has_any(&one.value()["schema"]["openAPIV3Schema"]);
+    if preserves.is_true() && versions.iter().any(has_defaults) {
+        errors.push(preserves.invalid("must be false in order to use defaults in the schema"));
+    }
+    let differing: Vec<&str> = SHARED_FIELDS
+        .iter()
+        .map(|(field, _)| *field)
+        .filter(|field| !is_same_everywhere(list.value(), field))
+        .collect();
     for version in &versions {
-        version_name(&version.child("name"), errors);
+        dns_label(&version.child("name"), errors);
         deprecation(version, errors);
-        for (field, _) in PARTS.iter().filter(|(field, _)| !is_same_everywhere(list.value(), field))
-        {
-            part(version, field, &format!("{}.{field}", version.path()), errors);
+        for field in &differing {
+            part(
+                version,
+                field,
+                &format!("{}.{field}", version.path()),
+                has_status(version),
+                errors,
+            );
         }
     }
     let stored = versions.iter().filter(|version| flag(version.value(), "storage")).count();
     let count = versions.iter().map(|version| version.child("name").text());
-    let unique: std::collections::BTreeSet<&str> = count.collect();
+    let unique: BTreeSet<&str> = count.collect();
     if unique.len() < versions.len() {
         errors.push(invalid_versions(&list, "must contain unique version names"));
     }
@@ -105,31 +151,42 @@ fn versions(spec: &FieldRef<'_>, errors: &mut Errors) {
     }
     let first = versions.first().map(|first| first.child("name").with_path("spec.version"));
     if let Some(name) = first.filter(|name| !name.is_empty()) {
-        version_name(&name, errors);
+        dns_label(&name, errors);
     }
 }
 
-fn version_name(name: &FieldRef<'_>, errors: &mut Errors) {
-    errors
-        .extend(names::dns_1035_label(name.text()).iter().map(|detail| name.invalid_text(detail)));
+fn dns_label(name: &FieldRef<'_>, errors: &mut Errors) {
+    let problems = names::dns_1035_label(name.text());
+    if !problems.is_empty() {
+        errors.push(name.invalid_text(problems.join(",")));
+    }
 }
 
 /// Validates the fields that all versions share.
 fn common_parts(spec: &FieldRef<'_>, errors: &mut Errors) {
     let list = spec.child("versions");
     let Some(first) = list.items().into_iter().next() else { return };
-    for (field, common) in PARTS.iter().filter(|(field, _)| is_same_everywhere(list.value(), field))
+    for (field, common) in
+        SHARED_FIELDS.iter().filter(|(field, _)| is_same_everywhere(list.value(), field))
     {
-        part(&first, field, &format!("spec.{common}"), errors);
+        part(&first, field, &format!("spec.{common}"), list.items().iter().any(has_status), errors);
     }
 }
 
-fn part(version: &FieldRef<'_>, field: &str, path: &str, errors: &mut Errors) {
+fn has_status(version: &FieldRef<'_>) -> bool {
+    version.descend(&["subresources", "status"]).is_set()
+}
+
+fn part(version: &FieldRef<'_>, field: &str, path: &str, has_status: bool, errors: &mut Errors) {
     match field {
         "schema" => {
             let schema = version.descend(&["schema", "openAPIV3Schema"]);
             if schema.is_set() {
-                schema_rules::schema(&schema.with_path(format!("{path}.openAPIV3Schema")), errors);
+                schema_rules::schema(
+                    &schema.with_path(format!("{path}.openAPIV3Schema")),
+                    has_status,
+                    errors,
+                );
             }
         }
         "subresources" => subresources(version, path, errors),
@@ -168,8 +225,8 @@ fn invalid_versions(list: &FieldRef<'_>, detail: &str) -> FieldError {
 
 fn columns(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
     const TYPES: [&str; 5] = ["boolean", "date", "integer", "number", "string"];
-    const FORMATS: [&str; 9] =
-        ["binary", "byte", "date", "date-time", "double", "float", "int32", "int64", "password"];
+    const FORMATS: [&str; 8] =
+        ["byte", "date", "date-time", "double", "float", "int32", "int64", "password"];
     for column in version.child("additionalPrinterColumns").with_path(path).items() {
         common::required(&column.child("name"), errors);
         match column.child("type") {
@@ -219,28 +276,52 @@ fn deprecation(version: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 fn selectable_fields(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
-    let fields = version.child("selectableFields").with_path(path);
-    if fields.len() > SELECTABLE_FIELDS {
-        errors.push(FieldError::too_many(path, fields.len(), SELECTABLE_FIELDS));
-    }
     let schema = version.descend(&["schema", "openAPIV3Schema"]);
-    let mut seen = Vec::new();
-    for field in fields.items() {
+    let mut unique = HashSet::new();
+    for field in version.child("selectableFields").with_path(path).items() {
         let json_path = field.child("jsonPath");
         let text = json_path.text();
         if text.is_empty() {
             errors.push(json_path.required(""));
             continue;
         }
-        if seen.contains(&text) {
-            errors.push(FieldError::duplicate(json_path.path(), text));
+        let selected = match selected_schema(schema.value(), text) {
+            Ok(selected) => selected,
+            Err(problem) => {
+                errors.push(json_path.invalid_text(format!("is an invalid path: {problem}")));
+                continue;
+            }
+        };
+        if text.split('.').nth(1) == Some("metadata") {
+            errors.push(json_path.invalid_text("must not point to fields in metadata"));
         }
-        seen.push(text);
-        match schema_rules::selected(schema.value(), text) {
-            Ok(()) => {}
-            Err(detail) => errors.push(json_path.invalid_text(detail)),
+        if !matches!(str_field(selected, "type"), "string" | "boolean" | "integer") {
+            errors.push(json_path.invalid_text("must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed."));
+        }
+        if !unique.insert(text) {
+            errors.push(json_path.duplicate());
         }
     }
+    if unique.len() > SELECTABLE_FIELDS {
+        errors.push(FieldError::too_many(path, unique.len(), SELECTABLE_FIELDS));
+    }
+}
+
+/// The schema of the field at a path such as `.spec.color`.
+fn selected_schema<'a>(mut schema: &'a Value, mut path: &str) -> Result<&'a Value, String> {
+    let token_end = |text: &str| text.find(['.', '[', ']']).unwrap_or(text.len()).max(1);
+    while !path.is_empty() {
+        let rest = match path.split_at(token_end(path)) {
+            (".", "") => return Err("unexpected end of JSON path".to_owned()),
+            (".", rest) => rest,
+            ("[", _) => return Err("array notation is not allowed".to_owned()),
+            (other, _) => return Err(format!("expected [ or . but got: {other}")),
+        };
+        let (name, rest) = rest.split_at(token_end(rest));
+        schema = walk::field_schema(schema, name).ok_or("does not refer to a valid field")?;
+        path = rest;
+    }
+    Ok(schema)
 }
 
 fn subresources(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
@@ -276,68 +357,53 @@ fn starts_with_dot(path: &FieldRef<'_>, errors: &mut Errors) -> bool {
     does
 }
 
-fn kind_names(kinds: &FieldRef<'_>, errors: &mut Errors) {
-    let required = |name: &str, errors: &mut Errors| common::required(&kinds.child(name), errors);
-    required("plural", errors);
-    required("singular", errors);
-    required("kind", errors);
-    required("listKind", errors);
-    for name in ["plural", "singular"] {
-        let field = kinds.child(name);
-        if !field.is_empty() {
-            let detail = names::dns_1035_label(field.text());
-            if !detail.is_empty() {
-                errors.push(field.invalid_text(detail.join(",")));
-            }
-        }
+/// Validates those of a CRD's names that are set.
+fn name_syntax(all: &FieldRef<'_>, errors: &mut Errors) {
+    let set = |names: [&str; 2]| {
+        names.map(|name| all.child(name)).into_iter().filter(|one| !one.is_empty())
+    };
+    set(["plural", "singular"]).for_each(|name| dns_label(&name, errors));
+    for kind in set(["kind", "listKind"]) {
+        errors
+            .extend(embedded::kind_problem(kind.text()).map(|problem| kind.invalid_text(problem)));
     }
-    for name in ["kind", "listKind"] {
-        let field = kinds.child(name);
-        if !field.is_empty() {
-            let detail = names::dns_1035_label(&field.text().to_lowercase());
-            if !detail.is_empty() {
-                let detail = format!(
-                    "may have mixed case, but should otherwise match: {}",
-                    detail.join(",")
-                );
-                errors.push(field.invalid_text(detail));
-            }
-        }
-    }
-    for short in kinds.child("shortNames").items() {
-        let detail = names::dns_1035_label(short.text());
-        if !detail.is_empty() {
-            errors.push(short.invalid_text(detail.join(",")));
-        }
-    }
-    let (kind, list) = (kinds.child("kind"), kinds.child("listKind"));
+    all.child("shortNames").items().iter().for_each(|name| dns_label(name, errors));
+    let (kind, list) = (all.child("kind"), all.child("listKind"));
     if !kind.is_empty() && kind.text() == list.text() {
         errors.push(list.invalid_text("kind and listKind may not be the same"));
     }
-    for category in kinds.child("categories").items() {
-        let detail = names::dns_1035_label(category.text());
-        if !detail.is_empty() {
-            errors.push(category.invalid_text(detail.join(",")));
-        }
-    }
+    all.child("categories").items().iter().for_each(|name| dns_label(name, errors));
 }
 
 fn conversion(conversion: &FieldRef<'_>, errors: &mut Errors) {
     common::one_of(&conversion.child("strategy"), &["None", "Webhook"], errors);
     let webhook = conversion.child("webhook");
-    if conversion.child("strategy").text() == "Webhook" {
-        let client = webhook.child("clientConfig").with_path("spec.conversion.webhookClientConfig");
-        if !client.is_set() {
-            errors.push(client.required("required when strategy is set to Webhook"));
-        }
-        let versions = webhook.child("conversionReviewVersions");
-        if versions.is_empty() {
-            errors
-                .push(versions.with_path("spec.conversion.conversionReviewVersions").required(""));
-        }
-    } else if webhook.is_set() {
-        let client = webhook.with_path("spec.conversion.webhookClientConfig");
-        errors.push(client.forbidden("should not be set when strategy is not set to Webhook"));
+    let client = webhook.child("clientConfig").with_path("spec.conversion.webhookClientConfig");
+    let versions = webhook
+        .child("conversionReviewVersions")
+        .with_path("spec.conversion.conversionReviewVersions");
+    if conversion.child("strategy").text() != "Webhook" {
+        const DETAIL: &str = "should not be set when strategy is not set to Webhook";
+        errors.extend(client.is_set().then(|| client.forbidden(DETAIL)));
+        errors.extend((!versions.is_empty()).then(|| versions.forbidden(DETAIL)));
+        return;
+    }
+    match client.is_set() {
+        true => admission::client_config(&client, errors),
+        false => errors.push(client.required("required when strategy is set to Webhook")),
+    }
+    let mut unique = HashSet::new();
+    for version in versions.items() {
+        let problems = match unique.insert(version.text()) {
+            true => names::dns_1035_label(version.text()),
+            false => vec!["duplicate version".to_owned()],
+        };
+        errors.extend(problems.iter().map(|problem| version.invalid_text(problem)));
+    }
+    if unique.is_empty() {
+        errors.push(versions.required(""));
+    } else if !unique.contains("v1") && !unique.contains("v1beta1") {
+        errors.push(versions.invalid("must include at least one of v1, v1beta1"));
     }
 }
 
@@ -352,16 +418,18 @@ fn stored_versions(definition: &Object, errors: &mut Errors) {
         ));
         return;
     }
-    let storage = versions.iter().find(|version| flag(version, "storage"));
-    let storage = storage.map_or("", |version| str_field(version, "name"));
-    let known = |name: &str| versions.iter().any(|version| str_field(version, "name") == name);
-    for version in stored.items() {
-        if !known(version.text()) {
-            errors.push(version.invalid_text("must appear in spec.versions"));
+    let names: HashSet<&str> = stored.texts().into_iter().collect();
+    for version in versions.iter().filter(|version| flag(version, "storage")) {
+        let name = str_field(version, "name");
+        if !names.contains(name) {
+            errors.push(stored.invalid(format!("must have the storage version {name}")));
         }
     }
-    if !storage.is_empty() && !stored.texts().contains(&storage) {
-        let detail = format!("must have the storage version {storage}");
-        errors.push(stored.invalid(detail));
+    let known: HashSet<&str> = versions.iter().map(|version| str_field(version, "name")).collect();
+    for version in stored.items().iter().filter(|version| !known.contains(version.text())) {
+        let name = version.text();
+        errors.push(version.invalid_text(format!(
+            "missing from spec.versions; {name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in {name} and removes {name} from status.storedVersions"
+        )));
     }
 }

@@ -3,21 +3,28 @@
 //! A large cluster has a thousand CRDs, and most are never used on most cores. A schema therefore
 //! stays compressed, in a few kilobytes, until its first use.
 
-use std::cell::OnceCell;
 use std::io::Write;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use flate2::Compression;
 use flate2::write::{DeflateDecoder, DeflateEncoder};
 use mainstay_json::Value;
 use mainstay_machinery::schema::Schema;
 
-use super::validate::Patterns;
-use super::{cel, types};
+use super::validate::{self, Patterns};
+use super::{cel, embedded, flag, types, walk};
+use mainstay_machinery::limits::INLINE_SCHEMA_BYTES;
 
 /// An `openAPIV3Schema` as deflated JSON.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub struct Packed(Arc<[u8]>);
+
+/// Prints a digest, from which the hash of an OpenAPI document is derived.
+impl std::fmt::Debug for Packed {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(formatter, "Packed({:032x})", xxhash_rust::xxh3::xxh3_128(&self.0))
+    }
+}
 
 impl Packed {
     pub fn new(schema: &Value) -> Packed {
@@ -39,76 +46,144 @@ impl Packed {
     }
 }
 
-/// A schema whose parsed and compiled forms are each built on first use.
-#[derive(Debug)]
+/// A schema that is unpacked and compiled on first use. Clones share the results.
+#[derive(Debug, Clone)]
 pub struct CustomSchema {
+    own: Arc<Compiled>,
+    definition: Arc<Shared>,
+}
+
+/// What all versions of one CRD have in common.
+#[derive(Debug, Default)]
+pub(super) struct Shared {
+    /// The schemas of all versions, served or not, by `apiVersion`.
+    pub(super) versions: Vec<(String, Arc<Compiled>)>,
+    pub(super) list_kind: String,
+    /// `spec.preserveUnknownFields`, which only a CRD created through `v1beta1` can have.
+    pub(super) preserves_unknown_fields: bool,
+    /// The CRD's UID and generation.
+    pub(super) revision: (String, i64),
+}
+
+/// One schema and its derived forms.
+#[derive(Debug)]
+pub(super) struct Compiled {
     packed: Packed,
-    /// The prefix of its type names, such as `example.com/v1.CronTab`.
+    /// The name of the root type, such as `example.com/v1.CronTab`.
     name: String,
-    value: OnceCell<Value>,
-    types: OnceCell<Schema>,
-    patterns: OnceCell<Patterns>,
-    rules: OnceCell<Option<cel::Rules>>,
+    has_embedded: bool,
+    /// It is large, or has patterns or CEL rules.
+    is_slow_to_compile: bool,
+    value: OnceLock<Value>,
+    types: OnceLock<Schema>,
+    patterns: OnceLock<Patterns>,
+    rules: OnceLock<Option<cel::Rules>>,
+}
+
+impl Compiled {
+    pub(super) fn new(schema: &Value, name: String) -> Arc<Compiled> {
+        let has_embedded = walk::any_node(schema, &|node| flag(node, embedded::KEYWORD));
+        let (value, types, patterns, rules) = Default::default();
+        let packed = Packed::new(schema);
+        let has_program = |node: &Value| {
+            ["pattern", "x-kubernetes-validations"].iter().any(|key| node.get(*key).is_some())
+        };
+        let is_slow_to_compile =
+            packed.0.len() > INLINE_SCHEMA_BYTES || walk::any_node(schema, &has_program);
+        Arc::new(Compiled {
+            packed,
+            name,
+            has_embedded,
+            is_slow_to_compile,
+            value,
+            types,
+            patterns,
+            rules,
+        })
+    }
+
+    fn value(&self) -> &Value {
+        self.value.get_or_init(|| self.packed.unpack())
+    }
 }
 
 impl CustomSchema {
     pub fn new(schema: &Value, name: String) -> CustomSchema {
-        CustomSchema {
-            packed: Packed::new(schema),
-            name,
-            value: OnceCell::new(),
-            types: OnceCell::new(),
-            patterns: OnceCell::new(),
-            rules: OnceCell::new(),
-        }
+        CustomSchema { own: Compiled::new(schema, name), definition: Arc::default() }
+    }
+
+    /// The schema at `index` in the versions of a CRD.
+    pub(super) fn of_version(definition: &Arc<Shared>, index: usize) -> CustomSchema {
+        CustomSchema { own: definition.versions[index].1.clone(), definition: definition.clone() }
     }
 
     pub fn packed(&self) -> &Packed {
-        &self.packed
+        &self.own.packed
     }
 
     /// `openAPIV3Schema`
     pub fn value(&self) -> &Value {
-        self.value.get_or_init(|| self.packed.unpack())
+        self.own.value()
+    }
+
+    /// The `openAPIV3Schema` of any version of the same CRD.
+    pub(super) fn value_of(&self, api_version: &str) -> Option<&Value> {
+        let found = self.definition.versions.iter().find(|(name, _)| name == api_version);
+        found.map(|(_, schema)| schema.value())
     }
 
     /// The types of the objects, for server-side apply.
     pub fn types(&self) -> &Schema {
-        self.types.get_or_init(|| types::types_of(self.value(), &self.name))
+        self.own.types.get_or_init(|| {
+            types::types_of(self.value(), &self.own.name, self.preserves_unknown_fields())
+        })
     }
 
-    /// The patterns of the schema, compiled.
+    /// The compiled patterns.
     pub fn patterns(&self) -> &Patterns {
-        self.patterns.get_or_init(|| {
+        self.own.patterns.get_or_init(|| {
             let mut patterns = Patterns::new();
-            compile_patterns(self.value(), &mut patterns);
+            validate::compile_patterns(self.value(), &mut patterns);
             patterns
         })
     }
 
-    /// The rules in CEL, if it has any.
+    /// The compiled CEL rules, if there are any.
     pub fn rules(&self) -> Option<&cel::Rules> {
-        self.rules.get_or_init(|| cel::rules(self.value())).as_ref()
+        self.own.rules.get_or_init(|| cel::rules(self.value())).as_ref()
     }
-}
 
-/// Compiles all patterns of a schema. CRD validation has rejected invalid ones.
-fn compile_patterns(schema: &Value, patterns: &mut Patterns) {
-    match schema {
-        Value::Object(members) => {
-            if let Some(Value::String(text)) = members.get("pattern")
-                && let Ok(compiled) = regex::Regex::new(text)
-            {
-                patterns.insert(text.clone().into(), compiled);
-            }
-            let data = ["default", "enum", "example"];
-            members
-                .iter()
-                .filter(|(key, _)| !data.contains(&key.as_str()))
-                .for_each(|(_, below)| compile_patterns(below, patterns));
-        }
-        Value::Array(list) => list.iter().for_each(|below| compile_patterns(below, patterns)),
-        _ => {}
+    /// Whether the next use may spend more time on compilation than an executor can spare.
+    pub(crate) fn is_slow_to_compile(&self) -> bool {
+        self.own.is_slow_to_compile && self.own.rules.get().is_none()
+    }
+
+    /// Builds all derived forms.
+    pub(crate) fn compile(&self) {
+        let _forms = (self.types(), self.patterns(), self.rules());
+    }
+
+    pub(super) fn has_embedded(&self) -> bool {
+        self.own.has_embedded
+    }
+
+    pub(crate) fn preserves_unknown_fields(&self) -> bool {
+        self.definition.preserves_unknown_fields
+    }
+
+    /// The CRD's `listKind`. Empty for a schema without a CRD.
+    pub(crate) fn list_kind(&self) -> &str {
+        &self.definition.list_kind
+    }
+
+    /// Whether both come from the same `spec` of the same CRD.
+    pub(crate) fn is_of_same_spec(&self, other: &CustomSchema) -> bool {
+        self.definition.revision == other.definition.revision
+    }
+
+    /// Whether objects may have been stored under an earlier schema.
+    pub(super) fn has_changed(&self) -> bool {
+        self.definition.revision.1 > 1
     }
 }
 

@@ -15,18 +15,18 @@ const METADATA_PACKAGE: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.";
 pub(super) const ROOT: TypeId = TypeId(METADATA.len() as u32);
 
 /// Builds the type table of a schema.
-pub(super) fn types_of(schema: &Value, name: &str) -> Schema {
+pub(super) fn types_of(schema: &Value, name: &str, preserves_unknown: bool) -> Schema {
     static METADATA_TYPES: LazyLock<Vec<Arc<TypeDef>>> =
         LazyLock::new(|| METADATA.iter().map(|short| Arc::new(metadata_type(short))).collect());
     let mut types = METADATA_TYPES.clone();
     // Reserve the slot of the root type, which is built last and which nothing refers to.
     types.push(types[0].clone());
-    let mut builder = Builder { types };
+    let mut builder = Builder { types, preserves_unknown, key_defaults: Vec::new() };
     builder.structure(schema, name, true);
     let mut types = builder.types;
     let own = types.pop().expect("the last one is the object's");
     types[ROOT.0 as usize] = own;
-    Schema::new(types, Vec::new())
+    Schema::new(types, Vec::new()).with_key_defaults(builder.key_defaults)
 }
 
 /// Copies a built-in metadata type, without its protobuf field numbers.
@@ -79,6 +79,9 @@ fn remap_kind(kind: &FieldKind) -> FieldKind {
 
 struct Builder {
     types: Vec<Arc<TypeDef>>,
+    /// The CRD preserves unknown fields everywhere.
+    preserves_unknown: bool,
+    key_defaults: Vec<(TypeId, String, Value)>,
 }
 
 impl Builder {
@@ -93,7 +96,15 @@ impl Builder {
                     Some(items) => self.kind(items, name),
                     None => FieldKind::Any,
                 };
-                FieldKind::List(list_kind(schema), Box::new(element))
+                let list = list_kind(schema);
+                if let (ListKind::Map(keys), FieldKind::Struct(id)) = (&list, &element) {
+                    let default = |key: &String| {
+                        let value = schema["items"]["properties"][key.as_str()].get("default")?;
+                        Some((*id, key.clone(), value.clone()))
+                    };
+                    self.key_defaults.extend(keys.iter().filter_map(default));
+                }
+                FieldKind::List(list, Box::new(element))
             }
             "string" => FieldKind::String,
             "integer" => FieldKind::Int64,
@@ -112,7 +123,8 @@ impl Builder {
             return FieldKind::Map { atomic, value };
         }
         let is_open = flag(schema, "x-kubernetes-preserve-unknown-fields")
-            || flag(schema, "additionalProperties");
+            || flag(schema, "additionalProperties")
+            || self.preserves_unknown;
         if is_open && !is_object && properties.is_none_or(|own| own.is_empty()) {
             return FieldKind::Map { atomic, value: Box::new(FieldKind::Any) };
         }
@@ -140,7 +152,9 @@ impl Builder {
             fields,
             gvk: None,
             atomic: str_field(schema, "x-kubernetes-map-type") == "atomic",
-            open: flag(schema, "x-kubernetes-preserve-unknown-fields"),
+            open: flag(schema, "x-kubernetes-preserve-unknown-fields")
+                || flag(schema, "additionalProperties")
+                || self.preserves_unknown,
             names: Names::default(),
         };
         self.types.push(Arc::new(type_def));
@@ -172,7 +186,7 @@ mod tests {
             "tags": {"type": "array", "x-kubernetes-list-type": "set", "items": {"type": "string"}},
             "raw": {"type": "object", "x-kubernetes-preserve-unknown-fields": true},
         }}}});
-        let types = types_of(&schema, "g/v1.Thing");
+        let types = types_of(&schema, "g/v1.Thing", false);
         let object = types.type_def(ROOT);
         let names: Vec<&str> = object.fields.iter().map(|f| f.json_name.as_str()).collect();
         assert_eq!(names, ["apiVersion", "kind", "metadata", "spec"]);

@@ -1,14 +1,19 @@
 //! OpenAPI schema validation of custom objects, with kube-apiserver's messages.
 
-use std::collections::HashMap;
+mod list_types;
+mod numbers;
 
-use mainstay_json::{Number, Value};
-use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
-use mainstay_machinery::status::FieldError;
+use std::collections::{HashMap, HashSet};
+
+use mainstay_cel::string_format;
+use mainstay_json::{Map, Number, Value};
 use regex::Regex;
 
+pub use self::list_types::lists;
 use super::cel::correlation::{OldElements, Pair};
-use super::{flag, str_field};
+use super::walk::{self, Path};
+use super::{flag, formats, str_field};
+use mainstay_machinery::status::{FieldError, quoted};
 
 /// Compiled patterns, by their text.
 pub type Patterns = HashMap<String, Regex>;
@@ -22,21 +27,52 @@ pub fn validate(
     patterns: &Patterns,
     prefix: &str,
 ) -> Vec<FieldError> {
-    let change = old.map(|old| Pair { new: value, old, schema });
-    let mut check = Check { patterns, prefix, change, errors: Vec::new() };
-    check.value(value, schema, "");
-    check.errors
+    let mut validator =
+        Validator { patterns, prefix, path: Path::default(), errors: Vec::new(), checks: 0 };
+    validator.ratcheted(value, schema, old.map(|old| Pair { new: value, old, schema }));
+    // Several subschemas can find the same error.
+    let mut seen = HashSet::new();
+    validator.errors.retain(|error| seen.insert((error.field.clone(), error.message())));
+    validator.errors
 }
 
-struct Check<'a> {
+/// Compiles the patterns of a schema and of all its subschemas. Invalid ones are left out.
+pub(super) fn compile_patterns(schema: &Value, patterns: &mut Patterns) {
+    let text = str_field(schema, "pattern");
+    if !text.is_empty()
+        && !patterns.contains_key(text)
+        && let Ok(compiled) = mainstay_cel::pattern::compile(text)
+    {
+        patterns.insert(text.to_owned(), compiled);
+    }
+    let properties = schema.get("properties").and_then(Value::as_object);
+    let single =
+        ["items", "additionalProperties", "not"].into_iter().filter_map(|key| schema.get(key));
+    let alternatives =
+        ["allOf", "anyOf", "oneOf"].into_iter().flat_map(|key| walk::list(schema, key));
+    for child in properties.into_iter().flat_map(Map::values).chain(single).chain(alternatives) {
+        compile_patterns(child, patterns);
+    }
+}
+
+struct Validator<'a> {
     patterns: &'a Patterns,
     prefix: &'a str,
-    /// The current value and its old counterpart, if they can be correlated.
-    change: Option<Pair<'a>>,
+    /// The path of the current value, below `prefix`.
+    path: Path,
     errors: Vec<FieldError>,
+    /// The number of checks run so far, counted as upstream counts them. When all alternatives of
+    /// `anyOf` or `oneOf` fail, the errors of the one with the most checks are reported.
+    checks: usize,
 }
 
-impl<'a> Check<'a> {
+/// The result of validating against one alternative.
+struct Attempt {
+    errors: Vec<FieldError>,
+    checks: usize,
+}
+
+impl Validator<'_> {
     fn field(&self, path: &str) -> String {
         match (self.prefix, path) {
             ("", "") => "<nil>".to_owned(),
@@ -46,379 +82,244 @@ impl<'a> Check<'a> {
         }
     }
 
-    /// Records an error for the field at `path`.
-    fn invalid(&mut self, path: &str, value: &Value, detail: &str) {
-        let error = FieldError::invalid(
-            self.field(path),
-            value.clone(),
-            format!("{path} in body {detail}"),
-        );
-        self.errors.push(error);
+    fn current_field(&self) -> String {
+        self.field(self.path.as_str())
     }
 
-    fn value(&mut self, value: &Value, schema: &Value, path: &str) {
+    fn invalid(&mut self, value: impl Into<Value>, detail: &str) {
+        let detail = format!("{} in body {detail}", self.path.as_str());
+        self.errors.push(FieldError::invalid(self.current_field(), value, detail));
+    }
+
+    /// Records an error that upstream attaches to the root and not to the current field.
+    fn invalid_root(&mut self, detail: String) {
+        self.errors.push(FieldError::invalid(self.field(""), "", detail));
+    }
+
+    fn wrong_type(&mut self, expected: &str, found: &str) {
+        let path = self.path.as_str();
+        let detail = format!("{path} in body must be of type {expected}: {}", quoted(found));
+        self.errors.push(FieldError::type_invalid(self.current_field(), found, detail));
+    }
+
+    fn ratcheted(&mut self, value: &Value, schema: &Value, change: Option<Pair<'_>>) {
         let before = self.errors.len();
-        self.rules(value, schema, path);
-        if self.errors.len() > before && self.change.is_some_and(Pair::is_unchanged) {
+        self.value(value, schema, change);
+        if self.errors.len() > before && change.is_some_and(Pair::is_unchanged) {
             self.errors.truncate(before);
         }
     }
 
-    /// Validates a child value.
-    fn below(&mut self, change: Option<Pair<'a>>, value: &Value, schema: &Value, path: &str) {
-        let outside = std::mem::replace(&mut self.change, change);
-        self.value(value, schema, path);
-        self.change = outside;
-    }
-
-    fn rules(&mut self, value: &Value, schema: &Value, path: &str) {
-        if !self.fits_type(value, schema, path) {
-            return;
+    fn value(&mut self, value: &Value, schema: &Value, change: Option<Pair<'_>>) {
+        self.json_type(value, schema);
+        if value.is_null() {
+            return self.enumeration(value, schema);
         }
-        self.combinations(value, schema, path);
+        self.checks += 5;
+        self.combinations(value, schema, change);
         match value {
-            Value::String(text) => self.text(text, value, schema, path),
-            Value::Number(number) => self.number(number, value, schema, path),
-            Value::Array(list) => self.list(list, value, schema, path),
+            Value::String(text) => self.string(text, schema),
+            Value::Number(number) => self.number(number, schema),
+            Value::Array(items) => self.items(items, schema, change),
             _ => {}
         }
-        self.enumeration(value, schema, path);
+        self.enumeration(value, schema);
         if let Value::Object(members) = value {
-            self.members(members, value, schema, path);
+            self.members(members, schema, change);
         }
     }
 
-    fn fits_type(&mut self, value: &Value, schema: &Value, path: &str) -> bool {
-        let expected_type = str_field(schema, "type");
-        if value.is_null() && flag(schema, "nullable") {
-            return false;
-        }
-        let found = type_of(value);
-        let expected_type = match expected_type {
-            "" if flag(schema, "x-kubernetes-int-or-string") => {
-                if found == "integer" || found == "string" {
-                    return true;
-                }
-                "integer,string"
-            }
-            "" => return true,
-            expected_type => expected_type,
+    fn json_type(&mut self, value: &Value, schema: &Value) {
+        let expected = match flag(schema, "x-kubernetes-int-or-string") {
+            true => "integer,string",
+            false => str_field(schema, "type"),
         };
-        if found == expected_type || (expected_type == "number" && found == "integer") {
-            return true;
-        }
-        let detail = format!("{path} in body must be of type {expected_type}: \"{found}\"");
-        self.errors.push(FieldError::type_invalid(self.field(path), found, detail));
-        false
-    }
-
-    /// `allOf`, `anyOf`, `oneOf` and `not`.
-    fn combinations(&mut self, value: &Value, schema: &Value, path: &str) {
-        let list = |name: &str| schema.get(name).and_then(Value::as_array);
-        let broken = |schema: &Value| {
-            let (patterns, prefix, change) = (self.patterns, self.prefix, self.change);
-            let mut check = Check { patterns, prefix, change, errors: Vec::new() };
-            check.value(value, schema, path);
-            check.errors
-        };
-        let mut errors = Vec::new();
-        let field = self.field("");
-        let mut refuse =
-            |detail: String| errors.push(FieldError::invalid(field.clone(), "", detail));
-        let mut details = Vec::new();
-        if let Some(schemas) = list("anyOf")
-            && schemas.iter().all(|schema| !broken(schema).is_empty())
-        {
-            refuse(format!("\"{path}\" must validate at least one schema (anyOf)"));
-            details.extend(schemas.iter().map(&broken).min_by_key(Vec::len).unwrap_or_default());
-        }
-        if let Some(schemas) = list("oneOf") {
-            let valid = schemas.iter().filter(|schema| broken(schema).is_empty()).count();
-            if valid == 0 {
-                refuse(format!(
-                    "\"{path}\" must validate one and only one schema (oneOf). Found none valid"
-                ));
-                details
-                    .extend(schemas.iter().map(&broken).min_by_key(Vec::len).unwrap_or_default());
-            } else if valid > 1 {
-                refuse(format!(
-                    "\"{path}\" must validate one and only one schema (oneOf). Found {valid} valid alternatives"
-                ));
-            }
-        }
-        if let Some(schemas) = list("allOf") {
-            let found: Vec<Vec<FieldError>> = schemas.iter().map(&broken).collect();
-            let valid = found.iter().filter(|errors| errors.is_empty()).count();
-            if valid < schemas.len() {
-                let rest = if valid == 0 { ". None validated" } else { "" };
-                refuse(format!("\"{path}\" must validate all the schemas (allOf){rest}"));
-                details.extend(found.into_iter().flatten());
-            }
-        }
-        if let Some(schema) = schema.get("not").filter(|schema| schema.is_object())
-            && broken(schema).is_empty()
-        {
-            refuse(format!("\"{path}\" must not validate the schema (not)"));
-        }
-        self.errors.extend(errors);
-        self.errors.extend(details);
-    }
-
-    fn text(&mut self, text: &str, value: &Value, schema: &Value, path: &str) {
-        let length = text.chars().count() as u64;
-        let bound = |name: &str| schema.get(name).and_then(Value::as_u64);
-        if let Some(bound) = bound("maxLength")
-            && length > bound
-        {
-            self.errors.push(FieldError::too_long(self.field(path), bound as usize));
-        }
-        if let Some(bound) = bound("minLength")
-            && length < bound
-        {
-            self.invalid(path, value, &format!("should be at least {bound} chars long"));
-        }
-        let pattern = str_field(schema, "pattern");
-        if self.patterns.get(pattern).is_some_and(|compiled| !compiled.is_match(text)) {
-            self.invalid(path, value, &format!("should match '{pattern}'"));
-        }
-        let format = str_field(schema, "format");
-        if !has_format(text, format) {
-            let detail = format!("{path} in body must be of type {format}: \"{text}\"");
-            self.errors.push(FieldError::type_invalid(self.field(path), text, detail));
-        }
-    }
-
-    fn number(&mut self, number: &Number, value: &Value, schema: &Value, path: &str) {
-        let (Some(own), wide) = (number.as_f64(), number.as_i64()) else { return };
-        let bound = |name: &'static str| {
-            schema.get(name).and_then(Value::as_f64).map(|bound| (bound, name))
-        };
-        if let Some((factor, name)) = bound("multipleOf")
-            && (own / factor).fract() != 0.0
-        {
-            let formatted = go_number(&schema[name]);
-            self.invalid(path, value, &format!("should be a multiple of {formatted}"));
-        }
-        if let Some((bound, name)) = bound("maximum") {
-            let formatted = go_number(&schema[name]);
-            if flag(schema, "exclusiveMaximum") && own >= bound {
-                self.invalid(path, value, &format!("should be less than {formatted}"));
-            } else if own > bound {
-                self.invalid(path, value, &format!("should be less than or equal to {formatted}"));
-            }
-        }
-        if let Some((bound, name)) = bound("minimum") {
-            let formatted = go_number(&schema[name]);
-            if flag(schema, "exclusiveMinimum") && own <= bound {
-                self.invalid(path, value, &format!("should be greater than {formatted}"));
-            } else if own < bound {
-                self.invalid(
-                    path,
-                    value,
-                    &format!("should be greater than or equal to {formatted}"),
-                );
-            }
-        }
-        let fits = match str_field(schema, "format") {
-            "int32" => wide.is_some_and(|number| i32::try_from(number).is_ok()),
-            _ => true,
-        };
-        if !fits {
-            let detail = "Checked value must be of type integer with format int32 in body";
-            let message = format!("{detail}: {number}");
-            self.errors.push(FieldError::invalid(self.field(path), value.clone(), message));
-        }
-    }
-
-    fn list(&mut self, list: &[Value], value: &Value, schema: &Value, path: &str) {
-        if let Some(items) = schema.get("items") {
-            let change = self.change;
-            let old = change.and_then(|pair| Some((pair, pair.old.as_array()?)));
-            let old = old.map(|(pair, old)| (pair, OldElements::new(old, pair.schema)));
-            for (index, item) in list.iter().enumerate() {
-                let change = old.as_ref().and_then(|(pair, old)| pair.element(index, old));
-                self.below(change, item, items, &format!("{path}[{index}]"));
-            }
-        }
-        let bound = |name: &str| schema.get(name).and_then(Value::as_u64);
-        if let Some(bound) = bound("minItems")
-            && (list.len() as u64) < bound
-        {
-            self.invalid(path, value, &format!("should have at least {bound} items"));
-        }
-        if let Some(bound) = bound("maxItems")
-            && list.len() as u64 > bound
-        {
-            let field = self.field(path);
-            self.errors.push(FieldError::too_many(field, list.len(), bound as usize));
-        }
-        let repeats =
-            || list.iter().enumerate().any(|(index, value)| list[..index].contains(value));
-        if flag(schema, "uniqueItems") && repeats() {
-            self.invalid(path, value, "shouldn't contain duplicates");
-        }
-    }
-
-    fn enumeration(&mut self, value: &Value, schema: &Value, path: &str) {
-        let Some(allowed) = schema.get("enum").and_then(Value::as_array) else { return };
-        if allowed.iter().any(|one| same_value(one, value)) {
+        if expected.is_empty() {
             return;
         }
-        let formatted: Vec<String> = allowed
-            .iter()
-            .map(|one| one.as_str().map_or_else(|| one.to_string(), str::to_owned))
-            .collect();
-        let formatted: Vec<&str> = formatted.iter().map(String::as_str).collect();
-        self.errors.push(FieldError::not_supported(self.field(path), value.clone(), &formatted));
-    }
-
-    fn members(&mut self, members: &mainstay_json::Map, value: &Value, schema: &Value, path: &str) {
-        let below = |name: &str| match path {
-            "" => name.to_owned(),
-            path => format!("{path}.{name}"),
+        // The JSON type of the value, and the format that upstream infers for it.
+        let (found, found_format) = match value {
+            Value::Null => ("null", ""),
+            Value::Bool(_) => ("boolean", ""),
+            Value::Number(number) if number.is_i64() => ("integer", "int64"),
+            Value::Number(_) => ("number", "float64"),
+            Value::String(_) => ("string", ""),
+            Value::Array(_) => ("array", ""),
+            Value::Object(_) => ("object", ""),
         };
-        let bound = |name: &str| schema.get(name).and_then(Value::as_u64);
-        if let Some(bound) = bound("minProperties")
-            && (members.len() as u64) < bound
-        {
-            self.invalid(path, value, &format!("should have at least {bound} properties"));
+        let fits = |one: &str| match (one, value) {
+            ("number", Value::Number(_)) => true,
+            ("integer", Value::Number(number)) => numbers::is_integer(number),
+            (_, Value::Null) => flag(schema, "nullable"),
+            _ => one == found,
+        };
+        let format = str_field(schema, "format");
+        let has_format = || formats::is_known(str_field(schema, "type"), format);
+        match value {
+            _ if expected.split(',').any(fits) => self.checks += 2,
+            Value::Bool(_) | Value::Number(_) | Value::Object(_) if has_format() => {
+                self.wrong_type(format, found_format);
+            }
+            _ => self.wrong_type(expected, found),
         }
-        if let Some(bound) = bound("maxProperties")
-            && members.len() as u64 > bound
-        {
-            let field = self.field(path);
-            self.errors.push(FieldError::too_many(field, members.len(), bound as usize));
-        }
-        let required = schema.get("required").and_then(Value::as_array);
-        for name in required.into_iter().flatten().filter_map(Value::as_str) {
-            if !members.contains_key(name) {
-                self.errors.push(FieldError::required(self.field(&below(name)), ""));
+    }
+
+    fn attempt(&mut self, value: &Value, schema: &Value, change: Option<Pair<'_>>) -> Attempt {
+        let (before, outer_checks) = (self.errors.len(), std::mem::take(&mut self.checks));
+        self.value(value, schema, change);
+        let checks = std::mem::replace(&mut self.checks, outer_checks);
+        Attempt { errors: self.errors.split_off(before), checks }
+    }
+
+    fn adopt(&mut self, attempt: Attempt) {
+        self.errors.extend(attempt.errors);
+        self.checks += attempt.checks;
+    }
+
+    /// `anyOf`, `oneOf`, `allOf` and `not`.
+    fn combinations(&mut self, value: &Value, schema: &Value, change: Option<Pair<'_>>) {
+        for keyword in ["anyOf", "oneOf", "allOf"] {
+            let alternatives = walk::list(schema, keyword);
+            if !alternatives.is_empty() {
+                let attempts =
+                    alternatives.iter().map(|one| self.attempt(value, one, change)).collect();
+                self.combine(keyword, attempts);
             }
         }
-        let properties = schema.get("properties").and_then(Value::as_object);
-        let additional = schema.get("additionalProperties").filter(|schema| schema.is_object());
+        if let Some(not) = schema.get("not")
+            && self.attempt(value, not, change).errors.is_empty()
+        {
+            self.invalid_root(format!(
+                "{} must not validate the schema (not)",
+                quoted(self.path.as_str())
+            ));
+        }
+    }
+
+    fn combine(&mut self, keyword: &str, attempts: Vec<Attempt>) {
+        let valid = attempts.iter().filter(|attempt| attempt.errors.is_empty()).count();
+        let one_of = "one and only one schema (oneOf). Found";
+        let problem = match (keyword, valid) {
+            ("anyOf", 0) => Some("at least one schema (anyOf)".to_owned()),
+            ("oneOf", 0) => Some(format!("{one_of} none valid")),
+            ("oneOf", 2..) => Some(format!("{one_of} {valid} valid alternatives")),
+            ("allOf", 0) => Some("all the schemas (allOf). None validated".to_owned()),
+            ("allOf", _) if valid < attempts.len() => Some("all the schemas (allOf)".to_owned()),
+            _ => None,
+        };
+        let mut problem =
+            problem.map(|text| format!("{} must validate {text}", quoted(self.path.as_str())));
+        if keyword == "allOf" {
+            attempts.into_iter().for_each(|attempt| self.adopt(attempt));
+        } else {
+            problem.take().into_iter().for_each(|detail| self.invalid_root(detail));
+            // The first valid alternative, or else the first of those that got furthest.
+            let rank = |one: &Attempt| if one.errors.is_empty() { usize::MAX } else { one.checks };
+            attempts
+                .into_iter()
+                .rev()
+                .max_by_key(rank)
+                .into_iter()
+                .for_each(|best| self.adopt(best));
+        }
+        problem.into_iter().for_each(|detail| self.invalid_root(detail));
+    }
+
+    /// Reports at most one of the length and pattern errors, and the format error.
+    fn string(&mut self, text: &str, schema: &Value) {
+        let length = || text.chars().count();
+        let pattern = str_field(schema, "pattern");
+        if let Some(max) = bound(schema, "maxLength").filter(|max| length() > *max) {
+            self.errors.push(FieldError::too_long(self.current_field(), max));
+        } else if let Some(min) = bound(schema, "minLength").filter(|min| length() < *min) {
+            self.invalid(text, &format!("should be at least {min} chars long"));
+        } else if self.patterns.get(pattern).is_some_and(|compiled| !compiled.is_match(text)) {
+            self.invalid(text, &format!("should match '{pattern}'"));
+        }
+        let format = str_field(schema, "format");
+        let is_string = matches!(str_field(schema, "type"), "" | "string");
+        if let Some(is_valid) = string_format::checker(format).filter(|_| is_string) {
+            self.checks += 1;
+            if !is_valid(text) {
+                self.wrong_type(format, text);
+            }
+        }
+    }
+
+    fn number(&mut self, number: &Number, schema: &Value) {
+        if let Some(range) = numbers::exceeded_range(number, schema) {
+            let path = self.path.as_str();
+            self.invalid_root(format!("Checked value must be of type {range} in {path}"));
+        }
+        for detail in numbers::violations(number, schema) {
+            self.invalid(Value::Number(number.clone()), &detail);
+        }
+    }
+
+    fn items(&mut self, items: &[Value], schema: &Value, change: Option<Pair<'_>>) {
+        if let Some(item_schema) = schema.get("items") {
+            let old = change
+                .and_then(|pair| Some((pair, OldElements::new(pair.old.as_array()?, pair.schema))));
+            for (index, item) in items.iter().enumerate() {
+                let change = old.as_ref().and_then(|(pair, old)| pair.element(index, old));
+                let mark = self.path.enter_key(index);
+                self.ratcheted(item, item_schema, change);
+                self.path.leave(mark);
+            }
+        }
+        self.size(items.len(), schema, ["minItems", "maxItems"], "items");
+    }
+
+    fn size(&mut self, size: usize, schema: &Value, [min, max]: [&str; 2], unit: &str) {
+        if let Some(min) = bound(schema, min).filter(|min| size < *min) {
+            self.invalid(size as u64, &format!("should have at least {min} {unit}"));
+        }
+        if let Some(max) = bound(schema, max).filter(|max| size > *max) {
+            self.errors.push(FieldError::too_many(self.current_field(), size, max));
+        }
+    }
+
+    /// Null is never a member of an enumeration, even of a nullable one that lists it.
+    fn enumeration(&mut self, value: &Value, schema: &Value) {
+        let allowed = walk::list(schema, "enum");
+        if allowed.is_empty() || (!value.is_null() && allowed.contains(value)) {
+            return;
+        }
+        let text = |one: &Value| one.as_str().map_or_else(|| one.to_string(), str::to_owned);
+        let texts: Vec<String> = allowed.iter().map(text).collect();
+        let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
+        self.errors.push(FieldError::not_supported(self.current_field(), value.clone(), &texts));
+    }
+
+    fn members(&mut self, members: &Map, schema: &Value, change: Option<Pair<'_>>) {
+        self.size(members.len(), schema, ["minProperties", "maxProperties"], "properties");
+        let is_closed = schema["additionalProperties"] == false;
+        let is_root = self.path.as_str().is_empty();
         for (key, value) in members {
-            let own = properties.and_then(|own| own.get(key)).or(additional);
-            if let Some(schema) = own {
+            if let Some(schema) = walk::field_schema(schema, key) {
                 // Errors in `kind` and `apiVersion` are never ratcheted.
-                let is_kind = path.is_empty() && (key == "kind" || key == "apiVersion");
-                let change = self.change.filter(|_| !is_kind).and_then(|pair| pair.field(key));
-                self.below(change, value, schema, &below(key));
+                let is_type_meta = is_root && (key == "kind" || key == "apiVersion");
+                let change = change.filter(|_| !is_type_meta).and_then(|pair| pair.field(key));
+                let mark = self.path.enter_field(key);
+                self.ratcheted(value, schema, change);
+                self.path.leave(mark);
+            } else if is_closed {
+                let detail =
+                    format!("{}.{key} in body is a forbidden property", self.path.as_str());
+                self.errors.push(FieldError::invalid(self.current_field(), key.as_str(), detail));
+            }
+        }
+        for name in walk::list(schema, "required").iter().filter_map(Value::as_str) {
+            if !members.contains_key(name) {
+                self.errors.push(FieldError::required(self.field(&self.path.with_field(name)), ""));
             }
         }
     }
 }
 
-/// The JSON type of a value, a whole number being an integer.
-fn type_of(value: &Value) -> &'static str {
-    match value {
-        Value::Null => "null",
-        Value::Bool(_) => "boolean",
-        Value::Number(number) if number.as_f64().is_some_and(|n| n.fract() == 0.0) => "integer",
-        Value::Number(_) => "number",
-        Value::String(_) => "string",
-        Value::Array(_) => "array",
-        Value::Object(_) => "object",
-    }
-}
-
-/// Equality that compares integers and floats by value.
-fn same_value(left: &Value, right: &Value) -> bool {
-    left == right
-        || matches!((left.as_f64(), right.as_f64()), (Some(left), Some(right)) if left == right)
-}
-
-/// A bound as Go prints a float64.
-fn go_number(value: &Value) -> String {
-    mainstay_machinery::patch::go_value(value)
-}
-
-/// Whether a string has a format. Unknown formats accept every string.
-fn has_format(text: &str, format: &str) -> bool {
-    match format {
-        "date-time" => [Precision::Seconds, Precision::Micros]
-            .into_iter()
-            .any(|precision| Timestamp::parse(text, precision).is_ok()),
-        "date" => {
-            text.len() == 10
-                && Timestamp::parse(&format!("{text}T00:00:00Z"), Precision::Seconds).is_ok()
-        }
-        "ipv4" => text.parse::<std::net::Ipv4Addr>().is_ok(),
-        "ipv6" => text.parse::<std::net::Ipv6Addr>().is_ok(),
-        "uuid" => {
-            let hex = text.replace('-', "");
-            hex.len() == 32 && hex.bytes().all(|byte| byte.is_ascii_hexdigit())
-        }
-        "byte" => {
-            use base64::Engine as _;
-            base64::engine::general_purpose::STANDARD.decode(text).is_ok()
-        }
-        "hostname" => {
-            let label = |label: &str| {
-                !label.is_empty()
-                    && label.len() <= 63
-                    && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
-                    && !label.starts_with('-')
-                    && !label.ends_with('-')
-            };
-            text.len() <= 255 && text.split('.').all(label)
-        }
-        _ => true,
-    }
-}
-
-/// Finds duplicate items in sets and duplicate keys in map lists.
-pub fn lists(value: &Value, schema: &Value) -> Vec<FieldError> {
-    let mut errors = Vec::new();
-    repeated(value, schema, "", &mut errors);
-    errors
-}
-
-fn repeated(value: &Value, schema: &Value, path: &str, errors: &mut Vec<FieldError>) {
-    match value {
-        Value::Object(members) => {
-            let properties = schema.get("properties").and_then(Value::as_object);
-            let additional = schema.get("additionalProperties").filter(|one| one.is_object());
-            for (key, value) in members {
-                let own = properties.and_then(|own| own.get(key));
-                let field_path = match (own, path) {
-                    (None, path) => format!("{path}[{key}]"),
-                    (_, "") => key.clone().into(),
-                    (_, path) => format!("{path}.{key}"),
-                };
-                if let Some(schema) = own.or(additional) {
-                    repeated(value, schema, &field_path, errors);
-                }
-            }
-        }
-        Value::Array(list) => {
-            let keys = schema.get("x-kubernetes-list-map-keys").and_then(Value::as_array);
-            let identity = |value: &Value| match str_field(schema, "x-kubernetes-list-type") {
-                "set" => Some(value.clone()),
-                "map" => Some(key_of(value, keys.map_or(&[][..], Vec::as_slice))),
-                _ => None,
-            };
-            let identities: Vec<Option<Value>> = list.iter().map(identity).collect();
-            for (index, own) in identities.iter().enumerate() {
-                if let Some(own) = own
-                    && identities[..index].iter().flatten().any(|other| other == own)
-                {
-                    errors.push(FieldError::duplicate(format!("{path}[{index}]"), own.clone()));
-                }
-            }
-            let Some(items) = schema.get("items") else { return };
-            for (index, item) in list.iter().enumerate() {
-                repeated(item, items, &format!("{path}[{index}]"), errors);
-            }
-        }
-        _ => {}
-    }
-}
-
-fn key_of(element: &Value, keys: &[Value]) -> Value {
-    let names = keys.iter().filter_map(Value::as_str);
-    let own = names.filter_map(|name| Some((name.to_owned(), element.get(name)?.clone())));
-    Value::Object(own.collect())
+/// A size limit. A negative one counts as zero.
+fn bound(schema: &Value, keyword: &str) -> Option<usize> {
+    schema.get(keyword)?.as_i64().map(|limit| usize::try_from(limit).unwrap_or(0))
 }
 
 #[cfg(test)]

@@ -1,9 +1,11 @@
 //! Aggregated discovery: all groups in one document (`apidiscovery.k8s.io/v2`).
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::codec::TypeMeta;
+use mainstay_machinery::codec::protobuf::{self, wire::put_bytes};
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Subresource};
 
-use super::{Group, Version};
+use super::{Group, Version, is_builtin};
 
 /// An `APIGroupDiscoveryList`, without its groups.
 pub(super) fn group_list() -> Value {
@@ -64,9 +66,51 @@ fn subresource(row: &Resource, sub: &Subresource) -> Value {
     })
 }
 
-/// A kind of the resource's own group and version leaves both empty.
+/// A built-in kind of the resource's own group and version leaves both empty.
 fn response_kind(row: &Resource, kind: &GroupVersionKind) -> Value {
-    let own = kind.group == row.group && kind.version == row.version;
+    let own = kind.group == row.group && kind.version == row.version && is_builtin(&row.group);
     let (group, version) = if own { ("", "") } else { (&kind.group[..], &kind.version[..]) };
     json!({"group": group, "version": version, "kind": kind.kind})
+}
+
+/// Encodes an `APIGroupDiscoveryList` as protobuf.
+pub(crate) fn protobuf(list: &Value) -> Vec<u8> {
+    let text = |name: &str| list[name].as_str().unwrap_or("").to_owned();
+    let type_meta = TypeMeta { api_version: text("apiVersion"), kind: text("kind") };
+    protobuf::enclose(&type_meta, &message(list, "list"))
+}
+
+/// Encodes the object that is found under the field `name`.
+fn message(object: &Value, name: &str) -> Vec<u8> {
+    // The fields in the order of their numbers. All are strings or messages.
+    let fields: &[&str] = match name {
+        "list" => &["metadata", "items"],
+        "items" => &["metadata", "versions"],
+        "metadata" => &["name"],
+        "versions" => &["version", "resources", "freshness"],
+        "resources" => &[
+            "resource",
+            "responseKind",
+            "scope",
+            "singularResource",
+            "verbs",
+            "shortNames",
+            "categories",
+            "subresources",
+        ],
+        "subresources" => &["subresource", "responseKind", "acceptedTypes", "verbs"],
+        _ => &["group", "version", "kind"],
+    };
+    let mut out = Vec::new();
+    for (number, field) in (1..).zip(fields) {
+        let value = &object[*field];
+        for value in value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice) {
+            match value {
+                Value::String(text) => put_bytes(&mut out, number, text.as_bytes()),
+                Value::Object(_) => put_bytes(&mut out, number, &message(value, field)),
+                _ => {}
+            }
+        }
+    }
+    out
 }

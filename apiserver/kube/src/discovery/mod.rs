@@ -9,6 +9,11 @@ mod legacy;
 pub mod openapi;
 mod part;
 mod remote;
+/// Whether the schema table has this group. All others consist of custom resources.
+fn is_builtin(group: &str) -> bool {
+    Schema::builtin().resources().iter().any(|row| row.group == group)
+}
+
 #[cfg(test)]
 mod tests;
 mod version;
@@ -18,13 +23,15 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use std::sync::Arc;
 
+pub(crate) use aggregated::protobuf as aggregated_protobuf;
 use bytes::Bytes;
 pub use document::Document;
 use mainstay_json::Value;
-use mainstay_machinery::schema::Resource;
+use mainstay_machinery::schema::{Resource, Schema};
 pub use version::KUBERNETES_VERSION;
 
 use self::part::Part;
+use crate::crd::definition::by_preference;
 
 /// The media type of aggregated discovery, in requests and responses.
 pub const AGGREGATED_CONTENT_TYPE: &str =
@@ -158,6 +165,9 @@ fn groups<'a>(resources: &[&'a Resource]) -> Vec<Group<'a>> {
                 group.versions.push(Version { name: &resource.version, resources: vec![resource] })
             }
         }
+    }
+    for group in groups.iter_mut().filter(|group| !is_builtin(group.name)) {
+        group.versions.sort_by(|left, right| by_preference(left.name, right.name));
     }
     for version in groups.iter_mut().flat_map(|group| &mut group.versions) {
         version.resources.sort_by(|a, b| a.plural.cmp(&b.plural));

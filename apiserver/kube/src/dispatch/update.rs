@@ -102,7 +102,10 @@ impl ResourceRequest<'_> {
         if let Some(stored) = registry.renew(&self.target, format, body, &context).await? {
             return self.stored(&stored, self.call.representation(self.offer())?);
         }
-        let object = decoded.map_or_else(|| self.decode(body, &context), Ok)?;
+        let object = match decoded {
+            Some(object) => object,
+            None => self.decode_any_size(body, &context).await?,
+        };
         let saved = Box::pin(registry.update(&self.target, object, &context)).await;
         self.pass_on_warnings(&context);
         self.saved(saved?)

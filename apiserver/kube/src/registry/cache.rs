@@ -79,7 +79,8 @@ impl Registry {
     /// Caches an object that was just written, for its next update.
     pub fn remember(&self, entry: &Entry, stored: &Stored, object: Object) {
         // Events are numerous and rarely updated, and would evict pods.
-        if entry.splice.is_some() && !entry.strategy.expires {
+        // A custom object decodes differently after its CRD changes.
+        if entry.splice.is_some() && !entry.strategy.expires && entry.custom.is_none() {
             debug_assert_eq!(self.decode(entry, stored).as_ref().ok(), Some(&object));
             let written = Written { object, value: stored.value.clone() };
             self.kept.written.borrow_mut().put(stored, written, stored.value.len());

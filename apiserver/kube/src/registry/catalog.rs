@@ -11,7 +11,7 @@ use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::EncodingTemplates;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
 use mainstay_machinery::metadata::MetadataRules;
-use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::depth::nests_at_most;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 use mainstay_machinery::status::{ApiError, Named};
@@ -99,7 +99,7 @@ impl Entry {
         }))
     }
 
-    fn of_custom(row: Row) -> Entry {
+    pub(crate) fn of_custom(row: Row) -> Entry {
         let mut entry = Entry::new(Arc::new(row.resource));
         entry.strategy = Strategy {
             generation: true,
@@ -107,7 +107,7 @@ impl Entry {
             metadata_rules: MetadataRules::Plain,
             ..Strategy::default()
         };
-        if row.custom.has_defaults {
+        if !row.custom.is_served_as_stored() {
             entry.splice = None;
         }
         entry.custom = Some(row.custom);
@@ -151,16 +151,23 @@ impl Entry {
     /// Like [`decode_body`](Self::decode_body), for the result of a patch. The error is the bare
     /// reason.
     pub fn decode_tree(&self, tree: &Value) -> Result<Decoded, String> {
+        self.decode_patched(tree, false)
+    }
+
+    /// Like [`decode_tree`](Self::decode_tree), for the result of a server-side apply.
+    pub(crate) fn decode_applied(&self, tree: &Value) -> Result<Decoded, String> {
+        self.decode_patched(tree, true)
+    }
+
+    fn decode_patched(&self, tree: &Value, keeps_nulls: bool) -> Result<Decoded, String> {
         if !nests_at_most(tree, codec::limits::DEPTH, &mut 0) {
             return Err(
                 "couldn't get version/kind; json parse error: exceeded max depth".to_owned()
             );
         }
         match &self.custom {
-            Some(custom) => {
-                crd::decode(custom, &self.gvk(), Format::Json, tree.to_string().as_bytes())
-                    .map_err(|error| error.status().message.clone())
-            }
+            Some(custom) => crd::decode_tree(custom, &self.gvk(), tree, keeps_nulls)
+                .map_err(|error| error.status().message.clone()),
             None => {
                 let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
                 codec::decode_tree(schema, type_id, &self.gvk(), tree).map_err(
@@ -243,6 +250,24 @@ impl Entry {
         self.resource.gvk()
     }
 
+    /// The kind of a list of its objects.
+    pub(crate) fn list_kind(&self) -> String {
+        match self.custom.as_ref().map_or("", |custom| custom.schema.list_kind()) {
+            "" => format!("{}List", self.resource.kind),
+            kind => kind.to_owned(),
+        }
+    }
+
+    /// A copy that another thread can use for decoding and validation.
+    pub(super) fn detached(&self) -> Entry {
+        Entry {
+            strategy: self.strategy.clone(),
+            splice: self.splice.clone(),
+            custom: self.custom.clone(),
+            ..Entry::new(self.resource.clone())
+        }
+    }
+
     /// Whether the resource has this subresource, served or not.
     pub fn has_subresource(&self, name: &str) -> bool {
         self.resource.subresources.iter().any(|subresource| subresource.name == name)
@@ -251,12 +276,20 @@ impl Entry {
     /// Converts from the storage version to the served version.
     pub fn from_stored(&self, mut object: Object) -> Object {
         if let Some(custom) = &self.custom {
-            let mut value = Value::Object(object);
-            crd::prune::prune(&mut value, custom.schema.value(), "", true, &mut Vec::new());
-            let mut object = into_object(value);
-            custom.complete(&mut object);
-            object.insert("apiVersion", self.api_version.as_str().into());
+            custom.read_stored(&mut object, &self.api_version);
             return object;
+        }
+        let found = object::text(&object, "apiVersion");
+        if !found.is_empty()
+            && found != self.stored_api_version
+            && self.resource.group != crd::GROUP
+        {
+            // Another release of kube-apiserver had another storage version.
+            let found = found.to_owned();
+            resources::convert::convert(&mut object, &found, &self.stored_api_version);
+        }
+        if self.resource.group == crd::GROUP {
+            crd::v1beta1::upgrade(&mut object);
         }
         if self.api_version != self.stored_api_version {
             resources::convert::convert(&mut object, &self.stored_api_version, &self.api_version);
@@ -266,11 +299,12 @@ impl Entry {
 
     /// Converts from the served version to the storage version.
     pub fn to_stored(&self, mut object: Object) -> Object {
-        if self.custom.is_some() {
-            object.insert("apiVersion", self.stored_api_version.as_str().into());
+        if let Some(custom) = &self.custom {
+            custom.write_stored(&mut object, &self.stored_api_version);
             return object;
         }
-        if self.api_version != self.stored_api_version {
+        // CRDs are stored as v1, although discovery names kube-apiserver's storage version.
+        if self.api_version != self.stored_api_version && self.resource.group != crd::GROUP {
             resources::convert::convert(&mut object, &self.api_version, &self.stored_api_version);
         }
         object

@@ -1,5 +1,6 @@
 //! What a write needs to know besides the object: who, when and how.
 
+use mainstay_machinery::limits::WARNINGS_PER_REQUEST;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -41,7 +42,7 @@ impl Warnings {
     pub fn add(&self, text: impl Into<String>) {
         let text = text.into();
         let mut texts = self.texts.borrow_mut();
-        if !texts.contains(&text) {
+        if texts.len() < WARNINGS_PER_REQUEST && !texts.contains(&text) {
             texts.push(text);
         }
     }

@@ -1,5 +1,7 @@
 //! Creating an object.
 
+use super::offload::is_large;
+
 use bytes::Bytes;
 use mainstay_json::Value;
 use mainstay_machinery::limits::GENERATE_NAME_TRIES;
@@ -27,9 +29,13 @@ impl Registry {
         check_namespace(target, &mut object)?;
         super::new_object::wipe_new(&mut object);
         warn_of_repeated_owners(&mut object, context);
-        let entry = &target.entry;
-        let mut object = self.completed(target, object);
-        managed::track_update(entry.schema(), target, None, &mut object, context);
+        let tracked =
+            self.compute(target, context, is_large(&object), [], |target, context, []| {
+                let mut object = target.entry.completed(object);
+                managed::track_update(target.entry.schema(), target, None, &mut object, context);
+                object
+            });
+        let object = tracked.await;
         self.create_tracked(target, object, context).await
     }
 
@@ -94,13 +100,8 @@ impl Registry {
         let plural = entry.resource.plural.as_str();
         let access = super::admin_access::check(self, plural, &object).await?;
         let mut errors: Vec<FieldError> = access.into_iter().collect();
-        errors.extend(super::new_object::validate_new(&object, entry));
-        errors.extend((entry.strategy.validate)(&object));
-        errors.extend((entry.strategy.validate_new)(&object));
-        if let Some(custom) = &entry.custom {
-            errors.extend(custom.validate(&object, None));
-            custom.check_rules(&object, None, &mut errors, &context.warnings);
-        }
+        errors.extend(self.compute(target, context, false, [&object], validate).await);
+        errors = self.check_rules(target, &object, None, errors, context).await;
         let name = object::name(&object).to_owned();
         if errors.is_empty() {
             // The generic rules, for kinds whose own rules do not cover metadata.
@@ -151,6 +152,15 @@ impl Registry {
             }
         }
     }
+}
+
+fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<FieldError> {
+    let entry = &target.entry;
+    let mut errors = super::new_object::validate_new(object, entry);
+    errors.extend((entry.strategy.validate)(object));
+    errors.extend((entry.strategy.validate_new)(object));
+    errors.extend(entry.custom.iter().flat_map(|custom| custom.validate(object, None)));
+    errors
 }
 
 /// Rejects a resourceVersion on create. A non-numeric value counts as unset.

@@ -3,24 +3,27 @@
 use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::{ApiError, FieldError};
+use std::sync::Arc;
 
 use super::context::WriteContext;
-use super::create::{check_namespace, warn_of_repeated_owners};
+use super::create::{check_namespace, dedup_owners_after_admission, warn_of_repeated_owners};
 use super::hooks::Admission as _;
-use super::patch::PatchKind;
+use super::offload::is_large_value;
+use super::patch::{PatchKind, read_configuration};
 use super::patched::Patch;
 use super::update::{Change, Saved, check_name, check_version, requested_version};
 use super::{Registry, Target, managed};
-use crate::encoding;
+
 use crate::limits::CREATE_RACES;
 use crate::storage::Attempts;
 
 /// What a request does to an object.
+#[derive(Clone)]
 pub(super) enum Edit {
     Replace(Object),
-    Patch(Patch),
+    Patch(Arc<Patch>),
     /// A server-side apply configuration.
-    Apply(Value),
+    Apply(Arc<Value>),
 }
 
 impl Edit {
@@ -36,14 +39,23 @@ impl Edit {
         Ok(Edit::Replace(target.entry.completed(object)))
     }
 
-    pub(super) fn patch(kind: PatchKind, body: &[u8]) -> Result<Edit, ApiError> {
-        if kind != PatchKind::Apply {
-            return Patch::read(kind, body).map(Edit::Patch);
+    pub(super) fn patch(
+        kind: PatchKind,
+        body: &[u8],
+        context: &WriteContext,
+    ) -> Result<Edit, ApiError> {
+        Ok(match kind {
+            PatchKind::Apply => Edit::Apply(Arc::new(read_configuration(body, context)?)),
+            _ => Edit::Patch(Arc::new(Patch::read(kind, body)?)),
+        })
+    }
+
+    fn is_large(&self) -> bool {
+        match self {
+            Edit::Replace(_) => false,
+            Edit::Patch(patch) => is_large_value(&patch.value),
+            Edit::Apply(applied) => is_large_value(applied),
         }
-        let applied = encoding::decode_patch_yaml(body).map_err(|error| {
-            error.prefixed("error decoding YAML: error converting YAML to JSON")
-        })?;
-        Ok(Edit::Apply(applied))
     }
 
     pub(super) fn is_apply(&self) -> bool {
@@ -83,7 +95,22 @@ impl Registry {
             };
             let change = match target.subresource.as_str() {
                 "scale" => self.scaled(target, edit, &old, context)?,
-                _ => self.changed(target, edit, &old, context)?,
+                _ if matches!(edit, Edit::Replace(_)) => {
+                    Registry::changed(target, edit, &old, context)?
+                }
+                _ => {
+                    let shared = edit.clone();
+                    let changed = self.compute(
+                        target,
+                        context,
+                        edit.is_large(),
+                        [&old],
+                        move |target, context, [old]| {
+                            Registry::changed(target, &shared, old, context)
+                        },
+                    );
+                    changed.await?
+                }
             };
             if let Some(saved) = self.try_save(target, change, &old, &stored, context).await? {
                 return Ok(saved);
@@ -93,13 +120,12 @@ impl Registry {
 
     /// The result of an edit of `old`, if its preconditions hold.
     fn changed(
-        &self,
         target: &Target,
         edit: &Edit,
         old: &Object,
         context: &WriteContext,
     ) -> Result<Change, ApiError> {
-        let new = self.edited(target, edit, old, context)?;
+        let new = Registry::edited(target, edit, old, context)?;
         match edit {
             Edit::Replace(_) => check_preconditions(target, &new, old)?,
             _ => check_version(target, requested_version(&new)?, old)?,
@@ -109,7 +135,6 @@ impl Registry {
 
     /// The decoded result of an edit of `old`. Only an apply updates the managed fields.
     pub(super) fn edited(
-        &self,
         target: &Target,
         edit: &Edit,
         old: &Object,
@@ -117,22 +142,22 @@ impl Registry {
     ) -> Result<Object, ApiError> {
         let mut new = match edit {
             Edit::Replace(object) => return Ok(object.clone()),
-            Edit::Patch(patch) => self.patched(target, patch, old, context)?,
-            Edit::Apply(applied) => self.applied(target, Some(old), applied, context)?,
+            Edit::Patch(patch) => Registry::patched(target, patch, old, context)?,
+            Edit::Apply(applied) => Registry::applied(target, Some(old), applied, context)?,
         };
+        dedup_owners_after_admission(&mut new, context);
         check_name(target, &mut new)?;
         Ok(new)
     }
 
     fn applied(
-        &self,
         target: &Target,
         live: Option<&Object>,
         applied: &Value,
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
         let merged = managed::apply(target.entry.schema(), target, live, applied, context)?;
-        self.read_applied(target, merged, context)
+        Registry::read_applied(target, merged, context)
     }
 
     /// An apply creates a missing object. So does a PUT without preconditions, for some kinds.
@@ -153,10 +178,16 @@ impl Registry {
                 self.create(target, object.clone(), context).await
             }
             Edit::Apply(applied) => {
-                let mut new = self.applied(target, None, applied, context)?;
-                object::metadata_mut(&mut new).remove("resourceVersion");
-                check_name(target, &mut new)?;
-                check_namespace(target, &mut new)?;
+                let applied = applied.clone();
+                let merged = self.compute(
+                    target,
+                    context,
+                    edit.is_large(),
+                    [],
+                    move |target, context, []| Registry::applied(target, None, &applied, context),
+                );
+                let mut new = merged.await?;
+                check_new(target, &mut new)?;
                 self.authorize_create(target, context).await?;
                 self.create_tracked(target, new, context).await
             }
@@ -183,4 +214,24 @@ fn check_preconditions(target: &Target, new: &Object, old: &Object) -> Result<()
         return Err(ApiError::invalid(target.resource(), &target.name, &errors));
     }
     check_version(target, version, old)
+}
+
+/// Checks the identity of an object that an apply creates.
+fn check_new(target: &Target, new: &mut Object) -> Result<(), ApiError> {
+    let uid = object::uid(new);
+    if !uid.is_empty() {
+        let reason = format!(
+            "uid mismatch: the provided object specified uid {uid}, and no existing object was found"
+        );
+        return Err(ApiError::conflict(target.resource(), &target.name, &reason));
+    }
+    if object::name(new).is_empty() {
+        return Err(ApiError::bad_request(format!(
+            "the name of the object ({} based on URL) was undeterminable: name must be provided",
+            target.name
+        )));
+    }
+    object::metadata_mut(new).remove("resourceVersion");
+    check_name(target, new)?;
+    check_namespace(target, new)
 }

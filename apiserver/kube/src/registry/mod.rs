@@ -19,6 +19,7 @@ mod lengths;
 pub mod list;
 pub mod managed;
 pub mod new_object;
+pub(crate) mod offload;
 pub mod patch;
 mod patched;
 mod read;

@@ -1,6 +1,8 @@
 //! Changing an object by a patch.
 
 use mainstay_json::Value;
+use mainstay_machinery::codec::yaml;
+use mainstay_machinery::limits::INLINE_BODY_BYTES;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::status::ApiError;
@@ -41,7 +43,17 @@ impl Registry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        self.modify(target, &Edit::patch(kind, body)?, context).await
+        let edit = match body.len() > INLINE_BODY_BYTES {
+            true => {
+                let body = body.to_vec();
+                let parsing = self.compute(target, context, true, [], move |_, context, []| {
+                    Edit::patch(kind, &body, context)
+                });
+                parsing.await?
+            }
+            false => Edit::patch(kind, body, context)?,
+        };
+        self.modify(target, &edit, context).await
     }
 
     /// Server-side apply: creates the object or merges the manager's configuration into it.
@@ -56,13 +68,12 @@ impl Registry {
 
     /// Decodes and checks the result of an apply as if it were a request body.
     pub(super) fn read_applied(
-        &self,
         target: &Target,
         merged: Object,
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        let refused = |problem: String| ApiError::internal(problem);
-        let decoded = target.entry.decode_tree(&Value::Object(merged)).map_err(refused)?;
+        let decoded =
+            target.entry.decode_applied(&Value::Object(merged)).map_err(ApiError::bad_request)?;
         match context.options.field_validation {
             FieldValidation::Strict if !decoded.strict_errors.is_empty() => {
                 let list = decoded.strict_errors.join(", ");
@@ -73,11 +84,35 @@ impl Registry {
             }
             _ => {}
         }
-        Ok(self.completed(target, into_object(decoded.value)))
+        Ok(target.entry.completed(into_object(decoded.value)))
     }
+}
 
-    /// Applies defaults and normalizes the object.
-    pub(super) fn completed(&self, target: &Target, object: Object) -> Object {
-        target.entry.completed(object)
+/// Parses the body of an apply. Duplicate keys are handled according to `fieldValidation`.
+pub(super) fn read_configuration(body: &[u8], context: &WriteContext) -> Result<Value, ApiError> {
+    let refused =
+        |problem: String| ApiError::bad_request(format!("error decoding YAML: {problem}"));
+    let (value, duplicates) = yaml::parse_patch(body)
+        .map_err(|error| refused(format!("error converting YAML to JSON: {error}")))?;
+    match (duplicates, context.options.field_validation) {
+        (Some(problem), FieldValidation::Strict) => {
+            return Err(ApiError::bad_request(format!(
+                "error strict decoding YAML: error converting YAML to JSON: {problem}"
+            )));
+        }
+        (Some(problem), FieldValidation::Warn) => {
+            problem.lines().skip(1).for_each(|line| context.warnings.add(line.trim()));
+        }
+        _ => {}
     }
+    let kind = match value {
+        Value::Object(_) | Value::Null => return Ok(value),
+        Value::Array(_) => "array",
+        Value::String(_) => "string",
+        Value::Number(_) => "number",
+        Value::Bool(_) => "bool",
+    };
+    Err(refused(format!(
+        "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal {kind} into Go value of type map[string]interface {{}}"
+    )))
 }

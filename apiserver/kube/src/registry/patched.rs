@@ -18,7 +18,7 @@ use super::{Registry, Target};
 /// A parsed patch.
 pub(super) struct Patch {
     kind: PatchKind,
-    value: Value,
+    pub(super) value: Value,
     /// Messages about duplicate fields.
     problems: Vec<String>,
 }
@@ -41,7 +41,6 @@ impl Patch {
 impl Registry {
     /// Patches the old object and checks the result as if it were a request body.
     pub(super) fn patched(
-        &self,
         target: &Target,
         patch: &Patch,
         old: &Object,
@@ -72,7 +71,7 @@ impl Registry {
             }
             _ => {}
         }
-        Ok(self.completed(target, into_object(decoded.value)))
+        Ok(target.entry.completed(into_object(decoded.value)))
     }
 }
 

@@ -59,7 +59,7 @@ impl Registry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        self.modify_scale(target, &Edit::patch(kind, body)?, context).await
+        self.modify_scale(target, &Edit::patch(kind, body, context)?, context).await
     }
 
     async fn modify_scale(
@@ -88,7 +88,7 @@ impl Registry {
             object::map_mut(&mut old_scale, "spec").insert("replicas", UNSET.into());
         }
         ownership::copy_to_scale(old, &path, &mut old_scale);
-        let mut scale = self.edited(&of_scale, edit, &old_scale, context)?;
+        let mut scale = Registry::edited(&of_scale, edit, &old_scale, context)?;
         check_preconditions(target, &scale, old)?;
         if !edit.is_apply() {
             managed::track_update(

@@ -1,11 +1,12 @@
 //! One attempt to update an object or one of its subresources: strategy, admission, validation, write.
 
+use super::offload::is_large;
 use bytes::Bytes;
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::same_but_for_times;
 use mainstay_machinery::request::options::parse_version;
-use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_machinery::status::{ApiError, FieldError, quoted};
 use mainstay_machinery::{metadata, names, object, value};
 use mainstay_resources as resources;
 
@@ -61,17 +62,27 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<Option<Saved>, ApiError> {
         let entry = &target.entry;
-        let mut new = self.prepare(target, change, old, context)?;
+        let (Change::Untracked(new) | Change::Tracked(new)) = &change;
+        let prepared =
+            self.compute(target, context, is_large(new), [old], |target, context, [old]| {
+                Registry::prepare(target, change, old, context)
+            });
+        let mut new = prepared.await?;
         if self.mutate_update(target, &mut new, old, context).await? {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
             dedup_owners_after_admission(&mut new, context);
-            new = self.prepare(target, Change::Tracked(new), old, context)?;
+            new = Registry::prepare(target, Change::Tracked(new), old, context)?;
         }
         if target.subresource.is_empty() {
             self.prepare_allocations(entry, &mut new, Some(old)).await?;
         }
-        self.validate_update(target, &new, old, context)?;
+        let mut errors =
+            self.compute(target, context, false, [&new, old], Registry::validate_update).await;
+        errors = self.check_rules(target, &new, Some(old), errors, context).await;
+        if !errors.is_empty() {
+            return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
+        }
         let warnings = match target.subresource.as_str() {
             "" => super::strategy::warnings(entry, &new, Some(old)),
             "status" => super::strategy::status_warnings(entry, &new),
@@ -110,7 +121,6 @@ impl Registry {
 
     /// Builds the object to store, restoring the fields that the client cannot change.
     fn prepare(
-        &self,
         target: &Target,
         change: Change,
         old: &Object,
@@ -152,12 +162,10 @@ impl Registry {
     }
 
     fn validate_update(
-        &self,
         target: &Target,
-        new: &Object,
-        old: &Object,
-        context: &WriteContext,
-    ) -> Result<(), ApiError> {
+        _: &WriteContext,
+        [new, old]: [&Object; 2],
+    ) -> Vec<FieldError> {
         let entry = &target.entry;
         // kube-apiserver validates metadata twice: generically, and in the kind's own rules.
         let namespaced = entry.resource.namespaced;
@@ -174,7 +182,6 @@ impl Registry {
                 errors.extend((entry.strategy.validate_status_update)(new, old));
                 if let Some(custom) = &entry.custom {
                     errors.extend(custom.validate_status(new, old));
-                    custom.check_rules(new, Some(old), &mut errors, &context.warnings);
                 }
             }
             name @ ("ephemeralcontainers" | "finalize" | "resize") => {
@@ -193,14 +200,10 @@ impl Registry {
                 errors.extend(second);
                 if let Some(custom) = &entry.custom {
                     errors.extend(custom.validate(new, Some(old)));
-                    custom.check_rules(new, Some(old), &mut errors, &context.warnings);
                 }
             }
         }
-        if errors.is_empty() {
-            return Ok(());
-        }
-        Err(ApiError::invalid(entry.named_kind_of(new), object::name(new), &errors))
+        errors
     }
 }
 

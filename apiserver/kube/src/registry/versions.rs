@@ -2,6 +2,7 @@
 //! one. Later steps treat the result as the stored bytes.
 
 use bytes::Bytes;
+use mainstay_json::parser::glance_at_text;
 use mainstay_machinery::limits::CONVERSION_BYTES;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
@@ -54,6 +55,8 @@ impl Registry {
         entry: &Entry,
         mut stored: Stored,
     ) -> Result<Stored, ApiError> {
+        // An update moves a custom object to the storage version even if it changes nothing else.
+        stored.stale |= entry.custom.is_some() && is_in_other_version(entry, &stored.value);
         if entry.conversion().is_some() {
             self.bring_to_version(entry, vec![&mut stored.value]).await?;
         }
@@ -69,9 +72,9 @@ impl Registry {
         let object = object.clone();
         let object = match entry.conversion() {
             Some(conversion) => convert_one(self, conversion, object, stored_version).await?,
-            None => entry.to_stored(object),
+            None => object,
         };
-        Ok(value::encode(&object))
+        Ok(value::encode(&entry.to_stored(object)))
     }
 
     /// Converts an object between two versions of its resource.
@@ -86,6 +89,7 @@ impl Registry {
                 let converted = convert_one(self, conversion, object, &to.api_version).await?;
                 Ok(to.from_stored(converted))
             }
+            _ if from.custom.is_some() => Ok(to.from_stored(object)),
             _ => Ok(to.from_stored(from.to_stored(object))),
         }
     }
@@ -115,4 +119,10 @@ async fn convert_stored(
         *slot = value::encode(&object);
     }
     Ok(())
+}
+
+fn is_in_other_version(entry: &Entry, value: &[u8]) -> bool {
+    let text = glance_at_text(value, ["apiVersion"]);
+    let name = text.and_then(|text| text.strip_prefix(b"\"")?.strip_suffix(b"\""));
+    name.is_some_and(|name| name != entry.stored_api_version().as_bytes())
 }

@@ -215,6 +215,21 @@ impl Watch {
         }
     }
 
+    /// Whether the CRD's spec has changed, so that the client must resume with the new schema. If
+    /// the CRD is gone, the deletions of its objects are delivered first.
+    fn is_outdated(&self, happened: &Happened) -> bool {
+        let entry = &self.request.target.entry;
+        let Some(custom) = &entry.custom else { return false };
+        let row = &entry.resource;
+        match self.registry.catalog.find(&row.group, &row.version, &row.plural) {
+            Some(current) => !current
+                .custom
+                .as_ref()
+                .is_some_and(|current| current.schema.is_of_same_spec(&custom.schema)),
+            None => matches!(happened, Happened::TimePassed),
+        }
+    }
+
     /// The next bytes to send; `None` when the watch's time is over or the server stops.
     async fn next_bytes(&mut self) -> Result<Option<Bytes>, ApiError> {
         let mut out = BytesMut::new();
@@ -227,7 +242,11 @@ impl Watch {
             if now_ms >= self.deadline_ms {
                 return Ok(None);
             }
-            match self.wait(now_ms).await {
+            let happened = self.wait(now_ms).await;
+            if self.is_outdated(&happened) {
+                return Ok(None);
+            }
+            match happened {
                 Happened::Changes(Ok(mut batch)) => {
                     self.bring_to_version(&mut batch).await?;
                     self.write_changes(batch, &mut out)?;

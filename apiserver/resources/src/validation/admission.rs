@@ -57,7 +57,12 @@ fn webhook(hook: &FieldRef<'_>, errors: &mut Errors) {
     selectors::label_selector(&hook.child("namespaceSelector"), errors);
     selectors::label_selector(&hook.child("objectSelector"), errors);
     common::one_of_if_set(&hook.child("reinvocationPolicy"), &REINVOCATION_POLICIES, errors);
-    let client = hook.child("clientConfig");
+    client_config(&hook.child("clientConfig"), errors);
+    conditions(&hook.child("matchConditions"), &CelEnvironment::of_webhook(), errors);
+}
+
+/// Validates the address of an admission or conversion webhook.
+pub fn client_config(client: &FieldRef<'_>, errors: &mut Errors) {
     let (url, service) = (client.child("url"), client.child("service"));
     if url.is_set() == service.is_set() {
         errors.push(client.required("exactly one of url or service is required"));
@@ -66,7 +71,6 @@ fn webhook(hook: &FieldRef<'_>, errors: &mut Errors) {
     } else {
         webhook_service(&service, errors);
     }
-    conditions(&hook.child("matchConditions"), &CelEnvironment::of_webhook(), errors);
 }
 
 /// Validates the URL of a webhook.

@@ -3,6 +3,7 @@
 use mainstay_cel::{Budget, EvaluationError, Value, Variables, limits, value};
 use mainstay_json::Value as Json;
 use mainstay_machinery::status::FieldError;
+use std::cell::OnceCell;
 
 use super::correlation::{OldElements, Pair};
 use super::{Rule, Rules};
@@ -22,13 +23,49 @@ const NO_BUDGET: &str =
 
 /// Evaluates all rules against `new`, with `old` as the source of `oldSelf`.
 pub fn evaluate(rules: &Rules, schema: &Json, new: &Json, old: Option<&Json>) -> Outcome {
-    let budget = Budget::new(limits::COST_PER_OBJECT);
-    let mut evaluation = Evaluation { outcome: Outcome::default(), budget };
-    let change = Change { pair: old.map(|old| Pair { new, old, schema }), parent: None };
-    let position = Position { path: "", schema, new, old };
+    evaluate_at("", rules, schema, new, old, &mut Budget::new(limits::COST_PER_OBJECT))
+}
+
+/// Like [`evaluate`], for a value at `path`.
+pub(crate) fn evaluate_at(
+    path: &str,
+    rules: &Rules,
+    schema: &Json,
+    new: &Json,
+    old: Option<&Json>,
+    budget: &mut Budget,
+) -> Outcome {
+    let mut evaluation = Evaluation { outcome: Outcome::default(), budget: *budget };
+    let change = Change {
+        pair: old.map(|old| Pair { new, old, schema }),
+        verdict: &Verdict::default(),
+        is_correlated: true,
+    };
     // The reason for a stop is already in the outcome.
-    let _ = evaluation.value(rules, position, change);
+    let _ = evaluation.value(rules, Position { path, schema, new, old }, change);
+    *budget = evaluation.budget;
     evaluation.outcome
+}
+
+/// Evaluates the rules of a schema against its default, as an update and then as a create.
+pub(crate) fn evaluate_default(
+    schema: &Json,
+    is_resource: bool,
+    default: &Json,
+    path: &str,
+    budget: &mut Budget,
+) -> Vec<FieldError> {
+    let Some(rules) = super::rules_of_node(schema, is_resource) else { return Vec::new() };
+    let mut evaluation = Evaluation { outcome: Outcome::default(), budget: *budget };
+    for old in [Some(default), None] {
+        if evaluation.outcome.errors.is_empty() {
+            // Without a pair, nothing is ratcheted.
+            let change = Change { pair: None, verdict: &Verdict::default(), is_correlated: false };
+            let _ = evaluation.value(&rules, Position { path, schema, new: default, old }, change);
+        }
+    }
+    *budget = evaluation.budget;
+    evaluation.outcome.errors
 }
 
 /// Ends the evaluation of all remaining rules.
@@ -54,18 +91,27 @@ struct Position<'a> {
 #[derive(Clone, Copy)]
 struct Change<'a> {
     pair: Option<Pair<'a>>,
-    parent: Option<Pair<'a>>,
+    /// Caches the comparison of `pair`, which every item of a long list may ask for.
+    verdict: &'a Verdict,
+    /// Whether `pair` is the value's own.
+    is_correlated: bool,
 }
+
+type Verdict = OnceCell<bool>;
 
 impl<'a> Change<'a> {
     fn is_none(self) -> bool {
-        self.pair.or(self.parent).is_some_and(Pair::is_unchanged)
+        *self.verdict.get_or_init(|| self.pair.is_some_and(Pair::is_unchanged))
     }
 
-    fn below(self, next: impl FnOnce(Pair<'a>) -> Option<Pair<'a>>) -> Change<'a> {
-        match self.pair {
-            Some(pair) => Change { pair: next(pair), parent: Some(pair) },
-            None => self,
+    fn below(
+        self,
+        verdict: &'a Verdict,
+        next: impl FnOnce(Pair<'a>) -> Option<Pair<'a>>,
+    ) -> Change<'a> {
+        match self.pair.filter(|_| self.is_correlated).and_then(next) {
+            Some(pair) => Change { pair: Some(pair), verdict, is_correlated: true },
+            None => Change { is_correlated: false, ..self },
         }
     }
 }
@@ -89,7 +135,8 @@ impl Evaluation {
             Json::Object(new) => {
                 for (key, value) in new {
                     let old = position.old.and_then(|old| old.get(key));
-                    let change = change.below(|pair| pair.field(key));
+                    let verdict = Verdict::default();
+                    let change = change.below(&verdict, |pair| pair.field(key));
                     if let Some(rules) = &rules.elements {
                         let path = format!("{}[{key}]", position.path);
                         let schema = &position.schema["additionalProperties"];
@@ -117,7 +164,8 @@ impl Evaluation {
                 let old = OldElements::new(old, position.schema);
                 for (index, value) in new.iter().enumerate() {
                     let path = format!("{}[{index}]", position.path);
-                    let change = change.below(|pair| pair.element(index, &old));
+                    let verdict = Verdict::default();
+                    let change = change.below(&verdict, |pair| pair.element(index, &old));
                     let schema = &position.schema["items"];
                     let position = Position { path: &path, schema, new: value, old: old.of(value) };
                     self.value(rules, position, change)?;

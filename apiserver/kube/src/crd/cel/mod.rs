@@ -46,10 +46,14 @@ const ROOT_TYPE: &str = "selfType";
 
 /// Compiles all rules of a schema; `None` if it has none.
 pub(super) fn rules(schema: &Value) -> Option<Rules> {
+    rules_of_node(schema, true)
+}
+
+fn rules_of_node(schema: &Value, is_resource: bool) -> Option<Rules> {
     if !has_rules(schema) {
         return None;
     }
-    of_schema(schema, &Declared::from_schema(schema, ROOT_TYPE, true)?)
+    of_schema(schema, &Declared::from_schema(schema, ROOT_TYPE, is_resource)?)
 }
 
 fn has_rules(schema: &Value) -> bool {

@@ -3,27 +3,25 @@
 //! The v2 document covers all CRDs and takes seconds for a thousand of them, so it is built on
 //! another thread.
 
-use std::cell::{OnceCell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
-use std::sync::Arc;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use futures_util::future::{FutureExt as _, LocalBoxFuture, Shared};
-use mainstay_descriptions::field_description;
 use mainstay_engine::runtime::blocking;
-use mainstay_json::{Map, Value, json};
+use mainstay_json::{Map, Value};
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 
-use super::{Document, Form, META, OpenApi, document, hash_of_text, paths, schemas};
+use super::{Document, Form, OpenApi, custom_schema, document, hash_of_text, paths, schemas};
 use crate::aggregation::Remote;
-use crate::crd::schema::Packed;
+use crate::crd::schema::{CustomSchema, Packed};
 
 /// The documents of the custom resources of one generation. Each is made at its first use.
 #[derive(Debug, Default)]
 pub struct CustomOpenApi {
-    /// By path, such as `apis/example.com/v1` and `apis/example.com`.
-    entries: BTreeMap<String, Rc<Entry>>,
+    /// By path, such as `apis/example.com/v1`.
+    entries: BTreeMap<String, Arc<Entry>>,
     swagger: LazyDocument,
     swagger_protobuf: LazyDocument,
 }
@@ -42,12 +40,17 @@ impl std::fmt::Debug for LazyDocument {
 struct Entry {
     content: Content,
     hash: String,
-    document: OnceCell<Document>,
+    document: OnceLock<Document>,
+}
+
+impl Entry {
+    fn document(&self) -> &Document {
+        self.document.get_or_init(|| Document::json(&make(&self.content, false)))
+    }
 }
 
 #[derive(Debug, Clone)]
 enum Content {
-    Group(String),
     Version(Vec<CustomRow>),
     /// Another server's document.
     Remote(Arc<Value>),
@@ -57,7 +60,6 @@ impl Content {
     /// Whether both are built from the same allocations.
     fn is(&self, other: &Content) -> bool {
         match (self, other) {
-            (Content::Group(own), Content::Group(other)) => own == other,
             (Content::Version(own), Content::Version(other)) => {
                 let same = |(own, other): (&CustomRow, &CustomRow)| {
                     Arc::ptr_eq(&own.resource, &other.resource) && own.schema.is(&other.schema)
@@ -73,34 +75,56 @@ impl Content {
 struct CustomRow {
     resource: Arc<Resource>,
     schema: Packed,
+    list_kind: String,
+    preserves_unknown_fields: bool,
 }
 
 impl CustomOpenApi {
-    /// The documents of these resources and schemas, reusing unchanged ones.
+    /// Like [`updated`](Self::updated), for CRDs with the default list kind.
     pub fn after<'a>(
         &self,
         rows: impl Iterator<Item = (&'a Arc<Resource>, &'a Packed)>,
     ) -> CustomOpenApi {
+        self.with_rows(rows.map(|(resource, schema)| CustomRow {
+            resource: resource.clone(),
+            schema: schema.clone(),
+            list_kind: format!("{}List", resource.kind),
+            preserves_unknown_fields: false,
+        }))
+    }
+
+    /// The documents of these resources and schemas, reusing unchanged ones.
+    pub fn updated<'a>(
+        &self,
+        rows: impl Iterator<Item = (&'a Arc<Resource>, &'a CustomSchema)>,
+    ) -> CustomOpenApi {
+        self.with_rows(rows.map(|(resource, schema)| CustomRow {
+            resource: resource.clone(),
+            schema: schema.packed().clone(),
+            list_kind: schema.list_kind().to_owned(),
+            preserves_unknown_fields: schema.preserves_unknown_fields(),
+        }))
+    }
+
+    fn with_rows(&self, rows: impl Iterator<Item = CustomRow>) -> CustomOpenApi {
         let mut versions: BTreeMap<String, Vec<CustomRow>> = BTreeMap::new();
-        let mut groups = BTreeSet::new();
-        for (resource, schema) in rows {
-            groups.insert(resource.group.clone());
-            let path = format!("apis/{}/{}", resource.group, resource.version);
-            let row = CustomRow { resource: resource.clone(), schema: schema.clone() };
+        for row in rows {
+            let path = format!("apis/{}/{}", row.resource.group, row.resource.version);
             versions.entry(path).or_default().push(row);
         }
-        let mut entries = BTreeMap::new();
-        let mut add = |path: String, content: Content| {
+        let entry = |(path, rows): (String, Vec<CustomRow>)| {
+            let content = Content::Version(rows);
             let known = self.entries.get(&path).filter(|known| known.content.is(&content));
             let entry = known.cloned().unwrap_or_else(|| {
                 let hash = hash_of_text(&format!("{content:?}"));
-                Rc::new(Entry { content, hash, document: OnceCell::new() })
+                Arc::new(Entry { content, hash, document: OnceLock::new() })
             });
-            entries.insert(path, entry);
+            (path, entry)
         };
-        groups.into_iter().for_each(|group| add(format!("apis/{group}"), Content::Group(group)));
-        versions.into_iter().for_each(|(path, rows)| add(path, Content::Version(rows)));
-        CustomOpenApi { entries, ..CustomOpenApi::default() }
+        CustomOpenApi {
+            entries: versions.into_iter().map(entry).collect(),
+            ..CustomOpenApi::default()
+        }
     }
 
     /// Adds the documents of aggregated API servers.
@@ -112,8 +136,8 @@ impl CustomOpenApi {
             };
             let path = format!("apis/{}/{}", remote.group, remote.version);
             let content = Content::Remote(Arc::new(document));
-            let entry = Entry { content, hash, document: OnceCell::new() };
-            self.entries.insert(path, Rc::new(entry));
+            let entry = Entry { content, hash, document: OnceLock::new() };
+            self.entries.insert(path, Arc::new(entry));
         }
         self
     }
@@ -130,8 +154,15 @@ impl CustomOpenApi {
 
     /// The document of a path such as `apis/example.com/v1`.
     pub fn document(&self, path: &str) -> Option<&Document> {
-        let entry = self.entries.get(path.trim_matches('/'))?;
-        Some(entry.document.get_or_init(|| Document::json(&make(&entry.content, false))))
+        self.entries.get(path.trim_matches('/')).map(|entry| entry.document())
+    }
+
+    /// Builds the document of a path on another thread, unless it exists.
+    pub(crate) async fn build(&self, path: &str) {
+        let entry = self.entries.get(path.trim_matches('/'));
+        if let Some(entry) = entry.filter(|entry| entry.document.get().is_none()).cloned() {
+            blocking(move || entry.document().compressed().len()).await;
+        }
     }
 
     /// The document of OpenAPI v2, with the built-in types.
@@ -171,44 +202,32 @@ fn swagger(contents: &[Content], builtin: &OpenApi, form: Form) -> Document {
 
 fn make(content: &Content, for_v2: bool) -> Value {
     match content {
-        Content::Group(group) => {
-            let name = paths::group_name(group);
-            let get = paths::plain_get(
-                &format!("get{name}APIGroup"),
-                &paths::group_tag(&name),
-                Some(&format!("{META}.APIGroup")),
-            );
-            with_schemas(json!({format!("/apis/{group}/"): {"get": get}}), Map::new())
-        }
         Content::Version(rows) => version(rows, for_v2),
         Content::Remote(document) => Value::clone(document),
     }
 }
 
 fn version(rows: &[CustomRow], for_v2: bool) -> Value {
-    let Some(first) = rows.first() else { return document(json!({}), Map::new()) };
-    let (group, version) = (&first.resource.group, &first.resource.version);
-    let type_name = |kind: &GroupVersionKind| {
-        let own = rows.iter().any(|row| {
-            let row = &row.resource;
-            let is_list = kind.kind.strip_suffix("List") == Some(row.kind.as_str());
-            kind.group == row.group && (kind.kind == row.kind || is_list)
-        });
-        match own {
-            true => Some(type_name(group, version, &kind.kind)),
-            false => paths::builtin_type_name(Schema::builtin(), kind),
-        }
-    };
-    let resources: Vec<&Resource> = rows.iter().map(|row| row.resource.as_ref()).collect();
-    let paths = paths::of_group_version(&type_name, group, version, &resources);
-    let mut own = Map::new();
-    for row in rows {
-        let kind = row.resource.gvk();
-        let name = type_name(&kind).unwrap_or_default();
-        own.insert(format!("{name}List"), list_schema(&kind, &row.resource.plural, &name));
-        own.insert(name, object_schema(&kind, &row.schema.unpack(), for_v2));
+    let (mut all_paths, mut own) = (Map::new(), Map::new());
+    for CustomRow { resource, schema, list_kind, preserves_unknown_fields } in rows {
+        let name = |kind: &str| type_name(&resource.group, &resource.version, kind);
+        let name_of = |kind: &GroupVersionKind| match kind {
+            kind if kind.group != resource.group => {
+                paths::builtin_type_name(Schema::builtin(), kind)
+            }
+            kind if kind.kind == resource.kind => Some(name(&kind.kind)),
+            _ => Some(name(list_kind)),
+        };
+        all_paths.extend(paths::of_custom(&name_of, resource));
+        let schema =
+            if for_v2 && *preserves_unknown_fields { Value::Null } else { schema.unpack() };
+        own.insert(name(&resource.kind), custom_schema::object(resource, schema, for_v2));
+        own.insert(
+            name(list_kind),
+            custom_schema::list(resource, list_kind, &name(&resource.kind)),
+        );
     }
-    with_schemas(Value::Object(paths), own)
+    with_schemas(Value::Object(all_paths), own)
 }
 
 /// `com.example.stable.v1.CronTab`
@@ -227,89 +246,10 @@ fn with_schemas(paths: Value, own: Map) -> Value {
     document(paths, all)
 }
 
-/// The type that supplies the descriptions of `apiVersion`, `kind` and `metadata`.
-const ANY_OBJECT: &str = "io.k8s.api.core.v1.ConfigMap";
-
-fn described(mut schema: Value, field: &str) -> Value {
-    if let Some(text) = field_description(ANY_OBJECT, field) {
-        schema["description"] = text.into();
-    }
-    schema
-}
-
-/// The published schema of a kind: the CRD's schema plus type and object metadata.
-fn object_schema(kind: &GroupVersionKind, schema: &Value, for_v2: bool) -> Value {
-    let mut schema = match for_v2 {
-        true => without_what_v2_lacks(schema),
-        false => schema.clone(),
-    };
-    if !schema.is_object() {
-        schema = json!({});
-    }
-    if schema["properties"].is_object() {
-        for field in ["apiVersion", "kind"] {
-            schema["properties"][field] = described(json!({"type": "string"}), field);
-        }
-        let metadata = json!({"allOf": [schemas::reference(&format!("{META}.ObjectMeta"))]});
-        schema["properties"]["metadata"] = described(metadata, "metadata");
-    }
-    schema["x-kubernetes-group-version-kind"] = own_kind(kind, "");
-    schema
-}
-
-fn own_kind(kind: &GroupVersionKind, suffix: &str) -> Value {
-    let name = format!("{}{suffix}", kind.kind);
-    json!([{"group": kind.group, "version": kind.version, "kind": name}])
-}
-
-fn list_schema(kind: &GroupVersionKind, plural: &str, name: &str) -> Value {
-    let metadata = json!({"allOf": [schemas::reference(&format!("{META}.ListMeta"))]});
-    json!({
-        "type": "object",
-        "description": format!("{}List is a list of {}", kind.kind, kind.kind),
-        "required": ["items"],
-        "properties": {
-            "apiVersion": described(json!({"type": "string"}), "apiVersion"),
-            "kind": described(json!({"type": "string"}), "kind"),
-            "metadata": metadata,
-            "items": {
-                "type": "array", "description": format!("List of {plural}."),
-                "items": schemas::reference(name),
-            },
-        },
-        "x-kubernetes-group-version-kind": own_kind(kind, "List"),
-    })
-}
-
-/// Removes what OpenAPI v2 cannot express. Nullable and int-or-string values become untyped.
-fn without_what_v2_lacks(schema: &Value) -> Value {
-    const LACKING: [&str; 7] = ["oneOf", "anyOf", "allOf", "not", "nullable", "default", "example"];
-    let Value::Object(members) = schema else { return schema.clone() };
-    let is = |name: &str| members.get(name) == Some(&Value::Bool(true));
-    let is_any = is("nullable") || is("x-kubernetes-int-or-string");
-    let mut cached = Map::new();
-    for (key, value) in members {
-        let value = match key.as_str() {
-            key if LACKING.contains(&key) => continue,
-            "type" | "items" | "properties" | "additionalProperties" if is_any => continue,
-            "properties" => match value {
-                Value::Object(fields) => fields
-                    .iter()
-                    .map(|(name, field)| (name.clone(), without_what_v2_lacks(field)))
-                    .collect::<Map>()
-                    .into(),
-                other => other.clone(),
-            },
-            "items" | "additionalProperties" => without_what_v2_lacks(value),
-            _ => value.clone(),
-        };
-        cached.insert(key.clone(), value);
-    }
-    cached.into()
-}
-
 #[cfg(test)]
 mod tests {
+    use mainstay_json::json;
+
     use super::*;
 
     fn custom() -> CustomOpenApi {
@@ -328,7 +268,7 @@ mod tests {
     fn a_definition_becomes_a_document() {
         let custom = custom();
         let paths: Vec<String> = custom.hashes().into_iter().map(|(path, _)| path).collect();
-        assert_eq!(paths, ["apis/stable.example.com", "apis/stable.example.com/v1"]);
+        assert_eq!(paths, ["apis/stable.example.com/v1"]);
         let document = custom.document("apis/stable.example.com/v1").unwrap();
         let document: Value = serde_json::from_slice(&document.bytes).unwrap();
         let schemas = &document["components"]["schemas"];

@@ -2,7 +2,7 @@
 //! schema-aware clients request.
 
 use mainstay_json::Value;
-use mainstay_machinery::codec::protobuf::wire::{put_bytes, put_varint};
+use mainstay_machinery::codec::protobuf::wire::{put_bytes, put_double, put_varint};
 use mainstay_machinery::codec::yaml_text;
 
 /// The accepted media types. Responses use the second.
@@ -29,6 +29,11 @@ struct Message {
 enum Kind {
     Text,
     Flag,
+    Integer,
+    Double,
+    /// Any value, as YAML.
+    Any,
+    Anys,
     Texts,
     One(&'static Message),
     Many(&'static Message),
@@ -140,8 +145,23 @@ static SCHEMA: Message = Message {
     members: &[
         ("$ref", &[1], Kind::Text),
         ("format", &[2], Kind::Text),
+        ("title", &[3], Kind::Text),
         ("description", &[4], Kind::Text),
+        ("multipleOf", &[6], Kind::Double),
+        ("maximum", &[7], Kind::Double),
+        ("exclusiveMaximum", &[8], Kind::Flag),
+        ("minimum", &[9], Kind::Double),
+        ("exclusiveMinimum", &[10], Kind::Flag),
+        ("maxLength", &[11], Kind::Integer),
+        ("minLength", &[12], Kind::Integer),
+        ("pattern", &[13], Kind::Text),
+        ("maxItems", &[14], Kind::Integer),
+        ("minItems", &[15], Kind::Integer),
+        ("uniqueItems", &[16], Kind::Flag),
+        ("maxProperties", &[17], Kind::Integer),
+        ("minProperties", &[18], Kind::Integer),
         ("required", &[19], Kind::Texts),
+        ("enum", &[20], Kind::Anys),
         ("additionalProperties", &[21], Kind::SchemaOrFlag),
         ("type", &[22, 1], Kind::Text),
         ("items", &[23, 1], Kind::One(&SCHEMA)),
@@ -161,9 +181,7 @@ fn put_message(message: &Message, value: &Value, out: &mut Vec<u8>) {
     for (name, value) in members.iter().filter(|(name, _)| name.starts_with("x-")) {
         put_inside(&[message.extensions], out, |out| {
             put_bytes(out, NAME, name.as_bytes());
-            put_inside(&[VALUE], out, |out| {
-                put_bytes(out, YAML, yaml_text::write(value).as_bytes())
-            });
+            put_member(&Kind::Any, VALUE, value, out);
         });
     }
 }
@@ -195,6 +213,12 @@ fn put_member(kind: &Kind, number: u32, value: &Value, out: &mut Vec<u8>) {
     match kind {
         Kind::Text => put_bytes(out, number, value.as_str().unwrap_or("").as_bytes()),
         Kind::Flag => put_varint(out, number, value.as_bool().unwrap_or(false).into()),
+        Kind::Integer => put_varint(out, number, value.as_i64().unwrap_or(0).cast_unsigned()),
+        Kind::Double => put_double(out, number, value.as_f64().unwrap_or(0.0)),
+        Kind::Any => put_inside(&[number], out, |out| {
+            put_bytes(out, YAML, yaml_text::write(value).as_bytes())
+        }),
+        Kind::Anys => list().for_each(|one| put_member(&Kind::Any, number, one, out)),
         Kind::Texts => list().for_each(|text| put_member(&Kind::Text, number, text, out)),
         Kind::One(message) => put_inside(&[number], out, |out| put_message(message, value, out)),
         Kind::Many(message) => list().for_each(|one| {

@@ -3,6 +3,7 @@
 
 mod connect;
 mod custom;
+mod custom_schema;
 mod gnostic;
 mod paths;
 mod schemas;
@@ -10,6 +11,7 @@ mod schemas;
 mod tests;
 mod v2;
 
+use mainstay_engine::runtime::blocking;
 use std::collections::BTreeMap;
 use std::sync::{LazyLock, OnceLock};
 
@@ -126,6 +128,15 @@ impl OpenApi {
     pub fn document(&self, path: &str) -> Option<&Document> {
         let entry = self.entries.get(path.trim_matches('/'))?;
         Some(entry.document.get_or_init(|| Document::json(&self.make(&entry.content))))
+    }
+
+    /// Builds the document of a path on another thread, unless it exists.
+    pub(crate) async fn build(&'static self, path: &str) {
+        let entry = self.entries.get(path.trim_matches('/'));
+        if entry.is_some_and(|entry| entry.document.get().is_none()) {
+            let path = path.to_owned();
+            blocking(move || self.document(&path).map(Document::compressed)).await;
+        }
     }
 
     /// The hash of the document at this path.

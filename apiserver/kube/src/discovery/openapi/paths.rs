@@ -11,6 +11,9 @@ use super::{META, connect};
 
 pub(super) const RESPONSE_TYPES: [&str; 3] =
     ["application/json", "application/vnd.kubernetes.protobuf", "application/yaml"];
+const WATCH_TYPES: [&str; 2] = ["application/json", "application/vnd.kubernetes.protobuf"];
+const CUSTOM_RESPONSE_TYPES: [&str; 2] = ["application/json", "application/yaml"];
+/// Strategic merge patch is last.
 const PATCH_TYPES: [&str; 4] = [
     "application/apply-patch+yaml",
     "application/json-patch+json",
@@ -42,10 +45,11 @@ pub(super) fn referenced_types(value: &Value) -> BTreeSet<String> {
 
 /// A GET operation that returns this type, or an unspecified body.
 pub(super) fn plain_get(operation: &str, tag: &str, type_name: Option<&str>) -> Value {
+    let media_types = if tag == "version" { &RESPONSE_TYPES[..1] } else { &RESPONSE_TYPES };
     json!({
         "operationId": operation, "tags": [tag],
         "responses": {
-            "200": response("OK", type_name.map(reference).as_ref(), &RESPONSE_TYPES),
+            "200": response("OK", type_name.map(reference).as_ref(), media_types),
             "401": {"description": "Unauthorized"},
         },
     })
@@ -69,9 +73,18 @@ pub(super) fn of_group_version(
     paths
         .insert(format!("{root}/"), json!({"get": plain_get(&resources, &names.tag, Some(&list))}));
     for row in rows {
-        let writer = Writer { type_name, row, names: &names };
+        let writer = Writer { type_name, row, names: &names, is_custom: false };
         writer.add_to(&root, &mut paths);
     }
+    paths
+}
+
+/// The paths of one custom resource.
+pub(super) fn of_custom(type_name: TypeNames<'_>, row: &Resource) -> Map {
+    let mut paths = Map::new();
+    let writer =
+        Writer { type_name, row, names: &Names::of(&row.group, &row.version), is_custom: true };
+    writer.add_to(&format!("/apis/{}/{}", row.group, row.version), &mut paths);
     paths
 }
 
@@ -94,7 +107,7 @@ impl Names {
 /// `RbacAuthorization`
 pub(super) fn group_name(group: &str) -> String {
     let words = if group.is_empty() { "core" } else { group.trim_end_matches(".k8s.io") };
-    words.split('.').map(capital).collect()
+    words.split(['.', '-']).map(capital).collect()
 }
 
 /// `rbacAuthorization`
@@ -123,6 +136,8 @@ struct Writer<'a> {
     type_name: TypeNames<'a>,
     row: &'a Resource,
     names: &'a Names,
+    /// Custom resources have no protobuf form, strategic merge patch or `/watch/` paths.
+    is_custom: bool,
 }
 
 /// One operation of a path.
@@ -165,7 +180,7 @@ impl Writer<'_> {
                 format!("list{}{}ForAllNamespaces", self.names.operation, row.kind).into();
             add(format!("{root}/{}", row.plural), json!({"get": list}));
         }
-        if self.has("watch") {
+        if self.has("watch") && !self.is_custom {
             self.add_watches(watch_paths(root, row), &mut add);
         }
         add(item.clone(), self.item());
@@ -236,7 +251,7 @@ impl Writer<'_> {
                 kind: &kind,
                 parameters: &[DELETE_PARAMETERS, LIST_PARAMETERS].concat(),
                 response: Some(reference(&format!("{META}.Status"))),
-                body: Some(delete_body()),
+                body: (!self.is_custom).then(delete_body),
                 statuses: READ,
             });
         }
@@ -297,7 +312,8 @@ impl Writer<'_> {
         }
         if has("patch") {
             let parameters = [WRITE_PARAMETERS, &["force"]].concat();
-            let body = Some(patch_body());
+            let body =
+                Some(patch_body(&PATCH_TYPES[..PATCH_TYPES.len() - usize::from(self.is_custom)]));
             operations["patch"] = operation("patch", "patch", &parameters, body, UPDATED);
         }
         operations
@@ -344,10 +360,17 @@ impl Writer<'_> {
             self.names.operation, self.row.kind, operation.suffix
         );
         let mut responses = json!({"401": {"description": "Unauthorized"}});
+        let media_types: &[&str] = match operation.verb {
+            _ if self.is_custom => &CUSTOM_RESPONSE_TYPES,
+            "watch" => &WATCH_TYPES,
+            _ => &RESPONSE_TYPES,
+        };
         for (status, text) in operation.statuses {
-            responses[status] = response(text, operation.response.as_ref(), &RESPONSE_TYPES);
+            responses[status] = response(text, operation.response.as_ref(), media_types);
         }
-        let GroupVersionKind { group, version, kind } = operation.kind;
+        let own_kind = self.row.gvk();
+        let GroupVersionKind { group, version, kind } =
+            if self.is_custom { &own_kind } else { operation.kind };
         let mut value = json!({
             "operationId": name,
             "tags": [self.names.tag],
@@ -358,7 +381,12 @@ impl Writer<'_> {
         if !operation.parameters.is_empty() {
             value["parameters"] = operation.parameters.iter().map(|name| query(name)).collect();
         }
-        if let Some(body) = operation.body {
+        if let Some(mut body) = operation.body {
+            if self.is_custom && body["content"].get("*/*").is_some() {
+                let content = CUSTOM_RESPONSE_TYPES
+                    .map(|media| (media.to_owned(), body["content"]["*/*"].clone()));
+                body["content"] = Value::Object(content.into_iter().collect());
+            }
             value["requestBody"] = body;
         }
         value
@@ -396,10 +424,10 @@ fn delete_body() -> Value {
     json!({"content": {"*/*": {"schema": reference(&format!("{META}.DeleteOptions"))}}})
 }
 
-fn patch_body() -> Value {
+fn patch_body(media_types: &[&str]) -> Value {
     let schema = reference(&format!("{META}.Patch"));
-    let content = PATCH_TYPES.map(|media| (media.to_owned(), json!({"schema": schema})));
-    json!({"content": Value::Object(content.into_iter().collect()), "required": true})
+    let content = media_types.iter().map(|media| ((*media).to_owned(), json!({"schema": schema})));
+    json!({"content": Value::Object(content.collect()), "required": true})
 }
 
 /// The parameters that are parts of the path, and those that all operations of the path have.

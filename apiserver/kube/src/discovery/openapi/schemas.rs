@@ -1,5 +1,6 @@
 //! The `components.schemas` of a document: types of the table as OpenAPI schemas.
 
+use mainstay_machinery::schema::published;
 use std::collections::BTreeSet;
 
 use mainstay_descriptions::{Descriptions, descriptions};
@@ -94,6 +95,16 @@ fn property(schema: &Schema, owner: &TypeDef, field: &Field) -> Value {
             around["default"] = json!({});
         }
         value = around;
+    }
+    if let Some(default) = published::default_of(owner, field) {
+        value["default"] = default;
+    }
+    if let Some(allowed) = published::enum_of(owner, field) {
+        match field.kind {
+            FieldKind::List(..) => value["items"]["enum"] = allowed,
+            FieldKind::Map { .. } => value["additionalProperties"]["enum"] = allowed,
+            _ => value["enum"] = allowed,
+        }
     }
     if let FieldKind::List(list, _) = &field.kind {
         let (word, keys) = match list {

@@ -98,8 +98,8 @@ fn leaf(name: &str) -> Option<Value> {
 fn schema(value: Value) -> Value {
     match value {
         Value::Object(mut map) => {
+            map.remove("default");
             if let Some(Value::Array(all)) = map.remove("allOf") {
-                map.remove("default");
                 for part in all {
                     if let Value::Object(part) = part {
                         map.extend(part);
@@ -116,7 +116,8 @@ fn schema(value: Value) -> Value {
                     let fields = fields.into_iter().map(|(name, field)| (name, schema(field)));
                     (key, Value::Object(fields.collect()))
                 }
-                value => (key, schema(value)),
+                value if key == "items" || key == "additionalProperties" => (key, schema(value)),
+                value => (key, value),
             });
             Value::Object(converted.collect())
         }

@@ -1,0 +1,45 @@
+//! Conversion of custom objects between their stored and their served form.
+//!
+//! Defaults come from the schema of the version that an object is stored in. Pruning applies on
+//! both sides of a conversion.
+
+use mainstay_json::Value;
+use mainstay_machinery::object::{self, Object};
+
+use super::{CustomType, defaults, prune};
+
+impl CustomType {
+    /// Converts a stored object to this version, whose name is `api_version`.
+    pub(crate) fn read_stored(&self, object: &mut Object, api_version: &str) {
+        let stored = self.schema.value_of(object::text(object, "apiVersion"));
+        let schema = stored.unwrap_or_else(|| self.schema.value());
+        self.prune(object, schema);
+        defaults::apply_to_fields(object, schema);
+        if !std::ptr::eq(schema, self.schema.value()) {
+            self.prune(object, self.schema.value());
+        }
+        object.insert("apiVersion", api_version.into());
+    }
+
+    /// Converts an object of any version to the storage version, whose name is `api_version`.
+    pub(crate) fn write_stored(&self, object: &mut Object, api_version: &str) {
+        if let Some(schema) = self.schema.value_of(api_version) {
+            self.prune(object, schema);
+        }
+        object.insert("apiVersion", api_version.into());
+    }
+
+    /// Whether bytes that are stored in this version equal what [`read_stored`] makes of them.
+    ///
+    /// [`read_stored`]: Self::read_stored
+    pub(crate) fn is_served_as_stored(&self) -> bool {
+        !self.has_defaults && !self.schema.has_changed()
+    }
+
+    fn prune(&self, object: &mut Object, schema: &Value) {
+        if !self.schema.preserves_unknown_fields() {
+            prune::prune_root(object, schema, &mut Vec::new());
+            defaults::drop_null_fields(object, schema);
+        }
+    }
+}
