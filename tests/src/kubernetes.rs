@@ -78,20 +78,49 @@ impl Api {
     #[track_caller]
     pub fn call(&self, method: &str, path: &str, content_type: &str, body: &Value) -> Reply {
         let body = if body.is_null() { String::new() } else { body.to_string() };
+        self.send(method, path, [content_type, "application/json"], &body)
+    }
+
+    /// Sends any text, with these values of `Content-Type` and `Accept`.
+    #[track_caller]
+    pub fn send(
+        &self,
+        method: &str,
+        path: &str,
+        [content_type, accept]: [&str; 2],
+        body: &str,
+    ) -> Reply {
+        read_reply(&self.exchange(method, path, [content_type, accept], body))
+    }
+
+    /// The whole response to a GET, with its head.
+    #[track_caller]
+    pub fn text(&self, path: &str) -> String {
+        String::from_utf8_lossy(&self.exchange("GET", path, ["", "*/*"], "")).into_owned()
+    }
+
+    #[track_caller]
+    fn exchange(
+        &self,
+        method: &str,
+        path: &str,
+        [content_type, accept]: [&str; 2],
+        body: &str,
+    ) -> Vec<u8> {
         let versions = rustls::ALL_VERSIONS;
         let stream = tls::connect(&self.address, &self.authority, Some(&self.identity), versions);
         let mut stream = stream.expect("a connection");
         let length = body.len();
         let request = format!(
             "{method} {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\naccept: \
-             application/json\r\nuser-agent: test\r\ncontent-type: {content_type}\r\n\
+             {accept}\r\nuser-agent: test\r\ncontent-type: {content_type}\r\n\
              content-length: {length}\r\n\r\n{body}"
         );
         stream.write_all(request.as_bytes()).expect("sent");
         let mut response = Vec::new();
         // Not every server sends a TLS close_notify.
         let _ended = stream.read_to_end(&mut response);
-        read_reply(&response)
+        response
     }
 
     /// Repeats a request until its reply satisfies `condition`.

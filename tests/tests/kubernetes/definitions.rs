@@ -1,0 +1,181 @@
+//! CRDs that change or are expensive, and server-side apply on create.
+
+use std::thread;
+use std::time::{Duration, Instant};
+
+use mainstay_tests::kube::TestServer;
+use mainstay_tests::kubernetes::Api;
+use mainstay_tests::process::{Directory, Mainstay};
+use serde_json::{Value, json};
+
+use crate::custom_resources::{APPLY, DEFINITIONS};
+
+const THINGS: &str = "/apis/example.com/v1/things";
+
+pub(crate) fn version(name: &str, storage: bool, spec: &Value) -> Value {
+    let schema = json!({"type": "object", "properties": {"spec": spec}});
+    json!({"name": name, "served": true, "storage": storage, "schema": {"openAPIV3Schema": schema}})
+}
+
+/// Creates or changes the CRD of things, and waits until a server with one core serves it.
+pub(crate) fn define(api: &Api, versions: &[Value]) {
+    let index = |api: &Api| api.get("/openapi/v3");
+    let before = index(api).body;
+    let definition = json!({
+        "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+        "metadata": {"name": "things.example.com"},
+        "spec": {"group": "example.com", "scope": "Cluster", "versions": versions,
+            "names": {"plural": "things", "kind": "Thing"}},
+    });
+    let reply = api.call(
+        "PATCH",
+        &format!("{DEFINITIONS}/things.example.com?fieldManager=m"),
+        APPLY,
+        &definition,
+    );
+    assert!(reply.status < 300, "{}", reply.message());
+    api.until(|reply| reply.body != before, index);
+}
+
+fn thing(name: &str, spec: &Value) -> Value {
+    json!({"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"name": name}, "spec": spec})
+}
+
+fn start(directory: &Directory) -> (Mainstay, Api) {
+    (Mainstay::serve(directory.path(), &["--cores=1"]), Api::new(directory.path()))
+}
+
+#[test]
+fn an_update_without_changes_moves_an_object_to_the_storage_version() {
+    let (directory, spec) = (Directory::new(), json!({"type": "string"}));
+    let (_server, api) = start(&directory);
+    define(&api, &[version("v1", true, &spec), version("v2", false, &spec)]);
+    let created = api.post(THINGS, &thing("a", &json!("x"))).body;
+    define(&api, &[version("v1", false, &spec), version("v2", true, &spec)]);
+    let patch = || api.merge("/apis/example.com/v2/things/a", &json!({})).body;
+    let (first, second) = (patch(), patch());
+    assert_eq!(first["apiVersion"], "example.com/v2", "{first}");
+    assert_ne!(first["metadata"]["resourceVersion"], created["metadata"]["resourceVersion"]);
+    assert_eq!(first, second);
+}
+
+#[test]
+fn a_watch_ends_instead_of_using_an_outdated_schema() {
+    let directory = Directory::new();
+    let (_server, api) = start(&directory);
+    define(&api, &[version("v1", true, &json!({"type": "string"}))]);
+    let watches = |reply: &str| {
+        reply.lines().any(|line| {
+            line.starts_with("apiserver_longrunning_requests")
+                && line.contains("things")
+                && line.ends_with(" 1")
+        })
+    };
+    thread::scope(|scope| {
+        let begun = Instant::now();
+        let watch = scope.spawn(|| api.get(&format!("{THINGS}?watch=1&timeoutSeconds=60")));
+        api.until(|_| watches(&api.text("/metrics")), |api| api.get("/livez"));
+        define(&api, &[version("v1", true, &json!({"type": "integer"}))]);
+        assert_eq!(api.post(THINGS, &thing("a", &json!(1))).status, 201);
+        assert_eq!(watch.join().unwrap().body, Value::Null, "no event");
+        assert!(begun.elapsed() < Duration::from_secs(60));
+    });
+}
+
+#[test]
+fn deleting_a_definition_deletes_objects_that_are_not_served() {
+    let (directory, spec) = (Directory::new(), json!({"type": "string"}));
+    let (_server, api) = start(&directory);
+    let mut only = version("v1", true, &spec);
+    define(&api, &[only.clone()]);
+    assert_eq!(api.post(THINGS, &thing("a", &json!("x"))).status, 201);
+    only["served"] = false.into();
+    define(&api, &[only]);
+    let path = format!("{DEFINITIONS}/things.example.com");
+    api.delete(&path);
+    api.until(|reply| reply.status == 404, |api| api.get(&path));
+    define(&api, &[version("v1", true, &spec)]);
+    assert_eq!(api.get(THINGS).body["items"], json!([]));
+}
+
+#[test]
+fn expensive_objects_do_not_stall_other_clients() {
+    let directory = Directory::new();
+    let (_server, api) = start(&directory);
+    let rule = |limit| json!({"rule": format!("self.all(a, self.all(b, a + b > -{limit}))")});
+    let properties = json!({
+        "set": {"type": "array", "x-kubernetes-list-type": "set", "maxItems": 40_000,
+            "items": {"type": "string", "maxLength": 8},
+            "x-kubernetes-validations": [{"rule": "self + self == self"}]},
+        "numbers": {"type": "array", "maxItems": 300, "items": {"type": "integer"},
+            "x-kubernetes-validations": (1..=5).map(rule).collect::<Value>()},
+    });
+    define(&api, &[version("v1", true, &json!({"type": "object", "properties": properties}))]);
+    // Compiles the schema, which always happens on another thread.
+    assert_eq!(api.post(THINGS, &thing("small", &json!({}))).status, 201);
+    let set: Vec<String> = (0..40_000).map(|number| format!("s{number}")).collect();
+    for (name, spec) in [("set", json!({"set": set})), ("rules", json!({"numbers": vec![1; 300]}))]
+    {
+        let (path, object) =
+            (format!("{THINGS}/{name}?fieldManager=m&dryRun=All"), thing(name, &spec));
+        thread::scope(|scope| {
+            let (begun, mut longest) = (Instant::now(), Duration::ZERO);
+            let write = scope.spawn(|| api.call("PATCH", &path, APPLY, &object));
+            while !write.is_finished() {
+                let sent = Instant::now();
+                assert_eq!(api.get("/livez/ping").status, 200);
+                longest = longest.max(sent.elapsed());
+                thread::sleep(Duration::from_millis(10));
+            }
+            let total = begun.elapsed();
+            let reply = write.join().unwrap();
+            assert_eq!(reply.status, 201, "{}", reply.message());
+            let allowed = (total / 2).max(Duration::from_millis(500));
+            assert!(longest < allowed, "{name}: a ping took {longest:?} of {total:?}");
+        });
+    }
+}
+
+#[test]
+fn creating_by_apply_or_put_needs_the_verb_create() {
+    let server = TestServer::open(&["--authorization-mode=RBAC"]);
+    let rules = json!([{"apiGroups": ["coordination.k8s.io"], "resources": ["leases"], "verbs": ["get", "patch", "update"]}]);
+    server.allow("editor", "default", rules);
+    let (editor, leases) =
+        (server.user("editor", &[]), "/apis/coordination.k8s.io/v1/namespaces/default/leases");
+    let lease =
+        json!({"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "a"}});
+    let (path, body) = (format!("{leases}/a?fieldManager=m"), lease.to_string());
+    let applier = editor.clone().saying("Content-Type", APPLY);
+    let begun = Instant::now();
+    while server.get(&editor, &path).code != 404 {
+        assert!(begun.elapsed() < Duration::from_secs(30), "the role has no effect");
+    }
+    assert_eq!(server.ask(&applier, "PATCH", &path, &body).code, 403);
+    assert_eq!(server.ask(&editor, "PUT", &path, &body).code, 403);
+    server.create(leases, lease);
+    assert_eq!(server.ask(&applier, "PATCH", &path, &body).code, 200);
+}
+
+#[test]
+fn malformed_patches_are_client_errors() {
+    let directory = Directory::new();
+    let (_server, api) = start(&directory);
+    let path = "/api/v1/namespaces/default/secrets/a?fieldManager=m";
+    let head = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n";
+    for (content_type, body, expected) in [
+        (APPLY, "apiVersion: v1\nkind: Secret\n".to_owned(), 400),
+        (APPLY, format!("{head}stringData: {{a: !custom 1, b: !!binary aGk=}}"), 201),
+        (APPLY, format!("{head}stringData: {{a: !!int x}}"), 400),
+        (APPLY, format!("{head}data: {{a: '*'}}"), 400),
+        (APPLY, "[]".to_owned(), 400),
+        (
+            "application/strategic-merge-patch+json",
+            r#"{"data":{"$patch":"bogus"}}"#.to_owned(),
+            400,
+        ),
+    ] {
+        let reply = api.send("PATCH", path, [content_type, "application/json"], &body);
+        assert_eq!(reply.status, expected, "{body}: {}", reply.message());
+    }
+}
