@@ -171,7 +171,7 @@ fn owner_references(references: Option<&Value>) -> Vec<FieldError> {
                 errors.push(FieldError::invalid(field, "", "must not be empty"));
             }
         }
-        if text("kind") == "Event" && (group.is_empty() || group == "events.k8s.io") {
+        if text("kind") == "Event" && group.is_empty() && version == "v1" {
             let reason = format!("{group}/{version}, Kind=Event is disallowed from being an owner");
             let formatted = owner_text(reference);
             errors.push(FieldError::invalid_raw(FIELD, &formatted, reason));
@@ -229,8 +229,8 @@ pub fn dedup_owner_references(object: &mut Object) -> Vec<String> {
     repeated
 }
 
-/// Fields of metadata that only the server may change.
-const SERVER_OWNED: [&str; 2] = ["deletionTimestamp", "deletionGracePeriodSeconds"];
+/// Timestamps that an update cannot change once the server has set them, whatever it sends.
+const SERVER_OWNED: [&str; 2] = ["creationTimestamp", "deletionTimestamp"];
 
 /// Copies the server-owned fields from the old object before validation.
 pub fn carry_over(new: &mut Object, old: &Object) {
@@ -238,9 +238,11 @@ pub fn carry_over(new: &mut Object, old: &Object) {
     let old = object::metadata(old).unwrap_or(&empty);
     let new = object::metadata_mut(new);
     for name in SERVER_OWNED {
-        object::copy_field(old, new, name);
+        if old.get(name).is_some_and(|time| !time.is_null()) {
+            object::copy_field(old, new, name);
+        }
     }
-    for name in ["creationTimestamp", "uid", "namespace"] {
+    for name in ["deletionGracePeriodSeconds", "uid", "namespace"] {
         if new.get(name).is_none_or(|value| value.is_null() || value.as_str() == Some("")) {
             object::copy_field(old, new, name);
         }
@@ -269,7 +271,14 @@ pub fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
             errors.push(FieldError::forbidden("metadata.finalizers", reason));
         }
     }
-    for name in ["name", "namespace", "uid", "creationTimestamp"] {
+    for name in [
+        "name",
+        "namespace",
+        "uid",
+        "creationTimestamp",
+        "deletionTimestamp",
+        "deletionGracePeriodSeconds",
+    ] {
         let (now, before) = (new.get(name), old.get(name));
         if !object::same(now, before) {
             let value = now.cloned().unwrap_or(Value::from(""));
@@ -359,5 +368,23 @@ mod tests {
         );
         object::metadata_mut(&mut new).insert("uid", "2".into());
         assert_eq!(validate_update(&new, &old).len(), 2);
+    }
+
+    #[test]
+    fn an_update_ignores_a_sent_creation_time_and_cannot_start_a_deletion() {
+        let with = |metadata: Value| object::into_object(json!({"metadata": metadata}));
+        let old = with(json!({"creationTimestamp": "a"}));
+        for (sent, expected) in [
+            (json!({"creationTimestamp": "b"}), &[][..]),
+            (json!({"deletionTimestamp": "b"}), &["metadata.deletionTimestamp"]),
+            (json!({"deletionGracePeriodSeconds": 1}), &["metadata.deletionGracePeriodSeconds"]),
+        ] {
+            let mut new = with(sent);
+            carry_over(&mut new, &old);
+            assert_eq!(new["metadata"]["creationTimestamp"], "a");
+            let fields: Vec<String> =
+                validate_update(&new, &old).into_iter().map(|error| error.field).collect();
+            assert_eq!(fields, expected);
+        }
     }
 }

@@ -131,6 +131,7 @@ fn written_when_absent(schema: &Schema, field: &Field) -> Value {
         | FieldKind::Int32
         | FieldKind::Int64
         | FieldKind::Double
+        | FieldKind::Quantity
             if !field.by_value =>
         {
             Value::Null
