@@ -35,7 +35,15 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         },
         "daemonsets" => Strategy {
             defaults: default_daemon_set,
+            prepare_create: |set| {
+                disabled::drop_from_template(set, &TEMPLATE);
+                let generation = template_generation(set).max(1);
+                set_template_generation(set, generation);
+            },
             prepare_update: update_template_generation,
+            prepare_status_update: |new, old| {
+                set_template_generation(new, template_generation(old))
+            },
             ..workload
         },
         _ => Strategy::default(),
@@ -125,21 +133,25 @@ fn default_daemon_set(object: &mut Object) {
     }
     default_template(spec);
     let annotations = object::map_mut(object::metadata_mut(object), "annotations");
-    object::default(annotations, TEMPLATE_GENERATION, "1");
+    object::default(annotations, TEMPLATE_GENERATION, "0");
 }
 
 const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
 
+fn template_generation(set: &Object) -> i64 {
+    object::text_at(set, &["metadata", "annotations", TEMPLATE_GENERATION]).parse().unwrap_or(1)
+}
+
+fn set_template_generation(set: &mut Object, generation: i64) {
+    let annotations = object::map_mut(object::metadata_mut(set), "annotations");
+    annotations.insert(TEMPLATE_GENERATION, generation.to_string().into());
+}
+
 /// Increments the template generation annotation when the template changes.
 fn update_template_generation(new: &mut Object, old: &Object) {
     disabled::drop_from_template(new, &TEMPLATE);
-    let path = ["metadata", "annotations", TEMPLATE_GENERATION];
-    let before: i64 = object::text_at(old, &path).parse().unwrap_or(1);
-    let template = ["spec", "template"];
-    let changed = !object::same(object::at(new, &template), object::at(old, &template));
-    let annotations = object::map_mut(object::metadata_mut(new), "annotations");
-    let count = before + i64::from(changed);
-    annotations.insert(TEMPLATE_GENERATION, count.to_string().into());
+    let changed = !object::same(object::at(new, &TEMPLATE), object::at(old, &TEMPLATE));
+    set_template_generation(new, template_generation(old).saturating_add(changed.into()));
 }
 
 #[cfg(test)]

@@ -25,6 +25,11 @@ pub(super) fn default(autoscaler: &mut Object) {
         if others.as_array().is_none_or(Vec::is_empty) {
             object::default(object::map_mut(autoscaler, "spec"), PERCENTAGE, DEFAULT_PERCENTAGE);
         }
+        // Every read reports the current utilization in an annotation, too.
+        if object::at(autoscaler, &["status", CURRENT_PERCENTAGE]).is_some_and(Value::is_number) {
+            to_v2(autoscaler);
+            to_v1(autoscaler);
+        }
         return;
     }
     drop_round_trip_annotations(autoscaler);

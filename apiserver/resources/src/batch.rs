@@ -17,6 +17,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
                 disabled::drop_from_template(job, &JOB_TEMPLATE);
             },
             prepare_update: |new, _| disabled::drop_from_template(new, &JOB_TEMPLATE),
+            prepare_status_update: |new, _| default_labels(new),
             orphans_by_default: true,
             ..base
         },
@@ -34,7 +35,6 @@ const JOB_TEMPLATE: [&str; 2] = ["spec", "template"];
 const CRON_JOB_TEMPLATE: [&str; 4] = ["spec", "jobTemplate", "spec", "template"];
 
 fn default_job(job: &mut Object) {
-    let labels = object::at(job, &["spec", "template", "metadata", "labels"]).cloned();
     let spec = object::map_mut(job, "spec");
     if object::same(spec.get("completions"), None) && object::same(spec.get("parallelism"), None) {
         spec.insert("completions", 1.into());
@@ -50,6 +50,12 @@ fn default_job(job: &mut Object) {
     object::default(spec, "podReplacementPolicy", replacement);
     default_failure_policy(spec);
     default_pod_template(object::map_mut(spec, "template"));
+    default_labels(job);
+}
+
+/// A Job or ReplicationController without labels has those of its template.
+pub(super) fn default_labels(job: &mut Object) {
+    let labels = object::at(job, &["spec", "template", "metadata", "labels"]).cloned();
     let metadata = object::metadata_mut(job);
     if object::map(metadata, "labels").is_none_or(Object::is_empty)
         && let Some(labels) = labels

@@ -1,26 +1,23 @@
 //! Which conditions of a CertificateSigningRequest each subresource may change.
 
-use mainstay_json::{Value, json};
+use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::status::FieldError;
 
-/// The conditions set through `/approval`. All others are set through `/status`.
+/// The conditions set through `/approval`.
 const APPROVAL_CONDITIONS: [&str; 2] = ["Approved", "Denied"];
+const CONDITIONS: [&str; 2] = ["status", "conditions"];
 
 /// Whether the resource is `certificatesigningrequests`.
 pub fn are_of(resource: &Resource) -> bool {
     resource.group == "certificates.k8s.io" && resource.plural == "certificatesigningrequests"
 }
 
-fn is_approval_condition(condition: &Value) -> bool {
-    condition["type"].as_str().is_some_and(|kind| APPROVAL_CONDITIONS.contains(&kind))
-}
-
-/// Prepares an update through `/approval`, which changes only the approval conditions.
+/// Prepares an update through `/approval`, which changes only the conditions.
 pub fn approve(new: &mut Object, old: &Object, now: &str) {
-    merge_conditions(new, old, now, is_approval_condition);
+    stamp_conditions(new, old, now);
     let mut status = object::map(old, "status").cloned().unwrap_or_default();
     let own = object::map(new, "status").cloned().unwrap_or_default();
     object::copy_field(&own, &mut status, "conditions");
@@ -29,96 +26,97 @@ pub fn approve(new: &mut Object, old: &Object, now: &str) {
     }
 }
 
-/// Prepares an update through `/status`, which preserves the approval conditions.
+/// Prepares an update through `/status`, which cannot modify the approval conditions. Validation refuses an update
+/// that adds or removes one.
 pub fn set_status(new: &mut Object, old: &Object, now: &str) {
-    merge_conditions(new, old, now, |condition| !is_approval_condition(condition));
+    for kind in APPROVAL_CONDITIONS {
+        let stored: Vec<&Value> =
+            object::list_at(old, &CONDITIONS).iter().filter(|one| one["type"] == kind).collect();
+        let sent: Vec<&mut Value> = conditions_mut(new).filter(|one| one["type"] == kind).collect();
+        if sent.len() == stored.len() {
+            sent.into_iter().zip(stored).for_each(|(sent, stored)| *sent = stored.clone());
+        }
+    }
+    stamp_conditions(new, old, now);
 }
 
-/// Takes the conditions that may change from the new object and the others from the old one, and
-/// fills in missing timestamps.
-fn merge_conditions(new: &mut Object, old: &Object, now: &str, may_change: fn(&Value) -> bool) {
-    let before = object::list_at(old, &["status", "conditions"]);
-    let wanted = object::list_at(new, &["status", "conditions"]);
-    let mut conditions: Vec<Value> =
-        before.iter().filter(|condition| !may_change(condition)).cloned().collect();
-    for condition in wanted.iter().filter(|condition| may_change(condition)) {
-        let mut condition = condition.clone();
-        let known = before
-            .iter()
-            .find(|old| old["type"] == condition["type"] && old["status"] == condition["status"]);
+/// Fills in the missing timestamps of the conditions.
+fn stamp_conditions(new: &mut Object, old: &Object, now: &str) {
+    let previous = object::list_at(old, &CONDITIONS);
+    for condition in conditions_mut(new) {
         if condition["lastUpdateTime"].is_null() {
             condition["lastUpdateTime"] = now.into();
         }
         if condition["lastTransitionTime"].is_null() {
-            condition["lastTransitionTime"] = match known {
-                Some(known) => known["lastTransitionTime"].clone(),
-                None => now.into(),
-            };
+            let same = previous.iter().find(|one| {
+                one["type"] == condition["type"] && one["status"] == condition["status"]
+            });
+            let time =
+                same.map(|one| one["lastTransitionTime"].clone()).filter(|time| !time.is_null());
+            condition["lastTransitionTime"] = time.unwrap_or_else(|| now.into());
         }
-        conditions.push(condition);
-    }
-    let status = object::map_mut(new, "status");
-    match conditions.is_empty() {
-        true => drop(status.remove("conditions")),
-        false => drop(status.insert("conditions", json!(conditions))),
     }
 }
 
-/// Validates the conditions.
+fn conditions_mut(request: &mut Object) -> impl Iterator<Item = &mut Value> {
+    let conditions = request.get_mut("status").and_then(|status| status.get_mut("conditions"));
+    conditions.and_then(Value::as_array_mut).into_iter().flatten().filter(|one| one.is_object())
+}
+
+/// Validates the conditions, without regard to the stored ones.
 pub fn check(object: &Object) -> Vec<FieldError> {
-    let mut errors = Vec::new();
-    let conditions = object::list_at(object, &["status", "conditions"]);
-    for (index, condition) in conditions.iter().enumerate() {
-        let text = |name: &str| condition[name].as_str().unwrap_or("");
-        let field = |name: &str| format!("status.conditions[{index}].{name}");
-        let is_final = matches!(text("type"), "Approved" | "Denied" | "Failed");
-        if text("type").is_empty() {
-            errors.push(FieldError::required(field("type"), ""));
-        }
-        if is_final && text("status") != "True" {
-            errors.push(FieldError::not_supported(field("status"), text("status"), &["True"]));
-        }
-        let other = match text("type") {
-            "Approved" => "Denied",
-            "Denied" => "Approved",
-            _ => continue,
-        };
-        if conditions[..index].iter().any(|condition| condition["type"] == other) {
-            let detail = "Approved and Denied conditions are mutually exclusive";
-            errors.push(FieldError::invalid(field("type"), text("type"), detail));
-        }
-    }
-    errors
+    check_approval(object, object)
+}
+
+/// Validates an update through `/approval`.
+pub fn check_approval(new: &Object, old: &Object) -> Vec<FieldError> {
+    crate::validation::statuses::request_conditions(new, old)
 }
 
 #[cfg(test)]
 mod tests {
     use mainstay_machinery::object::into_object;
 
+    use mainstay_json::json;
+
     use super::*;
 
     #[test]
     fn approval_conditions_change_only_through_approval() {
-        let old =
-            into_object(json!({"status": {"conditions": [{"type": "Failed", "status": "True"}]}}));
-        let wanted = json!({"status": {"certificate": "x", "conditions": [
-            {"type": "Approved", "status": "True"}, {"type": "Other", "status": "True"}]}});
-        let mut new = into_object(wanted.clone());
-        approve(&mut new, &old, "t");
-        assert_eq!(
-            new["status"],
-            json!({"conditions": [
-                {"type": "Failed", "status": "True"},
-                {"type": "Approved", "status": "True", "lastUpdateTime": "t", "lastTransitionTime": "t"},
-            ]})
-        );
-        let mut new = into_object(wanted);
-        set_status(&mut new, &old, "t");
-        let kinds: Vec<&Value> = object::list_at(&new, &["status", "conditions"])
-            .iter()
-            .map(|condition| &condition["type"])
-            .collect();
-        assert_eq!(kinds, ["Other"]);
-        assert_eq!(new["status"]["certificate"], "x");
+        let with = |kinds: &[&str]| {
+            let conditions: Value =
+                kinds.iter().map(|kind| json!({"type": kind, "status": "True"})).collect();
+            into_object(json!({"status": {"conditions": conditions}}))
+        };
+        let status = crate::validation::statuses::certificate_request;
+        for (old, new, by_approval, by_status) in [
+            (&[][..], &["Approved"][..], true, false),
+            (&["Approved"], &["Approved", "Failed"], true, true),
+            (&["Approved"], &[], false, false),
+            (&["Approved"], &["Approved", "Denied"], false, false),
+            (&["Failed"], &[], false, false),
+        ] {
+            assert_eq!(check_approval(&with(new), &with(old)).is_empty(), by_approval, "{new:?}");
+            assert_eq!(status(&with(new), &with(old)).is_empty(), by_status, "{new:?}");
+        }
+    }
+
+    #[test]
+    fn each_subresource_keeps_the_fields_of_the_other() {
+        let request = |reason: &str, certificate: &str| {
+            into_object(
+                json!({"status": {"certificate": certificate, "conditions": [{"type": "Approved", "status": "True", "reason": reason}]}}),
+            )
+        };
+        let (old, mut approved, mut signed) =
+            (request("old", ""), request("new", "x"), request("new", "x"));
+        approve(&mut approved, &old, "t");
+        set_status(&mut signed, &old, "t");
+        for (result, reason, certificate) in [(approved, "new", ""), (signed, "old", "x")] {
+            let status = &result["status"];
+            assert_eq!(status["conditions"][0]["reason"], reason);
+            assert_eq!(status["conditions"][0]["lastUpdateTime"], "t");
+            assert_eq!(status["certificate"], certificate);
+        }
     }
 }

@@ -10,7 +10,7 @@ use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
 
 use super::pods::default_pod_template;
-use super::{Strategy, disabled, quantities, storage};
+use super::{Strategy, batch, disabled, quantities, storage};
 
 pub(super) fn strategy(plural: &str) -> Strategy {
     let base = Strategy::default();
@@ -83,6 +83,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             prepare_create: |object| disabled::drop_from_template(object, &["spec", "template"]),
             prepare_update: |new, _| disabled::drop_from_template(new, &["spec", "template"]),
             generation: true,
+            prepare_status_update: |new, _| batch::default_labels(new),
             orphans_by_default: true,
             ..base
         },
@@ -365,15 +366,12 @@ fn default_replication_controller(object: &mut Object) {
     if spec.get("template").is_some_and(Value::is_object) {
         default_pod_template(object::map_mut(spec, "template"));
     }
-    if let Some(labels) = template_labels {
-        if object::map(spec, "selector").is_none_or(Object::is_empty) {
-            spec.insert("selector", labels.clone());
-        }
-        let metadata = object::metadata_mut(object);
-        if object::map(metadata, "labels").is_none_or(Object::is_empty) {
-            metadata.insert("labels", labels);
-        }
+    if let Some(labels) = template_labels
+        && object::map(spec, "selector").is_none_or(Object::is_empty)
+    {
+        spec.insert("selector", labels);
     }
+    batch::default_labels(object);
 }
 
 #[cfg(test)]

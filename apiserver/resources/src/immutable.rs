@@ -50,7 +50,11 @@ pub fn check(group: &str, plural: &str, new: &Object, old: &Object) -> Vec<Field
         }
         errors.push(match refusal {
             Immutable => {
-                let value = now.cloned().unwrap_or(Value::Null);
+                let value = match now {
+                    Some(value) => value.clone(),
+                    None if before.is_some_and(Value::is_string) => "".into(),
+                    None => Value::Null,
+                };
                 FieldError::invalid(*name, value, "field is immutable")
             }
             Forbidden(detail) => FieldError::forbidden(*name, detail),

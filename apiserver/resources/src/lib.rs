@@ -14,11 +14,14 @@ mod disabled;
 pub mod expressions;
 pub mod fields;
 pub mod flow_control_defaults;
+mod images;
 pub mod immutable;
 mod match_label_keys;
+pub mod on_read;
 mod pods;
 mod policies;
 pub mod prerelease;
+mod qos;
 mod quantities;
 mod services;
 mod storage;
@@ -35,7 +38,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::status::FieldError;
 
-pub use self::pods::quality_of_service;
+pub use self::qos::quality_of_service;
 pub use self::storage::stamp_phase;
 
 type Change = fn(&mut Object);

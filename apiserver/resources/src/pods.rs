@@ -3,11 +3,14 @@
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::schema::quantity::Quantity;
 
-use super::{Strategy, disabled, match_label_keys, quantities, volumes};
+use super::{
+    Strategy, disabled, images, match_label_keys, quality_of_service, quantities, volumes,
+};
 
 const DEFAULT_GRACE_SECONDS: i64 = 30;
+const CONTAINER_STATUSES: [&str; 3] =
+    ["containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"];
 
 pub(super) fn strategy() -> Strategy {
     Strategy {
@@ -15,6 +18,7 @@ pub(super) fn strategy() -> Strategy {
         prepare_create: prepare_pod,
         prepare_update: |pod, _| disabled::drop_from_pod_spec(object::map_mut(pod, "spec")),
         prepare_subresource: prepare_subresource,
+        prepare_status_update,
         generation: true,
         returns_deleted: true,
         grace_seconds: |pod, requested| Some(grace_seconds(pod, requested)),
@@ -38,6 +42,14 @@ fn grace_seconds(pod: &Object, requested: Option<i64>) -> i64 {
 fn default_pod(pod: &mut Object) {
     if let Some(Value::Object(status)) = pod.get_mut("status") {
         sync_pod_ip(status);
+        for field in CONTAINER_STATUSES {
+            for_each(status, field, |container| {
+                quantities::round(container, "allocatedResources");
+                quantities::round_all(container, "resources", &["limits", "requests"]);
+            });
+        }
+        quantities::round(status, "allocatedResources");
+        quantities::round_all(status, "resources", &["limits", "requests"]);
     }
     let spec = object::map_mut(pod, "spec");
     object::default(spec, "enableServiceLinks", true);
@@ -150,8 +162,7 @@ fn default_host_port(port: &mut Object) {
 }
 
 fn default_container(container: &mut Object) {
-    let policy =
-        if is_latest(object::text(container, "image")) { "Always" } else { "IfNotPresent" };
+    let policy = images::default_pull_policy(object::text(container, "image"));
     object::default_text(container, "imagePullPolicy", policy);
     quantities::round_all(container, "resources", &["limits", "requests"]);
     object::default_text(container, "terminationMessagePath", "/dev/termination-log");
@@ -177,38 +188,6 @@ fn default_container(container: &mut Object) {
             }
         }
     }
-}
-
-/// The maximum length of an image name.
-const MAX_IMAGE_BYTES: usize = 255;
-
-/// Whether an image's tag is `latest`, explicitly or by default. An invalid reference has no tag.
-pub(super) fn is_latest(image: &str) -> bool {
-    let (named, digest) = image.split_once('@').map_or((image, None), |(a, b)| (a, Some(b)));
-    let last = named.rfind('/').map_or(0, |slash| slash + 1);
-    let (name, tag) = match named[last..].split_once(':') {
-        Some((_, tag)) => (&named[..named.len() - tag.len() - 1], Some(tag)),
-        None => (named, None),
-    };
-    let path = match name.split_once('/') {
-        Some((host, path)) if host.contains(['.', ':']) || host == "localhost" => path,
-        _ => name,
-    };
-    let fits =
-        |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"._-/".contains(&byte);
-    // A separator is one dot, one or two underscores, or any number of dashes.
-    let is_word = |part: &str| {
-        let ends = [part.bytes().next(), part.bytes().last()];
-        let is_bounded =
-            ends.iter().all(|byte| byte.is_some_and(|byte| byte.is_ascii_alphanumeric()));
-        let mixed = ["..", "___", "._", "_.", ".-", "-.", "_-", "-_"];
-        is_bounded && !mixed.iter().any(|sequence| part.contains(sequence))
-    };
-    let is_good = path.bytes().all(fits) && path.split('/').all(is_word);
-    if !is_good || name.len() > MAX_IMAGE_BYTES {
-        return false;
-    }
-    tag.map_or(digest.is_none(), |tag| tag == "latest")
 }
 
 fn default_probe(probe: &mut Object) {
@@ -260,68 +239,77 @@ fn prepare_pod(pod: &mut Object) {
     pod.insert("status", status);
 }
 
+/// Keeps what a status writer may not change, and what older kubelets omit.
+fn prepare_status_update(new: &mut Object, old: &Object) {
+    let empty = Object::new();
+    let old_metadata = object::metadata(old).unwrap_or(&empty);
+    for field in ["deletionTimestamp", "ownerReferences"] {
+        object::copy_field(old_metadata, object::metadata_mut(new), field);
+    }
+    let previous = object::map(old, "status").unwrap_or(&empty);
+    let status = object::map_mut(new, "status");
+    if object::text(status, "qosClass").is_empty() {
+        object::copy_field(previous, status, "qosClass");
+    }
+    keep_observed_generation(status, previous);
+    let mut unmatched: Vec<&Object> =
+        object::list(previous, "conditions").iter().filter_map(Value::as_object).collect();
+    let conditions = status.get_mut("conditions").and_then(Value::as_array_mut);
+    for condition in conditions.into_iter().flatten().filter_map(Value::as_object_mut) {
+        let index = unmatched
+            .iter()
+            .position(|one| object::text(one, "type") == object::text(condition, "type"));
+        if let Some(index) = index {
+            keep_observed_generation(condition, unmatched.remove(index));
+        }
+    }
+    // The gates DRANodeAllocatableResources and ImageVolumeWithDigest are off.
+    status.remove("nodeAllocatableResourceClaimStatuses");
+    for field in CONTAINER_STATUSES {
+        for_each(status, field, |container| {
+            for_each(container, "volumeMounts", |mount| drop(mount.remove("volumeStatus")))
+        });
+    }
+}
+
+fn keep_observed_generation(new: &mut Object, old: &Object) {
+    if object::integer_at(new, &["observedGeneration"]) == 0 {
+        object::copy_field(old, new, "observedGeneration");
+    }
+}
+
 /// `/resize` changes only resources, and `/ephemeralcontainers` only the ephemeral containers.
 fn prepare_subresource(subresource: &str, new: &mut Object, old: &Object) {
-    let new_spec = object::map(new, "spec").cloned().unwrap_or_default();
+    let sent = object::map(new, "spec").cloned().unwrap_or_default();
     let mut spec = object::map(old, "spec").cloned().unwrap_or_default();
     if subresource == "ephemeralcontainers" {
-        object::copy_field(&new_spec, &mut spec, "ephemeralContainers");
+        object::copy_field(&sent, &mut spec, "ephemeralContainers");
+        disabled::drop_from_pod_spec(&mut spec);
     } else {
+        object::copy_field(&sent, &mut spec, "resources");
         for field in ["initContainers", "containers"] {
-            let resized = object::list(&new_spec, field);
-            for_each_named(&mut spec, field, resized, |container, resized| {
-                for part in ["resources", "resizePolicy"] {
-                    object::copy_field(resized, container, part);
-                }
-            });
+            resize_containers(&sent, &mut spec, field);
         }
     }
     new.insert("spec", Value::Object(spec));
     object::copy_field(old, new, "status");
 }
 
-/// Calls `change` for each element that has a namesake in `others`.
-fn for_each_named(
-    object: &mut Object,
-    field: &str,
-    others: &[Value],
-    change: impl Fn(&mut Object, &Object),
-) {
-    let Some(Value::Array(elements)) = object.get_mut(field) else { return };
-    for element in elements.iter_mut().filter_map(Value::as_object_mut) {
-        let name = object::text(element, "name").to_owned();
-        let other = others.iter().filter_map(Value::as_object);
-        if let Some(other) = other.clone().find(|other| object::text(other, "name") == name) {
-            change(element, other);
-        }
+/// Copies the resources of a list of containers. A list with other names is copied whole, for validation to refuse.
+fn resize_containers(sent: &Object, spec: &mut Object, field: &str) {
+    let resized = object::list(sent, field);
+    let name = |container: &Value| container["name"].clone();
+    if !resized.iter().map(name).eq(object::list(spec, field).iter().map(name)) {
+        return object::copy_field(sent, spec, field);
     }
-}
-
-/// The QoS class: Guaranteed if every container's CPU and memory limits equal its requests,
-/// BestEffort if none is set, otherwise Burstable.
-pub fn quality_of_service(pod: &Object) -> &'static str {
-    const COUNTED: [&str; 2] = ["cpu", "memory"];
-    let mut any = false;
-    let mut guaranteed = true;
-    let fields = [["spec", "containers"], ["spec", "initContainers"]];
-    for container in fields.iter().flat_map(|path| object::list_at(pod, path)) {
-        let quantity = |kind: &str, name: &str| {
-            let value = container.get("resources")?.get(kind)?.get(name)?;
-            Quantity::parse(value.as_str()?).ok().filter(|quantity| !quantity.is_zero())
-        };
-        for name in COUNTED {
-            let (limit, request) = (quantity("limits", name), quantity("requests", name));
-            any |= limit.is_some() || request.is_some();
-            let same = |limit: &Quantity| {
-                request.as_ref().is_some_and(|request| limit.compare(request).is_eq())
-            };
-            guaranteed &= limit.as_ref().is_some_and(same);
+    let containers = spec.get_mut(field).and_then(Value::as_array_mut).into_iter().flatten();
+    let pairs = containers
+        .filter_map(Value::as_object_mut)
+        .zip(resized.iter().filter_map(Value::as_object));
+    for (container, resized) in pairs {
+        for part in ["resources", "resizePolicy"] {
+            object::copy_field(resized, container, part);
         }
-    }
-    match (any, guaranteed) {
-        (false, _) => "BestEffort",
-        (true, true) => "Guaranteed",
-        (true, false) => "Burstable",
     }
 }
 
@@ -330,23 +318,6 @@ mod tests {
     use mainstay_machinery::object::into_object;
 
     use super::*;
-
-    #[test]
-    fn images_without_tag_are_pulled_always() {
-        for (image, expected) in [
-            ("nginx", true),
-            ("nginx:latest", true),
-            ("nginx:1.25", false),
-            ("registry.example:5000/app", true),
-            ("registry.example:5000/app:1", false),
-            ("app@sha256:0123", false),
-            ("app:latest@sha256:0123", true),
-            ("No Image", false),
-            ("", false),
-        ] {
-            assert_eq!(is_latest(image), expected, "{image}");
-        }
-    }
 
     #[test]
     fn a_pod_gets_its_defaults() {
@@ -392,21 +363,6 @@ mod tests {
     }
 
     #[test]
-    fn qos_classes() {
-        for (resources, expected) in [
-            (json!({}), "BestEffort"),
-            (json!({"requests": {"cpu": "1"}}), "Burstable"),
-            (
-                json!({"limits": {"cpu": "1", "memory": "1Gi"}, "requests": {"cpu": "1", "memory": "1Gi"}}),
-                "Guaranteed",
-            ),
-        ] {
-            let pod = into_object(json!({"spec": {"containers": [{"resources": resources}]}}));
-            assert_eq!(quality_of_service(&pod), expected);
-        }
-    }
-
-    #[test]
     fn grace() {
         for (pod, requested, expected) in [
             (json!({"spec": {}}), None, 0),
@@ -415,6 +371,32 @@ mod tests {
             (json!({"spec": {"nodeName": "n"}, "status": {"phase": "Failed"}}), Some(5), 0),
         ] {
             assert_eq!(grace_seconds(&into_object(pod), requested), expected);
+        }
+    }
+
+    #[test]
+    fn a_status_update_keeps_what_it_omits() {
+        let old = into_object(json!({"metadata": {"ownerReferences": [{"uid": "u"}]}, "status": {
+            "qosClass": "Burstable", "observedGeneration": 2, "conditions": [{"type": "Ready", "observedGeneration": 2}],
+        }}));
+        let mut new = into_object(json!({"status": {"conditions": [{"type": "Ready"}]}}));
+        prepare_status_update(&mut new, &old);
+        assert_eq!(new, old);
+    }
+
+    #[test]
+    fn a_resize_takes_only_resources() {
+        let pod = |name: &str, image: &str, cpu: &str| {
+            let resources = json!({"limits": {"cpu": cpu}});
+            into_object(
+                json!({"spec": {"resources": resources, "containers": [{"name": name, "image": image, "resources": resources}]}}),
+            )
+        };
+        for (mut new, expected) in
+            [(pod("c", "b", "2"), pod("c", "a", "2")), (pod("d", "b", "2"), pod("d", "b", "2"))]
+        {
+            prepare_subresource("resize", &mut new, &pod("c", "a", "1"));
+            assert_eq!(new, expected);
         }
     }
 }

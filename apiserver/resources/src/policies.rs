@@ -1,9 +1,12 @@
 //! Defaults and strategies of the smaller groups: admission registration, flow control, RBAC and
 //! others.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::gates::Gate;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
 use mainstay_machinery::{gates, names, object};
 
 use super::{Strategy, autoscalers, disabled};
@@ -92,13 +95,14 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
         }
         ("resource.k8s.io", "resourceslices") => Strategy {
             prepare_create: prepare_slice,
-            prepare_update: |new, _| drop_disabled_devices(new),
+            prepare_update: update_slice,
             generation: true,
             returns_deleted: true,
             ..base
         },
         ("resource.k8s.io", "resourceclaims") => Strategy {
-            defaults: |claim| default_devices(object::map_mut(claim, "spec")),
+            defaults: default_claim,
+            prepare_status_update: drop_deallocated_devices,
             returns_deleted: true,
             ..base
         },
@@ -293,6 +297,59 @@ fn default_devices(spec: &mut Object) {
     });
 }
 
+/// Drops disabled fields. A device taint without `timeAdded` gets the stored time, or else the current one.
+fn update_slice(slice: &mut Object, old: &Object) {
+    drop_disabled_devices(slice);
+    let seconds =
+        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs() as i64);
+    let now = Value::from(Timestamp { seconds, nanos: 0 }.format(Precision::Seconds));
+    each(object::map_mut(slice, "spec"), "devices", |device| {
+        let stored = object::list_at(old, &["spec", "devices"])
+            .iter()
+            .find(|one| one.get("name") == device.get("name"));
+        let stored = stored.and_then(|one| one["taints"].as_array()).map_or(&[][..], Vec::as_slice);
+        each(device, "taints", |taint| {
+            let same = stored.iter().find(|one| {
+                ["key", "effect"].iter().all(|field| one.get(*field) == taint.get(field))
+            });
+            object::default(
+                taint,
+                "timeAdded",
+                same.and_then(|one| one.get("timeAdded")).unwrap_or(&now).clone(),
+            );
+        });
+    });
+}
+
+fn default_claim(claim: &mut Object) {
+    default_devices(object::map_mut(claim, "spec"));
+    let allocated =
+        claim.get_mut("status").and_then(|status| status.pointer_mut("/allocation/devices"));
+    if let Some(Value::Object(devices)) = allocated {
+        each(devices, "results", |result| {
+            each(result, "tolerations", |one| object::default_text(one, "operator", "Equal"))
+        });
+    }
+}
+
+/// Drops the status of each device that an update deallocates, so that a scheduler need not know about it.
+fn drop_deallocated_devices(new: &mut Object, old: &Object) {
+    const RESULTS: [&str; 4] = ["status", "allocation", "devices", "results"];
+    let id =
+        |device: &Value| ["driver", "pool", "device", "shareID"].map(|field| device[field].clone());
+    let remaining: Vec<_> = object::list_at(new, &RESULTS).iter().map(id).collect();
+    let deallocated: Vec<_> = object::list_at(old, &RESULTS)
+        .iter()
+        .map(id)
+        .filter(|one| !remaining.contains(one))
+        .collect();
+    if let Some(Value::Array(devices)) =
+        new.get_mut("status").and_then(|status| status.get_mut("devices"))
+    {
+        devices.retain(|device| !deallocated.contains(&id(device)));
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use mainstay_machinery::object::into_object;
@@ -321,5 +378,15 @@ mod tests {
         assert_eq!(webhook["clientConfig"]["service"]["port"], 443);
         assert_eq!(webhook["rules"][0]["scope"], "*");
         assert_eq!(webhook["reinvocationPolicy"], "Never");
+    }
+
+    #[test]
+    fn deallocation_drops_the_status_of_the_devices() {
+        let device = |name: &str| json!({"driver": "d", "pool": "p", "device": name});
+        let old =
+            into_object(json!({"status": {"allocation": {"devices": {"results": [device("a")]}}}}));
+        let mut new = into_object(json!({"status": {"devices": [device("a"), device("b")]}}));
+        drop_deallocated_devices(&mut new, &old);
+        assert_eq!(new["status"]["devices"], json!([device("b")]));
     }
 }

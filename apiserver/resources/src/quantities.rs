@@ -35,7 +35,7 @@ pub(super) fn read(amounts: Option<&Value>) -> ResourceList {
     entries.filter_map(|(name, amount)| Some((name.to_string(), parse(amount)?))).collect()
 }
 
-fn add(sums: &mut ResourceList, more: &ResourceList) {
+pub(super) fn add(sums: &mut ResourceList, more: &ResourceList) {
     for (name, amount) in more {
         let sum = sums.get(name).map_or_else(|| amount.clone(), |own| own.plus(amount));
         sums.insert(name.clone(), sum);

@@ -4,15 +4,18 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
-use super::Strategy;
+use super::{Strategy, disabled};
 
 pub(super) fn strategy() -> Strategy {
     Strategy {
         defaults: default_service,
-        prepare_update: |new, old| {
-            keep_addresses(new, old);
-            drop_type_dependent_fields(new, old);
+        prepare_create: |service| {
+            let spec = object::map_mut(service, "spec");
+            if !has_cluster_ip(spec) {
+                spec.remove("internalTrafficPolicy");
+            }
         },
+        prepare_update,
         name_rule: names::dns_label,
         create_on_update: true,
         returns_deleted: true,
@@ -42,99 +45,143 @@ fn default_service(object: &mut Object) {
             }
         }
     }
-    let kind = object::text(spec, "type").to_owned();
-    let has_addresses = !object::list(spec, "externalIPs").is_empty();
-    if matches!(kind.as_str(), "NodePort" | "LoadBalancer")
-        || (kind == "ClusterIP" && has_addresses)
-    {
+    if is_external(spec) {
         object::default_text(spec, "externalTrafficPolicy", "Cluster");
     }
-    if kind != "ExternalName" {
+    if has_node_ports(spec) || object::text(spec, "type") == "ClusterIP" {
         object::default(spec, "internalTrafficPolicy", "Cluster");
     }
-    if kind == "LoadBalancer" {
-        object::default(spec, "allocateLoadBalancerNodePorts", true);
-    }
-}
-
-/// An update that omits the cluster IPs keeps the stored ones.
-fn keep_addresses(new: &mut Object, old: &Object) {
-    let kind = object::text_at(new, &["spec", "type"]).to_owned();
-    if kind == "ExternalName" || object::text_at(old, &["spec", "type"]) == "ExternalName" {
+    if !is_load_balancer(spec) {
         return;
     }
-    let empty = Object::new();
-    let before = object::map(old, "spec").unwrap_or(&empty);
-    let spec = object::map_mut(new, "spec");
-    for field in ["clusterIP", "clusterIPs", "ipFamilies"] {
-        if object::same(spec.get(field), None) || spec.get(field) == Some(&json!("")) {
-            object::copy_field(before, spec, field);
+    object::default(spec, "allocateLoadBalancerNodePorts", true);
+    let ingress =
+        object.get_mut("status").and_then(|status| status.pointer_mut("/loadBalancer/ingress"));
+    let points = ingress.and_then(Value::as_array_mut).into_iter().flatten();
+    for point in points.filter_map(Value::as_object_mut) {
+        if !object::text(point, "ip").is_empty() {
+            object::default(point, "ipMode", "VIP");
         }
     }
-    // A change of only `clusterIP` also changes `clusterIPs`.
-    let same_list = object::same(spec.get("clusterIPs"), before.get("clusterIPs"));
-    if spec.get("clusterIP") != before.get("clusterIP") && same_list {
-        let address = spec.get("clusterIP").cloned().unwrap_or_default();
-        spec.insert("clusterIPs", json!([address]));
+}
+
+fn has_cluster_ip(spec: &Object) -> bool {
+    object::text(spec, "type") != "ExternalName"
+}
+
+fn has_node_ports(spec: &Object) -> bool {
+    matches!(object::text(spec, "type"), "NodePort" | "LoadBalancer")
+}
+
+fn is_load_balancer(spec: &Object) -> bool {
+    object::text(spec, "type") == "LoadBalancer"
+}
+
+fn has_health_check(spec: &Object) -> bool {
+    is_load_balancer(spec) && object::text(spec, "externalTrafficPolicy") == "Local"
+}
+
+fn is_external(spec: &Object) -> bool {
+    has_node_ports(spec)
+        || (object::text(spec, "type") == "ClusterIP"
+            && !object::list(spec, "externalIPs").is_empty())
+}
+
+/// The node ports of the Service's ports, without the unset ones.
+fn node_ports(spec: &Object) -> Vec<i64> {
+    let numbers = object::list(spec, "ports").iter().filter_map(|port| port["nodePort"].as_i64());
+    numbers.filter(|number| *number != 0).collect()
+}
+
+fn ports_mut(spec: &mut Object) -> impl Iterator<Item = &mut Object> {
+    let ports = spec.get_mut("ports").and_then(Value::as_array_mut);
+    ports.into_iter().flatten().filter_map(Value::as_object_mut)
+}
+
+fn prepare_update(new: &mut Object, old: &Object) {
+    let empty = Object::new();
+    let (spec, before) = (object::map_mut(new, "spec"), object::map(old, "spec").unwrap_or(&empty));
+    keep_allocated_values(spec, before);
+    sync_cluster_ips(spec, before);
+    drop_type_dependent_fields(spec, before);
+    if !has_cluster_ip(spec) {
+        spec.remove("internalTrafficPolicy");
     }
-    if matches!(kind.as_str(), "NodePort" | "LoadBalancer") {
-        keep_node_ports(spec, before);
+    if !is_load_balancer(spec) {
+        disabled::drop_fields(new, "status", &["loadBalancer"]);
     }
 }
 
-/// When the type changes, drops the fields that only the old type uses, unless the client changed
-/// them too.
-fn drop_type_dependent_fields(new: &mut Object, old: &Object) {
-    let empty = Object::new();
-    let before = object::map(old, "spec").unwrap_or(&empty);
-    let spec = object::map_mut(new, "spec");
-    let (was, is) = (object::text(before, "type"), object::text(spec, "type").to_owned());
-    if was == is {
-        return;
+/// An update that omits what the server allocated keeps it, so that a manifest can replace its own Service.
+fn keep_allocated_values(spec: &mut Object, before: &Object) {
+    if has_cluster_ip(before) && has_cluster_ip(spec) {
+        if object::text(spec, "clusterIP").is_empty() {
+            object::copy_field(before, spec, "clusterIP");
+        }
+        if object::list(spec, "clusterIPs").is_empty() {
+            object::copy_field(before, spec, "clusterIPs");
+        }
     }
-    let has_node_ports = |kind: &str| matches!(kind, "NodePort" | "LoadBalancer");
-    if has_node_ports(was) && !has_node_ports(&is) {
-        let number = |port: &Value| port.get("nodePort").and_then(Value::as_i64).unwrap_or(0);
-        let numbers = |ports: &[Value]| ports.iter().map(number).collect::<Vec<i64>>();
-        if numbers(object::list(before, "ports")) == numbers(object::list(spec, "ports"))
-            && let Some(Value::Array(ports)) = spec.get_mut("ports")
-        {
-            for port in ports.iter_mut().filter_map(Value::as_object_mut) {
-                port.remove("nodePort");
+    if has_node_ports(before) && has_node_ports(spec) {
+        let claimed = node_ports(spec);
+        for port in ports_mut(spec).filter(|port| object::integer_at(port, &["nodePort"]) == 0) {
+            let name = object::text(port, "name");
+            let stored = object::list(before, "ports")
+                .iter()
+                .find(|one| one["name"].as_str().unwrap_or("") == name);
+            let number = stored.and_then(|one| one["nodePort"].as_i64());
+            if let Some(number) = number.filter(|number| !claimed.contains(number)) {
+                port.insert("nodePort", number.into());
             }
         }
     }
-    let mut gone = Vec::new();
-    if is == "ExternalName" {
-        gone.extend(["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"]);
-        gone.push("internalTrafficPolicy");
-    }
-    if was == "LoadBalancer" {
-        gone.extend(["allocateLoadBalancerNodePorts", "loadBalancerClass", "healthCheckNodePort"]);
-    }
-    if !has_node_ports(&is) && object::list(spec, "externalIPs").is_empty() {
-        gone.push("externalTrafficPolicy");
-    }
-    for field in gone {
-        if object::same(spec.get(field), before.get(field)) {
-            spec.remove(field);
-        }
+    if has_health_check(before)
+        && has_health_check(spec)
+        && object::integer_at(spec, &["healthCheckNodePort"]) == 0
+    {
+        object::copy_field(before, spec, "healthCheckNodePort");
     }
 }
 
-fn keep_node_ports(spec: &mut Object, before: &Object) {
-    let old_ports = object::list(before, "ports").to_vec();
-    let Some(Value::Array(ports)) = spec.get_mut("ports") else { return };
-    for port in ports.iter_mut().filter_map(Value::as_object_mut) {
-        if object::integer_at(port, &["nodePort"]) != 0 {
-            continue;
+/// A client that changes only `clusterIP` also changes `clusterIPs`.
+fn sync_cluster_ips(spec: &mut Object, before: &Object) {
+    let address = object::text(spec, "clusterIP").to_owned();
+    if address == object::text(before, "clusterIP") {
+        if object::list(spec, "clusterIPs").is_empty() {
+            object::copy_field(before, spec, "clusterIPs");
         }
-        let same = |old: &&Value| {
-            old.get("port") == port.get("port") && old.get("protocol") == port.get("protocol")
+    } else if object::same(spec.get("clusterIPs"), before.get("clusterIPs")) {
+        match address.is_empty() {
+            true => spec.remove("clusterIPs"),
+            false => spec.insert("clusterIPs", json!([address])),
         };
-        let found = old_ports.iter().find(same).and_then(|old| old.get("nodePort")).cloned();
-        if let Some(number) = found {
-            port.insert("nodePort", number);
+    }
+}
+
+/// Drops the fields that the old spec needed and the new one does not, unless the client changed them too.
+fn drop_type_dependent_fields(spec: &mut Object, before: &Object) {
+    type Need = fn(&Object) -> bool;
+    const DEPENDENT: [(Need, &[&str]); 7] = [
+        (has_cluster_ip, &["clusterIP", "clusterIPs"]),
+        (has_cluster_ip, &["ipFamilies"]),
+        (has_cluster_ip, &["ipFamilyPolicy"]),
+        (has_health_check, &["healthCheckNodePort"]),
+        (is_load_balancer, &["allocateLoadBalancerNodePorts"]),
+        (is_load_balancer, &["loadBalancerClass"]),
+        (is_external, &["externalTrafficPolicy"]),
+    ];
+    let stored = node_ports(before);
+    if has_node_ports(before)
+        && !has_node_ports(spec)
+        && node_ports(spec).iter().all(|number| stored.contains(number))
+    {
+        ports_mut(spec).for_each(|port| drop(port.remove("nodePort")));
+    }
+    for (needs, fields) in DEPENDENT {
+        let is_unchanged =
+            fields.iter().all(|field| object::same(spec.get(field), before.get(field)));
+        if needs(before) && !needs(spec) && is_unchanged {
+            fields.iter().for_each(|field| drop(spec.remove(field)));
         }
     }
 }
@@ -155,6 +202,53 @@ mod tests {
                 "type": "ClusterIP", "sessionAffinity": "None", "internalTrafficPolicy": "Cluster",
                 "ports": [{"port": 80, "protocol": "TCP", "targetPort": 80}],
             })
+        );
+    }
+
+    #[test]
+    fn a_load_balancer_address_gets_its_mode() {
+        let mut service = into_object(
+            json!({"spec": {"type": "LoadBalancer"}, "status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.7"}, {"hostname": "h"}]}}}),
+        );
+        default_service(&mut service);
+        assert_eq!(
+            service["status"]["loadBalancer"]["ingress"],
+            json!([{"ip": "192.0.2.7", "ipMode": "VIP"}, {"hostname": "h"}])
+        );
+    }
+
+    #[test]
+    fn updates_keep_what_is_allocated_and_drop_what_is_no_longer_needed() {
+        let old = into_object(json!({
+            "spec": {
+                "type": "LoadBalancer", "clusterIP": "10.0.0.7", "clusterIPs": ["10.0.0.7"],
+                "externalTrafficPolicy": "Local", "healthCheckNodePort": 30002,
+                "ports": [{"name": "a", "port": 80, "nodePort": 30001}],
+            },
+            "status": {"loadBalancer": {"ingress": [{"hostname": "h"}]}},
+        }));
+        let update = |change: Value| {
+            let mut new = old.clone();
+            object::map_mut(&mut new, "spec").extend(into_object(change));
+            prepare_update(&mut new, &old);
+            Value::Object(new)
+        };
+        let manifest = update(
+            json!({"clusterIP": null, "clusterIPs": null, "healthCheckNodePort": null, "ports": [{"name": "a", "port": 81}]}),
+        );
+        assert_eq!(manifest["spec"]["clusterIPs"][0], "10.0.0.7");
+        assert_eq!(manifest["spec"]["healthCheckNodePort"], 30002);
+        assert_eq!(manifest["spec"]["ports"][0]["nodePort"], 30001);
+        assert!(
+            update(json!({"externalTrafficPolicy": "Cluster"}))["spec"]["healthCheckNodePort"]
+                .is_null()
+        );
+        let internal = update(json!({"type": "ClusterIP"}));
+        assert_eq!(
+            internal,
+            json!({"status": {}, "spec": {
+                "type": "ClusterIP", "clusterIP": "10.0.0.7", "clusterIPs": ["10.0.0.7"], "ports": [{"name": "a", "port": 80}],
+            }})
         );
     }
 }

@@ -85,7 +85,6 @@ pub(super) fn strategy(plural: &str) -> Strategy {
 /// Fills in `dataSource` and `dataSourceRef` from each other. `dataSource` alone may name only a
 /// claim or a snapshot.
 fn normalize_data_sources(spec: &mut Object, old: &Object) {
-    const SHARED: [&str; 3] = ["apiGroup", "kind", "name"];
     const KNOWN: [(&str, &str); 2] =
         [("", "PersistentVolumeClaim"), ("snapshot.storage.k8s.io", "VolumeSnapshot")];
     let in_use = |field: &str| disabled::in_use(old, &["spec", field]);
@@ -105,7 +104,13 @@ fn normalize_data_sources(spec: &mut Object, old: &Object) {
             spec.remove("dataSource");
         }
     }
-    let is_foreign = foreign(spec);
+    sync_data_sources(spec);
+}
+
+/// Fills in `dataSource` or `dataSourceRef` from the other one.
+pub(super) fn sync_data_sources(spec: &mut Object) {
+    const SHARED: [&str; 3] = ["apiGroup", "kind", "name"];
+    let is_foreign = !object::text_at(spec, &["dataSourceRef", "namespace"]).is_empty();
     for (from, to) in [("dataSource", "dataSourceRef"), ("dataSourceRef", "dataSource")] {
         let Some(source) = object::map(spec, from) else { continue };
         if object::map(spec, to).is_none() && !is_foreign {

@@ -4,7 +4,8 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::pods::{for_each, is_latest};
+use super::images;
+use super::pods::for_each;
 use super::quantities;
 
 /// The mode of files in volumes, 0644.
@@ -60,8 +61,8 @@ pub(super) fn default_pod_volume(volume: &mut Object) {
         }
     }
     if let Some(Value::Object(image)) = volume.get_mut("image") {
-        let latest = is_latest(object::text(image, "reference"));
-        object::default_text(image, "pullPolicy", if latest { "Always" } else { "IfNotPresent" });
+        let policy = images::default_pull_policy(object::text(image, "reference"));
+        object::default_text(image, "pullPolicy", policy);
     }
     if let Some(Value::Object(ephemeral)) = volume.get_mut("ephemeral")
         && let Some(Value::Object(template)) = ephemeral.get_mut("volumeClaimTemplate")

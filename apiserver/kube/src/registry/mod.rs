@@ -150,7 +150,14 @@ impl Registry {
         bytes: &[u8],
         revision: i64,
     ) -> Result<Object, ApiError> {
-        Ok(entry.from_stored(self.decode_stored(key, bytes, revision)?))
+        let mut object = entry.from_stored(self.decode_stored(key, bytes, revision)?);
+        if !bytes.starts_with(value::PROTOBUF_PREFIX) {
+            return Ok(object);
+        }
+        // kube-apiserver stored it, possibly in a version that lacked some defaults.
+        let family = self.service_addresses.first.family();
+        mainstay_resources::on_read::complete(&entry.resource, &mut object, family);
+        Ok(entry.completed(object))
     }
 
     /// Decodes stored bytes in the version that they are stored in.

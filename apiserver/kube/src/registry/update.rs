@@ -9,6 +9,7 @@ use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError, quoted};
 use mainstay_machinery::{metadata, names, object, value};
 use mainstay_resources as resources;
+use mainstay_resources::validation::ratchet::ratchet;
 
 use super::commit::{Commit, Committed};
 use super::context::WriteContext;
@@ -177,7 +178,7 @@ impl Registry {
             errors.extend(super::new_object::validate_new(new, entry));
         }
         match target.subresource.as_str() {
-            "approval" => errors.extend(resources::certificates::check(new)),
+            "approval" => errors.extend(resources::certificates::check_approval(new, old)),
             "status" => {
                 errors.extend((entry.strategy.validate_status_update)(new, old));
                 if let Some(custom) = &entry.custom {
@@ -191,7 +192,9 @@ impl Registry {
                 let row = &entry.resource;
                 let mut change = (entry.strategy.validate_update)(new, old);
                 change.extend(resources::immutable::check(&row.group, &row.plural, new, old));
-                let state = (entry.strategy.validate)(new);
+                let mut state = (entry.strategy.validate)(new);
+                ratchet(&mut state, || (entry.strategy.validate)(old));
+                ratchet(&mut change, || (entry.strategy.validate_update)(old, old));
                 let (first, second) = match entry.strategy.checks_change_last {
                     true => (state, change),
                     false => (change, state),

@@ -24,7 +24,7 @@ pub fn parse_leniently(text: &str) -> Option<IpAddr> {
     Some(IpAddr::V4(Ipv4Addr::from(numbers)))
 }
 
-fn parse_range_leniently(text: &str) -> Option<(IpAddr, u32)> {
+pub(super) fn parse_range_leniently(text: &str) -> Option<(IpAddr, u32)> {
     let (address, bits) = text.split_once('/')?;
     let address = parse_leniently(address)?;
     let most = if address.is_ipv4() { 32 } else { 128 };
@@ -193,6 +193,19 @@ pub fn reachable(field: &FieldRef<'_>, errors: &mut Errors) {
     if link_local_multicast {
         let detail = "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)";
         errors.push(field.invalid_text(detail));
+    }
+}
+
+/// Requires the address of a network interface with its prefix length, in canonical form.
+pub(super) fn interface_address(field: &FieldRef<'_>, errors: &mut Errors) {
+    let Some((address, bits)) = parse_range_leniently(field.text()) else {
+        return errors.push(field.invalid_text(
+            "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)",
+        ));
+    };
+    let canonical = format!("{address}/{bits}");
+    if canonical != field.text() {
+        errors.push(field.invalid_text(format!("must be in canonical form (\"{canonical}\")")));
     }
 }
 

@@ -5,6 +5,7 @@ mod policies;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
+pub(super) use self::policies::policy_status;
 pub use self::policies::{
     mutating_binding, mutating_policy, validating_binding, validating_policy,
 };
@@ -208,8 +209,9 @@ fn resources(field: &FieldRef<'_>, errors: &mut Errors) {
     if texts.len() > 1 && texts.contains(&"*/*") {
         errors.push(field.invalid("if '*/*' is present, must not specify other resources"));
     }
-    let plain = |text: &&str| !text.is_empty() && !text.contains('/') && *text != "*";
-    if texts.contains(&"*") && texts.iter().any(plain) {
+    // kube-apiserver considers only the last resource without a subresource.
+    let last = texts.iter().rfind(|text| !text.is_empty() && !text.contains('/'));
+    if texts.contains(&"*") && last != Some(&"*") {
         let detail = "if '*' is present, must not specify other resources without subresources";
         errors.push(field.invalid(detail));
     }

@@ -1,5 +1,7 @@
 //! Validation of the pod annotations that Kubernetes interprets.
 
+use mainstay_json::Value;
+
 use super::common;
 use super::containers::all_containers;
 use super::field_ref::{Errors, FieldRef};
@@ -10,6 +12,7 @@ const DELETION_COST: &str = "controller.kubernetes.io/pod-deletion-cost";
 pub const SECCOMP_OF_POD: &str = "seccomp.security.alpha.kubernetes.io/pod";
 pub const SECCOMP_OF_CONTAINER: &str = "container.seccomp.security.alpha.kubernetes.io/";
 pub const APP_ARMOR: &str = "container.apparmor.security.beta.kubernetes.io/";
+const TOLERATIONS: &str = "scheduler.alpha.kubernetes.io/tolerations";
 const LOCALHOST: &str = "localhost/";
 
 /// Validates the annotations of a pod or pod template against its spec.
@@ -20,6 +23,7 @@ pub fn pod(field: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
         let detail = "must set spec.nodeName if mirror pod annotation is set";
         errors.push(mirror.invalid_text(detail));
     }
+    embedded_list(field, TOLERATIONS, super::scheduling::tolerations, errors);
     if let Some(cost) = find(DELETION_COST).filter(|cost| !is_cost(cost.text())) {
         errors.push(cost.invalid_text("must be a 32bit integer"));
     }
@@ -126,6 +130,26 @@ pub fn change(new: &FieldRef<'_>, old: &FieldRef<'_>, errors: &mut Errors) {
         {
             errors.push(now.forbidden(format!("may not add {what}")));
         }
+    }
+}
+
+/// Validates an annotation that holds, as JSON, a list that has since become a field.
+pub(super) fn embedded_list(
+    annotations: &FieldRef<'_>,
+    key: &str,
+    validate: fn(&FieldRef<'_>, &mut Errors),
+    errors: &mut Errors,
+) {
+    let annotation = annotations.child(key);
+    if annotation.is_empty() {
+        return;
+    }
+    match annotation.text().parse::<Value>() {
+        Ok(list @ (Value::Array(_) | Value::Null)) => {
+            validate(&FieldRef::at(annotation.path(), &list), errors)
+        }
+        Ok(_) => errors.push(annotations.invalid_as(key, "must be a JSON array")),
+        Err(error) => errors.push(annotations.invalid_as(key, error)),
     }
 }
 

@@ -5,6 +5,11 @@ use base64::engine::general_purpose::STANDARD;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{FieldError, quoted};
 use mainstay_machinery::{names, object};
+use x509_parser::certification_request::X509CertificationRequest;
+use x509_parser::error::X509Error;
+use x509_parser::pem::Pem;
+use x509_parser::prelude::FromDer as _;
+use x509_parser::public_key::PublicKey;
 
 use super::field_ref::{Errors, FieldRef};
 use super::{admission, common};
@@ -42,9 +47,8 @@ pub fn request(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let pem = spec.child("request");
-    if !is_request(pem.text()) {
-        errors.push(pem.invalid_text("PEM block type must be CERTIFICATE REQUEST"));
-    }
+    let problem = request_error(&STANDARD.decode(pem.text()).unwrap_or_default());
+    errors.extend(problem.map(|detail| pem.invalid(detail)));
     let usages = spec.child("usages");
     common::required(&usages, &mut errors);
     for usage in usages.items() {
@@ -71,10 +75,55 @@ pub fn request(object: &Object) -> Errors {
     errors
 }
 
-fn is_request(base64_text: &str) -> bool {
-    const BEGIN: &[u8] = b"-----BEGIN CERTIFICATE REQUEST-----";
-    let bytes = STANDARD.decode(base64_text).unwrap_or_default();
-    bytes.windows(BEGIN.len()).any(|window| window == BEGIN)
+fn pem_blocks(pem: &[u8]) -> impl Iterator<Item = Pem> {
+    // The reader repeats some errors forever, so the first one ends the input.
+    Pem::iter_from_buffer(pem).map_while(Result::ok)
+}
+
+/// Why this is not a PEM-encoded PKCS #10 request that its own key signed.
+fn request_error(pem: &[u8]) -> Option<String> {
+    let Some(block) = pem_blocks(pem).next().filter(|block| block.label == "CERTIFICATE REQUEST")
+    else {
+        return Some("PEM block type must be CERTIFICATE REQUEST".to_owned());
+    };
+    let Ok((_, request)) = X509CertificationRequest::from_der(&block.contents) else {
+        return Some("x509: malformed certificate request".to_owned());
+    };
+    // The library verifies fewer algorithms and key sizes than Go. It must not refuse the others.
+    let is_verifiable = match request.certification_request_info.subject_pki.parsed() {
+        Ok(PublicKey::RSA(key)) => (2048..=8192).contains(&key.key_size()),
+        _ => true,
+    };
+    let is_forged =
+        matches!(request.verify_signature(), Err(X509Error::SignatureVerificationError));
+    (is_verifiable && is_forged).then(|| "x509: invalid signature".to_owned())
+}
+
+/// Why this is neither empty nor a PEM-encoded chain of certificates.
+pub(super) fn chain_error(pem: &[u8]) -> Option<String> {
+    let mut is_valid = pem.is_empty();
+    for block in pem_blocks(pem) {
+        if block.label != "CERTIFICATE" {
+            return Some(format!(
+                "only CERTIFICATE PEM blocks are allowed, found {}",
+                quoted(&block.label)
+            ));
+        }
+        if block.parse_x509().is_err() {
+            return Some("x509: malformed certificate".to_owned());
+        }
+        is_valid = true;
+    }
+    (!is_valid).then(|| "must contain at least one CERTIFICATE PEM block".to_owned())
+}
+
+/// Validates the status of an APIService.
+pub(super) fn api_service_status(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    for condition in FieldRef::of(object, "status").child("conditions").items() {
+        common::listed(&condition.child("status"), &["True", "False", "Unknown"], &mut errors);
+    }
+    errors
 }
 
 /// Requires `domain/path`, with at least two labels in the domain.
@@ -168,10 +217,21 @@ mod tests {
 
     #[test]
     fn requests_are_checked() {
-        let pem = STANDARD.encode("-----BEGIN CERTIFICATE REQUEST-----\n");
+        let key = rcgen::KeyPair::generate().unwrap();
+        let signed = rcgen::CertificateParams::default().serialize_request(&key).unwrap();
+        let armored = |der: &[u8]| {
+            let label = "CERTIFICATE REQUEST-----";
+            STANDARD
+                .encode(format!("-----BEGIN {label}\n{}\n-----END {label}\n", STANDARD.encode(der)))
+        };
+        let mut forged = signed.der().to_vec();
+        let pem = armored(&forged);
+        *forged.last_mut().unwrap() ^= 1;
         for (more, expected) in [
             (json!({}), &[][..]),
             (json!({"request": "eA=="}), &["spec.request"]),
+            (json!({"request": armored(b"x")}), &["spec.request"]),
+            (json!({"request": armored(&forged)}), &["spec.request"]),
             (json!({"usages": ["x"]}), &["spec.usages[0]"]),
             (json!({"signerName": "nodomain"}), &["spec.signerName"]),
             (json!({"signerName": "A/b"}), &["spec.signerName", "spec.signerName"]),

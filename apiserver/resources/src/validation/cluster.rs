@@ -20,6 +20,11 @@ pub fn new_node(node: &Object) -> Errors {
     let spec = FieldRef::of(node, "spec");
     scheduling::taints(&spec.child("taints").with_path("metadata.taints"), &mut errors);
     storage::node_resources(&FieldRef::of(node, "status"), &mut errors);
+    node_extras(node, &mut errors);
+    let swap = FieldRef::of(node, "status").descend(&["nodeInfo", "swap", "capacity"]);
+    if swap.is_set() {
+        common::positive(&swap.with_path("metadata.nodeSwapStatus.capacity"), &mut errors);
+    }
     let ranges = spec.child("podCIDRs");
     for range in ranges.items() {
         addresses::lenient_range(&range, &mut errors);
@@ -46,6 +51,7 @@ pub fn new_node(node: &Object) -> Errors {
 pub fn node_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     storage::node_resources(&FieldRef::of(new, "status"), &mut errors);
+    node_extras(new, &mut errors);
     let addresses = FieldRef::of(new, "status").child("addresses").items();
     for (index, address) in addresses.iter().enumerate() {
         if addresses[..index].iter().any(|other| other.value() == address.value()) {
@@ -201,6 +207,49 @@ fn lease_strategy(field: &FieldRef<'_>, errors: &mut Errors) {
         common::named(field, names::qualified_name, errors);
     } else {
         common::listed(field, &["OldestEmulationVersion"], errors);
+    }
+}
+
+/// Validates the legacy taints annotation and the declared features of a Node.
+fn node_extras(node: &Object, errors: &mut Errors) {
+    const TAINTS: &str = "scheduler.alpha.kubernetes.io/taints";
+    let annotations = FieldRef::of(node, "metadata").child("annotations");
+    super::annotations::embedded_list(&annotations, TAINTS, scheduling::taints, errors);
+    let status = FieldRef::of(node, "status");
+
+    let features = status.child("declaredFeatures").items();
+    for (index, feature) in features.iter().enumerate() {
+        if let Some(detail) = feature_name_error(feature.text()) {
+            errors.push(
+                feature
+                    .invalid_text(format!("invalid feature name {:?}: {detail}", feature.text())),
+            );
+        }
+        match features.get(index + 1) {
+            Some(next) if next.text() == feature.text() => errors.push(next.duplicate()),
+            Some(next) if next.text() < feature.text() => {
+                errors.push(next.invalid_text("list must be sorted alphabetically"))
+            }
+            _ => {}
+        }
+    }
+}
+
+fn feature_name_error(name: &str) -> Option<&'static str> {
+    let is_word = |part: &str| {
+        part.starts_with(|first: char| first.is_ascii_alphabetic())
+            && part.bytes().all(|byte| byte.is_ascii_alphanumeric())
+    };
+    if name.len() > 253 {
+        Some("must be no more than 253 characters")
+    } else if name.starts_with(|first: char| first.is_ascii_uppercase())
+        && name.split('/').all(is_word)
+    {
+        None
+    } else {
+        Some(
+            "must start with an UpperCamelCase segment, with subsequent segments separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), and contain only alphanumeric characters and slashes",
+        )
     }
 }
 

@@ -62,7 +62,7 @@ pub fn is_extended(name: &str) -> bool {
         && names::qualified_name(&format!("requests.{name}")).is_empty()
 }
 
-fn may_be_overcommitted(name: &str) -> bool {
+pub(super) fn may_be_overcommitted(name: &str) -> bool {
     is_native(name) && !name.starts_with(HUGE_PAGES)
 }
 
@@ -145,11 +145,20 @@ pub fn container_requirements(field: &FieldRef<'_>, claims: &[&str], errors: &mu
 
 /// Validates pod-level `resources`.
 pub fn pod_requirements(field: &FieldRef<'_>, errors: &mut Errors) {
+    pod_requirements_with_claims(field, &[], errors);
+}
+
+/// Validates pod-level `resources` in a pod that has these resource claims.
+pub(super) fn pod_requirements_with_claims(
+    field: &FieldRef<'_>,
+    claims: &[&str],
+    errors: &mut Errors,
+) {
     if field.child("claims").is_set() {
         let detail = "claims may not be set for Resources at pod-level";
         errors.push(field.child("claims").forbidden(detail));
     }
-    requirements(field, pod_resource, &[], errors);
+    requirements(field, pod_resource, claims, errors);
 }
 
 fn requirements(
@@ -216,7 +225,9 @@ fn claim_names(field: &FieldRef<'_>, known: &[&str], errors: &mut Errors) {
             continue;
         }
         let request = claim.child("request");
-        common::named_if_set(&request, names::dns_label, errors);
+        if !seen.iter().any(|other| other == name) {
+            common::named_if_set(&request, names::dns_label, errors);
+        }
         let key = match request.text() {
             "" => name.to_owned(),
             request => format!("{name}/{request}"),

@@ -122,6 +122,7 @@ pub fn ephemeral_containers(
             errors.push(name.duplicate_of(name.text()));
         }
         seen.push(name.text());
+        super::pods::trimmed_image(&container, errors);
         let target = container.child("targetContainerName");
         if !target.is_empty() && !other_names.contains(&target.text()) {
             errors.push(target.not_found());

@@ -31,8 +31,16 @@ pub fn check(schedule: &str) -> Result<(), String> {
         Some((_, rest)) if zoned => rest.trim(),
         _ => schedule,
     };
+    if let Some(duration) = text.strip_prefix("@every ") {
+        return match mainstay_duration::parse(duration).ok() {
+            Some(_) => Ok(()),
+            None => {
+                Err(format!("failed to parse duration {text}: time: invalid duration {duration:?}"))
+            }
+        };
+    }
     if text.starts_with('@') {
-        return match DESCRIPTORS.contains(&text) || text.starts_with("@every ") {
+        return match DESCRIPTORS.contains(&text) {
             true => Ok(()),
             false => Err(format!("unrecognized descriptor: {text}")),
         };
@@ -118,6 +126,8 @@ mod tests {
             ("*/5 * * * *", ""),
             ("0 0 1 jan mon-fri", ""),
             ("@hourly", ""),
+            ("@every 1h30m", ""),
+            ("@every x", "failed to parse duration @every x: time: invalid duration \"x\""),
             ("@never", "unrecognized descriptor: @never"),
             ("nope", "expected exactly 5 fields, found 1: [nope]"),
             ("60 * * * *", "end of range (60) above maximum (59): 60"),

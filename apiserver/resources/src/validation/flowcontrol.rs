@@ -271,6 +271,21 @@ fn entropy_bits(deck: i64, hand: i64) -> u32 {
     bits.ceil() as u32
 }
 
+/// Validates the status of a FlowSchema or PriorityLevelConfiguration.
+pub(super) fn status(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let mut seen = Vec::new();
+    for condition in FieldRef::of(object, "status").child("conditions").items() {
+        let kind = condition.child("type");
+        if seen.contains(&kind.text()) {
+            errors.push(kind.duplicate_of(kind.text()));
+        }
+        seen.push(kind.text());
+        common::required(&kind, &mut errors);
+    }
+    errors
+}
+
 #[cfg(test)]
 mod tests {
     use mainstay_json::{Value, json};

@@ -23,9 +23,11 @@ pub mod flowcontrol;
 pub mod job_status;
 mod mandatory_flows;
 pub mod networking;
+mod pod_status;
 pub mod pod_update;
 pub mod pods;
 pub mod quotas;
+pub mod ratchet;
 pub mod rbac;
 pub mod scheduling;
 pub mod security;
@@ -180,7 +182,9 @@ fn other(group: &str, plural: &str) -> Option<Rules> {
         ("networking.k8s.io", "ingressclasses") => {
             Rules { every: networking::ingress_class, change_last: false, ..NONE }
         }
-        ("networking.k8s.io", "ipaddresses") => every(networking::address),
+        ("networking.k8s.io", "ipaddresses") => {
+            Rules { every: networking::address, change: networking::address_change, ..NONE }
+        }
         ("networking.k8s.io", "networkpolicies") => every(networking::policy),
         ("networking.k8s.io", "servicecidrs") => Rules {
             new: networking::service_ranges,
@@ -246,6 +250,13 @@ fn attach_status(group: &str, plural: &str, strategy: &mut Strategy) {
             };
         }
         ("batch", "jobs") => strategy.validate_status_update = job_status::change,
+        ("apps", "statefulsets") => strategy.name_rule = names::dns_label,
+        ("flowcontrol.apiserver.k8s.io", _) => {
+            strategy.validate_status_update = |new, _| flowcontrol::status(new)
+        }
+        ("admissionregistration.k8s.io", "validatingadmissionpolicies") => {
+            strategy.validate_status_update = |new, _| admission::policy_status(new)
+        }
         ("", "services") => strategy.validate_status_update = |new, _| services::status(new),
 
         ("autoscaling", _) => {
@@ -258,15 +269,22 @@ fn attach_status(group: &str, plural: &str, strategy: &mut Strategy) {
             strategy.validate_status_update = devices::claim_status;
         }
         ("networking.k8s.io", "ipaddresses") => strategy.name_rule = networking::address_name,
-        ("apiregistration.k8s.io", _) | ("certificates.k8s.io", "certificatesigningrequests") => {
+        ("apiregistration.k8s.io", _) => {
             strategy.name_rule = names::path_segment;
+            strategy.validate_status_update = |new, _| certificates::api_service_status(new);
+        }
+        // Only the rules of a path segment apply, which every name gets.
+        ("certificates.k8s.io", "certificatesigningrequests") => {
+            strategy.name_rule = |_| Vec::new()
         }
         _ => {}
     }
     strategy.metadata_rules = match (group, plural) {
         ("", "events") | ("policy", "poddisruptionbudgets") => MetadataRules::None,
         ("admissionregistration.k8s.io" | "apiextensions.k8s.io", _) => MetadataRules::Plain,
-        ("apiregistration.k8s.io" | "coordination.k8s.io", _) => MetadataRules::Plain,
+        ("apiregistration.k8s.io" | "coordination.k8s.io" | "node.k8s.io", _) => {
+            MetadataRules::Plain
+        }
         _ => MetadataRules::Strict,
     };
 }

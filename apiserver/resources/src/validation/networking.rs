@@ -259,9 +259,8 @@ fn address_block(block: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(range.required(""));
         return;
     }
-    let before = errors.len();
     addresses::lenient_range(&range, errors);
-    if errors.len() > before {
+    if addresses::parse_range_leniently(range.text()).is_none() {
         return;
     }
     for except in block.child("except").items() {
@@ -354,6 +353,14 @@ pub fn service_ranges_change(new: &Object, old: &Object) -> Errors {
         }
         _ => errors.push(now.invalid(common::IMMUTABLE)),
     }
+    errors
+}
+
+/// The parent of an IPAddress is immutable.
+pub(super) fn address_change(new: &Object, old: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec").child("parentRef"));
+    common::immutable(&now, &before, &mut errors);
     errors
 }
 

@@ -3,10 +3,10 @@
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
-use mainstay_machinery::{go_format, names, object};
+use mainstay_machinery::{go_format, object};
 
 use super::field_ref::{Errors, FieldRef};
-use super::{addresses, annotations, common, pods};
+use super::{annotations, common, pods};
 
 const MUTABLE_FIELDS: &str = "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 const CONTAINERS: [&str; 2] = ["containers", "initContainers"];
@@ -215,7 +215,7 @@ pub fn resize(new: &Object, old: &Object) -> Errors {
     if object::text_at(old, &["spec", "os", "name"]) == "windows" {
         return vec![FieldError::forbidden("[]", "windows pods cannot be resized")];
     }
-    let class = super::super::pods::quality_of_service;
+    let class = crate::quality_of_service;
     if class(new) != class(old) {
         let formatted = object::text_at(new, &["status", "qosClass"]);
         let detail = "Pod QOS Class may not change as a result of resizing";
@@ -252,17 +252,23 @@ pub fn resize(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-/// Among init containers, only sidecars can be resized.
+/// An init container that is not a sidecar can be resized only if that does not restart it.
 fn init_container_resize(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
+    if with_old_amounts(now.value(), before.value()) != *before.value() {
+        errors.push(
+            now.forbidden(
+                "only cpu and memory resources for init or sidecar containers are mutable",
+            ),
+        );
+    }
+    let restarts =
+        |policy: &FieldRef<'_>| policy.child("restartPolicy").text() == "RestartContainer";
     let is_sidecar = now.child("restartPolicy").text() == "Always";
-    if now.value() != before.value() && !is_sidecar {
-        errors.push(FieldError::forbidden(
-            "spec",
-            "resources for non-sidecar init containers are immutable",
-        ));
-    } else if with_old_amounts(now.value(), before.value()) != *before.value() {
-        let detail = "only cpu and memory resources for init or sidecar containers are mutable";
-        errors.push(now.forbidden(detail));
+    if now.value() != before.value()
+        && !is_sidecar
+        && now.child("resizePolicy").items().iter().any(restarts)
+    {
+        errors.push(now.forbidden("non-sidecar init containers with a resize policy of RestartContainer cannot be resized"));
     }
 }
 
@@ -343,10 +349,7 @@ fn with_old_amounts(now: &Value, before: &Value) -> Value {
 fn without_resizes(pod: &Object, old: &Object) -> Value {
     let before = object::map(old, "spec").cloned().unwrap_or_default();
     let spec = object::map(pod, "spec").cloned().unwrap_or_default();
-    let mut spec = match before.contains_key("resources") {
-        true => with_old_amounts(&Value::Object(spec), &Value::Object(before.clone())),
-        false => Value::Object(spec),
-    };
+    let mut spec = with_old_amounts(&Value::Object(spec), &Value::Object(before.clone()));
     for field in CONTAINERS {
         let Some(Value::Array(containers)) = spec.get_mut(field) else { continue };
         for (container, old) in containers.iter_mut().zip(object::list(&before, field)) {
@@ -358,61 +361,7 @@ fn without_resizes(pod: &Object, old: &Object) -> Value {
 
 /// Validates a status update.
 pub fn status(new: &Object, old: &Object) -> Errors {
-    let mut errors = Errors::new();
-    let (now, before) = (FieldRef::of(new, "status"), FieldRef::of(old, "status"));
-    for condition in now.child("conditions").items() {
-        let generation = condition.child("observedGeneration");
-        if generation.number_or_zero() < 0 {
-            errors.push(generation.invalid("must be a non-negative integer"));
-        }
-        let kind = condition.child("type").with_path(format!("{}.Type", condition.path()));
-        if !matches!(kind.text(), "PodScheduled" | "Ready" | "Initialized") {
-            common::named(&kind, names::qualified_name, &mut errors);
-        }
-    }
-    let nominated = now.child("nominatedNodeName");
-    let changed = nominated.text() != before.child("nominatedNodeName").text();
-    if changed && !nominated.is_empty() {
-        common::named(&nominated, names::dns_subdomain, &mut errors);
-        if !object::text_at(old, &["spec", "nodeName"]).is_empty() {
-            let detail = "may not be set on pods that are already bound to a node";
-            errors.push(nominated.forbidden(detail));
-        }
-    }
-    let generation = now.child("observedGeneration");
-    if generation.number_or_zero() < 0 {
-        errors.push(generation.invalid("must be a non-negative integer"));
-    }
-    common::immutable(&now.child("qosClass"), &before.child("qosClass"), &mut errors);
-    ended_containers(old, &now, &before, &mut errors);
-    for field in ["podIPs", "hostIPs"] {
-        for address in now.child(field).items() {
-            addresses::lenient_address(&address.child("ip").with_path(address.path()), &mut errors);
-        }
-    }
-    errors
-}
-
-/// A terminated container stays terminated unless the restart policy restarts it.
-fn ended_containers(old: &Object, now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
-    let policy = object::text_at(old, &["spec", "restartPolicy"]);
-    for status in before.child("containerStatuses").items() {
-        let ended = status.descend(&["state", "terminated"]);
-        let code = ended.child("exitCode").number_or_zero();
-        let starts_again = policy == "Always" || (policy == "OnFailure" && code != 0);
-        if !ended.is_set() || starts_again {
-            continue;
-        }
-        let name = status.child("name").text();
-        let statuses = now.child("containerStatuses").items();
-        let again = statuses.iter().any(|one| {
-            one.child("name").text() == name && !one.descend(&["state", "terminated"]).is_set()
-        });
-        if again {
-            let detail = "may not be transitioned to non-terminated state";
-            errors.push(status.child("state").forbidden(detail));
-        }
-    }
+    super::pod_status::update(new, old)
 }
 
 #[cfg(test)]
@@ -460,19 +409,5 @@ mod tests {
             let fields: Vec<&str> = errors.iter().map(|error| error.field.as_str()).collect();
             assert_eq!(fields, expected, "{old} to {new}");
         }
-    }
-
-    #[test]
-    fn a_status_does_not_revive_containers() {
-        let status_of = |state: Value| {
-            let mut pod = pod(json!({"restartPolicy": "Never"}));
-            let statuses = json!({"containerStatuses": [{"name": "c", "state": state}]});
-            pod.insert("status", statuses);
-            pod
-        };
-        let ended = json!({"terminated": {"exitCode": 1}});
-        let errors = status(&status_of(json!({"running": {}})), &status_of(ended.clone()));
-        assert_eq!(errors[0].field, "status.containerStatuses[0].state");
-        assert!(status(&status_of(ended.clone()), &status_of(ended)).is_empty());
     }
 }

@@ -63,6 +63,11 @@ pub fn pod(pod: &Object) -> Errors {
     let spec = FieldRef::of(pod, "spec");
     annotations::pod(&FieldRef::of(pod, "metadata").child("annotations"), &spec, &mut errors);
     spec_rules(&spec, Owner::Pod(mainstay_machinery::object::name(pod)), &mut errors);
+    let is_mirror =
+        FieldRef::of(pod, "metadata").descend(&["annotations", annotations::MIRROR]).is_set();
+    if is_mirror && !spec.child("resourceClaims").is_empty() {
+        errors.push(spec.with_path("[]").forbidden("static pods do not support resource claims"));
+    }
     if spec.child("serviceAccountName").is_empty() {
         for source in spec
             .child("volumes")
@@ -128,7 +133,7 @@ fn spec_rules(spec: &FieldRef<'_>, owner: Owner<'_>, errors: &mut Errors) {
     containers::containers(&list, &pod, errors);
     containers::init_containers(&spec.child("initContainers"), &list, &pod, errors);
     containers::ephemeral_containers(&spec.child("ephemeralContainers"), spec, &pod, errors);
-    pod_level_resources(spec, errors);
+    pod_level_resources(spec, &pod.claims, errors);
     host_network(spec, owner, errors);
     common::one_of(&spec.child("restartPolicy"), &RESTART_POLICIES, errors);
     common::one_of(&spec.child("dnsPolicy"), &DNS_POLICIES, errors);
@@ -202,7 +207,7 @@ fn variables_from_files(spec: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Pod-level resources must cover those of the containers.
-fn pod_level_resources(spec: &FieldRef<'_>, errors: &mut Errors) {
+fn pod_level_resources(spec: &FieldRef<'_>, claims: &[&str], errors: &mut Errors) {
     let field_ref = spec.child("resources");
     if !field_ref.is_set() {
         return;
@@ -211,7 +216,7 @@ fn pod_level_resources(spec: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(field_ref.forbidden("may not be set for a windows pod"));
         return;
     }
-    compute::pod_requirements(&field_ref, errors);
+    compute::pod_requirements_with_claims(&field_ref, claims, errors);
     let empty = Object::new();
     let containers = spec.map().unwrap_or(&empty);
     for kind in ["requests", "limits"] {

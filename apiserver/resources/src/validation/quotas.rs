@@ -80,7 +80,7 @@ pub fn quota(object: &Object) -> Errors {
     let resources: Vec<&str> =
         spec.child("hard").entries().into_iter().map(|(name, _)| name).collect();
     scopes(&spec.child("scopes"), &resources, &mut errors);
-    selector(&spec.child("scopeSelector"), &resources, &mut errors);
+    selector(&spec, &resources, &mut errors);
     errors
 }
 
@@ -118,7 +118,8 @@ fn scopes(field: &FieldRef<'_>, resources: &[&str], errors: &mut Errors) {
     conflicts(&all, field, errors);
 }
 
-fn selector(selector: &FieldRef<'_>, resources: &[&str], errors: &mut Errors) {
+fn selector(spec: &FieldRef<'_>, resources: &[&str], errors: &mut Errors) {
+    let selector = spec.child("scopeSelector");
     let field_ref = selector.child("matchExpressions");
     let mut all: Vec<&str> = Vec::new();
     for requirement in field_ref.items() {
@@ -155,7 +156,8 @@ fn selector(selector: &FieldRef<'_>, resources: &[&str], errors: &mut Errors) {
         }
         all.push(scope.text());
     }
-    conflicts(&all, &field_ref, errors);
+    // kube-apiserver quotes `spec.scopes` in this error.
+    conflicts(&all, &spec.child("scopes").with_path(field_ref.path()), errors);
 }
 
 /// The scopes are immutable.
@@ -273,6 +275,16 @@ fn order_of_amounts(limit: &FieldRef<'_>, key: &str, kind: &str, errors: &mut Er
     );
     check("default", &least, &default_limit, &least, ("min", "default"));
     check("default", &default_limit, &most, &most, ("default", "max"));
+    if let (Some(limit_value), Some(request)) = (&default_limit, &request)
+        && !compute::may_be_overcommitted(key)
+        && limit_value.compare(request).is_ne()
+    {
+        let field = format!("{}.defaultRequest[{key}]", limit.path());
+        let detail = format!(
+            "default value {limit_value} must equal to defaultRequest value {request} in {key}"
+        );
+        errors.push(FieldError::invalid(field, request.to_string(), detail));
+    }
     let one = Quantity::parse("1").expect("one is a quantity");
     if let Some(ratio) = amount("maxLimitRequestRatio")
         && ratio.compare(&one).is_lt()

@@ -82,8 +82,12 @@ fn effective_template(spec: &FieldRef<'_>) -> Value {
     if claims.is_empty() {
         return template;
     }
-    let names: Vec<&str> =
-        claims.iter().map(|claim| claim.descend(&["metadata", "name"]).text()).collect();
+    let mut names: Vec<&str> = Vec::new();
+    for name in claims.iter().map(|claim| claim.descend(&["metadata", "name"]).text()) {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
     let mut volumes: Vec<Value> = names
         .iter()
         .map(|name| json!({"name": name, "persistentVolumeClaim": {"claimName": name}}))

@@ -247,6 +247,38 @@ fn attachment(status: &FieldRef<'_>) -> Errors {
 
 /// Validates the conditions and certificate of a CertificateSigningRequest.
 pub fn certificate_request(new: &Object, old: &Object) -> Errors {
+    let mut errors = request_conditions(new, old);
+    let list = FieldRef::of(new, "status").child("conditions");
+    for kind in ["Approved", "Denied"] {
+        if count_conditions(new, kind) > count_conditions(old, kind) {
+            errors.push(
+                list.forbidden(format!("updates may not add a condition of type \"{kind}\"")),
+            );
+        }
+    }
+    let certificate = FieldRef::of(new, "status").child("certificate");
+    let before = object::text_at(old, &["status", "certificate"]);
+    if before != certificate.text() {
+        let pem = STANDARD.decode(certificate.text()).unwrap_or_default();
+        let problem = super::certificates::chain_error(&pem);
+        errors.extend(problem.map(|detail| certificate.invalid_as("<certificate data>", detail)));
+        if !before.is_empty() {
+            errors
+                .push(certificate.forbidden("updates may not modify existing certificate content"));
+        }
+    }
+    errors
+}
+
+fn count_conditions(request: &Object, kind: &str) -> usize {
+    object::list_at(request, &["status", "conditions"])
+        .iter()
+        .filter(|one| one["type"] == kind)
+        .count()
+}
+
+/// Validates the conditions of a CertificateSigningRequest. The final ones cannot be removed.
+pub(crate) fn request_conditions(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let status = FieldRef::of(new, "status");
     let list = status.child("conditions");
@@ -271,16 +303,12 @@ pub fn certificate_request(new: &Object, old: &Object) -> Errors {
         }
         seen.push(kind.text());
     }
-    let certificate = status.child("certificate");
-    let bytes = STANDARD.decode(certificate.text()).unwrap_or_default();
-    let begin = b"-----BEGIN CERTIFICATE-----";
-    if !bytes.is_empty() && !bytes.windows(begin.len()).any(|window| window == begin) {
-        let detail = "must contain at least one CERTIFICATE PEM block";
-        errors.push(certificate.invalid_as("<certificate data>", detail));
-    }
-    let before = object::text_at(old, &["status", "certificate"]);
-    if !before.is_empty() && before != certificate.text() {
-        errors.push(certificate.forbidden("updates may not modify existing certificate content"));
+    for kind in ["Approved", "Denied", "Failed"] {
+        if count_conditions(new, kind) < count_conditions(old, kind) {
+            errors.push(
+                list.forbidden(format!("updates may not remove a condition of type \"{kind}\"")),
+            );
+        }
     }
     errors
 }
@@ -319,7 +347,7 @@ mod tests {
             (
                 "certificatesigningrequests",
                 json!({"conditions": [{"type": "Approved", "status": "False"}]}),
-                &["status.conditions[0].status"],
+                &["status.conditions[0].status", "status.conditions"],
             ),
         ];
         for (plural, status, expected) in cases {

@@ -233,7 +233,7 @@ pub fn claim_change(new: &Object, old: &Object) -> Errors {
     if before.child("volumeName").is_empty() {
         object::copy_field(&normalized, &mut original, "volumeName");
     }
-    if !before.child("storageClassName").is_set() && now.child("storageClassName").is_set() {
+    if may_set_class(new, old, &mut errors) {
         object::copy_field(&original, &mut normalized, "storageClassName");
     }
     if bound {
@@ -660,6 +660,23 @@ pub fn node_resources(status: &FieldRef<'_>, errors: &mut Errors) {
             compute::amount(name, &field_ref, errors);
         }
     }
+}
+
+/// Whether an update may give a claim its first `storageClassName`. The beta annotation is immutable, except that the
+/// field may replace it.
+fn may_set_class(new: &Object, old: &Object, errors: &mut Errors) -> bool {
+    const ANNOTATION: [&str; 2] = ["annotations", "volume.beta.kubernetes.io/storage-class"];
+    let [annotation, old_annotation] =
+        [new, old].map(|claim| FieldRef::of(claim, "metadata").descend(&ANNOTATION));
+    let [class, old_class] =
+        [new, old].map(|claim| FieldRef::of(claim, "spec").child("storageClassName"));
+    let is_allowed = class.is_set()
+        && !old_class.is_set()
+        && (!old_annotation.is_set() || old_annotation.text() == class.text());
+    if annotation.text() != old_annotation.text() && (annotation.is_set() || !is_allowed) {
+        errors.push(annotation.invalid_text(common::IMMUTABLE));
+    }
+    is_allowed
 }
 
 #[cfg(test)]

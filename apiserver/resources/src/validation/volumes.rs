@@ -145,7 +145,9 @@ impl Volumes {
                 let detail = "must not already exist as a path in volumeMounts";
                 errors.push(path.invalid_text(detail));
             }
-            names.push(name.text());
+            if !name.is_empty() {
+                names.push(name.text());
+            }
         }
     }
 }
@@ -188,7 +190,7 @@ fn propagation(
             if !mount.child("readOnly").is_true() {
                 errors.push(field.forbidden("may only be specified when readOnly is true"));
             }
-            if !matches!(own.text(), "" | "None") {
+            if own.is_set() && own.text() != "None" {
                 let detail = "may only be specified when mountPropagation is None or not specified";
                 errors.push(field.forbidden(detail));
             }

@@ -15,6 +15,7 @@ use super::validation::addresses;
 use super::validation::field_ref::FieldRef;
 
 const POD_NAMES: &str = "metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; a DNS label is recommended";
+const HOSTNAME: &str = "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended";
 const TOKENS: &str = "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes";
 const HISTORY: &str = "spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended";
 const TEMPLATE_GENERATION: [&str; 3] =
@@ -34,7 +35,7 @@ const MAX_PARALLELISM: i64 = 10_000;
 pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> {
     let (spec, metadata) = (FieldRef::of(object, "spec"), FieldRef::of(object, "metadata"));
     match (row.group.as_str(), row.plural.as_str()) {
-        ("", "pods") if old.is_none() => templates::pod(&metadata, &spec),
+        ("", "pods") if old.is_none() => new_pod(&metadata, &spec),
         ("", "podtemplates") | ("", "replicationcontrollers") | ("apps" | "batch", _) => {
             workload(row.plural.as_str(), object, old)
         }
@@ -75,8 +76,24 @@ pub fn of_status(row: &Resource, object: &Object) -> Vec<String> {
                 .filter_map(|field| addresses::warning(&field.child("ip").with_path(field.path())))
                 .collect()
         }
+        ("", "pods") => {
+            let status = FieldRef::of(object, "status");
+            let items =
+                ["podIPs", "hostIPs"].into_iter().flat_map(|list| status.child(list).items());
+            items.filter_map(|item| addresses::warning(&item.child("ip"))).collect()
+        }
         _ => Vec::new(),
     }
+}
+
+fn new_pod(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let problems = names::dns_label(metadata.child("name").text());
+    if !problems.is_empty() {
+        warnings.push(format!("{HOSTNAME}: [{}]", problems.join(" ")));
+    }
+    warnings.extend(templates::pod(metadata, spec));
+    warnings
 }
 
 /// The warnings for a workload. Those about the template appear only if the spec changed.

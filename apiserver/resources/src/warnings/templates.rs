@@ -15,7 +15,8 @@ const SECCOMP: &str = "non-functional in v1.27+; use the \"seccompProfile\" fiel
 const APPARMOR: &str = "deprecated since v1.30; use the \"appArmorProfile\" field instead";
 
 /// Deprecated node labels and their warnings.
-const OLD_LABELS: [(&str, &str); 7] = [
+const OLD_LABELS: [(&str, &str); 8] = [
+    ("node-role.kubernetes.io/master", "use \"node-role.kubernetes.io/control-plane\" instead"),
     ("beta.kubernetes.io/arch", "deprecated since v1.14; use \"kubernetes.io/arch\" instead"),
     ("beta.kubernetes.io/os", "deprecated since v1.14; use \"kubernetes.io/os\" instead"),
     (

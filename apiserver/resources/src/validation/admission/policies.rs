@@ -19,6 +19,8 @@ fn parameter_kind(field: &FieldRef<'_>, errors: &mut Errors) {
     let (version, kind) = (field.child("apiVersion"), field.child("kind"));
     if version.is_empty() {
         errors.push(version.required(""));
+    } else if version.text().matches('/').count() > 1 {
+        errors.push(version.invalid(format!("unexpected GroupVersion string: {}", version.text())));
     } else {
         let (group, number) = version.text().rsplit_once('/').unwrap_or(("", version.text()));
         let detail = names::dns_subdomain(group);
@@ -314,6 +316,20 @@ pub fn validating_binding(binding: &Object) -> Errors {
 pub fn mutating_binding(binding: &Object) -> Errors {
     let mut errors = Errors::new();
     binding_basics(&FieldRef::of(binding, "spec"), &mut errors);
+    errors
+}
+
+/// Validates the status of a ValidatingAdmissionPolicy.
+pub(crate) fn policy_status(policy: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let status = FieldRef::of(policy, "status");
+    for warning in status.descend(&["typeChecking", "expressionWarnings"]).items() {
+        common::required(&warning.child("warning"), &mut errors);
+        if warning.child("fieldRef").text().trim().is_empty() {
+            errors.push(warning.child("fieldRef").required(""));
+        }
+    }
+    super::super::statuses::conditions(&status.child("conditions"), &mut errors);
     errors
 }
 

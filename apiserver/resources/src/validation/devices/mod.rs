@@ -1,13 +1,16 @@
 //! Validation of ResourceClaims, ResourceClaimTemplates and DeviceClasses (KEP-4381).
 
+mod allocation;
 mod expressions;
+mod request_policy;
 mod slices;
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::FieldError;
-use mainstay_machinery::{go_format, names};
 
+use mainstay_machinery::names;
+
+pub use self::allocation::claim_status;
 pub use self::slices::{slice, slice_change};
 use super::field_ref::{Errors, FieldRef};
 use super::{common, selectors, storage};
@@ -19,6 +22,7 @@ const MAX_CONSTRAINTS: usize = 32;
 const MAX_CONFIGURATIONS: usize = 32;
 const MAX_SELECTORS: usize = 32;
 const MAX_SUBREQUESTS: usize = 8;
+
 const MAX_PARAMETER_BYTES: usize = 10 * 1024;
 const MAX_ID_BYTES: usize = 32;
 const NO_REQUEST: &str = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
@@ -91,6 +95,8 @@ fn request_names(requests: &FieldRef<'_>) -> Vec<String> {
     let mut names = Vec::new();
     for request in requests.items() {
         let name = request.child("name").text().to_owned();
+        // Of two requests with one name, which is an error of its own, the later one counts.
+        names.retain(|other: &String| other.split('/').next() != Some(&name));
         for part in request.child("firstAvailable").items() {
             names.push(format!("{name}/{}", part.child("name").text()));
         }
@@ -99,21 +105,29 @@ fn request_names(requests: &FieldRef<'_>) -> Vec<String> {
     names
 }
 
+fn request_reference(reference: &FieldRef<'_>, known: &[String], errors: &mut Errors) {
+    let parts: Vec<&str> = reference.text().split('/').collect();
+    for part in parts.iter().filter(|_| parts.len() <= 2) {
+        errors.extend(
+            names::dns_label(part).into_iter().map(|detail| reference.invalid_as(*part, detail)),
+        );
+    }
+    if parts.len() > 2 || !known.iter().any(|name| name == reference.text()) {
+        errors.push(reference.invalid_text(NO_REQUEST));
+    }
+}
+
 fn request_references(list: &FieldRef<'_>, known: &[String], errors: &mut Errors) {
     each(list, MAX_REQUESTS, errors, |reference, errors| {
-        let parts: Vec<&str> = reference.text().split('/').collect();
-        if parts.len() <= 2 {
-            for part in parts {
-                let detail = names::dns_label(part);
-                errors.extend(detail.into_iter().map(|detail| reference.invalid_as(part, detail)));
-            }
-        }
-        if !known.iter().any(|name| name == reference.text()) {
-            errors.push(reference.invalid_text(NO_REQUEST));
-        }
+        request_reference(reference, known, errors)
     });
+    unique_items(list, MAX_REQUESTS, errors);
+}
+
+/// Requires distinct strings, unless the list has more than `limit` and is refused for that.
+fn unique_items(list: &FieldRef<'_>, limit: usize, errors: &mut Errors) {
     let texts = list.texts();
-    for (index, item) in list.items().iter().enumerate() {
+    for (index, item) in list.items().iter().enumerate().filter(|_| texts.len() <= limit) {
         if texts[..index].contains(&item.text()) {
             errors.push(item.duplicate());
         }
@@ -194,7 +208,11 @@ fn configuration(field: &FieldRef<'_>, errors: &mut Errors) {
         return;
     }
     storage::driver_name(&opaque.child("driver"), errors);
-    let parameters = opaque.child("parameters");
+    json_object(&opaque.child("parameters"), errors);
+}
+
+/// Requires a JSON object of limited size.
+fn json_object(parameters: &FieldRef<'_>, errors: &mut Errors) {
     let bytes = parameters.value().to_string().len();
     if !parameters.is_set() {
         errors.push(parameters.required(""));
@@ -276,29 +294,6 @@ fn spec_change(kind: &'static str, new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec"));
     common::immutable_formatted(kind, &now, &before, &mut errors);
-    errors
-}
-
-/// Validates the reservations and the allocation of a claim.
-pub fn claim_status(new: &Object, old: &Object) -> Errors {
-    const MAX_USERS: usize = 256;
-    let mut errors = Errors::new();
-    let status = FieldRef::of(new, "status");
-    let (users, allocation) = (status.child("reservedFor"), status.child("allocation"));
-    each(&users, MAX_USERS, &mut errors, |user, errors| {
-        for field in ["resource", "name", "uid"] {
-            common::required(&user.child(field), errors);
-        }
-    });
-    unique_by(&users, "uid", &mut errors);
-    if !users.is_empty() && !allocation.is_set() {
-        errors.push(users.forbidden("may not be specified when `allocated` is not set"));
-    }
-    let before = FieldRef::of(old, "status").child("allocation");
-    if before.is_set() && allocation.is_set() && before.value() != allocation.value() {
-        let formatted = go_format::text("?resource.AllocationResult", allocation.value());
-        errors.push(FieldError::invalid_raw(allocation.path(), &formatted, common::IMMUTABLE));
-    }
     errors
 }
 

@@ -44,18 +44,7 @@ fn driver_and_pool(object: &Object, errors: &mut Errors) {
     let spec = FieldRef::of(object, "spec");
     storage::driver_name(&spec.child("driver"), errors);
     let (pool, name) = (spec.child("pool"), spec.child("pool").child("name"));
-    if name.is_empty() {
-        errors.push(name.required(""));
-    } else {
-        if name.text().len() > MAX_POOL_BYTES {
-            errors.push(name.too_long(MAX_POOL_BYTES));
-        }
-        // A pool name is DNS subdomains separated by slashes.
-        for part in name.text().split('/') {
-            let detail = names::dns_subdomain(part);
-            errors.extend(detail.into_iter().map(|detail| name.invalid_as(part, detail)));
-        }
-    }
+    pool_name(&name, errors);
     common::positive(&pool.child("resourceSliceCount"), errors);
     let generation = pool.child("generation");
     if generation.number_or_zero() < 0 {
@@ -162,6 +151,8 @@ fn device(device: &FieldRef<'_>, per_device: bool, errors: &mut Errors) {
         let policy = value.child("requestPolicy");
         if policy.is_set() && !is_shared {
             errors.push(policy.forbidden("allowMultipleAllocations must be true"));
+        } else {
+            super::request_policy::validate(&value, errors);
         }
     }
     each(&device.child("taints"), MAX_TAINTS, errors, taint);
@@ -246,7 +237,7 @@ fn taint(taint: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the binding conditions of a device.
-fn binding(device: &FieldRef<'_>, errors: &mut Errors) {
+pub(super) fn binding(device: &FieldRef<'_>, errors: &mut Errors) {
     let [conditions, failures] =
         ["bindingConditions", "bindingFailureConditions"].map(|name| device.child(name));
     for list in [&conditions, &failures] {
@@ -276,6 +267,21 @@ fn binding(device: &FieldRef<'_>, errors: &mut Errors) {
             errors.push(failures.invalid(detail));
         }
         _ => {}
+    }
+}
+
+pub(super) fn pool_name(name: &FieldRef<'_>, errors: &mut Errors) {
+    if name.is_empty() {
+        errors.push(name.required(""));
+    } else {
+        if name.text().len() > MAX_POOL_BYTES {
+            errors.push(name.too_long(MAX_POOL_BYTES));
+        }
+        // A pool name is DNS subdomains separated by slashes.
+        for part in name.text().split('/') {
+            let detail = names::dns_subdomain(part);
+            errors.extend(detail.into_iter().map(|detail| name.invalid_as(part, detail)));
+        }
     }
 }
 

@@ -1,0 +1,73 @@
+//! The quality-of-service class of a Pod.
+
+use mainstay_json::Value;
+use mainstay_machinery::object::{self, Object};
+
+use crate::quantities::{self, ResourceList};
+
+const COUNTED: [&str; 2] = ["cpu", "memory"];
+
+/// The positive CPU and memory quantities in the `requests` or `limits` of a `resources` field.
+fn counted(resources: &Value, kind: &str) -> ResourceList {
+    let mut list = quantities::read(resources.get(kind));
+    list.retain(|name, quantity| COUNTED.contains(&name.as_str()) && quantity.is_positive());
+    list
+}
+
+/// Guaranteed if CPU and memory are limited everywhere and the requests equal the limits, BestEffort if neither is
+/// requested or limited, otherwise Burstable. Pod-level resources take the place of those of the containers.
+pub fn quality_of_service(pod: &Object) -> &'static str {
+    let all: Vec<&Value> = match object::at(pod, &["spec", "resources"]) {
+        Some(resources) if !resources.is_null() => vec![resources],
+        _ => ["containers", "initContainers"]
+            .iter()
+            .flat_map(|list| object::list_at(pod, &["spec", list]))
+            .map(|container| &container["resources"])
+            .collect(),
+    };
+    let (mut requests, mut limits) = (ResourceList::new(), ResourceList::new());
+    let mut is_limited = true;
+    for resources in all {
+        let own = counted(resources, "limits");
+        is_limited &= own.len() == COUNTED.len();
+        quantities::add(&mut limits, &own);
+        quantities::add(&mut requests, &counted(resources, "requests"));
+    }
+    let is_equal = |name: &&str| match (requests.get(*name), limits.get(*name)) {
+        (Some(request), Some(limit)) => request.compare(limit).is_eq(),
+        _ => false,
+    };
+    if requests.is_empty() && limits.is_empty() {
+        "BestEffort"
+    } else if is_limited && COUNTED.iter().all(is_equal) {
+        "Guaranteed"
+    } else {
+        "Burstable"
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn qos_classes() {
+        let both = json!({"cpu": "1", "memory": "1Gi"});
+        let fixed = json!({"limits": both, "requests": both});
+        let some = json!({"requests": {"cpu": "1"}});
+        for (of_pod, of_container, expected) in [
+            (Value::Null, json!({}), "BestEffort"),
+            (Value::Null, json!({"requests": {"cpu": "0"}}), "BestEffort"),
+            (Value::Null, some.clone(), "Burstable"),
+            (Value::Null, fixed.clone(), "Guaranteed"),
+            (fixed.clone(), json!({}), "Guaranteed"),
+            (some, fixed, "Burstable"),
+        ] {
+            let spec = json!({"resources": of_pod, "containers": [{"resources": of_container}]});
+            assert_eq!(quality_of_service(&into_object(json!({"spec": spec}))), expected, "{spec}");
+        }
+    }
+}
