@@ -1,0 +1,271 @@
+"""One sequence of requests: the life of one object, on both servers at once."""
+
+import json
+import random
+import time
+from urllib.parse import quote, urlencode
+
+from . import compare, protobuf, values
+from .edits import Edit, Generator, edited, json_patch, merge_patch, strategic_patch
+from .seeds import STATUS_SEEDS
+from .servers import Request
+
+WRITES = ["update", "update", "merge patch", "JSON patch", "strategic patch", "apply"]
+PATCH_TYPES = {
+    "merge patch": "application/merge-patch+json",
+    "JSON patch": "application/json-patch+json",
+    "strategic patch": "application/strategic-merge-patch+json",
+    "apply": "application/apply-patch+yaml",
+}
+# Where the edits of a request to each subresource concentrate.
+FOCUS = {
+    "status": ("status",),
+    "approval": ("status", "conditions"),
+    "finalize": ("spec", "finalizers"),
+    "resize": ("spec", "containers", "resources"),
+    "ephemeralcontainers": ("spec", "ephemeralContainers"),
+}
+TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
+CONTROLLER_TIMEOUT_S = 20
+
+
+class Diverged(Exception):
+    """The stored objects may differ, so later comparisons would only repeat that."""
+
+
+class Sequence:
+    def __init__(self, servers, schema, report, resource, seed, number):
+        self.servers, self.schema, self.report, self.resource = servers, schema, report, resource
+        self.random, self.number = random.Random(f"{seed}/{number}"), number
+        self.name = resource.name.format(n=number % 65536 if ":" in resource.name else number)
+        self.path = f"{resource.collection}/{quote(self.name)}"
+        self.type_name = schema.type_of(resource.api_version, resource.kind)
+        self.identity = {"apiVersion": resource.api_version, "kind": resource.kind, "metadata": {"name": self.name}}
+        seed = self.random.choice(resource.seeds)
+        self.manifest = {**seed, **self.identity, "metadata": {**seed.get("metadata", {}), "name": self.name}}
+        self.stored = None
+        """Each server's copy of the object, while it exists."""
+
+    def chance(self, probability):
+        return self.random.random() < probability
+
+    def edits(self, current, counts, focus=(), type_name=None, hostilities=(0, 0, 0, 0.15, 0.5)):
+        generator = Generator(self.schema, self.random, self.random.choice(hostilities))
+        return generator.edits(type_name or self.type_name, current, self.random.choice(counts), focus)
+
+    def user_headers(self):
+        """Impersonates a node for some requests: often for the resources that kubelets write."""
+        if not self.chance(0.15 if self.resource.written_by_nodes else 0.01):
+            return {}
+        node = "node-1" if self.resource.kind == "Pod" or self.chance(0.2) else self.name
+        return {"Impersonate-User": f"system:node:{node}", "Impersonate-Group": "system:nodes"}
+
+    def exchange(self, action, method, path, bodies=(None, None), headers=None, query=None):
+        """Sends each server its body, compares the responses, and returns the decoded ones if both succeeded."""
+        headers, query = dict(headers or {}), query or {}
+        is_object = method in ("POST", "PUT")
+        use_protobuf = is_object and self.chance(0.25)
+        if use_protobuf:
+            headers["Content-Type"] = protobuf.MEDIA_TYPE
+        requests = []
+        for server, body in zip(self.servers, bodies):
+            data = b"" if body is None else protobuf.encode(self.schema, body) if use_protobuf else json.dumps(body).encode()
+            requests.append(Request(method, f"{path}?{urlencode(query)}" if query else path, data, headers))
+            server.send(requests[-1])
+        responses = [server.receive() for server in self.servers]
+        decoded = [
+            protobuf.decode(self.schema, one.body) if one.content_type == protobuf.MEDIA_TYPE else one.json()
+            for one in responses
+        ]
+        found = compare.differences(responses, decoded)
+        succeeded = [one.code < 300 for one in responses]
+        is_write = method != "GET" and "dryRun" not in query
+        if is_write and all(succeeded) and self.stored and decoded[0].get("kind") == self.resource.kind and not found:
+            wrote = [new["metadata"].get("resourceVersion") != old["metadata"]["resourceVersion"] for new, old in zip(decoded, self.stored)]
+            if wrote[0] != wrote[1]:
+                found.append(f"new resourceVersion: expected {wrote[0]}, got {wrote[1]}")
+        user = " as node" if "Impersonate-User" in headers else ""
+        label = f"{self.resource.plural}{path.removeprefix(self.path) if path.startswith(self.path) else ''} {action}{user}"
+        self.report.record(self.number, label, responses[0].code, found, {
+            "responses": [one.get("message", "") for one in decoded],
+            "method": method, "path": requests[0].path, "headers": headers, "body": bodies[0], "stored": self.stored and self.stored[0],
+        })
+        if is_write and any(succeeded) and any("warning" not in line.split(":")[0] for line in found):
+            raise Diverged
+        return decoded if all(succeeded) else None
+
+    def write_options(self, dry_run=False):
+        query = {"fieldManager": self.random.choice(["one", "one", "two"])}
+        if dry_run or self.resource.dry_run_only or self.chance(0.1):
+            query["dryRun"] = "All"
+        return query
+
+    def try_create(self):
+        """A dry run with many edits, which exercises defaults and validation."""
+        edits = self.edits(self.manifest, [1, 2, 4, 8])
+        if self.chance(0.05):
+            edits.append(Edit("set", ["metadata", "name"], self.random.choice(values.SUSPICIOUS_STRINGS)))
+        body = edited(self.manifest, edits)
+        self.exchange("create", "POST", self.resource.collection, [body] * 2, self.user_headers(), self.write_options(True))
+
+    def create(self):
+        candidates = [] if self.resource.dry_run_only else [edited(self.manifest, self.edits(self.manifest, [1, 2, 3], hostilities=[0]))]
+        for body in [*candidates, self.manifest]:
+            if self.chance(0.25):
+                headers = {"Content-Type": PATCH_TYPES["apply"]}
+                self.stored = self.exchange("apply", "PATCH", self.path, [body] * 2, headers, {"fieldManager": "one"})
+            else:
+                self.stored = self.exchange("create", "POST", self.resource.collection, [body] * 2, {}, {"fieldManager": "one"})
+            if self.stored:
+                self.manifest = body
+                return
+
+    def wait_for_controller(self):
+        deadline = time.monotonic() + CONTROLLER_TIMEOUT_S
+        while not all(one.get("status", {}).get("conditions") for one in self.stored) and time.monotonic() < deadline:
+            time.sleep(0.05)
+            self.stored = [server.call("GET", self.path).json() for server in self.servers]
+
+    def write(self, path, current, edits, type_name, manifest, verbs=WRITES):
+        """Sends the edits as an update or as one of the four patch types. Returns the results of a real write."""
+        verb, query, headers = self.random.choice(verbs), self.write_options(), self.user_headers()
+        if verb == "update":
+            if self.chance(0.15):
+                edits = [*edits, self.random.choice([
+                    Edit("remove", ["metadata", "resourceVersion"]),
+                    Edit("remove", ["metadata", "managedFields"]),
+                    Edit("set", ["metadata", "resourceVersion"], "1"),
+                    Edit("set", ["metadata", "uid"], values.STRINGS["uid"][0]),
+                ])]
+            # `kubectl replace` sends the manifest, without what the server has filled in.
+            bases = [manifest] * 2 if self.chance(0.15) else current
+            bodies = [edited(one, edits) for one in bases]
+        elif verb == "apply":
+            bodies = [edited(manifest, edits)] * 2
+            query["force"] = self.random.choice(["true", "true", "false"])
+        elif verb == "strategic patch":
+            bodies = [strategic_patch(self.schema, type_name, one, edited(one, edits)) for one in current]
+        else:
+            make = merge_patch if verb == "merge patch" else json_patch
+            bodies = [make(one, edited(one, edits)) for one in current]
+        if verb != "update":
+            headers["Content-Type"] = PATCH_TYPES[verb]
+        result = self.exchange(verb, "PUT" if verb == "update" else "PATCH", path, bodies, headers, query)
+        return None if "dryRun" in query else result
+
+    def change(self, subresource=""):
+        focus, start = FOCUS.get(subresource, ()), []
+        if focus[:1] == ("status",) and self.resource.kind in STATUS_SEEDS and self.chance(0.4):
+            start = [Edit("set", ["status"], self.random.choice(STATUS_SEEDS[self.resource.kind]))]
+        elif not subresource and self.chance(0.1):
+            other = self.random.choice(self.resource.seeds)
+            start = [Edit("set", [key], value) for key, value in other.items() if key != "metadata"]
+        edits = start + self.edits(edited(self.stored[0], start), [0, 1, 1, 1, 1, 2, 2, 4], focus)
+        manifest = {**self.identity, "status": {}} if subresource == "status" and self.chance(0.5) else self.manifest
+        path = f"{self.path}/{subresource}" if subresource else self.path
+        verbs = ["update"] if subresource == "finalize" else WRITES
+        result = self.write(path, self.stored, edits, self.type_name, manifest, verbs)
+        if result:
+            self.stored = result
+            if "deletionTimestamp" in result[0]["metadata"]:
+                self.read()
+
+    def scale(self):
+        path, type_name = f"{self.path}/scale", self.schema.type_of("autoscaling/v1", "Scale")
+        current = self.exchange("get", "GET", path)
+        if current:
+            manifest = {**self.identity, "apiVersion": "autoscaling/v1", "kind": "Scale", "spec": {"replicas": 1}}
+            self.write(path, current, self.edits(current[0], [1, 1, 2], ("spec",), type_name), type_name, manifest)
+            self.read()
+
+    def post_to_pod(self, subresource):
+        if subresource == "binding":
+            body = {**self.identity, "kind": "Binding", "target": {"name": "node-1"}}
+        else:
+            body = {**self.identity, "apiVersion": "policy/v1", "kind": "Eviction", "deleteOptions": self.delete_options()}
+        if subresource == "binding" and self.chance(0.5):
+            body = edited(body, self.edits(body, [1], type_name=self.schema.type_of("v1", "Binding")))
+        self.exchange("create", "POST", f"{self.path}/{subresource}", [body] * 2)
+        self.read()
+
+    def read(self):
+        self.stored = self.exchange("get", "GET", self.path)
+
+    def delete_options(self):
+        choices = {
+            "gracePeriodSeconds": [0, 1, 60, -1],
+            "propagationPolicy": ["Orphan", "Background", "Foreground"],
+            "preconditions": [{"uid": values.STRINGS["uid"][0]}, {}],
+        }
+        return {name: self.random.choice(options) for name, options in choices.items() if self.chance(0.25)}
+
+    def delete(self):
+        query = {"dryRun": "All"} if self.resource.dry_run_only else {}
+        options = {**self.delete_options(), **({"dryRun": ["All"]} if query else {})}
+        self.exchange("delete", "DELETE", self.path, [options] * 2, self.user_headers(), query)
+        self.read()
+
+    def step(self):
+        draw, subresources = self.random.random(), self.resource.subresources
+        if draw < 0.08:
+            self.exchange("get table", "GET", self.path, headers={"Accept": TABLE}, query={"includeObject": "None"})
+        elif draw < 0.12:
+            self.exchange("get protobuf", "GET", self.path, headers={"Accept": protobuf.MEDIA_TYPE})
+        elif draw < 0.15:
+            self.delete()
+        elif draw < 0.55 and subresources:
+            subresource = self.random.choice(subresources)
+            if subresource == "scale":
+                self.scale()
+            elif subresource in ("binding", "eviction"):
+                self.post_to_pod(subresource)
+            else:
+                self.change(subresource)
+        else:
+            self.change()
+
+    def compare_events(self, created):
+        """Replays the object's history with a watch from its creation."""
+        histories = []
+        for index, server in enumerate(self.servers):
+            first = created[index]["metadata"]["resourceVersion"]
+            last = self.stored[index]["metadata"]["resourceVersion"] if self.stored else None
+            query = {"watch": "1", "resourceVersion": first, "fieldSelector": f"metadata.name={self.name}", "timeoutSeconds": 20}
+            histories.append([] if first == last else server.watch(
+                f"{self.resource.collection}?{urlencode(query)}",
+                lambda event, last=last: event.get("type") == "DELETED" or event.get("object", {}).get("metadata", {}).get("resourceVersion") == last,
+            ))
+        kinds = [[event.get("type") for event in events] for events in histories]
+        compared = kinds if kinds[0] != kinds[1] else map(compare.normalize, histories)
+        self.report.record(self.number, f"{self.resource.plural} watch", 200, list(compare.value_differences(*compared, "events")), {})
+
+    def clean_up(self):
+        patch = {"Content-Type": PATCH_TYPES["merge patch"]}
+        for server in self.servers:
+            for _ in range(2):
+                reply = server.call("DELETE", self.path, {"gracePeriodSeconds": 0, "propagationPolicy": "Background"})
+                if reply.code != 200 or not reply.json()["metadata"].get("finalizers"):
+                    break
+                server.call("PATCH", self.path, {"metadata": {"finalizers": None}}, patch)
+
+    def run(self):
+        try:
+            for _ in range(self.random.randint(2, 6)):
+                self.try_create()
+            self.create()
+            if not self.stored:
+                return
+            if self.resource.has_controller:
+                self.wait_for_controller()
+            created = self.stored
+            for _ in range(self.random.randint(8, 24)):
+                if self.stored:
+                    self.step()
+            if self.stored:
+                self.delete()
+            if self.chance(0.3) and not self.resource.dry_run_only:
+                self.compare_events(created)
+        except Diverged:
+            pass
+        finally:
+            self.clean_up()
