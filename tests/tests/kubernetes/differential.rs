@@ -1,0 +1,32 @@
+//! A quick run of the differential test in `tests/differential`, which sends the same generated requests to
+//! kube-apiserver and to Mainstay.
+//!
+//! `MAINSTAY_TEST_KUBE_BIN` names the directory of `kube-apiserver`. `MAINSTAY_TEST_SEED` replaces the fixed seed.
+
+use std::process::Command;
+
+use mainstay_tests::{etcd, process, skip};
+
+const WHAT: &str = "differential test against kube-apiserver";
+/// Enough for one sequence of every resource.
+const REQUESTS: &str = "1500";
+
+#[test]
+fn responses_equal_those_of_kube_apiserver() {
+    if std::env::var_os("MAINSTAY_TEST_KUBE_BIN").is_none() {
+        return skip(WHAT, "MAINSTAY_TEST_KUBE_BIN is not set");
+    }
+    if !etcd::is_present(WHAT) {
+        return;
+    }
+    let seed = std::env::var("MAINSTAY_TEST_SEED").unwrap_or_else(|_| "1".to_owned());
+    let output = Command::new("python3")
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .args(["-B", "-m", "differential", "--seed", &seed, "--requests", REQUESTS, "--mainstay"])
+        .arg(process::binary())
+        .output()
+        .expect("python3 is on PATH");
+    let report = String::from_utf8_lossy(&output.stdout);
+    println!("{report}");
+    assert!(output.status.success(), "{report}{}", String::from_utf8_lossy(&output.stderr));
+}
