@@ -54,6 +54,7 @@ impl Node {
             && self.history.previous().is_some_and(|membership| self.votes_in(membership));
         (self.votes_in(self.history.membership()) || removed_perhaps)
             && !self.must_not_lead()
+            && !self.has_lost_entries()
             && !self.is_installing()
     }
 

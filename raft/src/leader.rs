@@ -176,7 +176,7 @@ impl Node {
 
     pub(crate) fn handle_heartbeat(&mut self, from: u64, round: u64, tick: u64, commit: u64) {
         self.commit_to(commit.min(self.verified).max(self.hard_state.commit));
-        if round == NO_RESPONSE_ROUND {
+        if round == NO_RESPONSE_ROUND || self.detect_rollback(commit) {
             return;
         }
         let verified = self.verified;

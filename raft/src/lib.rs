@@ -49,6 +49,7 @@
 //! | [`read_index`] | read index and lease reads | dissertation 6.4 |
 //! | `snapshot` | chunked transfer and installation | 7; dissertation 5 |
 //! | [`repair`] | damaged entries, lost disks | Alagappan et al., FAST 2018 |
+//! | `rollback` | a disk that went back to an older state | |
 //!
 //! # Invariants
 //!
@@ -80,6 +81,7 @@ pub mod read_index;
 mod reconfigure;
 pub mod repair;
 mod replication;
+mod rollback;
 mod snapshot;
 mod types;
 mod writes;

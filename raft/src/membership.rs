@@ -113,6 +113,16 @@ impl Membership {
         all
     }
 
+    /// Whether this membership has the voters of `previous` and exactly one more.
+    pub(crate) fn only_adds_voter_to(&self, previous: &Membership) -> bool {
+        !self.is_joint()
+            && !previous.is_joint()
+            && !previous.is_empty()
+            && self.voters.len() == previous.voters.len() + 1
+            && previous.voters.iter().all(|id| self.voters.contains(id))
+            && self.incarnations == previous.incarnations
+    }
+
     /// The membership after `changes`.
     pub fn changed(
         &self,

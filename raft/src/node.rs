@@ -14,6 +14,7 @@ use crate::quorum;
 use crate::random::Random;
 use crate::read_index::Reads;
 use crate::repair::Repairs;
+use crate::rollback::Rollback;
 use crate::snapshot::Receiving;
 use crate::types::{Config, Entry, EntryKind, HardState, Peer, Ready, Role};
 use crate::writes::Writes;
@@ -55,6 +56,7 @@ pub struct Node {
     pub(crate) reads: Reads,
     pub(crate) receiving: Option<Receiving>,
     pub(crate) repairs: Repairs,
+    pub(crate) rollback: Rollback,
     pub(crate) writes: Writes,
     /// Output accumulated until the owner calls `ready`.
     pub(crate) out: Ready,
@@ -103,6 +105,7 @@ impl Node {
             reads: Reads::default(),
             receiving: config.partial_snapshot.map(Receiving::resumed),
             repairs: Repairs::default(),
+            rollback: Rollback::default(),
             writes: Writes::default(),
             out: Ready::default(),
             options: config.options,
@@ -204,7 +207,7 @@ impl Node {
         if message.from != from || from == self.id || from == 0 {
             return Err(StepError::WrongSender { from, claimed: message.from });
         }
-        if !self.accept_term(&message) {
+        if self.has_lost_entries() || !self.accept_term(&message) {
             return Ok(());
         }
         if message.body.is_from_leader() {
@@ -297,6 +300,7 @@ impl Node {
             // Only committed entries are known to match the next leader's log.
             self.verified = self.hard_state.commit;
             self.acknowledged = 0;
+            self.rollback.begin_term();
         }
         self.hard_state.term = term;
         self.hard_state.vote = vote;
@@ -339,11 +343,28 @@ impl Node {
 
     /// The greatest index that a quorum holds. The leader's own disk counts as one voter, if the
     /// leader is a voter (dissertation, 10.2.1).
+    ///
+    /// The addition of a voter also commits by a majority of the previous voters, because the new
+    /// one is started only afterwards. That is safe: a candidate without the entry needs a majority
+    /// of the previous voters too, and no later change began before the entry was committed.
     pub(crate) fn quorum_index(&self) -> u64 {
         if self.alone {
             return self.log.intact();
         }
-        let membership = self.history.membership();
+        let reached = self.reached_in(self.history.membership());
+        let change = self.history.index();
+        if change <= self.hard_state.commit {
+            return reached;
+        }
+        match self.history.previous() {
+            Some(previous) if self.history.membership().only_adds_voter_to(previous) => {
+                reached.max(self.reached_in(previous).min(change))
+            }
+            _ => reached,
+        }
+    }
+
+    fn reached_in(&self, membership: &Membership) -> u64 {
         let own = if self.votes_in(membership) { self.log.intact() } else { 0 };
         quorum::reached(membership, |id| match self.leading.peers.get(&id) {
             _ if id == self.id => own,

@@ -159,6 +159,9 @@ impl Node {
         // What is committed equals every later leader's log (Leader Completeness).
         let known = prev_index < self.log.base_index.max(self.hard_state.commit);
         if !known && self.log.term_at(prev_index) != Some(prev_term) {
+            if self.detect_rollback_at(prev_index) {
+                return Ok(());
+            }
             let (hint_index, hint_term) = self.log.newest_before(prev_index, prev_term);
             self.send(from, Body::AppendRejected { prev_index, hint_index, hint_term });
             return Ok(());
