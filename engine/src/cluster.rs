@@ -1,6 +1,7 @@
 //! Cluster members as the APIs see them. Voting roles are in [`mainstay_raft::Membership`]; names
 //! and URLs are stored as documents.
 
+pub mod bootstrap;
 mod encoding;
 
 use bytes::Bytes;
@@ -11,6 +12,14 @@ use crate::log::frame::BLOCK_BYTES;
 
 /// Name prefix of the documents that hold member attributes.
 pub const MEMBER_PREFIX: &[u8] = b"member/";
+
+/// The name of the document that holds the member and cluster ids of a standalone store.
+pub(crate) const IDENTITY_DOCUMENT: &[u8] = b"identity";
+
+/// Whether a document holds ids or member attributes, which must not be copied to another cluster.
+pub fn describes_member(name: &[u8]) -> bool {
+    name == IDENTITY_DOCUMENT || name.starts_with(MEMBER_PREFIX)
+}
 
 /// One member.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -102,6 +111,20 @@ pub enum Initial {
     Join { peer_urls: Vec<String> },
 }
 
+impl Initial {
+    /// The peer URLs of the other members that the flags name.
+    pub(crate) fn other_peer_urls(&self) -> Vec<String> {
+        match self {
+            Initial::Alone => Vec::new(),
+            Initial::New { member_id, members, .. } => {
+                let others = members.iter().filter(|member| member.id != *member_id);
+                others.flat_map(|other| other.peer_urls.clone()).collect()
+            }
+            Initial::Join { peer_urls } => peer_urls.clone(),
+        }
+    }
+}
+
 impl Default for ClusterOptions {
     fn default() -> ClusterOptions {
         ClusterOptions {
@@ -160,4 +183,13 @@ pub fn members<'a>(
         MemberInfo { id, is_learner: membership.is_learner(id), ..known }
     };
     membership.members().into_iter().map(info).collect()
+}
+
+/// Gives members that have not published their peer URLs those of the initial configuration.
+pub(crate) fn add_initial_urls(members: &mut [MemberInfo], initial: &[MemberInfo]) {
+    for member in members.iter_mut().filter(|member| member.peer_urls.is_empty()) {
+        if let Some(initial) = initial.iter().find(|one| one.id == member.id) {
+            member.peer_urls.clone_from(&initial.peer_urls);
+        }
+    }
 }

@@ -236,3 +236,19 @@ const _: () = assert!(ENTRY_BYTES < UNCOMMITTED_BYTES);
 const _: () = assert!(RING_SLOTS.is_power_of_two());
 const _: () =
     assert!(LOG_APPENDS * BLOCK_BYTES >= 4 * PEER_WINDOW_BYTES && LOG_BUNCH < LOG_APPENDS);
+
+/// Writes, and their bytes, that a leader may have queued for its own lagging disk while followers
+/// commit. Enough for the election timeout after which it transfers leadership.
+pub(crate) const LAGGING_DISK_WRITES: usize = 4_096;
+pub(crate) const LAGGING_DISK_BYTES: usize = 16 << 20;
+
+/// Milliseconds that a WAL write may take before a leader stops waiting for its own disk. A healthy
+/// disk takes a few.
+pub(crate) const LAGGING_DISK_MS: u64 = 100;
+
+/// Milliseconds that a WAL write may take before it is logged as slow, as in etcd.
+pub(crate) const SLOW_DISK_MS: u64 = 1_000;
+
+/// Milliseconds between leadership transfers because of a full disk. If all disks are full,
+/// leadership must not circulate.
+pub(crate) const FULL_DISK_TRANSFER_MS: u64 = 30_000;

@@ -88,6 +88,11 @@ impl Rest {
         self.documents.get(name)
     }
 
+    /// Whether the name of a document begins with `prefix`.
+    pub(crate) fn has_document_under(&self, prefix: &[u8]) -> bool {
+        self.documents.keys().any(|name| name.starts_with(prefix))
+    }
+
     /// Applies the controls of a logged batch.
     pub fn follow_batch(&mut self, batch: &RawBatch) {
         batch.controls().for_each(|control| self.follow(control));

@@ -196,7 +196,7 @@ impl Sequencer {
     /// Whether the log can take one more batch, if `max` may wait for it to be durable.
     pub fn may_append(&self, max: usize) -> bool {
         if let Some(tail) = &self.tail {
-            return tail.in_flight() < max;
+            return tail.in_pipeline() < max;
         }
         let waiting = self.in_flight.len() - self.committed;
         waiting < max && self.in_flight.len() < max.max(limits::RELAXED_IN_FLIGHT)
@@ -205,6 +205,14 @@ impl Sequencer {
     /// Batches that are not durable, or not committed.
     pub fn in_flight(&self) -> usize {
         self.tail.as_ref().map_or(self.in_flight.len(), Tail::in_flight)
+    }
+
+    /// The numbers of the oldest and the newest write that is not durable.
+    pub(crate) fn pending_writes(&self) -> Option<(u64, u64)> {
+        match &self.tail {
+            Some(tail) => tail.pending_writes(),
+            None => Some((self.in_flight.front()?.write, self.in_flight.back()?.write)),
+        }
     }
 
     /// Queues an effect at its revision.

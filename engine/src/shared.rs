@@ -17,6 +17,8 @@ pub struct Shared {
     /// Raft's index of the newest committed batch.
     committed_index: AtomicU64,
     committed_term: AtomicU64,
+    /// The index of the newest snapshot installed from another member.
+    installed_index: AtomicU64,
     compacted: AtomicI64,
     /// Counts document changes, so that an API layer can cache a decoded document.
     documents_version: AtomicU64,
@@ -24,6 +26,8 @@ pub struct Shared {
     uncommitted_bytes: AtomicUsize,
     /// There is no room for another segment of the log.
     disk_is_full: AtomicBool,
+    /// A WAL write has been pending for two election timeouts.
+    disk_is_stalled: AtomicBool,
     /// The quota on bytes of live keys and values; 0 for none.
     quota_bytes: AtomicU64,
     is_corrupt: AtomicBool,
@@ -70,10 +74,12 @@ impl Shared {
             committed: AtomicI64::new(revision),
             committed_index: AtomicU64::new(index),
             committed_term: AtomicU64::new(0),
+            installed_index: AtomicU64::new(0),
             compacted: AtomicI64::new(compacted),
             documents_version: AtomicU64::new(0),
             uncommitted_bytes: AtomicUsize::new(0),
             disk_is_full: AtomicBool::new(false),
+            disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
             is_corrupt: AtomicBool::new(false),
             leader: AtomicU64::new(0),
@@ -135,6 +141,16 @@ impl Shared {
         self.compacted.fetch_max(revision, Ordering::SeqCst);
     }
 
+    /// A shard that has not applied this index is about to be replaced, and must not be read.
+    pub(crate) fn installed_index(&self) -> u64 {
+        self.installed_index.load(Ordering::SeqCst)
+    }
+
+    /// Called before the installed snapshot's revision is published.
+    pub(crate) fn set_installed_index(&self, index: u64) {
+        self.installed_index.store(index, Ordering::SeqCst);
+    }
+
     /// A counter that changes whenever a document does.
     pub fn documents_version(&self) -> u64 {
         self.documents_version.load(Ordering::SeqCst)
@@ -170,6 +186,15 @@ impl Shared {
     /// Returns the previous value.
     pub fn set_disk_is_full(&self, full: bool) -> bool {
         self.disk_is_full.swap(full, Ordering::Relaxed)
+    }
+
+    /// Whether a WAL write has been pending for two election timeouts.
+    pub fn disk_is_stalled(&self) -> bool {
+        self.disk_is_stalled.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_disk_is_stalled(&self, stalled: bool) {
+        self.disk_is_stalled.store(stalled, Ordering::Relaxed);
     }
 
     /// The quota on bytes of live keys and values, at which requests that add data are rejected; 0

@@ -5,6 +5,7 @@
 //! [`runtime::peers`](crate::runtime::peers), and docs/peer-protocol.md specifies the format.
 
 pub mod frame;
+mod join;
 pub mod limits;
 mod message;
 pub mod outbox;

@@ -81,6 +81,7 @@ impl Replica {
         assert_eq!(shards.len(), self.cores, "a shard for each core");
         let member = self.member.as_mut().expect("only core 0 has raft");
         member.install(rest, reached, now_ms);
+        self.shared.set_installed_index(reached.index);
         self.shared.set_compacted(reached.revision);
         self.shared.skip_to(reached.revision);
         self.shared.set_committed(reached.revision, reached.index, reached.term);

@@ -76,12 +76,7 @@ impl Member {
     pub fn members(&self) -> Vec<MemberInfo> {
         let membership = self.sequencer.node().membership();
         let mut members = cluster::members(membership, |name| self.documents.get(name));
-        for member in members.iter_mut().filter(|member| member.peer_urls.is_empty()) {
-            let initial = self.cluster.initial_members.iter().find(|one| one.id == member.id);
-            if let Some(initial) = initial {
-                member.peer_urls.clone_from(&initial.peer_urls);
-            }
-        }
+        cluster::add_initial_urls(&mut members, &self.cluster.initial_members);
         members
     }
 
@@ -104,12 +99,22 @@ impl Member {
         }
     }
 
-    /// The ids of removed members.
+    /// The ids of members whose removal is committed.
+    ///
+    /// Others count as removed once the leader has marked them, which is after it has responded to
+    /// the removal. A single node does not wait for the mark: after `--force-new-cluster` it must
+    /// refuse its former peers from the start.
     pub fn removed_members(&self) -> Vec<u64> {
-        let members = self.sequencer.node().membership().members();
+        let node = self.sequencer.node();
         let documents = self.documents.iter().filter(|(_, content)| content.is_empty());
-        let ids = documents.filter_map(|(name, _)| MemberInfo::id_of_document(name));
-        ids.filter(|id| !members.contains(id)).collect()
+        let marked = documents.filter_map(|(name, _)| MemberInfo::id_of_document(name));
+        let mut former = node.former_members();
+        if self.is_clustered() {
+            let applied = node.membership_at(self.sequencer.tail().applied_index());
+            let has_left = applied.is_some_and(|applied| !applied.contains(node.id()));
+            former.retain(|id| *id == node.id() && has_left);
+        }
+        marked.chain(former).filter(|id| !node.membership().contains(*id)).collect()
     }
 
     /// Marks former members as removed by writing an empty document for each. Usually the leader

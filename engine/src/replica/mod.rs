@@ -11,6 +11,7 @@ mod collect;
 mod committing;
 mod coordinator;
 mod direct_reads;
+mod disk_monitor;
 mod dispatch;
 mod forwarding;
 mod handling;
@@ -343,6 +344,7 @@ impl Replica {
     /// Time passes: leases expire.
     pub fn tick(&mut self, now_ms: u64, out: &mut Output) {
         if let Some(member) = &mut self.member {
+            member.monitor_disk(now_ms, &self.shared, out);
             member.tick(out);
             out.work = true;
         }
@@ -393,6 +395,10 @@ impl Replica {
 
     /// Whether this shard still has all of `revision`.
     fn readable(&self, revision: Revision) -> Result<(), StoreError> {
+        if self.applied_index < self.shared.installed_index() {
+            let compacted = self.shared.compacted_revision();
+            return Err(StoreError::Compacted { requested: revision, compacted });
+        }
         self.shard.mvcc().check_revision(revision, self.shared.committed_revision())
     }
 

@@ -3,9 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use mainstay_raft::{Install, Role};
+use mainstay_raft::{EntryKind, Install, Role};
 
 use super::applying::{Applied, Applying};
+use super::disk_monitor::DiskMonitor;
 use super::forwarding::Forwarding;
 use super::membership::MembershipChanges;
 use super::read_index::ReadIndexRequests;
@@ -88,6 +89,7 @@ pub(super) struct ClusterState {
     pub(super) peer_activity: PeerActivity,
     pub(super) initial_members: Vec<MemberInfo>,
     pub(super) stopping: Stopping,
+    pub(super) disk: DiskMonitor,
 }
 
 /// When each peer last sent a message.
@@ -139,6 +141,7 @@ impl ClusterState {
             peer_activity: PeerActivity::default(),
             initial_members: Vec::new(),
             stopping: Stopping::default(),
+            disk: DiskMonitor::default(),
         }
     }
 }
@@ -187,6 +190,7 @@ impl Member {
         }
         shared.set_clustered();
         self.sequencer.enter_cluster_mode();
+        self.cluster.disk = DiskMonitor::default();
         let node = self.sequencer.node_mut();
         node.applied(node.commit());
         let (term, commit) = (node.term(), node.commit());
@@ -240,6 +244,9 @@ impl Member {
 
     /// Records that an entry is applied and its batch published.
     fn entry_applied(&mut self, index: u64) {
+        let entry = self.sequencer.tail().get(index);
+        self.cluster.members_changed |=
+            entry.is_some_and(|entry| entry.kind == EntryKind::Membership);
         self.sequencer.tail_mut().applied(index);
         self.sequencer.node_mut().applied(index);
     }
@@ -311,6 +318,7 @@ impl Replica {
         let member = self.member.as_mut().expect("only core 0 has raft");
         if member.is_clustered() {
             member.cluster.peer_activity.tick(now_ms);
+            member.monitor_disk(now_ms, &self.shared, out);
             member.sequencer.node_mut().tick();
             member.cluster.raft_pending = true;
             let mut mail = Outbox { own: &mut self.own, out };
@@ -331,6 +339,15 @@ impl Replica {
                 member.sequencer.node_mut().suspect_leader();
             }
         }
+        self.resume(now_ms, out);
+    }
+
+    /// Continues as a new incarnation after Raft has found that the disk lost acknowledged entries.
+    /// The incarnation must be durable.
+    pub fn reincarnate(&mut self, incarnation: u64, now_ms: u64, out: &mut Output) {
+        let member = self.member.as_mut().expect("only core 0 has raft");
+        member.sequencer.node_mut().reincarnate(incarnation);
+        member.cluster.raft_pending = true;
         self.resume(now_ms, out);
     }
 

@@ -12,15 +12,17 @@ pub(super) struct Stopping {
 }
 
 impl Member {
-    /// Transfers leadership to the most up-to-date active voter, if there is one.
-    fn hand_over(&mut self) {
+    /// Begins a leadership transfer to the most up-to-date active voter. Returns whether there is
+    /// one.
+    pub(super) fn hand_over(&mut self) -> bool {
         let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
         let node = self.sequencer.node_mut();
         let peers = node.peers().into_iter().filter(|(id, _)| lately.contains(id));
         let voters = peers.filter(|(id, _)| node.membership().is_voter(*id));
-        if let Some((id, _)) = voters.max_by_key(|(_, peer)| peer.matched) {
-            self.cluster.raft_pending |= node.transfer_leader(id).is_ok();
-        }
+        let best = voters.max_by_key(|(_, peer)| peer.matched);
+        let has_begun = best.is_some_and(|(id, _)| node.transfer_leader(id).is_ok());
+        self.cluster.raft_pending |= has_begun;
+        has_begun
     }
 
     /// Whether a majority (on the leader) or the leader (on others) was recently active.
@@ -58,7 +60,7 @@ impl Replica {
         }
     }
 
-    /// Transfers leadership, if possible, because this member is stopping or cannot write.
+    /// Transfers leadership, if possible, because this member is stopping.
     pub fn hand_over(&mut self, now_ms: u64, out: &mut Output) {
         if let Some(member) = &mut self.member
             && member.is_clustered()

@@ -1,22 +1,28 @@
-//! Cluster membership at run time: member identity, peer connections and shutdown after removal.
+//! Cluster membership at run time: peer connections, recovery from a rolled-back disk, and shutdown
+//! after removal.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::Duration;
 
+use super::bootstrap::incarnation_after;
 use super::core::{CoreState, PeerLinks};
-use super::disk::Identity;
+use super::disk::{Identity, IdentityFile};
 use super::executor::StartError;
-use super::peers::{Handler, PeerMetrics, PeerNetwork, Peers, probe_membership, request_join};
+use super::peers::{Handler, PeerMetrics, PeerNetwork, Peers};
 use super::signal::Shutdown;
-use super::{random, spawn_local, timer};
-use crate::cluster::{ClusterOptions, Initial, MemberInfo};
-use crate::peer::{JoinResponse, PeerMessage, PeerUrl, UrlError};
+use super::{blocking, spawn_local, timer};
+use crate::cluster::{ClusterOptions, MemberInfo};
+use crate::peer::{JoinResponse, PeerMessage};
 use crate::replica::Rules;
 
-/// How long a removed member keeps running so that it can replicate its removal.
+/// How long a removed member keeps running so that it can respond to the request that removed it.
 const REMOVAL_GRACE: Duration = Duration::from_secs(1);
+
+/// How often Raft is asked whether it has found a rolled-back disk.
+const ROLLBACK_POLL: Duration = Duration::from_millis(250);
 
 /// Configuration for running as a cluster member.
 #[derive(Clone)]
@@ -31,70 +37,6 @@ pub struct ClusterConfig {
 pub(super) type Removed = Arc<OnceLock<()>>;
 
 impl ClusterConfig {
-    /// Determines the identity of a member that starts with an empty data directory.
-    pub(super) fn first_identity(&self) -> Result<Identity, StartError> {
-        let options = &self.options;
-        match &options.initial {
-            Initial::Alone => {
-                let (cluster_id, member_id) = (random()?, random()?);
-                let peer_urls = options.peer_urls.clone();
-                let own = MemberInfo { id: member_id, peer_urls, ..MemberInfo::default() };
-                Ok(Identity {
-                    cluster_id,
-                    member_id,
-                    incarnation: 0,
-                    voters: vec![member_id],
-                    members: vec![own],
-                })
-            }
-            Initial::New { cluster_id, member_id, members } => {
-                self.check_not_bootstrapped(*member_id, members)?;
-                Ok(Identity {
-                    cluster_id: *cluster_id,
-                    member_id: *member_id,
-                    incarnation: 0,
-                    voters: members.iter().map(|member| member.id).collect(),
-                    members: members.clone(),
-                })
-            }
-            Initial::Join { peer_urls } => {
-                let (network, own) = (Arc::clone(&self.network), options.peer_urls.clone());
-                let response = request_join(network, &options.name, parse(peer_urls)?, own)
-                    .map_err(|error| StartError::Join(error.to_string()))?;
-                let own = response.members.iter().find(|member| member.id == response.member_id);
-                let has_started = own.is_some_and(|own| !own.name.is_empty());
-                Ok(Identity {
-                    cluster_id: response.cluster_id,
-                    member_id: response.member_id,
-                    // A member that lost its disk lost its votes too; a new incarnation signals
-                    // that to peers.
-                    incarnation: if has_started { seconds_now() } else { 0 },
-                    // The voters come from the log.
-                    voters: Vec::new(),
-                    members: response.members,
-                })
-            }
-        }
-    }
-
-    /// Refuses to bootstrap if peers know this member as already started: it may have cast votes
-    /// that its empty disk does not record.
-    fn check_not_bootstrapped(&self, id: u64, members: &[MemberInfo]) -> Result<(), StartError> {
-        let others = members.iter().filter(|member| member.id != id);
-        let urls: Vec<String> = others.flat_map(|other| other.peer_urls.clone()).collect();
-        if urls.is_empty() {
-            return Ok(());
-        }
-        let (network, own) = (Arc::clone(&self.network), self.options.peer_urls.clone());
-        let known = probe_membership(network, &self.options.name, parse(&urls)?, own)
-            .map_err(|error| StartError::Join(error.to_string()))?;
-        let started = |member: &MemberInfo| member.id == id && !member.name.is_empty();
-        match known.is_some_and(|known| known.members.iter().any(started)) {
-            true => Err(StartError::Bootstrapped(id)),
-            false => Ok(()),
-        }
-    }
-
     pub(super) fn rules(&self) -> Rules {
         Rules {
             request_timeout_ms: 5_000 + 2 * self.options.election_ms,
@@ -109,32 +51,72 @@ impl ClusterConfig {
         Duration::from_millis(self.options.heartbeat_ms.max(1))
     }
 
+    /// How this member introduces itself to peers.
+    pub(super) fn peer_identity(&self, identity: &Identity) -> crate::peer::Identity {
+        crate::peer::Identity {
+            cluster_id: identity.cluster_id,
+            member_id: identity.member_id,
+            incarnation: identity.incarnation,
+            name: self.options.name.clone(),
+        }
+    }
+
     /// Connects to the peers. Runs on core 0.
     pub(super) fn connect(
         self,
         core: &Rc<CoreState>,
         identity: &Identity,
+        file: IdentityFile,
         shutdown: Shutdown,
         removed: Removed,
     ) -> Result<Connected, StartError> {
-        let own = crate::peer::Identity {
-            cluster_id: identity.cluster_id,
-            member_id: identity.member_id,
-            incarnation: identity.incarnation,
-            name: self.options.name.clone(),
-        };
-        let removal = RemovalShutdown { shutdown, removed };
+        let own = self.peer_identity(identity);
+        spawn_local(recover_from_rollbacks(Rc::clone(core), identity.clone(), file.clone()));
+        let removal = RemovalShutdown { shutdown, removed, file };
         let handler = Rc::new(PeerHandler {
             core: Rc::clone(core),
             cluster_id: identity.cluster_id,
             removal: removal.clone(),
         });
         let peers = Peers::start(own, self.network, handler, self.metrics)?;
-        let (own_id, was_member) = (identity.member_id, Cell::new(false));
-        let initial = identity.members.clone();
-        let links = Links { peers: peers.clone(), own_id, initial, was_member, removal };
-        core.set_peers(Rc::new(links));
+        let initial = identity.members.iter().map(|member| (member.id, member.clone()));
+        core.set_peers(Rc::new(Links {
+            peers: peers.clone(),
+            own_id: identity.member_id,
+            known: RefCell::new(initial.collect()),
+            was_member: Cell::new(false),
+            removal,
+        }));
         Ok(Connected { peers })
+    }
+}
+
+/// Gives the member a new incarnation whenever Raft finds that its disk has lost acknowledged
+/// entries.
+async fn recover_from_rollbacks(core: Rc<CoreState>, mut identity: Identity, file: IdentityFile) {
+    let mut has_failed = false;
+    loop {
+        timer::sleep(ROLLBACK_POLL).await;
+        if !core.with_member(|member| member.sequencer().node().has_lost_entries()) {
+            continue;
+        }
+        identity.incarnation = incarnation_after(identity.incarnation);
+        let (file, next) = (file.clone(), identity.clone());
+        match blocking(move || file.write(&next)).await {
+            Ok(()) => {
+                tracing::warn!(
+                    "the data directory lacks entries that this member has acknowledged, as an \
+                     older copy does; the member catches up as a learner and then votes again"
+                );
+                let (incarnation, now_ms) = (identity.incarnation, timer::monotonic_ms());
+                core.drive(|replica, out| replica.reincarnate(incarnation, now_ms, out));
+                has_failed = false;
+            }
+            Err(error) if !std::mem::replace(&mut has_failed, true) => tracing::error!(
+                "the data directory lacks acknowledged entries, and the member cannot rejoin: {error}"
+            ),
+            Err(_) => {}
+        }
     }
 }
 
@@ -150,23 +132,14 @@ impl Connected {
     }
 }
 
-fn parse(urls: &[String]) -> Result<Vec<PeerUrl>, StartError> {
-    let parse =
-        |url: &String| url.parse().map_err(|error: UrlError| StartError::Join(error.to_string()));
-    urls.iter().map(parse).collect()
-}
-
-/// Wall-clock seconds, used as an incarnation number greater than earlier ones.
-fn seconds_now() -> u64 {
-    timer::wall_clock().duration_since(UNIX_EPOCH).map_or(1, |since| since.as_secs())
-}
-
 /// The outgoing side of the peer transport.
 struct Links {
     peers: Peers,
     own_id: u64,
-    initial: Vec<MemberInfo>,
-    /// Whether the applied membership includes this member. False right after joining.
+    /// Every member that is not known to be removed. Absence from the current membership proves
+    /// nothing: that may be uncommitted, or an old one that this member is replaying.
+    known: RefCell<BTreeMap<u64, MemberInfo>>,
+    /// Whether a membership has included this member. False right after joining.
     was_member: Cell<bool>,
     removal: RemovalShutdown,
 }
@@ -176,25 +149,20 @@ impl PeerLinks for Links {
         self.peers.send(to, message);
     }
 
-    fn note_removed(&self, members: Vec<u64>) {
-        self.peers.note_removed(members);
-    }
-
-    fn set_members(&self, members: &[MemberInfo]) {
-        let is_member = members.iter().any(|member| member.id == self.own_id);
-        // A joining member first replays old memberships. Until it reaches its own addition, keep
-        // the peers from the join response.
-        let from_initial =
-            || self.initial.iter().filter(|one| members.iter().all(|all| all.id != one.id));
-        match is_member || self.was_member.get() {
-            true => self.peers.set_members(members),
-            false => self
-                .peers
-                .set_members(&members.iter().chain(from_initial()).cloned().collect::<Vec<_>>()),
-        }
-        if self.was_member.replace(is_member) && !is_member {
+    fn set_members(&self, members: &[MemberInfo], removed: Vec<u64>) {
+        if members.iter().any(|member| member.id == self.own_id) {
+            self.was_member.set(true);
+        } else if self.was_member.get() && removed.contains(&self.own_id) {
             self.removal.leave();
         }
+        let known: Vec<MemberInfo> = {
+            let mut known = self.known.borrow_mut();
+            known.extend(members.iter().map(|member| (member.id, member.clone())));
+            known.retain(|id, _| *id == self.own_id || !removed.contains(id));
+            known.values().cloned().collect()
+        };
+        self.peers.set_members(&known);
+        self.peers.note_removed(removed);
     }
 }
 
@@ -216,22 +184,21 @@ impl Handler for PeerHandler {
     }
 
     fn join(&self, peer_urls: &[String]) -> Option<JoinResponse> {
-        if self.core.shared().leader() == 0 {
-            return None;
-        }
         let members = self.core.members();
-        let has_url =
-            |member: &&MemberInfo| member.peer_urls.iter().any(|url| peer_urls.contains(url));
-        let member_id = members.iter().find(has_url).map_or(0, |member| member.id);
-        Some(JoinResponse { cluster_id: self.cluster_id, member_id, members })
+        (!members.is_empty()).then(|| JoinResponse::new(self.cluster_id, members, peer_urls))
     }
 
     fn lost(&self, peer: u64) {
         self.core.drive(|replica, out| replica.peer_lost(peer, timer::monotonic_ms(), out));
     }
 
+    /// Disconnects at once: after `--force-new-cluster`, the removed members may be a quorum of
+    /// their own.
     fn removed(&self, _by: u64) {
         self.removal.leave();
+        if let Some(connected) = self.core.take_connected() {
+            connected.close();
+        }
     }
 }
 
@@ -240,6 +207,7 @@ impl Handler for PeerHandler {
 struct RemovalShutdown {
     shutdown: Shutdown,
     removed: Removed,
+    file: IdentityFile,
 }
 
 impl RemovalShutdown {
@@ -247,8 +215,13 @@ impl RemovalShutdown {
         if self.removed.set(()).is_err() {
             return;
         }
-        eprintln!("the member has been permanently removed from the cluster: it stops");
-        let shutdown = self.shutdown.clone();
+        tracing::warn!("the member has been permanently removed from the cluster: it stops");
+        let (shutdown, file) = (self.shutdown.clone(), self.file.clone());
+        spawn_local(async move {
+            if let Err(error) = blocking(move || file.mark_removed()).await {
+                tracing::error!("the removal cannot be recorded: {error}");
+            }
+        });
         spawn_local(async move {
             timer::sleep(REMOVAL_GRACE).await;
             shutdown.request();

@@ -48,10 +48,8 @@ pub(super) trait PeerLinks {
     /// Queues a message. Raft messages may be lost. A request gets exactly one response: the
     /// peer's, or an error once none can be expected.
     fn send(&self, to: u64, message: PeerMessage);
-    /// Sets the current members, including this one.
-    fn set_members(&self, members: &[MemberInfo]);
-    /// Records members that were removed.
-    fn note_removed(&self, members: Vec<u64>);
+    /// Sets the current members, including this one, and those whose removal is committed.
+    fn set_members(&self, members: &[MemberInfo], removed: Vec<u64>);
 }
 
 /// Raft's pending requests for log entries and snapshots, on core 0.
@@ -159,8 +157,7 @@ impl CoreState {
 
     /// Installs the peer transport.
     pub(super) fn set_peers(self: &Rc<Self>, peers: Rc<dyn PeerLinks>) {
-        peers.set_members(&self.members());
-        peers.note_removed(self.removed_members());
+        peers.set_members(&self.members(), self.with_member(Member::removed_members));
         *self.peers.borrow_mut() = Some(peers);
     }
 
@@ -178,9 +175,9 @@ impl CoreState {
         self.replica.borrow().member().map(Member::members).unwrap_or_default()
     }
 
-    /// The removed members. Core 0 only.
-    fn removed_members(&self) -> Vec<u64> {
-        self.replica.borrow().member().map(Member::removed_members).unwrap_or_default()
+    /// Reads the store-wide state. Core 0 only.
+    pub(super) fn with_member<R>(&self, read: impl FnOnce(&Member) -> R) -> R {
+        read(self.replica.borrow().member().expect("only core 0 has it"))
     }
 
     /// Waits for Raft's storage requests and takes all of them.
@@ -214,6 +211,7 @@ impl CoreState {
         }
         if self.wal.is_some() {
             spawn_local(Rc::clone(self).tick_raft());
+            spawn_local(super::cluster_log::run(Rc::clone(self)));
         }
         spawn_local(Rc::clone(self).tick());
     }
@@ -367,8 +365,7 @@ impl CoreState {
             peers.send(to, message);
         }
         if let Some(members) = members {
-            peers.set_members(members);
-            peers.note_removed(self.removed_members());
+            peers.set_members(members, self.with_member(Member::removed_members));
         }
     }
 
@@ -638,16 +635,12 @@ impl CoreState {
         let Some(wal) = &self.wal else { return };
         let full = wal.is_out_of_space();
         match (self.shared.set_disk_is_full(full), full) {
-            (false, true) => eprintln!(
-                "warning: there is no space for the log to grow: requests that add to the store \
+            (false, true) => tracing::warn!(
+                "there is no space for the log to grow: requests that add to the store \
                  are refused until there is. Free space, delete keys, or compact"
             ),
-            (true, false) => eprintln!("there is space for the log again"),
+            (true, false) => tracing::info!("there is space for the log again"),
             _ => {}
-        }
-        // Another member may have free space.
-        if full && self.shared.is_clustered() && self.shared.is_leader() {
-            self.drive(|replica, out| replica.hand_over(monotonic_ms(), out));
         }
     }
 

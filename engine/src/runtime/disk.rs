@@ -90,6 +90,7 @@ pub use entries::EntriesRead;
 pub use error::{DiskError, LogFailure};
 pub use history::{HistoryError, HistoryReader};
 pub use identity::Identity;
+pub(super) use identity::IdentityFile;
 pub use kernel::{check_io_uring, check_memlock};
 pub use lookup::Base;
 pub(super) use recovery::remove_unused_log;

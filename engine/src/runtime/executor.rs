@@ -84,6 +84,8 @@ pub enum StartError {
          member from the cluster and add a new one"
     )]
     Bootstrapped(u64),
+    #[error("{0}")]
+    Bootstrap(#[from] crate::cluster::bootstrap::BootstrapError),
     #[error(
         "the member has been permanently removed from the cluster. To have it again, add a member and \
          start it with an empty data directory"

@@ -109,7 +109,7 @@ fn resolve_and_log(options: IoOptions) -> Result<IoBackend, DiskError> {
 }
 
 fn log_fallback(reason: &dyn fmt::Display) {
-    eprintln!("warning: using the threads I/O back end: {reason}");
+    tracing::warn!("using the threads I/O back end: {reason}");
 }
 
 fn selection() -> (IoOptions, IoBackend) {

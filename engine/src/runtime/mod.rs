@@ -5,8 +5,10 @@
 mod affinity;
 mod alarms;
 pub mod barriers;
+mod bootstrap;
 pub mod busy_time;
 mod cluster_config;
+mod cluster_log;
 mod core;
 mod cpus;
 pub mod disk;

@@ -19,7 +19,9 @@ use crate::log::raw::RawBatch;
 use crate::log::replay::{Behind, Commitment, Reached, Replayed, Voter};
 use crate::log::terms::Terms;
 use crate::restored::{Portion, Restart, State, follow};
-use crate::sequencer::LogEntry;
+
+use super::executor::StartError;
+use crate::cluster::{self, MemberInfo};
 use crate::snapshot::{SnapshotBytes, SnapshotError};
 
 /// Bytes of batches sent to the shards at once. Smaller portions are not worth a wake-up.
@@ -373,53 +375,56 @@ fn replay_incoming(
     Ok(reached)
 }
 
-/// Makes this member the only one of its cluster and commits its whole log. The former members must
-/// never connect to it again.
+/// Makes this member the only one of its cluster and commits its whole log. `check` gets the members that it
+/// has so far, and may refuse.
 pub(super) fn force_single_node(
     mut directory: DataDirectory,
     identity: &Identity,
     options: LogOptions,
-) -> Result<DataDirectory, DiskError> {
+    check: impl FnOnce(&[MemberInfo]) -> Result<(), StartError>,
+) -> Result<DataDirectory, StartError> {
     let path = directory.path().to_owned();
     let folder = directory.snapshots()?;
-    let restored = Restored::from(&folder, 1)?;
+    let mut restored = Restored::from(&folder, 1)?;
     let commitment = restored.commitment(identity)?;
     let mut partial = Partial::open(&folder).map_err(received(&path))?;
     if restored.interrupted(&partial)?.is_some() {
-        let mut restored = restored;
         restored.open_log(directory, commitment, &mut partial, options)?;
         directory = DataDirectory::open(&path)?;
-        return force_single_node(directory, identity, options);
+        return force_single_node(directory, identity, options, check);
     }
     partial.clear().map_err(received(&path))?;
     let mut recovery = directory.recover_behind(commitment, restored.behind())?;
-    while recovery.next_raw()?.is_some() {}
+    while let Some(batch) = recovery.next_raw()? {
+        restored.state.rest.follow_batch(&batch);
+    }
     let mut log = recovery.start(options)?;
+    if let Some((_, membership)) = log.replayed.memberships.last() {
+        let mut members = cluster::members(membership, |name| restored.state.rest.document(name));
+        cluster::add_initial_urls(&mut members, &identity.members);
+        check(&members)?;
+    }
     let single_node = Membership {
         incarnations: vec![(identity.member_id, identity.incarnation)],
         ..Membership::of_voters(&[identity.member_id])
     };
     let newest = log.replayed.memberships.last().map(|(_, membership)| membership);
     let Reached { index, term, revision } = log.replayed.reached;
-    if newest.is_none_or(|newest| newest.members() != single_node.members() || newest.is_joint()) {
+    let is_single_node = |newest: &Membership| {
+        newest.voters == single_node.voters
+            && newest.members() == single_node.voters
+            && !newest.is_joint()
+            && newest.incarnation(identity.member_id) == identity.incarnation
+    };
+    if !newest.is_some_and(is_single_node) {
         let hard_state_found = match log.replayed.hard_state {
             HardState { term: 0, .. } => restored.hard_state(),
             hard_state_found => hard_state_found,
         };
         let term = hard_state_found.term.max(term);
         let index = index + 1;
-        log.writer.append_entry(LogEntry {
-            index,
-            term,
-            kind: EntryKind::Membership,
-            revision_before: revision,
-            revision_after: revision,
-            payload: single_node.encode(),
-            staged: None,
-        })?;
-        let vote = identity.member_id;
-        let number = log.writer.append_hard_state(HardState { term, vote, commit: index })?;
-        log.writer.wait_blocking(number)?;
+        let hard_state = HardState { term, vote: identity.member_id, commit: index };
+        log.writer.commit_membership_blocking(&single_node, revision, hard_state)?;
     }
     drop(log);
     let directory = DataDirectory::open(&path)?;

@@ -208,7 +208,7 @@ pub(super) fn handle_signals(shutdown: &Shutdown) {
     let shutdown = shutdown.clone();
     super::spawn_local(async move {
         if let Err(error) = watch_signals(shutdown.clone()).await {
-            eprintln!("cannot wait for signals: {error}");
+            tracing::error!("cannot wait for signals: {error}");
             shutdown.request();
         }
     });
@@ -221,9 +221,11 @@ async fn watch_signals(shutdown: Shutdown) -> io::Result<()> {
     shutdown.0.announced.store(true, Ordering::Relaxed);
     let delay = Duration::from_millis(shutdown.0.delay_ms.load(Ordering::Relaxed));
     if delay.is_zero() {
-        eprintln!("received signal {first}: stopping (a second one stops at once)");
+        tracing::info!("received signal {first}: stopping (a second one stops at once)");
     } else {
-        eprintln!("received signal {first}: stopping in {delay:?} (a second one stops at once)");
+        tracing::info!(
+            "received signal {first}: stopping in {delay:?} (a second one stops at once)"
+        );
         if let Some(second) = timer::timeout(delay, signals.recv()).await {
             std::process::exit(128 + second?);
         }

@@ -118,8 +118,8 @@ impl SnapshotManager {
                     Err(Ended::Superseded) => continue,
                     Err(Ended::Failed(reason)) => {
                         self.not_before_ms = monotonic_ms() + limits::SNAPSHOT_RETRY_MS;
-                        eprintln!(
-                            "warning: a snapshot was not completed, and is tried again in {} \
+                        tracing::warn!(
+                            "a snapshot was not completed, and is tried again in {} \
                              seconds: {reason}. Until then the log grows",
                             limits::SNAPSHOT_RETRY_MS / 1000
                         );
@@ -338,7 +338,7 @@ impl SnapshotManager {
         for index in delete {
             let folder = self.folder.clone();
             if let Err(error) = self.thread.run(move |_| folder.delete(index)).await {
-                eprintln!("warning: deleting snapshot {index:x}: {error}");
+                tracing::warn!("deleting snapshot {index:x}: {error}");
             }
         }
         self.retained = released.then(|| (compacted, self.shelf.retained.borrow().len()));
@@ -374,13 +374,16 @@ impl SnapshotManager {
     /// Replaces the state with a received snapshot. A failure exits the process; the next start
     /// continues with either the old state or the snapshot.
     async fn install(&mut self, install: &Install) {
+        let index = install.snapshot.index;
+        tracing::info!("installing a snapshot from the leader, up to entry {index}");
         if let Err(error) = self.try_to_install(install).await {
-            eprintln!(
-                "cannot install a snapshot from another member: {error}\n\
+            tracing::error!(
+                "cannot install a snapshot from another member: {error}; \
                  stopping: the next start fetches it again"
             );
             std::process::exit(1);
         }
+        tracing::info!("installed the snapshot up to entry {index}");
     }
 
     async fn try_to_install(&mut self, install: &Install) -> io::Result<()> {

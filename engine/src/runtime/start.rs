@@ -13,31 +13,30 @@ use mainstay_raft::Membership;
 use super::cluster_config::{ClusterConfig, Removed};
 use super::core::CoreState;
 use super::disk::{
-    self, DataDirectory, HistoryReader, LogWriter, Partial, SnapshotFile, SnapshotFolder,
+    self, DataDirectory, HistoryReader, IdentityFile, LogWriter, Partial, SnapshotFile,
+    SnapshotFolder,
 };
 use super::executor::{Settings, StartError, Tuning};
 use super::mesh::{Mesh, mesh};
 use super::replicas::Replicas;
-use super::restore::{Restored, force_single_node};
+use super::restore::Restored;
 use super::signal::{Shutdown, handle_signals};
 use super::snapshots::SnapshotManager;
 use super::store::Store;
 use super::wal::WalHandle;
-use super::{random, spawn_local, timer};
-use crate::cluster::MemberInfo;
+use super::{bootstrap, random, spawn_local, timer};
+use crate::cluster::bootstrap::BootstrapError;
+use crate::cluster::{IDENTITY_DOCUMENT, MEMBER_PREFIX};
 use crate::log;
 use crate::log::replay::{Commitment, Reached};
 use crate::message::{Message, Request};
 use crate::record::Revision;
 use crate::replica::{Member, Replica};
-use crate::restored::State;
+use crate::restored::{Rest, State};
 use crate::shard::Shard;
 use crate::shared::Shared;
 use crate::snapshot::policy::Pace;
 use crate::watch::WatchHub;
-
-/// The name of the document that holds the member and cluster ids.
-const IDENTITY: &[u8] = b"identity";
 
 /// How long shutdown waits for requests in progress.
 const STOP_WAIT: Duration = Duration::from_secs(5);
@@ -72,7 +71,7 @@ struct CoordinatorSetup {
     partial: Partial,
     leader: Member,
     snapshots: SnapshotSetup,
-    cluster_config: Option<ClusterConfig>,
+    cluster_config: Option<(ClusterConfig, IdentityFile)>,
 }
 
 /// The snapshots found at start-up.
@@ -117,27 +116,14 @@ pub(super) fn open(data_dir: &Path) -> Result<DataDirectory, StartError> {
 
 /// Loads the newest snapshot, replays the WAL and returns each core's setup.
 pub(super) fn replay(
-    mut directory: DataDirectory,
+    directory: DataDirectory,
     cores: usize,
     tuning: &Tuning,
     cluster_config: Option<ClusterConfig>,
 ) -> Result<Vec<CoreSetup>, StartError> {
+    let directory = bootstrap::prepare(directory, cluster_config.as_ref(), tuning.log)?;
     let mut identity = directory.identity()?;
-    if let Some(cluster_config) = cluster_config.as_ref().filter(|_| identity.is_none())
-        && directory.is_fresh()?
-    {
-        let first = cluster_config.first_identity()?;
-        directory.write_identity(&first)?;
-        identity = Some(first);
-    }
-    if let Some(identity) = &mut identity
-        && cluster_config
-            .as_ref()
-            .is_some_and(|cluster_config| cluster_config.options.force_new_cluster)
-    {
-        directory = force_single_node(directory, identity, tuning.log)?;
-        identity.members.retain(|member| member.id == identity.member_id);
-    }
+    let (identity_file, had_peers) = (directory.identity_file(), directory.has_members());
     let mut folder = directory.snapshots()?;
     let mut restored = Restored::from(&folder, cores)?;
     let commitment = match &identity {
@@ -150,7 +136,7 @@ pub(super) fn replay(
         format!("{problem}. It is not used: there is another, or the log has everything")
     });
     for warning in problems.chain(log.warnings.iter().cloned()) {
-        eprintln!("warning: {warning}");
+        tracing::warn!("{warning}");
     }
     let (reached, applied) = (log.replayed.reached, log.replayed.applied);
     // A hard state in the WAL is newer than the snapshot's.
@@ -159,13 +145,13 @@ pub(super) fn replay(
     let mut replayed = log.replayed;
     if !replayed.damaged.is_empty() {
         let indexes = replayed.damaged.iter().map(|damage| damage.index.to_string());
-        eprintln!(
-            "warning: damaged entries in the log: {}. Other members are asked for copies",
+        tracing::warn!(
+            "damaged entries in the log: {}. Other members are asked for copies",
             indexes.collect::<Vec<_>>().join(", ")
         );
     }
     if let Some(cluster_config) = cluster_config.as_ref().filter(|_| identity.is_none()) {
-        let known = former_identity(restored.state.rest.document(IDENTITY), cluster_config)?;
+        let known = former_identity(&restored.state.rest, cluster_config)?;
         log.writer.write_identity(&known)?;
         replayed.memberships = vec![(0, Membership::of_voters(&known.voters))];
         folder.set_cluster_id(known.cluster_id);
@@ -200,11 +186,15 @@ pub(super) fn replay(
     }
     if let Some(identity) = &identity {
         leader.set_initial_members(identity.members.clone());
+        if let Some(cluster_config) = &cluster_config {
+            cluster_config.check_recovered(identity, &leader, had_peers)?;
+        }
     }
     leader.introduce(&shared);
     if !leader.is_clustered() {
         skip_lost_revisions(&mut leader, &shared, reached.revision);
     }
+    let cluster_config = cluster_config.map(|config| (config, identity_file));
     let (writer, newest_index, hard_state) = (log.writer, reached.index, recovered_state);
     let leader = CoordinatorSetup {
         writer,
@@ -222,28 +212,24 @@ fn skip_lost_revisions(leader: &mut Member, shared: &Shared, reached: Revision) 
     let resume_revision = leader.skip_what_was_lost(reached);
     shared.skip_to(resume_revision);
     if resume_revision > reached {
-        eprintln!(
-            "warning: writes of relaxed durability up to revision {} may be lost: going on at {}",
+        tracing::warn!(
+            "writes of relaxed durability up to revision {} may be lost: going on at {}",
             resume_revision - 2,
             resume_revision + 1
         );
     }
 }
 
-/// The cluster identity of a member that has been single-node so far.
-fn former_identity(
-    document: Option<&Bytes>,
-    cluster_config: &ClusterConfig,
-) -> Result<disk::Identity, StartError> {
-    let former = match document {
+/// The cluster identity of a member that has been standalone so far.
+fn former_identity(rest: &Rest, config: &ClusterConfig) -> Result<disk::Identity, StartError> {
+    let Identity { cluster_id, member_id } = match rest.document(IDENTITY_DOCUMENT) {
         Some(content) => Identity::decode(content),
+        None if rest.has_document_under(MEMBER_PREFIX) => {
+            return Err(BootstrapError::IdentityMissing.into());
+        }
         None => Identity { cluster_id: random()?, member_id: random()? },
     };
-    let Identity { cluster_id, member_id } = former;
-    let peer_urls = cluster_config.options.peer_urls.clone();
-    let own = MemberInfo { id: member_id, peer_urls, ..MemberInfo::default() };
-    let (voters, members) = (vec![member_id], vec![own]);
-    Ok(disk::Identity { cluster_id, member_id, incarnation: 0, voters, members })
+    Ok(config.single_identity(cluster_id, member_id))
 }
 
 fn core_setups(
@@ -315,12 +301,12 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         wal,
         setup.history,
     );
-    if let Some(cluster_config) = &cluster_config {
+    if let Some((cluster_config, _)) = &cluster_config {
         core.set_heartbeat(cluster_config.heartbeat());
     }
     core.start();
-    if let (Some(cluster_config), Some(identity)) = (cluster_config, &setup.identity) {
-        let connected = cluster_config.connect(&core, identity, shutdown.clone(), setup.removed)?;
+    if let (Some((config, file)), Some(identity)) = (cluster_config, &setup.identity) {
+        let connected = config.connect(&core, identity, file, shutdown.clone(), setup.removed)?;
         core.set_connected(connected);
     }
     if let Some(snapshots) = snapshots {
@@ -348,7 +334,7 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
 
 /// Reads the ids. Core 0 generates them on the first start.
 async fn identity(core: &Rc<CoreState>, leads: bool) -> Result<Identity, StartError> {
-    let name = Bytes::from_static(IDENTITY);
+    let name = Bytes::from_static(IDENTITY_DOCUMENT);
     loop {
         if let Some(content) = core.document(name.clone()).await {
             return Ok(Identity::decode(&content));

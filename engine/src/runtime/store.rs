@@ -20,6 +20,7 @@ use crate::request::{
     HashKv, KeyRange, LeaseStatus, PrefixUsage, RangeRequest, RangeResponse, Transaction,
     TransactionResponse, WatchRequest,
 };
+use crate::snapshot::{LeaseRow, Part, Slice};
 
 /// A per-core handle to the store. Cheap to clone; never leaves its core.
 ///
@@ -226,6 +227,32 @@ impl Store {
     /// Bytes of live keys and values, committed or not, on all cores.
     pub fn live_bytes(&self) -> u64 {
         self.core().shared().live_bytes()
+    }
+
+    /// Whether this member's disk has no room for the WAL to grow.
+    pub fn disk_is_full(&self) -> bool {
+        self.core().shared().disk_is_full()
+    }
+
+    /// Whether a write to this member's WAL has been pending for two election timeouts.
+    pub fn disk_is_stalled(&self) -> bool {
+        self.core().shared().disk_is_stalled()
+    }
+
+    /// The id, the TTL and the last checkpointed remaining TTL (0 if none) of the leases that this
+    /// member has applied. Needs no leader.
+    pub async fn local_leases(&self) -> Result<Vec<LeaseRow>, StoreError> {
+        let mut leases: Vec<LeaseRow> = Vec::new();
+        loop {
+            let part = Part::Leases { after: leases.last().map(|lease| lease.id) };
+            match self.core().submit(Request::SnapshotSlice(part)).await? {
+                Response::SnapshotSlice(Slice::Leases(rows)) if rows.is_empty() => {
+                    return Ok(leases);
+                }
+                Response::SnapshotSlice(Slice::Leases(rows)) => leases.extend(rows),
+                other => unreachable!("not a slice of leases: {other:?}"),
+            }
+        }
     }
 
     /// The newest committed revision.

@@ -88,7 +88,7 @@ async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted) {
 
 /// Describes an unreadable entry from what Raft remembers of it.
 fn unreadable(replica: &Replica, index: u64, error: &HistoryError) -> Option<Damage> {
-    eprintln!("warning: entry {index}: {error}");
+    tracing::warn!("entry {index}: {error}");
     let term = replica.member()?.sequencer().node().term_at(index)?;
     Some(Damage { index, term, kind: EntryKind::Normal })
 }
@@ -116,7 +116,7 @@ async fn send_part(
             replica.snapshot_part(wanted.to, name, offset, data, done, monotonic_ms(), out);
         }
         Err(error) => {
-            eprintln!("warning: a snapshot can't be sent: {error}");
+            tracing::warn!("a snapshot can't be sent: {error}");
             replica.snapshot_unavailable(wanted.to, monotonic_ms(), out);
         }
     });
@@ -144,7 +144,7 @@ async fn outgoing(
         Some(file) => {
             let history = core.history.clone();
             let prepared = blocking(move || Outgoing::prepare(file, &history, &folder)).await;
-            prepared.map_err(|error| eprintln!("warning: a snapshot can't be sent: {error}")).ok()
+            prepared.map_err(|error| tracing::warn!("a snapshot can't be sent: {error}")).ok()
         }
         None => {
             snapshots.needed.set(true);

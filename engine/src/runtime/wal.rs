@@ -208,7 +208,9 @@ impl WalHandle {
             match select(log, side).await {
                 Either::Left((Ok(number), _)) => self.durable_number.set(number),
                 Either::Left((Err(failure), _)) => {
-                    eprintln!("{failure}\nnothing more can be made durable: stopping at once");
+                    tracing::error!(
+                        "{failure}; nothing more can be made durable: stopping at once"
+                    );
                     std::process::exit(1);
                 }
                 Either::Right(_) => {}
@@ -355,7 +357,7 @@ impl WalHandle {
         if let Some(writer) = writer
             && let Err(failure) = writer.close().await
         {
-            eprintln!("closing the log: {failure}");
+            tracing::error!("closing the log: {failure}");
         }
     }
 }
@@ -388,10 +390,12 @@ impl SideQueue {
                 Work::Repair(entry) => {
                     let (history, index) = (self.history.clone(), entry.index);
                     if let Err(error) = blocking(move || history.repair_blocking(&entry)).await {
-                        eprintln!("{error}\na damaged entry can't be mended: stopping at once");
+                        tracing::error!(
+                            "{error}; a damaged entry can't be mended: stopping at once"
+                        );
                         std::process::exit(1);
                     }
-                    eprintln!(
+                    tracing::info!(
                         "entry {index} was damaged, and is mended: another member had a copy"
                     );
                 }
@@ -424,8 +428,8 @@ impl SideQueue {
             *self.partial.borrow_mut() = Some(partial);
             let Err(error) = written else { return };
             if !std::mem::replace(&mut warned, true) {
-                eprintln!(
-                    "warning: a snapshot of another member can't be kept: {error}. It is tried again"
+                tracing::warn!(
+                    "a snapshot of another member can't be kept: {error}. It is tried again"
                 );
             }
             sleep(limits::SNAPSHOT_PART_RETRY).await;

@@ -136,7 +136,7 @@ impl Sequencer {
         if ready.write == 0 {
             return (None, ready);
         }
-        tail.write(ready.write);
+        tail.write(ready.write, entries.iter().map(|entry| entry.payload.len()).sum());
         let repairs = std::mem::take(&mut ready.repairs);
         let write = LogWrite {
             number: ready.write,

@@ -6,6 +6,7 @@ use mainstay_raft::Entry;
 
 use super::write::LogEntry;
 use crate::effect::SharedBatch;
+use crate::limits;
 use crate::record::Revision;
 
 /// An entry that this member evaluated as leader.
@@ -34,6 +35,14 @@ struct Waiting {
 }
 
 #[derive(Debug)]
+struct PendingWrite {
+    number: u64,
+    /// The last index that it covers.
+    last_index: u64,
+    bytes: usize,
+}
+
+#[derive(Debug)]
 pub(crate) struct Tail {
     /// The newest entry that is applied, and the revision after it.
     index: u64,
@@ -42,8 +51,11 @@ pub(crate) struct Tail {
     entries: VecDeque<Waiting>,
     /// So many of these are being applied.
     taken: usize,
-    /// Pending writes: their numbers and the last index that each covers.
-    writes: VecDeque<(u64, u64)>,
+    writes: VecDeque<PendingWrite>,
+    /// Payload bytes of `writes`.
+    write_bytes: usize,
+    /// This member's disk lags, so proposals do not wait for it.
+    disk_lags: bool,
     durable_index: u64,
 }
 
@@ -62,6 +74,8 @@ impl Tail {
             entries: VecDeque::new(),
             taken: 0,
             writes: VecDeque::new(),
+            write_bytes: 0,
+            disk_lags: false,
             durable_index: index,
         };
         for entry in pending {
@@ -90,6 +104,27 @@ impl Tail {
     pub(crate) fn in_flight(&self) -> usize {
         let done = self.index.min(self.durable_index);
         usize::try_from(self.last_index() - done).expect("they are in memory")
+    }
+
+    /// Entries that count towards the limit of a leader's pipeline. A lagging disk holds proposals
+    /// back only when its backlog is full; until then the followers' disks commit them.
+    pub(crate) fn in_pipeline(&self) -> usize {
+        let has_room = self.writes.len() < limits::LAGGING_DISK_WRITES
+            && self.write_bytes < limits::LAGGING_DISK_BYTES;
+        if self.disk_lags && has_room { self.entries.len() } else { self.in_flight() }
+    }
+
+    pub(crate) fn set_disk_lags(&mut self, lags: bool) {
+        self.disk_lags = lags;
+    }
+
+    pub(crate) fn durable_index(&self) -> u64 {
+        self.durable_index
+    }
+
+    /// The numbers of the oldest and the newest pending write.
+    pub(crate) fn pending_writes(&self) -> Option<(u64, u64)> {
+        Some((self.writes.front()?.number, self.writes.back()?.number))
     }
 
     /// Adds an entry behind the end.
@@ -146,9 +181,7 @@ impl Tail {
         let retained = usize::try_from(index - self.index - 1).expect("it is not applied");
         assert!(retained >= self.taken, "what is applied was committed");
         self.entries.truncate(retained);
-        for (_, last_index) in &mut self.writes {
-            *last_index = (*last_index).min(index - 1);
-        }
+        self.limit_writes_to(index - 1);
         self.durable_index = self.durable_index.min(index - 1);
     }
 
@@ -189,7 +222,7 @@ impl Tail {
             Some(position) => drop(self.entries.drain(..=position)),
             None => {
                 self.entries.clear();
-                self.writes.iter_mut().for_each(|write| write.1 = write.1.min(index));
+                self.limit_writes_to(index);
                 self.durable_index = index;
             }
         }
@@ -197,14 +230,22 @@ impl Tail {
         self.durable_index = self.durable_index.max(index);
     }
 
-    /// Records a write that covers the log up to its current end.
-    pub(crate) fn write(&mut self, number: u64) {
-        self.writes.push_back((number, self.last_index()));
+    fn limit_writes_to(&mut self, index: u64) {
+        for write in &mut self.writes {
+            write.last_index = write.last_index.min(index);
+        }
+    }
+
+    /// Records a write of `bytes` that covers the log up to its current end.
+    pub(crate) fn write(&mut self, number: u64, bytes: usize) {
+        self.writes.push_back(PendingWrite { number, last_index: self.last_index(), bytes });
+        self.write_bytes += bytes;
     }
 
     pub(crate) fn written(&mut self, number: u64) {
-        while let Some((_, last_index)) = self.writes.pop_front_if(|write| write.0 <= number) {
-            self.durable_index = self.durable_index.max(last_index);
+        while let Some(write) = self.writes.pop_front_if(|write| write.number <= number) {
+            self.durable_index = self.durable_index.max(write.last_index);
+            self.write_bytes -= write.bytes;
         }
     }
 }
@@ -239,7 +280,7 @@ mod tests {
             let appended = tail.append(&entry(index, 2, revision, revision + 2));
             assert_eq!((appended.index, appended.revision_after), (index, revision + 2));
         }
-        tail.write(1);
+        tail.write(1, 0);
         assert_eq!((taken(&mut tail, 6), taken(&mut tail, 6)), (Some(5), Some(6)));
         assert_eq!(taken(&mut tail, 6), None);
         tail.applied(5);
@@ -253,7 +294,7 @@ mod tests {
         let mut tail = Tail::new(4, 10, Vec::new(), &[]);
         tail.append(&entry(5, 2, 10, 12));
         tail.append(&entry(6, 2, 12, 13));
-        tail.write(1);
+        tail.write(1, 0);
         tail.append(&entry(6, 3, 12, 19));
         assert_eq!((tail.last_index(), tail.last_revision()), (6, 19));
         tail.written(1);

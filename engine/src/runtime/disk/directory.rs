@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 
 use super::error::DiskError;
 use super::fs::{self, Access, File};
-use super::identity::{self, Identity};
+use super::identity::{self, Identity, IdentityFile};
+use super::offline::STAGING_DIRECTORY;
 use super::recovery::Recovery;
 use super::snapshot::SnapshotFolder;
 use crate::log::replay::{Behind, Commitment};
@@ -44,6 +45,9 @@ impl DataDirectory {
         let wal = path.join("member").join("wal");
         if fs::exists(&path.join("member").join("snap").join("db")) {
             return Err(DiskError::ForeignDirectory { path: path.to_owned() });
+        }
+        if fs::exists(&path.join(STAGING_DIRECTORY)) {
+            return Err(DiskError::Incomplete { path: path.to_owned() });
         }
         create_directories(&wal).map_err(DiskError::directory(path, "creating directories"))?;
         let lock = lock(path)?;
@@ -117,6 +121,10 @@ impl DataDirectory {
     /// Durably writes the member identity.
     pub fn write_identity(&self, identity: &Identity) -> Result<(), DiskError> {
         identity::write(&self.path, self.salt, identity)
+    }
+
+    pub(in crate::runtime) fn identity_file(&self) -> IdentityFile {
+        IdentityFile { root: self.path.clone(), salt: self.salt }
     }
 }
 

@@ -40,6 +40,11 @@ pub enum DiskError {
         path.display()
     )]
     NotEmpty { path: PathBuf },
+    #[error(
+        "the data directory {} is incomplete: an import, restore or salvage into it is under way, \
+         or did not finish. Wait for it, or empty the directory and run it again", path.display()
+    )]
+    Incomplete { path: PathBuf },
     /// No snapshot is usable, and the WAL does not start at the first entry.
     #[error(
         "the state cannot be brought back: the log begins behind entry {log_begins_after}, and the \

@@ -28,6 +28,45 @@ pub struct Identity {
     pub members: Vec<MemberInfo>,
 }
 
+/// The identity of one data directory, and the marker `member/removed` beside it. Every operation
+/// blocks; the caller must hold the directory's lock.
+#[derive(Debug, Clone)]
+pub(in crate::runtime) struct IdentityFile {
+    pub(super) root: PathBuf,
+    pub(super) salt: u64,
+}
+
+impl IdentityFile {
+    pub(in crate::runtime) fn write(&self, identity: &Identity) -> Result<(), DiskError> {
+        write(&self.root, self.salt, identity)
+    }
+
+    /// Whether the member has learned that it was removed. Without that record, removed members
+    /// could form a quorum among themselves while the one that refuses them is down.
+    pub(in crate::runtime) fn is_removed(&self) -> bool {
+        self.marker().exists()
+    }
+
+    pub(in crate::runtime) fn mark_removed(&self) -> Result<(), DiskError> {
+        let failed = DiskError::directory(&self.root, "writing member/removed");
+        put(&self.marker(), "").map_err(failed)
+    }
+
+    pub(in crate::runtime) fn clear_removed(&self) -> Result<(), DiskError> {
+        let failed = DiskError::directory(&self.root, "removing member/removed");
+        match fs::remove_file(self.marker()) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            removed => {
+                removed.and_then(|()| sync_directory(&self.root.join("member"))).map_err(failed)
+            }
+        }
+    }
+
+    fn marker(&self) -> PathBuf {
+        self.root.join("member").join("removed")
+    }
+}
+
 fn file(root: &Path) -> PathBuf {
     root.join("member").join("identity")
 }

@@ -174,8 +174,8 @@ impl Files {
             }
             Err(error) => {
                 if !self.release_failed {
-                    eprintln!(
-                        "warning: {} is no longer needed but cannot be removed: {error}. It \
+                    tracing::warn!(
+                        "{} is no longer needed but cannot be removed: {error}. It \
                          is retried every {} seconds; until then the log grows",
                         segment.path.display(),
                         RELEASE_RETRY.as_secs()

@@ -215,6 +215,27 @@ impl LogWriter {
         self.directory.write_identity(identity)
     }
 
+    /// Appends `membership` as the entry that `hard_state` commits, and waits until both are
+    /// durable. For membership changes that are made while no store runs.
+    pub(in crate::runtime) fn commit_membership_blocking(
+        &mut self,
+        membership: &Membership,
+        revision: crate::Revision,
+        hard_state: HardState,
+    ) -> Result<(), DiskError> {
+        self.append_entry(LogEntry {
+            index: hard_state.commit,
+            term: hard_state.term,
+            kind: EntryKind::Membership,
+            revision_before: revision,
+            revision_after: revision,
+            payload: membership.encode(),
+            staged: None,
+        })?;
+        let number = self.append_hard_state(hard_state)?;
+        Ok(self.wait_blocking(number)?)
+    }
+
     /// The newest hard state.
     pub fn hard_state(&self) -> HardState {
         self.hard_state

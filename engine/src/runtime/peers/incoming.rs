@@ -54,7 +54,7 @@ impl Inner {
                     }
                 }
                 Some(Err(error)) => {
-                    eprintln!("warning: can't accept a peer's connection: {error}");
+                    tracing::warn!("can't accept a peer's connection: {error}");
                     sleep(ACCEPT_RETRY).await;
                 }
             }
@@ -72,7 +72,7 @@ impl Inner {
             // Normal disconnects are logged by the outgoing link.
             Ok(()) | Err(Ended::Over | Ended::Closed(false)) => {}
             Err(_) if self.is_stopped.get() => {}
-            Err(ended) => eprintln!("warning: connection of a peer from {address}: {ended}"),
+            Err(ended) => tracing::warn!("connection of a peer from {address}: {ended}"),
         }
     }
 

@@ -1,13 +1,16 @@
 //! Queries a cluster's members before this member starts.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use futures_util::future::join_all;
 use futures_util::io::AsyncWriteExt;
 
 use super::connection::{Ended, handshake, receive};
 use super::limits::{JOIN_DEADLINE, JOIN_PAUSE, JOIN_TIMEOUT, KNOWN_TIMEOUT};
 use super::network::PeerNetwork;
-use crate::peer::{Event, JoinResponse, PeerUrl, Roster, Session, wire};
+use crate::cluster::bootstrap::Reaction;
+use crate::peer::{Event, Identity, JoinResponse, PeerUrl, Roster, Session, wire};
 use crate::runtime::run_standalone;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 
@@ -25,8 +28,8 @@ pub enum JoinError {
     Executor(String),
 }
 
-/// Gets the member list, and the id of the member with one of `own_peer_urls`, from the first peer
-/// that responds. Blocks for up to 30 seconds; call it before the cores start.
+/// Gets the member list, and the id of the member with one of `own_peer_urls`, from `peers`.
+/// Blocks for up to 30 seconds; call it before the cores start.
 pub fn request_join(
     network: Arc<dyn PeerNetwork>,
     name: &str,
@@ -38,25 +41,74 @@ pub fn request_join(
     run_standalone(query).unwrap_or_else(|error| Err(JoinError::Executor(error.to_string())))
 }
 
-/// Queries each of `peers` once for an existing cluster, before bootstrapping one. Blocks for one
-/// second per unresponsive peer.
+/// Queries `peers` once for an existing cluster, and returns the first response. Blocks for up to a
+/// second.
 pub fn probe_membership(
     network: Arc<dyn PeerNetwork>,
     name: &str,
     peers: Vec<PeerUrl>,
     own_peer_urls: Vec<String>,
 ) -> Result<Option<JoinResponse>, JoinError> {
+    let responses = probe_all(network, name, peers, own_peer_urls)?;
+    Ok(responses.into_iter().next().map(|(_, response)| response))
+}
+
+/// Like [`probe_membership`], but returns every response with the URL that it came from.
+pub(in crate::runtime) fn probe_all(
+    network: Arc<dyn PeerNetwork>,
+    name: &str,
+    peers: Vec<PeerUrl>,
+    own_peer_urls: Vec<String>,
+) -> Result<Vec<(String, JoinResponse)>, JoinError> {
     let name = name.to_owned();
-    let query_each = move || async move {
-        for url in &peers {
-            let result = timeout(KNOWN_TIMEOUT, query(&*network, &name, url, &own_peer_urls)).await;
-            if let Some(Ok(response)) = result {
-                return Some(response);
-            }
-        }
-        None
+    let probe = move || async move {
+        let results = query_each(&*network, &name, &peers, &own_peer_urls, KNOWN_TIMEOUT).await;
+        let results = peers.iter().zip(results);
+        results.filter_map(|(url, result)| Some((url.to_string(), result.ok()?))).collect()
     };
-    run_standalone(query_each).map_err(|error| JoinError::Executor(error.to_string()))
+    run_standalone(probe).map_err(|error| JoinError::Executor(error.to_string()))
+}
+
+/// Opens a connection to each of `peers` as member `own`, and returns how they react. Blocks for up
+/// to a second.
+pub(in crate::runtime) fn probe_acceptance(
+    network: Arc<dyn PeerNetwork>,
+    own: Identity,
+    peers: Vec<(u64, PeerUrl)>,
+) -> Result<Vec<(u64, Reaction)>, JoinError> {
+    let probe = move || async move {
+        let greet = async |(id, url): &(u64, PeerUrl)| {
+            let opened = timeout(KNOWN_TIMEOUT, async {
+                let mut stream = network.dial(url).await?;
+                let mut session = Session::dial(own.clone(), Vec::new(), *id);
+                handshake(&mut stream, &mut session, &Roster::default).await
+            });
+            match opened.await? {
+                Ok(_) => Some((*id, Reaction::Accepts)),
+                Err(Ended::Session(error)) if error.says_removed() => {
+                    Some((*id, Reaction::SaysRemoved))
+                }
+                Err(_) => None,
+            }
+        };
+        join_all(peers.iter().map(greet)).await.into_iter().flatten().collect()
+    };
+    run_standalone(probe).map_err(|error| JoinError::Executor(error.to_string()))
+}
+
+/// Queries all of `peers` concurrently.
+async fn query_each(
+    network: &dyn PeerNetwork,
+    name: &str,
+    peers: &[PeerUrl],
+    own_peer_urls: &[String],
+    limit: Duration,
+) -> Vec<Result<JoinResponse, Ended>> {
+    let query_one = async |url| {
+        let result = timeout(limit, query(network, name, url, own_peer_urls)).await;
+        result.unwrap_or(Err(Ended::TooSlow("it does not answer")))
+    };
+    join_all(peers.iter().map(query_one)).await
 }
 
 async fn query_all(
@@ -67,19 +119,23 @@ async fn query_all(
 ) -> Result<JoinResponse, JoinError> {
     let deadline_ms = monotonic_ms() + JOIN_DEADLINE.as_millis() as u64;
     loop {
-        let mut reasons = Vec::new();
-        let mut unknown = None;
-        for url in peers {
-            let result = timeout(JOIN_TIMEOUT, query(network, name, url, own_peer_urls)).await;
-            match result.unwrap_or(Err(Ended::TooSlow("it does not answer"))) {
-                Ok(response) if response.member_id != 0 => return Ok(response),
-                // That peer may not have applied the addition yet.
-                Ok(_) => unknown = Some(JoinError::Unknown { own: own_peer_urls.join(",") }),
+        let (mut responses, mut reasons) = (Vec::new(), Vec::new());
+        let results = query_each(network, name, peers, own_peer_urls, JOIN_TIMEOUT).await;
+        for (url, result) in peers.iter().zip(results) {
+            match result {
+                Ok(response) => responses.push(response),
                 Err(ended) => reasons.push(format!("{url}: {ended}")),
             }
         }
+        if let Some(response) = JoinResponse::choose(&responses) {
+            return Ok(response.clone());
+        }
+        // The peers that responded may not have applied the addition yet.
         if peers.is_empty() || monotonic_ms() >= deadline_ms {
-            return Err(unknown.unwrap_or_else(|| JoinError::Nobody(reasons.join("; "))));
+            return Err(match responses.is_empty() {
+                true => JoinError::Nobody(reasons.join("; ")),
+                false => JoinError::Unknown { own: own_peer_urls.join(",") },
+            });
         }
         sleep(JOIN_PAUSE).await;
     }

@@ -181,7 +181,7 @@ impl Inner {
             // Log each distinct error once.
             if last_warning != text {
                 let what = if was_open { "lost the connection to" } else { "can't reach" };
-                eprintln!("warning: {what} {text}");
+                tracing::warn!("{what} {text}");
                 last_warning = text;
             }
             let removed = matches!(&ended, Ended::Session(error) if error.says_removed());

@@ -22,6 +22,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 pub use join::{JoinError, probe_membership, request_join};
+pub(super) use join::{probe_acceptance, probe_all};
 use link::Link;
 pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
 pub use network::{
@@ -126,6 +127,9 @@ impl Peers {
     /// Sets the members, including this one. Dials new members and notifies removed ones.
     pub fn set_members(&self, members: &[MemberInfo]) {
         let inner = &self.0;
+        if inner.is_stopped.get() {
+            return;
+        }
         let gone = inner.roster.borrow_mut().update(members.iter().map(|member| member.id));
         for id in gone {
             let link = inner.links.borrow_mut().remove(&id);
@@ -171,7 +175,7 @@ fn urls(id: u64, peer_urls: &[String]) -> Vec<PeerUrl> {
     let parse = |text: &String| match text.parse() {
         Ok(url) => Some(url),
         Err(error) => {
-            eprintln!("warning: member {id:x}: {error}");
+            tracing::warn!("member {id:x}: {error}");
             None
         }
     };
@@ -197,7 +201,7 @@ impl Inner {
         if let Some(link) = self.link(id) {
             return Some(link);
         }
-        let room = self.links.borrow().len() < 2 * mainstay_raft::MEMBERS;
+        let room = !self.is_stopped.get() && self.links.borrow().len() < 2 * mainstay_raft::MEMBERS;
         room.then(|| self.add_link(id, urls(id, peer_urls)))
     }
 

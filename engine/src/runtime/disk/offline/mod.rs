@@ -3,6 +3,8 @@
 
 mod builder;
 mod reader;
+mod seed;
+mod survey;
 #[cfg(test)]
 mod tests;
 
@@ -11,3 +13,11 @@ pub use reader::{Batches, Frames, IdleDirectory, Snapshot};
 
 #[doc(hidden)]
 pub use crate::compat::runtime_disk_offline::*;
+
+pub(in crate::runtime) use seed::ImportedLog;
+pub use seed::seed_cluster;
+pub use survey::{FoundFrame, Survey, WalEnd};
+
+/// The subdirectory in which a tool builds the content of a data directory. A store refuses a
+/// directory that has it.
+pub const STAGING_DIRECTORY: &str = "incomplete";

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use mainstay_raft::Membership;
 use rkyv::util::AlignedVec;
 
+use super::survey::Survey;
 use crate::effect::Batch;
 use crate::log::replay::{Behind, Commitment, Replay, Voter};
 use crate::log::scan::{CutTail, LogEnd, ScannedFrame, Scanner};
@@ -36,6 +37,20 @@ impl IdleDirectory {
         let lock = share_lock(path)?;
         let identity = identity::read(path, salt)?;
         Ok(IdleDirectory { path: path.to_owned(), salt, identity, _lock: lock })
+    }
+
+    /// Like [`open`](Self::open), but does without the identity if that is unreadable.
+    pub fn open_damaged(path: &Path) -> Result<IdleDirectory, DiskError> {
+        let salt = read_salt(path)?;
+        let lock = share_lock(path)?;
+        let identity = identity::read(path, salt).unwrap_or_default();
+        Ok(IdleDirectory { path: path.to_owned(), salt, identity, _lock: lock })
+    }
+
+    /// Finds the entries that remain of a damaged WAL. Calls `progress` with the bytes scanned and
+    /// the total.
+    pub fn survey(&self, progress: impl FnMut(u64, u64)) -> Result<Survey, DiskError> {
+        Survey::of(&self.path.join("member").join("wal"), self.salt, progress)
     }
 
     /// The frames of the log.
@@ -180,22 +195,43 @@ impl Snapshot {
         mut visit: impl FnMut(Settled),
         mut progress: impl FnMut(u64),
     ) -> Result<(), SnapshotError> {
-        let mut buffer: AlignedVec<ALIGNMENT> = AlignedVec::new();
-        for (number, block) in self.layout.blocks().iter().enumerate() {
-            if block.kind != BlockKind::Records {
-                continue;
-            }
-            buffer.resize(block.bytes(), 0);
-            let read = SnapshotBytes::read(&self.bytes, block.offset, &mut buffer);
-            read.map_err(|error| SnapshotError::Unreadable {
-                file: self.bytes.name.clone(),
-                offset: block.offset,
-                reason: error.to_string(),
-            })?;
-            self.layout.entries(number, &buffer, &mut visit)?;
-            progress(block.offset + block.bytes() as u64);
+        let mut buffer = AlignedVec::new();
+        for number in self.record_blocks() {
+            progress(self.block_entries(number, &mut buffer, &mut visit)?);
         }
         Ok(())
+    }
+
+    /// Calls `visit` for every entry of the blocks that are intact.
+    pub fn intact_entries(&self, mut visit: impl FnMut(Settled)) {
+        let mut buffer = AlignedVec::new();
+        for number in self.record_blocks() {
+            let _damaged = self.block_entries(number, &mut buffer, &mut visit);
+        }
+    }
+
+    fn record_blocks(&self) -> impl Iterator<Item = usize> {
+        let blocks = self.layout.blocks().iter().enumerate();
+        blocks.filter(|(_, block)| block.kind == BlockKind::Records).map(|(number, _)| number)
+    }
+
+    /// Visits the entries of one block and returns the offset of its end.
+    fn block_entries(
+        &self,
+        number: usize,
+        buffer: &mut AlignedVec<ALIGNMENT>,
+        visit: &mut impl FnMut(Settled),
+    ) -> Result<u64, SnapshotError> {
+        let block = &self.layout.blocks()[number];
+        buffer.resize(block.bytes(), 0);
+        let read = SnapshotBytes::read(&self.bytes, block.offset, buffer);
+        read.map_err(|error| SnapshotError::Unreadable {
+            file: self.bytes.name.clone(),
+            offset: block.offset,
+            reason: error.to_string(),
+        })?;
+        self.layout.entries(number, buffer, visit)?;
+        Ok(block.offset + block.bytes() as u64)
     }
 
     pub fn leases(&self) -> Result<Vec<LeaseRow>, SnapshotError> {

@@ -371,7 +371,7 @@ fn forced_single_node_commits_its_whole_log() {
     // None of the entries is known to be committed.
     for _ in 0..2 {
         let opened = DataDirectory::open(&directory.0).unwrap();
-        drop(force_single_node(opened, &identity(8), options()).unwrap());
+        drop(force_single_node(opened, &identity(8), options(), |_| Ok(())).unwrap());
     }
     let folder = DataDirectory::open(&directory.0).unwrap().snapshots().unwrap();
     let mut partial = Partial::open(&folder).unwrap();

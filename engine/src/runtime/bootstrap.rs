@@ -1,0 +1,178 @@
+//! Establishes a member's identity at start-up. It gathers what the data directory and the peers
+//! say; the decisions are in [`crate::cluster::bootstrap`].
+
+use std::sync::Arc;
+use std::time::UNIX_EPOCH;
+
+use super::cluster_config::ClusterConfig;
+use super::disk::offline::ImportedLog;
+use super::disk::{DataDirectory, Identity, LogOptions};
+use super::executor::StartError;
+use super::peers::{JoinError, probe_acceptance, probe_all, request_join};
+use super::restore::force_single_node;
+use super::{random, timer};
+use crate::cluster::bootstrap::{self, BootstrapError, Report};
+use crate::cluster::{Initial, MemberInfo};
+use crate::peer::{PeerUrl, UrlError};
+use crate::replica::Member;
+
+/// Gives the directory an identity if it is to become a cluster member's, and carries out
+/// `--force-new-cluster`. A directory that stays single-node gets its identity after WAL replay.
+pub(super) fn prepare(
+    directory: DataDirectory,
+    config: Option<&ClusterConfig>,
+    log: LogOptions,
+) -> Result<DataDirectory, StartError> {
+    let file = directory.identity_file();
+    match (directory.identity()?, config) {
+        (None, _) if directory.has_members() => Err(BootstrapError::IdentityMissing.into()),
+        (Some(identity), Some(config)) if config.options.force_new_cluster => {
+            let check = |members: &[MemberInfo]| config.check_force(&identity, members);
+            let directory = force_single_node(directory, &identity, log, check)?;
+            file.clear_removed()?;
+            Ok(directory)
+        }
+        (Some(_), _) if file.is_removed() => Err(StartError::Removed),
+        (None, Some(config)) if directory.is_fresh()? => {
+            directory.write_identity(&config.first_identity()?)?;
+            Ok(directory)
+        }
+        (None, Some(config)) if !config.options.initial.other_peer_urls().is_empty() => {
+            let path = directory.path().to_owned();
+            config.adopt(directory)?;
+            Ok(DataDirectory::open(&path)?)
+        }
+        _ => Ok(directory),
+    }
+}
+
+impl ClusterConfig {
+    /// Determines the identity of a member that starts with an empty data directory.
+    fn first_identity(&self) -> Result<Identity, StartError> {
+        let options = &self.options;
+        match &options.initial {
+            Initial::Alone => Ok(self.single_identity(random()?, random()?)),
+            Initial::New { cluster_id, member_id, members } => {
+                let identity = Identity {
+                    cluster_id: *cluster_id,
+                    member_id: *member_id,
+                    incarnation: 0,
+                    voters: members.iter().map(|member| member.id).collect(),
+                    members: members.clone(),
+                };
+                self.check_first_start(&identity)?;
+                Ok(identity)
+            }
+            Initial::Join { peer_urls } => {
+                let (network, own) = (Arc::clone(&self.network), options.peer_urls.clone());
+                let response = request_join(network, &options.name, parse(peer_urls)?, own)?;
+                // A member that lost its disk lost its votes too; a new incarnation signals that.
+                let has_started = response.has_started(response.member_id);
+                Ok(Identity {
+                    cluster_id: response.cluster_id,
+                    member_id: response.member_id,
+                    incarnation: if has_started { incarnation_after(0) } else { 0 },
+                    // The voters come from the log.
+                    voters: Vec::new(),
+                    members: response.members,
+                })
+            }
+        }
+    }
+
+    /// The identity of the only member of a cluster.
+    pub(super) fn single_identity(&self, cluster_id: u64, member_id: u64) -> Identity {
+        let peer_urls = self.options.peer_urls.clone();
+        let members = vec![MemberInfo { id: member_id, peer_urls, ..MemberInfo::default() }];
+        Identity { cluster_id, member_id, incarnation: 0, voters: vec![member_id], members }
+    }
+
+    /// Makes a directory that has a WAL and no identity a member of the cluster that the flags name.
+    fn adopt(&self, directory: DataDirectory) -> Result<(), StartError> {
+        let file = directory.identity_file();
+        let imported = ImportedLog::open(directory)?.ok_or(BootstrapError::ServedStandalone)?;
+        match &self.options.initial {
+            _ if imported.is_empty() => Ok(file.write(&self.first_identity()?)?),
+            Initial::New { cluster_id, member_id, members } => {
+                let identity = imported.identity(*cluster_id, *member_id, members.clone());
+                self.check_first_start(&identity)?;
+                Ok(imported.seed(&identity)?)
+            }
+            Initial::Alone | Initial::Join { .. } => Err(BootstrapError::JoinWithData.into()),
+        }
+    }
+
+    /// Checks a member whose state has been recovered against its flags and the running peers.
+    pub(super) fn check_recovered(
+        &self,
+        identity: &Identity,
+        member: &Member,
+        had_peers: bool,
+    ) -> Result<(), StartError> {
+        let members = member.members();
+        bootstrap::check_owner(identity.member_id, &members, &self.options)?;
+        if ImportedLog::awaits_first_election(identity, member.sequencer().node().term()) {
+            return self.check_first_start(identity);
+        }
+        let named = self.options.initial.other_peer_urls();
+        if member.is_clustered() || named.is_empty() {
+            return Ok(());
+        }
+        let ids = (identity.cluster_id, identity.member_id);
+        bootstrap::check_single_member(ids, had_peers, &self.probe(&named)?)?;
+        tracing::warn!(
+            "this member is the only one of its cluster, although --initial-cluster names others: \
+             that flag applies only to a first start. Add members with etcdctl member add"
+        );
+        Ok(())
+    }
+
+    fn check_first_start(&self, identity: &Identity) -> Result<(), StartError> {
+        let id = identity.member_id;
+        let others = identity.members.iter().filter(|member| member.id != id);
+        let urls: Vec<String> = others.flat_map(|other| other.peer_urls.clone()).collect();
+        let reports = self.probe(&urls)?;
+        // It may have cast votes that this disk does not record.
+        if reports.iter().any(|(_, report)| report.has_started(id)) {
+            return Err(StartError::Bootstrapped(id));
+        }
+        Ok(bootstrap::check_first_start((identity.cluster_id, id), &reports)?)
+    }
+
+    fn check_force(&self, identity: &Identity, members: &[MemberInfo]) -> Result<(), StartError> {
+        let mut peers = Vec::new();
+        for member in members.iter().filter(|member| member.id != identity.member_id) {
+            peers.extend(parse(&member.peer_urls)?.into_iter().map(|url| (member.id, url)));
+        }
+        let own = self.peer_identity(identity);
+        let reactions = probe_acceptance(Arc::clone(&self.network), own, peers)?;
+        Ok(bootstrap::check_force(members, &reactions)?)
+    }
+
+    fn probe(&self, urls: &[String]) -> Result<Vec<Report>, StartError> {
+        if urls.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (network, own) = (Arc::clone(&self.network), self.options.peer_urls.clone());
+        Ok(probe_all(network, &self.options.name, parse(urls)?, own)?)
+    }
+}
+
+impl From<JoinError> for StartError {
+    fn from(error: JoinError) -> StartError {
+        StartError::Join(error.to_string())
+    }
+}
+
+fn parse(urls: &[String]) -> Result<Vec<PeerUrl>, StartError> {
+    let parse =
+        |url: &String| url.parse().map_err(|error: UrlError| StartError::Join(error.to_string()));
+    urls.iter().map(parse).collect()
+}
+
+/// A new incarnation. It is the wall clock in seconds, so that it also exceeds incarnations that
+/// this disk does not know of.
+pub(super) fn incarnation_after(known: u64) -> u64 {
+    let now = timer::wall_clock().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
+    now.max(known + 1)
+}
