@@ -4,6 +4,7 @@ mod aggregation;
 mod audit;
 mod authentication;
 mod authorization;
+mod backup;
 mod bounds;
 pub(crate) mod certificates;
 mod cluster;
@@ -28,6 +29,7 @@ pub use aggregation::AggregationFlags;
 pub use audit::{AuditFlags, EncryptionFlags};
 pub use authentication::{AuthenticationFlags, FrontProxyFlags};
 pub use authorization::{AuthorizationFlags, Mode};
+pub use backup::BackupFlags;
 pub use bounds::BoundFlags;
 pub use certificates::CertificateFlags;
 use clap::{Args, CommandFactory, Parser, Subcommand};
@@ -186,6 +188,8 @@ pub struct StoreFlags {
     pub feature_gates: Vec<String>,
     #[command(flatten)]
     pub cluster: ClusterFlags,
+    #[command(flatten)]
+    pub backup: BackupFlags,
     #[command(flatten)]
     pub etcd: EtcdFlags,
     /// Warnings about the configuration, which are logged at startup.

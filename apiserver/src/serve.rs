@@ -28,6 +28,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core, Opened, Options, Recovered, Settings, StartError};
 use mainstay_etcd::alarm::Alarms;
 use mainstay_etcd::auto_compaction::Retention;
+use mainstay_etcd::backup::Schedule;
 use mainstay_etcd::{AuthOptions, EtcdServer, EtcdServerOptions, auto_compaction, metrics};
 use mainstay_kube::controllers::names::{Controller, Selected};
 use mainstay_kube::controllers::{ControllerOptions, names};
@@ -61,6 +62,8 @@ pub enum ServeError {
     Tls(#[from] TlsError),
     #[error("data directory {data_dir}: {error}", data_dir = data_dir.display())]
     Store { data_dir: PathBuf, error: StartError },
+    #[error("--backup-dir: cannot write there: {0}")]
+    BackupDirectory(std::io::Error),
     #[error("--auto-compaction-retention: {0}")]
     Retention(String),
     #[error("--service-cluster-ip-range: {0}")]
@@ -92,6 +95,7 @@ pub enum ServeError {
 struct CoreConfig {
     plan: Arc<Plan>,
     retention: Option<Retention>,
+    backups: Option<Schedule>,
     etcd_bounds: Bounds,
     kubernetes_bounds: Bounds,
     options: EtcdServerOptions,
@@ -152,6 +156,8 @@ fn run(
     };
     flags.cluster.check().map_err(ServeError::Cluster)?;
     let retention = flags.etcd.retention().map_err(ServeError::Retention)?;
+    let backups = flags.backup.schedule(&flags.data_dir);
+    backups.iter().try_for_each(Schedule::prepare).map_err(ServeError::BackupDirectory)?;
     for (name, reason) in flags.etcd.without_effect.reasons() {
         log::write(LogLevel::Warn, format_args!("--{name} has no effect: {reason}"));
     }
@@ -198,6 +204,7 @@ fn run(
         options: server,
         banner: Arc::new(Banner { on_ready, ..Banner::default() }),
         retention,
+        backups,
         etcd_bounds: flags.bounds.of_etcd(),
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
@@ -507,6 +514,11 @@ fn start_etcd_background(core: &Core, config: &CoreConfig) {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         let alarms = config.options.alarms.clone();
         runtime::spawn_local(async move { alarms.sync(&store, &shutdown).await });
+    }
+    if let Some(backups) = config.backups.clone() {
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        let options = config.options.clone();
+        runtime::spawn_local(async move { backups.run(&store, &options, &shutdown).await });
     }
     if let Some(retention) = config.retention {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());

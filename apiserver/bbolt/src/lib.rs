@@ -5,6 +5,7 @@
 
 mod error;
 pub mod etcd;
+pub mod keys;
 mod page;
 pub mod reader;
 #[cfg(test)]

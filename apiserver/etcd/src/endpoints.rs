@@ -73,6 +73,7 @@ impl EtcdServer {
         let excluded: Vec<_> = values(query, "exclude").collect();
         let outcome = match self.alarm(&excluded) {
             Some(reason) => Err(reason.to_owned()),
+            None if !serializable && self.store.disk_is_stalled() => Err("DISK STALLED".to_owned()),
             None if !serializable && self.store.leader() == 0 => Err("RAFT NO LEADER".to_owned()),
             None => {
                 let read = self.read(serializable).await;
@@ -97,7 +98,8 @@ impl EtcdServer {
     /// The first alarm that is not excluded, as `/health` words it.
     fn alarm(&self, excluded: &[String]) -> Option<&'static str> {
         let raised = |(kind, name, _): &(AlarmType, &str, _)| {
-            self.options.alarms.is_raised(*kind) && !excluded.iter().any(|other| other == name)
+            self.options.alarms.is_raised(&self.store, *kind)
+                && !excluded.iter().any(|other| other == name)
         };
         [
             (AlarmType::NoSpace, "NOSPACE", "ALARM NOSPACE"),
@@ -159,8 +161,13 @@ impl EtcdServer {
         for check in checks {
             let outcome = match *check {
                 "serializable_read" => self.read(true).await,
+                "linearizable_read" if self.store.disk_is_stalled() => {
+                    Err("the disk is stalled: a WAL write does not complete".to_owned())
+                }
                 "linearizable_read" => self.read(false).await,
-                "data_corruption" if self.options.alarms.is_raised(AlarmType::Corrupt) => {
+                "data_corruption"
+                    if self.options.alarms.is_raised(&self.store, AlarmType::Corrupt) =>
+                {
                     Err("alarm activated: CORRUPT".to_owned())
                 }
                 "non_learner" if self.store.is_learner() => {
@@ -207,6 +214,7 @@ impl EtcdServer {
 
     async fn metrics_page(&self) -> String {
         let disk_bytes = self.store.disk_bytes().await;
+        metrics::server().set_alarms(&self.options.alarms.list(&self.store, AlarmType::None));
         metrics::render(&self.store.status(), disk_bytes)
     }
 }

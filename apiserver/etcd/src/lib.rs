@@ -7,6 +7,7 @@
 pub mod alarm;
 mod auth;
 pub mod auto_compaction;
+pub mod backup;
 mod candidates;
 mod cluster;
 mod compat;
@@ -27,6 +28,7 @@ mod methods;
 pub mod metrics;
 mod range_stream;
 mod snapshot;
+mod snapshot_file;
 mod standalone;
 mod validate;
 mod watch;

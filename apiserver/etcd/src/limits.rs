@@ -107,6 +107,13 @@ pub(super) const SNAPSHOT_MESSAGE_BYTES: usize = 64 << 10;
 /// Concurrent lease lookups for a snapshot.
 pub(super) const SNAPSHOT_LEASE_LOOKUPS: usize = 64;
 
+/// How long a snapshot waits for a quorum before it takes this member's own state. Longer than a
+/// default election.
+pub(super) const SNAPSHOT_QUORUM_WAIT: Duration = Duration::from_secs(2);
+
+/// The longest wait before a failed scheduled backup is tried again.
+pub(super) const BACKUP_RETRY: Duration = Duration::from_secs(60);
+
 const _: () = assert!(SNAPSHOT_MESSAGE_BYTES < 4 << 20);
 
 /// The size of all users, roles and permissions: about ten thousand entries. Each change rewrites

@@ -24,7 +24,7 @@ pub(super) async fn status(
     _request: StatusRequest,
 ) -> Result<StatusResponse, Status> {
     let status = server.store.status();
-    let alarms = server.options.alarms.list(AlarmType::None);
+    let alarms = server.options.alarms.list(&server.store, AlarmType::None);
     let leaderless = (status.leader == 0).then(|| errors::NO_LEADER.1.to_owned());
     Ok(StatusResponse {
         header: Some(server.header(status.revision)),
@@ -54,7 +54,7 @@ pub(super) async fn alarm(
     let alarm = AlarmMember { member_id: request.member_id, alarm: request.alarm };
     let alarms = &server.options.alarms;
     let listed = match AlarmAction::try_from(request.action).map_err(|_| errors::UNKNOWN_ALARM)? {
-        AlarmAction::Get => alarms.list(kind),
+        AlarmAction::Get => alarms.list(&server.store, kind),
         _ if kind == AlarmType::None => Vec::new(),
         AlarmAction::Activate => {
             alarms.activate(&server.store, alarm).await.map_err(from_store)?;

@@ -1,30 +1,25 @@
 //! Maintenance.Snapshot: streams the store as an etcd database file, for `etcdctl snapshot save`.
 //!
-//! The file holds the latest version of every key at one revision, marked as compacted up to it.
-//! Only references to the versions are held. Pages are built on blocking threads, a piece at a
-//! time, as fast as the client reads.
+//! Pieces are built on blocking threads, as fast as the client reads.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use aws_lc_rs::digest;
 use bytes::Bytes;
-use futures_util::stream::{self, StreamExt};
+use futures_util::stream;
 use http::Response;
-use mainstay_bbolt::etcd::write::{Chunks, Contents, Facts, KeyVersion, STORAGE_VERSION};
-use mainstay_bbolt::etcd::{Auth, Lease, Member, document};
-use mainstay_engine::request::{KeyRange, RangeRequest};
+use mainstay_bbolt::etcd::write::STORAGE_VERSION;
+use mainstay_bbolt::keys::Keys;
+use mainstay_engine::StoreError;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, spawn_local, timer};
-use mainstay_engine::{LeaseId, Record, StoreError};
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::maintenance::{SnapshotRequest, SnapshotResponse};
 
 use super::auth::Permit;
+use super::snapshot_file::File;
 use super::{Caller, EtcdServer, errors, limits};
 use crate::metrics::CallGuard;
 
@@ -73,8 +68,7 @@ pub(super) async fn serve(
 async fn prepare(server: &EtcdServer, body: RequestBody) -> Result<(SnapshotSlot, File), Status> {
     grpc::request::<_, SnapshotRequest>(body, limits::MESSAGE_BYTES).await?;
     let slot = SnapshotSlot::take()?;
-    let (facts, records) = collect(server).await?;
-    let file = blocking(move || File::new(&facts, records)).await?;
+    let file = File::of(&server.store, &server.options, &Keys::default()).await?;
     Ok((slot, file))
 }
 
@@ -95,138 +89,6 @@ impl Drop for SnapshotSlot {
     fn drop(&mut self) {
         SENDING.fetch_sub(1, Ordering::SeqCst);
     }
-}
-
-/// Reads the whole state at one revision.
-async fn collect(server: &EtcdServer) -> Result<(Facts, Vec<Record>), Status> {
-    let mut leases = BTreeMap::new();
-    add_leases(server, &mut leases).await?;
-    let everything = RangeRequest::new(KeyRange::prefix(b""));
-    let read = server.store.range(everything).await.map_err(errors::from_store)?;
-    // Add leases granted meanwhile, so that every key's lease is included.
-    add_leases(server, &mut leases).await?;
-    let auth = match server.store.document(document::NAME).await {
-        None => Auth::default(),
-        Some(content) => {
-            document::decode(&content).map_err(|reason| Status::new(Code::Internal, reason))?
-        }
-    };
-    let status = server.store.status();
-    let facts = Facts {
-        revision: read.revision,
-        compacted: read.revision,
-        raft_index: status.raft_index,
-        raft_term: status.raft_term,
-        leases: leases.into_values().collect(),
-        auth,
-        members: vec![Member {
-            id: status.member_id,
-            name: server.options.name.clone(),
-            peer_urls: server.options.peer_urls.clone(),
-            client_urls: server.options.client_urls.clone(),
-        }],
-    };
-    Ok((facts, read.records))
-}
-
-async fn add_leases(
-    server: &EtcdServer,
-    leases: &mut BTreeMap<LeaseId, Lease>,
-) -> Result<(), Status> {
-    let ids = server.store.leases().await.map_err(errors::from_store)?;
-    let unknown: Vec<LeaseId> = ids.into_iter().filter(|id| !leases.contains_key(id)).collect();
-    let mut results = stream::iter(unknown)
-        .map(|id| server.store.lease_time_to_live(id, false))
-        .buffered(limits::SNAPSHOT_LEASE_LOOKUPS);
-    while let Some(result) = results.next().await {
-        match result {
-            Ok(status) => {
-                let (id, ttl, remaining_ttl) =
-                    (status.id, status.granted_ttl, status.remaining_ttl.max(1));
-                leases.insert(id, Lease { id, ttl, remaining_ttl });
-            }
-            Err(StoreError::LeaseNotFound(_)) => {}
-            Err(error) => return Err(errors::from_store(error)),
-        }
-    }
-    Ok(())
-}
-
-/// Adapts a record to the file writer.
-#[derive(Debug)]
-struct Version(Record);
-
-impl KeyVersion for Version {
-    fn key(&self) -> &[u8] {
-        self.0.key()
-    }
-    fn value(&self) -> &[u8] {
-        self.0.value()
-    }
-    fn create_revision(&self) -> i64 {
-        self.0.create_revision()
-    }
-    fn mod_revision(&self) -> i64 {
-        self.0.mod_revision()
-    }
-    fn version(&self) -> i64 {
-        self.0.version()
-    }
-    fn lease(&self) -> i64 {
-        self.0.lease()
-    }
-}
-
-/// The unwritten part of the file, and the checksum of the written part.
-struct File {
-    chunks: Chunks<Version>,
-    digest: digest::Context,
-    /// Bytes of the file not yet built.
-    left: u64,
-    ended: bool,
-}
-
-impl File {
-    fn new(facts: &Facts, records: Vec<Record>) -> Result<File, Status> {
-        let facts = Facts { leases: with_ended(&facts.leases, &records), ..facts.clone() };
-        let contents = Contents::new(&facts, records.into_iter().map(Version).collect());
-        let contents = contents.map_err(|error| {
-            Status::new(Code::FailedPrecondition, format!("etcdserver: no snapshot: {error}"))
-        })?;
-        let plan = contents.plan();
-        Ok(File {
-            chunks: Chunks::new(Arc::new(contents), plan),
-            digest: digest::Context::new(&digest::SHA256),
-            left: plan.file_bytes(),
-            ended: false,
-        })
-    }
-
-    /// Builds the next piece; the last one is the checksum.
-    fn next(mut self) -> Option<(File, Bytes)> {
-        if let Some(chunk) = self.chunks.next_chunk(limits::SNAPSHOT_PIECE_BYTES) {
-            self.digest.update(&chunk);
-            self.left -= chunk.len() as u64;
-            return Some((self, chunk.into()));
-        }
-        if self.ended {
-            return None;
-        }
-        self.ended = true;
-        let sum = self.digest.clone().finish();
-        let sum = Bytes::copy_from_slice(sum.as_ref());
-        Some((self, sum))
-    }
-}
-
-/// Adds leases that keys refer to but that were granted and revoked during the read. They get a TTL
-/// of one second, because their keys are already deleted.
-fn with_ended(leases: &[Lease], records: &[Record]) -> Vec<Lease> {
-    let mut all: BTreeMap<LeaseId, Lease> = leases.iter().map(|lease| (lease.id, *lease)).collect();
-    for id in records.iter().map(Record::lease).filter(|&id| id != 0) {
-        all.entry(id).or_insert(Lease { id, ttl: 1, remaining_ttl: 1 });
-    }
-    all.into_values().collect()
 }
 
 /// The unsent part of a snapshot.

@@ -44,7 +44,18 @@ async fn round(
         value: Some(Bytes::from(revision.to_string())),
         ttl_seconds: 0,
     };
-    match storage.write(write).await? {
+    let written = match storage.write(write).await {
+        // A full store refuses the key and accepts compaction, which is what frees its space.
+        Err(StorageError::Unavailable(reason)) if reason.contains("database space exceeded") => {
+            let current = storage.revision(b"");
+            return match storage.compact(current).await {
+                Ok(()) | Err(StorageError::Compacted { .. }) => Ok((last_version, 0)),
+                Err(error) => Err(error),
+            };
+        }
+        written => written?,
+    };
+    match written {
         Written::Done(version) => {
             if revision > 0 {
                 storage.compact(revision).await?;

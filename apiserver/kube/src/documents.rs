@@ -274,11 +274,14 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
     if !kube.is_bootstrapped() {
         let _in_time = kube.is_bootstrapped_within(HEALTH_BOOTSTRAP_WAIT).await;
     }
+    let is_stalled =
+        kube.registry.storage.disk_is_stalled() && !call.info.path.starts_with("/livez");
     let runs = |name| health::runs_check(&call.info.path, &call.query, name);
     let facts = health::Facts {
         stopping: kube.shutdown.is_announced(),
         bootstrapped: kube.is_bootstrapped(),
-        storage_works: !runs("etcd") || health::storage_works(&kube.registry).await,
+        storage_works: !runs("etcd")
+            || (!is_stalled && health::storage_works(&kube.registry).await),
     };
     let mut checks = facts.checks();
     if let Some(configured) = &kube.options.encryption

@@ -94,13 +94,19 @@ impl Alarms {
         }
     }
 
-    /// The alarms of one type, or all for `None`.
-    pub(super) fn list(&self, kind: AlarmType) -> Vec<AlarmMember> {
-        self.state.lock().expect("no panic while held").set.list(kind)
+    /// The alarms of one type, or all for `None`. While this member's disk is full they include its
+    /// NOSPACE alarm, which is not persisted and so ends as soon as there is space.
+    pub(super) fn list(&self, store: &Store, kind: AlarmType) -> Vec<AlarmMember> {
+        let mut set = self.state.lock().expect("no panic while held").set.clone();
+        if store.disk_is_full() {
+            let alarm = AlarmType::NoSpace.into();
+            set.raise(AlarmMember { member_id: store.member_id(), alarm }, false);
+        }
+        set.list(kind)
     }
 
-    pub(super) fn is_raised(&self, kind: AlarmType) -> bool {
-        !self.list(kind).is_empty()
+    pub(super) fn is_raised(&self, store: &Store, kind: AlarmType) -> bool {
+        !self.list(store, kind).is_empty()
     }
 
     /// Raises an alarm for an operator. It stays until it is deactivated.

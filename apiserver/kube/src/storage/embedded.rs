@@ -191,6 +191,10 @@ impl Storage for Embedded {
             self.store.compact(revision, false).await.map(drop).map_err(to_storage_error)
         })
     }
+
+    fn disk_is_stalled(&self) -> bool {
+        self.store.disk_is_stalled()
+    }
 }
 
 /// A compare-and-swap that reads the current value on failure.

@@ -191,6 +191,11 @@ pub trait Storage {
 
     /// Compacts history up to `revision`. A router compacts only its default store.
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>>;
+
+    /// Whether the store is in this process and its disk does not complete writes.
+    fn disk_is_stalled(&self) -> bool {
+        false
+    }
 }
 
 /// Passes every record below a prefix to `each`, reading them page by page at one revision.

@@ -101,6 +101,10 @@ impl Storage for PrefixRouter {
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
         self.rest.compact(revision)
     }
+
+    fn disk_is_stalled(&self) -> bool {
+        self.rest.disk_is_stalled()
+    }
 }
 
 #[cfg(test)]

@@ -149,6 +149,10 @@ impl Storage for Prefixed<Rc<dyn Storage>> {
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
         self.inner.compact(revision)
     }
+
+    fn disk_is_stalled(&self) -> bool {
+        self.inner.disk_is_stalled()
+    }
 }
 
 impl ChangeStream for Prefixed<Box<dyn ChangeStream>> {

@@ -296,6 +296,10 @@ impl Storage for Encrypted {
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
         self.inner.compact(revision)
     }
+
+    fn disk_is_stalled(&self) -> bool {
+        self.inner.disk_is_stalled()
+    }
 }
 
 /// A stream that decrypts changes one by one. A cancelled call resumes where it stopped.

@@ -1,0 +1,162 @@
+//! Scheduled backups: files like those of `mainstayctl backup`, written by the server itself.
+//!
+//! A file is named `mainstay-CLUSTER-TIME.db`. Retention deletes only files of the same cluster id,
+//! so a store that starts empty by mistake does not delete the backups of its predecessor.
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use mainstay_bbolt::keys::Keys;
+use mainstay_engine::Store;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{blocking, timer};
+use mainstay_net::log::{self, LogLevel};
+use time::format_description::BorrowedFormatItem;
+use time::macros::format_description;
+use time::{OffsetDateTime, PrimitiveDateTime};
+
+use super::{EtcdServerOptions, limits, snapshot_file};
+
+const TIME: &[BorrowedFormatItem<'_>] =
+    format_description!("[year][month][day]T[hour][minute][second]Z");
+
+/// Where, how often and what to back up.
+#[derive(Debug, Clone)]
+pub struct Schedule {
+    pub directory: PathBuf,
+    /// At least a second, the resolution of the file names.
+    pub interval: Duration,
+    /// The number of files to keep; at least 1.
+    pub retention: usize,
+    /// The data directory whose certificate authority and service account key are included.
+    pub keys_of: Option<PathBuf>,
+}
+
+impl Schedule {
+    /// Creates the directory and checks that files can be written to it.
+    pub fn prepare(&self) -> io::Result<()> {
+        DirBuilder::new().recursive(true).mode(0o700).create(&self.directory)?;
+        let probe = self.directory.join(format!(".probe-{}", std::process::id()));
+        File::create(&probe).and_then(|_| fs::remove_file(&probe))
+    }
+
+    /// Takes backups until shutdown, continuing the schedule of the newest file. Runs on one core.
+    pub async fn run(&self, store: &Store, options: &EtcdServerOptions, shutdown: &Shutdown) {
+        let (directory, cluster_id) = (self.directory.clone(), store.cluster_id());
+        let existing = blocking(move || list(&directory, cluster_id)).await.unwrap_or_default();
+        let mut wait = match existing.last() {
+            Some(newest) => {
+                self.interval.saturating_sub((now() - *newest).try_into().unwrap_or_default())
+            }
+            None => Duration::ZERO,
+        };
+        while timer::timeout(wait, shutdown.requested()).await.is_none() {
+            wait = match self.take(store, options, shutdown).await {
+                Ok(()) => self.interval,
+                Err(_) if shutdown.is_requested() => return,
+                Err(error) => {
+                    let directory = self.directory.display();
+                    log::write(
+                        LogLevel::Error,
+                        format_args!("backup to {directory} failed: {error}"),
+                    );
+                    self.interval.min(limits::BACKUP_RETRY)
+                }
+            };
+        }
+    }
+
+    async fn take(
+        &self,
+        store: &Store,
+        options: &EtcdServerOptions,
+        shutdown: &Shutdown,
+    ) -> io::Result<()> {
+        let keys = match self.keys_of.clone() {
+            Some(data_dir) => blocking(move || Keys::of_data_directory(&data_dir)).await?,
+            None => Keys::default(),
+        };
+        let contents = snapshot_file::File::of(store, options, &keys).await;
+        let contents = contents.map_err(|status| io::Error::other(status.message))?;
+        let (revision, cluster_id) = (contents.revision, store.cluster_id());
+        let path = self.directory.join(file_name(cluster_id, now()));
+        // One name per member, so that the next attempt replaces what a crash has left.
+        let draft = self.directory.join(format!(".mainstay-{:016x}.part", store.member_id()));
+        let written = write(contents, draft.clone(), shutdown).await;
+        let (schedule, target) = (self.clone(), path.clone());
+        blocking(move || {
+            if let Err(error) = written {
+                let _absent = fs::remove_file(&draft);
+                return Err(error);
+            }
+            fs::rename(&draft, &target)?;
+            File::open(&schedule.directory)?.sync_all()?;
+            schedule.prune(cluster_id, &target)
+        })
+        .await?;
+        let path = path.display();
+        log::write(LogLevel::Info, format_args!("backup of revision {revision} written to {path}"));
+        Ok(())
+    }
+
+    /// Deletes the oldest files beyond the retention, but never `newest`, whatever the clock did.
+    fn prune(&self, cluster_id: u64, newest: &Path) -> io::Result<()> {
+        let times = list(&self.directory, cluster_id)?;
+        let paths =
+            times.iter().rev().map(|time| self.directory.join(file_name(cluster_id, *time)));
+        paths
+            .filter(|path| path != newest)
+            .skip(self.retention.saturating_sub(1))
+            .try_for_each(fs::remove_file)
+    }
+}
+
+/// Writes and syncs the file, one piece per turn on a blocking thread.
+async fn write(
+    mut contents: snapshot_file::File,
+    path: PathBuf,
+    shutdown: &Shutdown,
+) -> io::Result<()> {
+    let create =
+        move || File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
+    let mut file = blocking(create).await?;
+    while !shutdown.is_requested() {
+        let step = move || match contents.next() {
+            Some((rest, piece)) => file.write_all(&piece).map(|()| Some((rest, file))),
+            None => file.sync_all().map(|()| None),
+        };
+        match blocking(step).await? {
+            Some(next) => (contents, file) = next,
+            None => return Ok(()),
+        }
+    }
+    Err(io::ErrorKind::Interrupted.into())
+}
+
+fn now() -> OffsetDateTime {
+    timer::wall_clock().into()
+}
+
+fn file_name(cluster_id: u64, time: OffsetDateTime) -> String {
+    let time = time.format(TIME).expect("a date and time has all of these components");
+    format!("mainstay-{cluster_id:016x}-{time}.db")
+}
+
+fn parse_file_name(cluster_id: u64, name: &str) -> Option<OffsetDateTime> {
+    let time = name.strip_prefix(&format!("mainstay-{cluster_id:016x}-"))?.strip_suffix(".db")?;
+    PrimitiveDateTime::parse(time, TIME).ok().map(PrimitiveDateTime::assume_utc)
+}
+
+/// The times of a cluster's backups, oldest first.
+fn list(directory: &Path, cluster_id: u64) -> io::Result<Vec<OffsetDateTime>> {
+    let mut times = Vec::new();
+    for entry in fs::read_dir(directory)? {
+        times
+            .extend(entry?.file_name().to_str().and_then(|name| parse_file_name(cluster_id, name)));
+    }
+    times.sort_unstable();
+    Ok(times)
+}
