@@ -6,6 +6,7 @@ use std::sync::Arc;
 use clap::Args;
 use mainstay_bbolt::etcd::write::{Contents, Facts, KeyVersion};
 use mainstay_bbolt::etcd::{Auth, Lease, document};
+use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Record;
 
 use crate::failure::Failure;
@@ -40,26 +41,35 @@ impl Export {
     pub(crate) fn run(self) -> Result<(), Failure> {
         let Export { source, access, to } = self;
         match (source.data_dir, source.endpoints) {
-            (Some(directory), _) => write(&directory, &to),
-            (None, Some(endpoint)) => {
-                let progress = Progress::new("");
-                let bytes = remote::snapshot(&endpoint, &access, &to)?;
-                println!("{}: {}", to.display(), rate(bytes, progress.end()));
-                Ok(())
-            }
+            (Some(directory), _) => write(&directory, &Keys::default(), &to),
+            (None, Some(endpoint)) => download(&endpoint, &access, &Keys::default(), &to),
             (None, None) => Err(Failure::other("give --data-dir or --endpoints")),
         }
     }
 }
 
-fn write(directory: &Path, to: &Path) -> Result<(), Failure> {
+/// Saves a running server's data.
+pub(crate) fn download(
+    endpoint: &str,
+    access: &Access,
+    keys: &Keys,
+    to: &Path,
+) -> Result<(), Failure> {
+    let progress = Progress::new("");
+    let bytes = remote::snapshot(endpoint, access, keys, to)?;
+    println!("{}: {}", to.display(), rate(bytes, progress.end()));
+    Ok(())
+}
+
+/// Saves a stopped server's data.
+pub(crate) fn write(directory: &Path, key_files: &Keys, to: &Path) -> Result<(), Failure> {
     let progress = Progress::new("");
     let state = State::read(directory)?;
     let facts = facts(&state)?;
     let contents = Contents::new(&facts, state.into_records().map(Version).collect());
     let contents = contents.map_err(Failure::other)?;
     let keys = contents.version_count();
-    let bytes = files::write_database(to, Arc::new(contents))?;
+    let bytes = files::write_database(to, Arc::new(contents), key_files)?;
     println!(
         "{}: {keys} keys and {} leases at revision {}, {}",
         to.display(),

@@ -2,11 +2,13 @@
 
 use std::fs::{self, File};
 use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use aws_lc_rs::digest;
 use mainstay_bbolt::etcd::write::{Chunks, Contents, KeyVersion};
+use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
 
 use crate::failure::Failure;
@@ -19,7 +21,7 @@ const READ_BYTES: usize = 1 << 20;
 const WRITE_BYTES: usize = 1 << 20;
 
 /// Bytes of the checksum that `etcdctl snapshot save` appends to a database.
-const SUM_BYTES: u64 = 32;
+pub(crate) const SUM_BYTES: u64 = 32;
 
 /// A database's length is a multiple of this, which reveals an appended checksum.
 const SECTOR_BYTES: u64 = 512;
@@ -38,7 +40,9 @@ impl Draft {
             return Err(Failure::other(format!("{} already exists", path.display())));
         }
         let draft = beside(path, ".part");
-        let file = File::create(&draft).map_err(Failure::file("creating", &draft))?;
+        // The data includes secrets.
+        let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&draft);
+        let file = file.map_err(Failure::file("creating", &draft))?;
         Ok(Draft { path: path.to_owned(), draft, file })
     }
 
@@ -46,11 +50,21 @@ impl Draft {
         self.file.write_all(bytes).map_err(Failure::file("writing", &self.draft))
     }
 
-    /// Syncs the file and renames it to its final name.
-    pub(crate) fn complete(self) -> Result<(), Failure> {
+    /// Appends the keys and the checksum to a database whose hash so far is `context`, and renames
+    /// the synced file to its final name. Returns the number of appended bytes.
+    pub(crate) fn complete_snapshot(
+        mut self,
+        mut context: digest::Context,
+        keys: &Keys,
+    ) -> Result<u64, Failure> {
+        let block = keys.encode();
+        context.update(&block);
+        self.write(&block)?;
+        self.write(context.finish().as_ref())?;
         self.file.sync_all().map_err(Failure::file("writing", &self.draft))?;
         fs::rename(&self.draft, &self.path).map_err(Failure::file("renaming", &self.draft))?;
-        sync_parent(&self.path)
+        sync_parent(&self.path)?;
+        Ok(block.len() as u64 + SUM_BYTES)
     }
 }
 
@@ -61,10 +75,11 @@ impl Drop for Draft {
     }
 }
 
-/// Writes a database with its checksum at the end. Gives the length.
+/// Writes a database, then the keys, then the checksum. Gives the length.
 pub(crate) fn write_database<V: KeyVersion>(
     path: &Path,
     contents: Arc<Contents<V>>,
+    keys: &Keys,
 ) -> Result<u64, Failure> {
     let mut draft = Draft::create(path)?;
     let plan = contents.plan();
@@ -78,14 +93,13 @@ pub(crate) fn write_database<V: KeyVersion>(
         written += chunk.len() as u64;
         progress.show(written, plan.file_bytes());
     }
-    draft.write(context.finish().as_ref())?;
-    draft.complete()?;
+    let trailer = draft.complete_snapshot(context, keys)?;
     progress.end();
-    Ok(written + SUM_BYTES)
+    Ok(written + trailer)
 }
 
 /// `path` with `suffix` appended to its file name.
-pub(crate) fn beside(path: &Path, suffix: &str) -> PathBuf {
+fn beside(path: &Path, suffix: &str) -> PathBuf {
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(suffix);
     path.with_file_name(name)

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use failure::Failure;
 
+mod backup;
 mod components;
 mod credentials;
 mod doctor;
@@ -16,8 +17,11 @@ mod link;
 mod log;
 mod progress;
 mod remote;
+mod restore;
+mod salvage;
 mod schema;
 mod snapshot;
+mod staging;
 mod state;
 
 #[derive(Parser)]
@@ -42,6 +46,12 @@ enum Command {
     /// Inspect or replace the generated CA.
     #[command(subcommand)]
     Ca(credentials::Ca),
+    /// Write the data of a running member or a stopped server to one file.
+    Backup(backup::Backup),
+    /// Make a data directory from a backup, for a single node or a member of a new cluster.
+    Restore(restore::Restore),
+    /// Copy what is readable of a damaged data directory into a new one, and list what is lost.
+    Salvage(salvage::Salvage),
     /// Import an etcd's data into a new data directory.
     Import(import::Import),
     /// Export a data directory or a running server's data as an etcd snapshot file.
@@ -66,6 +76,9 @@ fn main() -> ExitCode {
         Command::Components(command) => command.run(),
         Command::JoinToken(command) => command.run(),
         Command::Ca(command) => command.run(),
+        Command::Backup(backup) => backup.run(),
+        Command::Restore(restore) => restore.run(),
+        Command::Salvage(salvage) => salvage.run(),
         Command::Import(import) => import.run(),
         Command::Export(export) => export.run(),
         Command::Log(command) => log::run(command),

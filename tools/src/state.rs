@@ -19,6 +19,7 @@ use crate::progress::Progress;
 /// What a server would start with.
 #[derive(Default)]
 pub(crate) struct State {
+    /// The newest version of each key, which may be a tombstone.
     records: HashSet<ByKey>,
     pub(crate) leases: LeaseTable,
     pub(crate) documents: BTreeMap<Bytes, Bytes>,
@@ -81,31 +82,39 @@ impl State {
         Ok(Behind::default())
     }
 
-    fn load(&mut self, snapshot: &Snapshot) -> Result<Behind, SnapshotError> {
-        let header = snapshot.layout().header;
+    pub(crate) fn load(&mut self, snapshot: &Snapshot) -> Result<Behind, SnapshotError> {
         let total = snapshot.layout().footer.file_bytes;
         let mut progress = Progress::new("reading the snapshot");
         snapshot.entries(|entry| self.install(entry.record), |done| progress.show(done, total))?;
-        for LeaseRow { id, ttl, remaining } in snapshot.leases()? {
+        progress.end();
+        self.load_metadata(snapshot, snapshot.leases()?, snapshot.documents()?);
+        Ok(self.reached)
+    }
+
+    /// Takes the position, the leases and the documents of a snapshot.
+    pub(crate) fn load_metadata(
+        &mut self,
+        snapshot: &Snapshot,
+        leases: Vec<LeaseRow>,
+        documents: Vec<Document>,
+    ) {
+        for LeaseRow { id, ttl, remaining } in leases {
             self.leases.apply(&Control::LeaseGrant { id, ttl }, 0);
             let remaining = vec![(id, remaining)];
             self.leases.apply(&Control::LeaseCheckpoint { remaining }, 0);
         }
-        for Document { name, content } in snapshot.documents()? {
-            self.documents.insert(name, content);
-        }
-        progress.end();
-        let (index, term, revision) = (header.index, header.term, header.revision);
-        self.reached = Reached { index, term, revision };
-        Ok(self.reached)
+        self.documents.extend(documents.into_iter().map(|one| (one.name, one.content)));
+        let header = snapshot.layout().header;
+        self.reached =
+            Reached { index: header.index, term: header.term, revision: header.revision };
     }
 
     /// The live records, in no particular order.
     pub(crate) fn into_records(self) -> impl Iterator<Item = Record> {
-        self.records.into_iter().map(|ByKey(record)| record)
+        self.records.into_iter().map(|ByKey(record)| record).filter(|record| !record.is_tombstone())
     }
 
-    fn apply(&mut self, batch: &Batch) {
+    pub(crate) fn apply(&mut self, batch: &Batch) {
         let (index, term, revision) = (batch.index, batch.term, batch.revision_after);
         self.reached = Reached { index, term, revision };
         for item in &batch.items {
@@ -121,10 +130,10 @@ impl State {
         }
     }
 
-    fn install(&mut self, record: Record) {
-        if record.is_tombstone() {
-            self.records.remove(record.key());
-        } else {
+    /// Keeps the newer of two versions. A snapshot may hold versions from after its position.
+    pub(crate) fn install(&mut self, record: Record) {
+        let known = self.records.get(record.key());
+        if known.is_none_or(|ByKey(known)| known.mod_revision() <= record.mod_revision()) {
             self.records.replace(ByKey(record));
         }
     }

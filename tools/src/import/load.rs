@@ -3,7 +3,6 @@
 //! Both store versions in revision order, so one pass suffices. The store is marked as compacted
 //! where etcd was.
 
-use std::path::Path;
 use std::time::Duration;
 
 use mainstay_bbolt::etcd::read::{self, Facts, Version};
@@ -16,6 +15,7 @@ use mainstay_engine::{Record, limits};
 use super::source::Database;
 use crate::failure::Failure;
 use crate::progress::Progress;
+use crate::staging::Staging;
 
 /// Bytes that the changes of one revision may take: what one frame of the log holds, with room
 /// for what surrounds them.
@@ -23,7 +23,9 @@ const REVISION_BYTES_MAX: usize = limits::LOG_PAYLOAD_BYTES / 2;
 
 /// Statistics of an import.
 #[derive(Default)]
-pub(super) struct Loaded {
+pub(crate) struct Loaded {
+    /// Files of the certificate authority and the service account key.
+    pub(super) key_files: usize,
     pub(super) revision: i64,
     pub(super) compacted: i64,
     pub(super) versions: u64,
@@ -38,11 +40,26 @@ pub(super) struct Loaded {
     pub(super) notes: Vec<String>,
 }
 
+/// How the loaded data differs from the database's.
+#[derive(Clone, Copy)]
+pub(crate) struct LoadOptions {
+    pub(crate) without_auth: bool,
+    /// If not 0, the revision is raised by this much and all history is compacted.
+    pub(crate) bump_revision: u64,
+}
+
+/// `revision` raised by `--bump-revision`.
+pub(crate) fn bumped(revision: i64, bump: u64) -> Result<i64, Failure> {
+    // Half of the range stays for the writes to come.
+    let raised = revision.checked_add_unsigned(bump).filter(|raised| *raised <= i64::MAX / 2);
+    raised.ok_or_else(|| Failure::other(format!("--bump-revision={bump} is too large")))
+}
+
 /// Writes everything in `database` to a new data directory.
-pub(super) fn load(
+pub(crate) fn load(
     database: &Database,
-    directory: &Path,
-    without_auth: bool,
+    staging: &Staging,
+    LoadOptions { without_auth, bump_revision }: LoadOptions,
 ) -> Result<Loaded, Failure> {
     let mut progress = Progress::new("importing");
     let damaged = |source| Failure::Database { path: database.path.display().to_string(), source };
@@ -51,7 +68,7 @@ pub(super) fn load(
     let mut loaded = Loaded { notes: notes(&facts), bytes: pages.bytes(), ..Loaded::default() };
     loaded.notes.extend(database.note.clone());
 
-    let mut builder = DirectoryBuilder::create(directory)?;
+    let mut builder = DirectoryBuilder::create(&staging.data())?;
     for lease in &facts.leases {
         add_lease(&mut builder, lease)?;
     }
@@ -87,17 +104,22 @@ pub(super) fn load(
     transaction.write(&mut builder)?;
     loaded.compacted = facts.compacted;
     loaded.revision = versions.revision().max(facts.compacted);
+    if bump_revision > 0 {
+        loaded.revision = bumped(loaded.revision, bump_revision)?;
+        loaded.compacted = loaded.revision;
+    }
     // Advance first: a store cannot be compacted to a revision that it has not reached.
     builder.advance(loaded.revision)?;
-    if facts.compacted > 0 {
-        builder.control(Control::Compact { revision: facts.compacted })?;
+    if loaded.compacted > 0 {
+        builder.control(Control::Compact { revision: loaded.compacted })?;
     }
     builder.finish(loaded.revision)?;
+    loaded.key_files = staging.add_keys(&database.keys()?)?;
     loaded.time = progress.end();
     Ok(loaded)
 }
 
-fn add_lease(builder: &mut DirectoryBuilder, lease: &Lease) -> Result<(), Failure> {
+pub(crate) fn add_lease(builder: &mut DirectoryBuilder, lease: &Lease) -> Result<(), Failure> {
     let Lease { id, ttl, remaining_ttl } = *lease;
     let ttl = ttl.clamp(limits::LEASE_TTL_MIN, limits::LEASE_TTL_MAX);
     builder.control(Control::LeaseGrant { id, ttl })?;

@@ -3,17 +3,18 @@
 use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 
+use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
 
 use crate::failure::Failure;
-use crate::files::{check_sum, has_sum};
+use crate::files::{SUM_BYTES, check_sum, has_sum};
 use crate::remote::{self, Access};
 
 /// The database in an etcd's data directory.
 const IN_DIRECTORY: &str = "member/snap/db";
 
 /// A database file that is open.
-pub(super) struct Database {
+pub(crate) struct Database {
     pub(super) path: PathBuf,
     pub(super) source: FileSource,
     /// A warning about the source.
@@ -31,6 +32,28 @@ impl Database {
             check_sum(path, &database.source)?;
         }
         Ok(database)
+    }
+
+    /// A backup file. Unlike a database that was copied from an etcd, it must have a checksum.
+    pub(crate) fn of_backup(path: &Path, skip_hash_check: bool) -> Result<Database, Failure> {
+        let database = Database::find(path, skip_hash_check)?;
+        if !has_sum(database.source.length()) && !skip_hash_check {
+            return Err(Failure::other(format!(
+                "{}: snapshot missing hash but --skip-hash-check=false: the file is truncated, or \
+                 is not a backup",
+                path.display()
+            )));
+        }
+        Ok(database)
+    }
+
+    /// The keys that a backup has after its database.
+    pub(super) fn keys(&self) -> Result<Keys, Failure> {
+        let length = self.source.length();
+        if !has_sum(length) {
+            return Ok(Keys::default());
+        }
+        Keys::decode(&self.source, length - SUM_BYTES).map_err(Failure::file("reading", &self.path))
     }
 
     /// Downloads a running server's database to `path`.

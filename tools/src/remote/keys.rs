@@ -10,6 +10,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use mainstay_bbolt::etcd::Lease;
 use mainstay_bbolt::etcd::write::{Contents, Facts, KeyVersion};
+use mainstay_bbolt::keys::Keys;
 use mainstay_proto::KeyValue;
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use mainstay_proto::lease::{
@@ -41,7 +42,7 @@ pub(super) async fn fetch(client: &Client, path: &Path) -> Result<String, Failur
         ..Facts::default()
     };
     let contents = Contents::new(&facts, versions).map_err(Failure::other)?;
-    files::write_database(path, Arc::new(contents))?;
+    files::write_database(path, Arc::new(contents), &Keys::default())?;
     let mut note = "the server has no snapshots: the newest versions were listed, without older \
                     ones, users and roles"
         .to_owned();

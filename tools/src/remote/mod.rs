@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use client::{CallError, Client};
+use mainstay_bbolt::keys::Keys;
 
 use crate::failure::Failure;
 
@@ -36,10 +37,15 @@ pub(crate) struct Access {
 }
 
 /// Writes the database of a server to `path`, its checksum at the end. Gives the length.
-pub(crate) fn snapshot(endpoint: &str, access: &Access, path: &Path) -> Result<u64, Failure> {
+pub(crate) fn snapshot(
+    endpoint: &str,
+    access: &Access,
+    keys: &Keys,
+    path: &Path,
+) -> Result<u64, Failure> {
     run(endpoint, async {
         let client = Client::connect(endpoint, access).await?;
-        Ok(snapshot::fetch(&client, path).await?)
+        Ok(snapshot::fetch(&client, path, keys).await?)
     })
 }
 
@@ -51,7 +57,7 @@ pub(crate) fn everything(
 ) -> Result<Option<String>, Failure> {
     run(endpoint, async {
         let client = Client::connect(endpoint, access).await?;
-        match snapshot::fetch(&client, path).await {
+        match snapshot::fetch(&client, path, &Keys::default()).await {
             Ok(_) => Ok(None),
             Err(CallError::Refused { code: UNIMPLEMENTED, .. }) => {
                 keys::fetch(&client, path).await.map(Some)

@@ -4,14 +4,16 @@ use std::path::Path;
 
 use aws_lc_rs::digest;
 use bytes::Bytes;
+use mainstay_bbolt::keys::Keys;
 use mainstay_proto::maintenance::{SnapshotRequest, SnapshotResponse};
 
 use super::client::{CallError, Client};
 use crate::files::Draft;
 use crate::progress::Progress;
 
-/// Writes the server's database to `path` with its checksum, which is checked. Gives the length.
-pub(super) async fn fetch(client: &Client, path: &Path) -> Result<u64, CallError> {
+/// Writes the server's database to `path` after verifying its checksum, and appends `keys`. Returns
+/// the length.
+pub(super) async fn fetch(client: &Client, path: &Path, keys: &Keys) -> Result<u64, CallError> {
     let mut stream = client
         .stream::<_, SnapshotResponse>("/etcdserverpb.Maintenance/Snapshot", &SnapshotRequest {})
         .await?;
@@ -33,15 +35,14 @@ pub(super) async fn fetch(client: &Client, path: &Path) -> Result<u64, CallError
         }
         progress.show(received, received + remaining_bytes);
     }
-    let (Some(sum), Some(mut draft)) = (held, draft) else {
+    let (Some(sum), Some(draft)) = (held, draft) else {
         return Err(CallError::Failed("the server sent nothing".to_owned()));
     };
-    if context.finish().as_ref() != &sum[..] {
+    if context.clone().finish().as_ref() != &sum[..] {
         let reason = "what arrived does not match the server's checksum";
         return Err(CallError::Failed(reason.to_owned()));
     }
-    draft.write(&sum)?;
-    draft.complete()?;
+    let trailer = draft.complete_snapshot(context, keys)?;
     progress.end();
-    Ok(received + sum.len() as u64)
+    Ok(received + trailer)
 }

@@ -1,0 +1,46 @@
+//! `mainstayctl backup`: writes the data, and optionally the keys, to one file.
+
+use std::path::PathBuf;
+
+use clap::{ArgGroup, Args};
+use mainstay_bbolt::keys::Keys;
+
+use crate::export;
+use crate::failure::Failure;
+use crate::remote::Access;
+
+#[derive(Args)]
+#[command(group(ArgGroup::new("origin").required(true).multiple(true)))]
+pub(crate) struct Backup {
+    /// Backup file to create; it must not exist
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    /// URL of a running member, such as https://127.0.0.1:2379. It needs no quorum
+    #[arg(long, value_name = "URL", group = "origin")]
+    endpoints: Option<String>,
+    /// Data directory of a stopped server. With --endpoints, only its keys are read and the server
+    /// may be running
+    #[arg(long, value_name = "DIR", group = "origin")]
+    data_dir: Option<PathBuf>,
+    /// Include the certificate authority and the service account key, so that kubeconfigs and
+    /// tokens stay valid after a restore. Whoever has the file can then issue credentials
+    #[arg(long, requires = "data_dir")]
+    include_keys: bool,
+    #[command(flatten)]
+    access: Access,
+}
+
+impl Backup {
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        let keys = match self.data_dir.as_ref().filter(|_| self.include_keys) {
+            Some(directory) => Keys::of_data_directory(directory)
+                .map_err(Failure::file("--include-keys: reading the keys of", directory))?,
+            None => Keys::default(),
+        };
+        match (&self.endpoints, &self.data_dir) {
+            (Some(endpoint), _) => export::download(endpoint, &self.access, &keys, &self.file),
+            (None, Some(directory)) => export::write(directory, &keys, &self.file),
+            (None, None) => Err(Failure::other("give --data-dir or --endpoints")),
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! `mainstayctl restore`: makes a data directory from a backup. The flags are those of `etcdutl
+//! snapshot restore`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use mainstay_engine::cluster::Initial;
+use mainstay_engine::runtime::disk::offline;
+use mainstay_etcd::membership;
+
+use crate::failure::Failure;
+use crate::import::{self, Database, LoadOptions};
+use crate::staging::Staging;
+
+/// The server's default for `--initial-advertise-peer-urls`.
+const PEER_URL: &str = "http://localhost:2380";
+
+#[derive(Args)]
+pub(crate) struct Restore {
+    /// File from `mainstayctl backup`, a scheduled backup or `etcdctl snapshot save`
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+    /// Data directory to create; it must be absent or empty [default: NAME.etcd]
+    #[arg(long, value_name = "DIR")]
+    data_dir: Option<PathBuf>,
+    /// Name of this member in --initial-cluster
+    #[arg(long, value_name = "NAME", default_value = "default")]
+    name: String,
+    /// All members of the restored cluster, such as one=http://10.0.0.1:2380,two=... Without it and
+    /// --initial-advertise-peer-urls, the flags of the server's first start decide
+    #[arg(long, value_name = "MEMBERS")]
+    initial_cluster: Option<String>,
+    /// Token that distinguishes the restored cluster from others with the same members
+    #[arg(long, value_name = "TOKEN", default_value = "etcd-cluster")]
+    initial_cluster_token: String,
+    /// Comma-separated peer URLs of this member [default: http://localhost:2380]
+    #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = membership::peer_url)]
+    initial_advertise_peer_urls: Vec<String>,
+    /// Raise the revision by this much, so that it is above every revision that clients have seen.
+    /// Needs --mark-compacted
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    bump_revision: u64,
+    /// Compact up to the raised revision, so that watches from older revisions fail and their
+    /// clients list again. Needs --bump-revision
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
+          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
+          value_name = "BOOL")]
+    mark_compacted: bool,
+    /// Read the file even if its checksum is wrong or absent
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
+          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
+          value_name = "BOOL")]
+    skip_hash_check: bool,
+}
+
+impl Restore {
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        if (self.bump_revision > 0) != self.mark_compacted {
+            return Err(Failure::other(
+                "--mark-compacted required if --revision-bump > 0: give both --bump-revision and \
+                 --mark-compacted, or neither",
+            ));
+        }
+        let initial = self.initial().map_err(Failure::Other)?;
+        let default_dir = || PathBuf::from(format!("{}.etcd", self.name));
+        let data_dir = self.data_dir.clone().unwrap_or_else(default_dir);
+        let database = Database::of_backup(&self.file, self.skip_hash_check)?;
+        let staging = Staging::begin(&data_dir)?;
+        let options = LoadOptions { without_auth: false, bump_revision: self.bump_revision };
+        let loaded = import::load(&database, &staging, options)?;
+        let identity = match initial {
+            Some(Initial::New { cluster_id, member_id, members }) => {
+                Some(offline::seed_cluster(&staging.data(), cluster_id, member_id, members)?)
+            }
+            _ => None,
+        };
+        staging.complete()?;
+        import::report(&data_dir, &loaded);
+        if let Some(identity) = identity {
+            let (member, cluster) = (identity.member_id, identity.cluster_id);
+            let count = identity.members.len();
+            println!("member {member:x} of cluster {cluster:x}, which has {count} member(s)");
+        }
+        Ok(())
+    }
+
+    /// The cluster that the flags describe, if they describe one.
+    fn initial(&self) -> Result<Option<Initial>, String> {
+        let advertised = match (&self.initial_cluster, &self.initial_advertise_peer_urls[..]) {
+            (None, []) => return Ok(None),
+            (Some(_), []) => vec![PEER_URL.to_owned()],
+            (_, urls) => membership::peer_urls(urls)?,
+        };
+        let cluster = match &self.initial_cluster {
+            Some(text) => membership::parse_initial_cluster(text)?,
+            None => [(self.name.clone(), advertised.clone())].into(),
+        };
+        membership::new_cluster(&cluster, &self.name, &advertised, &self.initial_cluster_token)
+            .map(Some)
+    }
+}

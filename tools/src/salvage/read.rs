@@ -1,0 +1,85 @@
+//! Recovers the newest state from the intact parts of the snapshots and the WAL.
+
+use mainstay_bbolt::etcd::FIRST_REVISION;
+use mainstay_engine::log::replay::Reached;
+use mainstay_engine::runtime::disk::offline::{IdleDirectory, Snapshot, Survey};
+
+use super::losses::Losses;
+use crate::failure::Failure;
+use crate::progress::Progress;
+use crate::state::State;
+
+pub(super) fn read(directory: &IdleDirectory) -> Result<(State, Losses), Failure> {
+    let mut progress = Progress::new("scanning the WAL");
+    let survey = directory.survey(|done, total| progress.show(done, total))?;
+    progress.end();
+    let mut snapshots = Vec::new();
+    for index in directory.snapshots()? {
+        match directory.snapshot(index) {
+            Ok(snapshot) => snapshots.push(snapshot),
+            Err(error) => eprintln!("warning: {error}"),
+        }
+    }
+    if snapshots.is_empty() && survey.entries().all(|entry| !entry.is_intact) {
+        return Err(Failure::other("neither a snapshot nor a WAL entry is readable"));
+    }
+    let (mut state, mut losses) = base(&snapshots, &survey);
+    let base_index = state.reached.index;
+    for entry in survey.entries().filter(|entry| entry.header.index > base_index) {
+        let header = entry.header;
+        match survey.batch(entry) {
+            Some(batch) => {
+                losses.recovered(header.index, (header.revision_before, header.revision_after));
+                state.apply(&batch);
+            }
+            None => losses.lost_up_to(header.index, header.revision_after),
+        }
+    }
+    // Segment starts and the snapshot's footer prove that the store got at least this far.
+    let reached = survey.reached();
+    losses.lost_up_to(reached.index, reached.revision);
+    if let Some(newest) = snapshots.first() {
+        let end = newest.layout().footer.end;
+        losses.lost_up_to(end.index, end.revision);
+    }
+    Ok((state, losses))
+}
+
+/// The state to replay the WAL onto. An older snapshot, or none, replaces a damaged one if the WAL
+/// bridges the difference. Otherwise the intact blocks of the newest snapshot lose least.
+fn base(snapshots: &[Snapshot], survey: &Survey) -> (State, Losses) {
+    let newest_index = snapshots.first().map_or(0, |newest| newest.layout().header.index);
+    for snapshot in snapshots {
+        if !survey.covers(snapshot.layout().header.index + 1..=newest_index) {
+            break;
+        }
+        let mut state = State::default();
+        match state.load(snapshot) {
+            Ok(reached) => return (state, Losses::after(reached, survey.end())),
+            Err(error) => eprintln!("warning: {error}"),
+        }
+    }
+    match snapshots.first() {
+        Some(newest) if !survey.covers(1..=newest_index) => intact_blocks(newest, survey),
+        _ => {
+            let empty = Reached { revision: FIRST_REVISION, ..Reached::default() };
+            (State::default(), Losses::after(empty, survey.end()))
+        }
+    }
+}
+
+fn intact_blocks(snapshot: &Snapshot, survey: &Survey) -> (State, Losses) {
+    let mut state = State::default();
+    let mut records = 0;
+    snapshot.intact_entries(|entry| {
+        records += 1;
+        state.install(entry.record);
+    });
+    let (leases, documents) = (snapshot.leases(), snapshot.documents());
+    let metadata_is_lost = leases.is_err() || documents.is_err();
+    state.load_metadata(snapshot, leases.unwrap_or_default(), documents.unwrap_or_default());
+    let mut losses = Losses::after(state.reached, survey.end());
+    losses.snapshot_records = snapshot.layout().footer.records.saturating_sub(records);
+    losses.snapshot_metadata = metadata_is_lost;
+    (state, losses)
+}

@@ -1,0 +1,117 @@
+//! Fills a new data directory so that a server never starts from half of it.
+//!
+//! The content is built in a subdirectory and then moved up. The directory itself is never renamed,
+//! so it may be a mount point or a symbolic link. A server refuses it while the subdirectory exists.
+
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::path::{Path, PathBuf};
+
+use mainstay_bbolt::keys::{self, Keys};
+use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
+
+use crate::failure::Failure;
+use crate::files::sync_parent;
+
+/// The only entry of a newly made ext4 file system.
+const LOST_AND_FOUND: &str = "lost+found";
+
+/// A data directory under construction. Dropping it before [`complete`](Staging::complete) removes
+/// what was written.
+pub(crate) struct Staging {
+    target: PathBuf,
+    staging: PathBuf,
+    created_target: bool,
+    /// Set once files have been moved up; after that a failure must leave the marker in place.
+    is_moving: bool,
+}
+
+impl Staging {
+    /// Fails unless `target` is absent or empty.
+    pub(crate) fn begin(target: &Path) -> Result<Staging, Failure> {
+        let staging = target.join(STAGING_DIRECTORY);
+        if staging.exists() {
+            return Err(Failure::other(format!(
+                "{} exists: another import, restore or salvage is under way, or did not finish. If \
+                 none is running, empty {} and try again",
+                staging.display(),
+                target.display()
+            )));
+        }
+        let created_target = !target.exists();
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(target);
+        created.map_err(Failure::file("creating", target))?;
+        for entry in fs::read_dir(target).map_err(Failure::file("reading", target))? {
+            if entry.map_err(Failure::file("reading", target))?.file_name() != LOST_AND_FOUND {
+                return Err(Failure::other(format!(
+                    "{} is not empty: the data goes into a new data directory",
+                    target.display()
+                )));
+            }
+        }
+        let created = DirBuilder::new().mode(0o700).create(&staging);
+        created.map_err(Failure::file("creating", &staging))?;
+        sync_parent(&staging)?;
+        Ok(Staging { target: target.to_owned(), staging, created_target, is_moving: false })
+    }
+
+    /// Where to build the data directory. It does not exist yet.
+    pub(crate) fn data(&self) -> PathBuf {
+        self.staging.join("data")
+    }
+
+    /// A path for a temporary file.
+    pub(crate) fn scratch(&self) -> PathBuf {
+        self.staging.join("download")
+    }
+
+    /// Adds the certificate authority and the service account key. Returns the number of files.
+    pub(crate) fn add_keys(&self, keys: &Keys) -> Result<usize, Failure> {
+        let directory = self.data().join(keys::DIRECTORY);
+        for (name, content) in keys.files() {
+            let path = directory.join(name);
+            write_key(&directory, &path, content).map_err(Failure::file("writing", &path))?;
+            sync_parent(&path)?;
+        }
+        Ok(keys.files().count())
+    }
+
+    /// Moves the content into place.
+    pub(crate) fn complete(mut self) -> Result<(), Failure> {
+        let data = self.data();
+        let entries = fs::read_dir(&data).and_then(Iterator::collect::<io::Result<Vec<_>>>);
+        let entries = entries.map_err(Failure::file("reading", &data))?;
+        self.is_moving = true;
+        for entry in entries {
+            let moved = fs::rename(entry.path(), self.target.join(entry.file_name()));
+            moved.map_err(Failure::file("moving", &entry.path()))?;
+        }
+        sync_parent(&self.staging)?;
+        fs::remove_dir_all(&self.staging).map_err(Failure::file("removing", &self.staging))?;
+        sync_parent(&self.staging)?;
+        sync_parent(&self.target)
+    }
+}
+
+impl Drop for Staging {
+    fn drop(&mut self) {
+        if self.is_moving {
+            return;
+        }
+        let removed = fs::remove_dir_all(&self.staging)
+            .and_then(|()| if self.created_target { fs::remove_dir(&self.target) } else { Ok(()) });
+        if let Err(error) = removed {
+            eprintln!("warning: cleaning up {}: {error}", self.target.display());
+        }
+    }
+}
+
+fn write_key(directory: &Path, path: &Path, content: &str) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
+    let is_public = path.extension().is_some_and(|suffix| suffix == "crt" || suffix == "pub");
+    let mode = if is_public { 0o644 } else { 0o600 };
+    let mut file: File = OpenOptions::new().write(true).create_new(true).mode(mode).open(path)?;
+    file.write_all(content.as_bytes())?;
+    file.sync_all()
+}
