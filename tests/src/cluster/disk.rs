@@ -1,4 +1,4 @@
-//! A small disk that can be filled: a tmpfs, where this process may mount one.
+//! A small disk that can be filled or frozen, where this process may mount one.
 
 use std::fs::File;
 use std::io::Write;
@@ -17,20 +17,37 @@ pub struct SmallDisk {
 struct Mount(PathBuf);
 
 impl SmallDisk {
-    /// Mounts a disk of this size.
+    /// Mounts a tmpfs of this size.
     ///
     /// # Errors
     /// The mount failed; it requires root.
     pub fn new(bytes: u64) -> Result<SmallDisk, String> {
-        let directory = Directory::new();
-        let mut command = Command::new("mount");
-        command.args(["-t", "tmpfs", "-o", &format!("size={bytes}"), "tmpfs"]);
-        let output = command.arg(directory.path()).output();
-        let output = output.map_err(|error| format!("mount does not run: {error}"))?;
-        if !output.status.success() {
-            return Err(String::from_utf8_lossy(&output.stderr).trim().to_owned());
-        }
+        let (directory, size) = (Directory::new(), format!("size={bytes}"));
+        run(Command::new("mount")
+            .args(["-t", "tmpfs", "-o", &size, "tmpfs"])
+            .arg(directory.path()))?;
         Ok(SmallDisk { mounted: Mount(directory.path().to_owned()), _directory: directory })
+    }
+
+    /// Mounts a new ext4 file system of this size, which can be frozen.
+    ///
+    /// # Errors
+    /// It requires root, `mkfs.ext4` and a loop device.
+    pub fn ext4(bytes: u64) -> Result<SmallDisk, String> {
+        let directory = Directory::new();
+        let (image, point) = (directory.path().join("image"), directory.path().join("mount"));
+        File::create(&image).and_then(|file| file.set_len(bytes)).expect("an image file");
+        std::fs::create_dir(&point).expect("a mount point");
+        run(Command::new("mkfs.ext4").args(["-q", "-m0"]).arg(&image))?;
+        run(Command::new("mount").args(["-o", "loop"]).args([&image, &point]))?;
+        Ok(SmallDisk { mounted: Mount(point), _directory: directory })
+    }
+
+    /// Blocks all writes to an ext4 disk. The result must be dropped before a process that writes
+    /// there is waited for.
+    pub fn freeze(&self) -> Frozen<'_> {
+        run(Command::new("fsfreeze").arg("-f").arg(self.path())).expect("a frozen disk");
+        Frozen(self)
     }
 
     pub fn path(&self) -> &Path {
@@ -61,5 +78,24 @@ impl Drop for Mount {
     fn drop(&mut self) {
         // Lazily: a process that is just ending may still have files open.
         let _gone = Command::new("umount").arg("-l").arg(&self.0).status();
+    }
+}
+
+/// Keeps a disk frozen until it is dropped.
+pub struct Frozen<'a>(&'a SmallDisk);
+
+impl Drop for Frozen<'_> {
+    fn drop(&mut self) {
+        if let Err(reason) = run(Command::new("fsfreeze").arg("-u").arg(self.0.path())) {
+            eprintln!("{} stays frozen: {reason}", self.0.path().display());
+        }
+    }
+}
+
+fn run(command: &mut Command) -> Result<(), String> {
+    let output = command.output().map_err(|error| format!("{command:?} does not run: {error}"))?;
+    match output.status.success() {
+        true => Ok(()),
+        false => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
     }
 }

@@ -11,7 +11,7 @@ pub mod scenario;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-pub use disk::SmallDisk;
+pub use disk::{Frozen, SmallDisk};
 use mainstay_proto::cluster::{MemberAddRequest, MemberAddResponse};
 use mainstay_proto::maintenance::{HashKvRequest, HashKvResponse, StatusRequest, StatusResponse};
 pub use member::Kind;
@@ -133,6 +133,18 @@ impl Cluster {
         &self.members[member].data
     }
 
+    /// The URL at which the other members reach this one.
+    pub fn peer_url(&self, member: usize) -> String {
+        format!("http://{}", self.members[member].addresses.peer_advertised)
+    }
+
+    /// The value of `--initial-cluster`. Member `n` is named `mn`.
+    pub fn initial_cluster(&self) -> String {
+        let pair =
+            |number: usize| format!("{}={}", self.members[number].name, self.peer_url(number));
+        (0..self.size()).map(pair).collect::<Vec<_>>().join(",")
+    }
+
     pub fn is_running(&mut self, member: usize) -> bool {
         self.members[member].is_running()
     }
@@ -142,11 +154,7 @@ impl Cluster {
     }
 
     fn launch_with(&mut self, number: usize, state: &str, more: &[&str]) {
-        let urls = self
-            .members
-            .iter()
-            .map(|member| format!("{}=http://{}", member.name, member.addresses.peer_advertised));
-        let cluster = urls.collect::<Vec<_>>().join(",");
+        let cluster = self.initial_cluster();
         let more = more.iter().map(|flag| (*flag).to_owned());
         let flags: Vec<String> = self.flags.iter().cloned().chain(more).collect();
         let launch = Launch {
@@ -169,6 +177,22 @@ impl Cluster {
     /// Likewise, with these flags besides those that all have.
     pub fn start_member_with(&mut self, member: usize, flags: &[&str]) {
         self.launch_with(member, "new", flags);
+    }
+
+    /// Starts a stopped member with `--initial-cluster-state=existing`, without waiting for it.
+    pub fn join_member(&mut self, member: usize) {
+        self.launch(member, "existing");
+    }
+
+    /// Waits until a member has ended by itself, and returns the end of its log.
+    pub fn wait_exit(&mut self, member: usize) -> String {
+        let deadline = Instant::now() + HEALTH_TIMEOUT;
+        while self.is_running(member) {
+            assert!(Instant::now() < deadline, "member {member} keeps running");
+            std::thread::sleep(PAUSE);
+        }
+        self.kill(member);
+        self.members[member].log_end()
     }
 
     /// Ends a member as a crash would.

@@ -2,8 +2,13 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod backup;
+mod bootstrap;
+mod disks;
 mod faults;
 mod members;
 mod operation;
 mod recovery;
+mod runbook;
+mod support;
 mod trust;

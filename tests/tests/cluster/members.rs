@@ -1,43 +1,20 @@
 //! Membership changes through etcdctl, and the behavior of a cluster without a leader.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use mainstay_proto::maintenance::{MoveLeaderRequest, MoveLeaderResponse};
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
+use mainstay_tests::cluster::Cluster;
 use mainstay_tests::cluster::scenario::one_at_a_time;
-use mainstay_tests::cluster::{Cluster, Kind, Options};
-use mainstay_tests::etcdctl::{self, Etcdctl};
+use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
 
-/// Long enough for several elections.
-const TIMEOUT: Duration = Duration::from_secs(20);
+use crate::support::{self, TIMEOUT, has_etcdctl, id, wait_for};
 
 fn start(what: &str) -> Option<Cluster> {
-    if !etcdctl::is_present() {
-        etcdctl::skipped(what);
-        return None;
-    }
-    let cluster = Cluster::start(Options::three(Kind::Mainstay));
-    let ctl = Etcdctl::new(cluster.client(0));
-    let unstarted = || ctl.ok(&["member", "list"]).contains("unstarted");
-    wait_for("all members are known to have started", || !unstarted());
-    Some(cluster)
-}
-
-#[track_caller]
-fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
-fn id(cluster: &Cluster, member: usize) -> String {
-    let header = cluster.status(member).and_then(|status| status.header).expect("a status");
-    format!("{:x}", header.member_id)
+    has_etcdctl(what).then(|| support::start(3))
 }
 
 #[track_caller]
@@ -195,4 +172,65 @@ fn member_removed_while_down_exits_on_restart() {
     wait_for("it is told, and stops", || !cluster.is_running(away));
     let output = cluster.log(away);
     assert!(output.contains("permanently removed"), "{output}");
+}
+
+/// The addition is acknowledged before the new voter runs, and the voter joins although the cluster
+/// has lost its leader meanwhile. Then the cluster shrinks again, through the members being removed.
+#[test]
+fn single_member_grows_by_voters_and_shrinks_again() {
+    let _exclusive = one_at_a_time();
+    if !has_etcdctl("growing without learners") {
+        return;
+    }
+    let mut cluster = support::start(1);
+    support::put(cluster.client(0), "a", "1");
+    let second = cluster.add_member(0);
+    cluster.kill(second);
+    wait_for("the quorum is lost", || cluster.status(0).is_some_and(|status| status.leader == 0));
+    let _absent = std::fs::remove_dir_all(cluster.data(second));
+    cluster.join_member(second);
+    support::wait_for_voters(&cluster, 0..2, 2);
+    let third = cluster.add_member(second);
+    support::wait_for_voters(&cluster, 0..3, 3);
+    cluster.assert_replicas_equal(support::put(cluster.client(third), "a", "2"));
+
+    let (leader, followers) = cluster.roles();
+    for (member, left) in [(followers[0], 2), (leader, 1)] {
+        Etcdctl::new(cluster.client(member)).ok(&["member", "remove", &id(&cluster, member)]);
+        assert!(cluster.wait_exit(member).contains("permanently removed"));
+        support::wait_for_voters(&cluster, [followers[1]], left);
+        support::put(cluster.client(followers[1]), "a", "3");
+    }
+}
+
+/// It replays memberships that lack the member added later, and must not take that for a removal.
+#[test]
+fn member_that_lost_its_disk_rejoins_a_cluster_that_has_grown() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = support::start(3);
+    let fourth = cluster.add_member(0);
+    support::wait_for_voters(&cluster, 0..4, 4);
+    cluster.kill(1);
+    std::fs::remove_dir_all(cluster.data(1)).unwrap();
+    cluster.start_member(1);
+    assert!(cluster.wait_exit(1).contains("already been bootstrapped"));
+    cluster.join_member(1);
+    cluster.wait_member_healthy(1);
+    support::wait_for_voters(&cluster, 0..4, 4);
+    cluster.assert_replicas_equal(support::put(cluster.client(fourth), "a", "1"));
+}
+
+#[test]
+fn elections_and_lost_quorums_are_logged() {
+    let _exclusive = one_at_a_time();
+    let mut cluster = support::start(3);
+    let (old, followers) = cluster.roles();
+    cluster.kill(old);
+    let new = cluster.leader_other_than(Some(old));
+    let other = followers.into_iter().find(|member| *member != new).unwrap();
+    let line = format!("member {} is the leader in term", id(&cluster, new));
+    wait_for("the leader logs it", || cluster.log(new).contains("was elected leader in term"));
+    wait_for("the follower logs it", || cluster.log(other).contains(&line));
+    cluster.kill(other);
+    wait_for("the lost quorum is logged", || cluster.log(new).contains("no quorum"));
 }

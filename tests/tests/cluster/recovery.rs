@@ -1,35 +1,12 @@
 //! Recovery of real members from full, damaged and lost disks.
 
-use std::fs::{self, OpenOptions};
-use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
-
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use mainstay_tests::cluster::scenario::{judge, one_at_a_time, options};
 use mainstay_tests::cluster::{Cluster, Kind, NetworkKind, Options, SmallDisk};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::history::{Load, Run};
 
-/// Long enough for several elections.
-const TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Enough for a member's preallocated log, plus some slack.
-const DISK_BYTES: u64 = 384 << 20;
-
-#[track_caller]
-fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition() {
-        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
-fn id(cluster: &Cluster, member: usize) -> String {
-    let header = cluster.status(member).and_then(|status| status.header).expect("a status");
-    format!("{:x}", header.member_id)
-}
+use crate::support::{DISK_BYTES, flip_a_bit_of, id, marked, wait_for};
 
 /// A leader with a full disk transfers leadership, and clients keep writing.
 #[test]
@@ -139,7 +116,7 @@ fn damaged_record_is_repaired_from_peers() {
     for member in [followers[0], leader] {
         cluster.assert_replicas_equal(revision);
         cluster.kill(member);
-        flip_a_bit_of(cluster.data(member), marked(10).as_bytes());
+        flip_a_bit_of(cluster.data(member), "log", marked(10).as_bytes());
         cluster.start_member(member);
         cluster.wait_member_healthy(member);
         // Read the damaged version, which exists only in the log.
@@ -163,34 +140,4 @@ fn damaged_record_is_repaired_from_peers() {
     cluster.start_member(followers[0]);
     cluster.wait_member_healthy(leader);
     assert!(Etcdctl::new(cluster.client(leader)).ok(&["get", "damaged"]).contains(&marked(29)));
-}
-
-fn marked(number: usize) -> String {
-    format!("record-{number:04}-{}", "x".repeat(200))
-}
-
-/// Flips one bit in the log segment that contains `bytes`.
-fn flip_a_bit_of(data: &Path, bytes: &[u8]) {
-    let mut flipped = 0;
-    for path in files(data).into_iter().filter(|path| path.extension().is_some_and(|e| e == "log"))
-    {
-        let content = fs::read(&path).expect("a file of the log");
-        let Some(offset) = content.windows(bytes.len()).position(|window| window == bytes) else {
-            continue;
-        };
-        let file = OpenOptions::new().write(true).open(&path).expect("a file of the log");
-        file.write_all_at(&[bytes[0] ^ 1], offset as u64).expect("written");
-        flipped += 1;
-    }
-    assert_eq!(flipped, 1, "one record has these bytes");
-}
-
-fn files(directory: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(directory).expect("a directory").map(|entry| entry.expect("one"));
-    entries
-        .flat_map(|entry| match entry.path().is_dir() {
-            true => files(&entry.path()),
-            false => vec![entry.path()],
-        })
-        .collect()
 }

@@ -1,0 +1,144 @@
+//! `mainstayctl backup`, `restore` and `salvage` on one node, and scheduled backups.
+
+use std::fs;
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::PathBuf;
+use std::process::Command;
+
+use mainstay_tests::cluster::SmallDisk;
+use mainstay_tests::etcdctl::Etcdctl;
+use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::migration::{fill, look_at, refused, text, tool};
+use mainstay_tests::process::{Directory, Mainstay, binary};
+
+use crate::support::{
+    DISK_BYTES, files, flip_a_bit_of, get, get_at, has_etcdctl, marked, put, wait_for,
+};
+
+fn paths<const N: usize>(directory: &Directory, names: [&str; N]) -> [PathBuf; N] {
+    names.map(|name| directory.path().join(name))
+}
+
+#[test]
+fn restore_keeps_everything_and_can_raise_the_revision() {
+    let directory = Directory::new();
+    let [data, file, plain, raised] = paths(&directory, ["data", "backup.db", "plain", "raised"]);
+    let server = Mainstay::store(&data, &[]);
+    block_on(async { fill(&Client::connect(&server.etcd).await).await });
+    let before = look_at(&server.etcd);
+    tool(&["backup", "--endpoints", &server.etcd, text(&file)]);
+    assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
+
+    tool(&["restore", text(&file), "--data-dir", text(&plain)]);
+    assert_eq!(look_at(&Mainstay::store(&plain, &[]).etcd), before);
+
+    let restore = ["restore", text(&file), "--data-dir", text(&raised)];
+    let with = |flags: &[&'static str]| [&restore[..], flags].concat();
+    for (flags, expected) in [
+        (&["--bump-revision=1000"][..], "--mark-compacted required"),
+        (&["--mark-compacted"], "--mark-compacted required"),
+        (&["--bump-revision=18446744073709551615", "--mark-compacted"], "too large"),
+        (&["--initial-cluster=a=http://127.0.0.1:1"], "couldn't find local name"),
+    ] {
+        let error = refused(&with(flags));
+        assert!(error.contains(expected) && !raised.exists(), "{flags:?}: {error}");
+    }
+    tool(&with(&["--bump-revision=1000000000", "--mark-compacted"]));
+    let server = Mainstay::store(&raised, &[]);
+    let after = look_at(&server.etcd);
+    assert_eq!((after.revision, after.keys), (before.revision + 1_000_000_000, before.keys));
+    assert!(get_at(&server.etcd, "a", before.revision).unwrap_err().message.contains("compacted"));
+    assert_eq!(put(&server.etcd, "a", "1"), after.revision + 1);
+}
+
+#[test]
+fn restore_fills_links_and_mount_points_and_refuses_what_is_not_safe() {
+    let directory = Directory::new();
+    let [data, file, cut, real, link] = paths(&directory, ["data", "b.db", "cut", "real", "link"]);
+    let server = Mainstay::store(&data, &[]);
+    put(&server.etcd, "a", "1");
+    assert!(server.stop().success());
+    tool(&["backup", "--data-dir", text(&data), text(&file)]);
+    let keyless = refused(&["backup", "--data-dir", text(&data), "--include-keys", text(&cut)]);
+    assert!(keyless.contains("--include-keys"), "{keyless}");
+    assert!(refused(&["restore", text(&file), "--data-dir", text(&data)]).contains("not empty"));
+    let bytes = fs::read(&file).unwrap();
+    fs::write(&cut, &bytes[..bytes.len() - 32]).unwrap();
+    assert!(refused(&["restore", text(&cut), "--data-dir", text(&real)]).contains("missing hash"));
+
+    // What an interrupted restore leaves is not served.
+    fs::create_dir_all(real.join("incomplete")).unwrap();
+    let mut store = Command::new(binary());
+    store.args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir", text(&real)]);
+    assert!(String::from_utf8_lossy(&store.output().unwrap().stderr).contains("is incomplete"));
+    fs::remove_dir(real.join("incomplete")).unwrap();
+
+    symlink(&real, &link).unwrap();
+    tool(&["restore", text(&file), "--data-dir", text(&link)]);
+    assert!(link.is_symlink());
+    assert_eq!(get(&Mainstay::store(&real, &[]).etcd, "a").as_deref(), Some("1"));
+    match SmallDisk::ext4(DISK_BYTES) {
+        Ok(disk) => {
+            tool(&["restore", text(&file), "--data-dir", text(disk.path())]);
+            assert_eq!(get(&Mainstay::store(disk.path(), &[]).etcd, "a").as_deref(), Some("1"));
+        }
+        Err(reason) => mainstay_tests::skip("a restore into a mount point", reason),
+    }
+}
+
+#[test]
+fn scheduled_backups_are_pruned_and_restore_with_their_keys() {
+    let directory = Directory::new();
+    let [data, backups, restored, etcd] = paths(&directory, ["data", "backups", "new", "etcd"]);
+    fs::create_dir(&backups).unwrap();
+    let foreign = backups.join("mainstay-0000000000000001-20200101T000000Z.db");
+    fs::write(&foreign, "of another cluster").unwrap();
+    let backup_dir = format!("--backup-dir={}", text(&backups));
+    let flags =
+        [&backup_dir, "--backup-interval=1s", "--backup-retention=2", "--backup-include-keys"];
+    let server = Mainstay::serve(&data, &flags);
+    put(&server.etcd, "a", "1");
+    let written = || server.stderr().matches("backup of revision").count();
+    let before = written();
+    wait_for("three more backups", || written() >= before + 3);
+    assert!(server.stop().success());
+
+    let mut kept = files(&backups);
+    kept.sort();
+    assert_eq!((kept.len(), &kept[0]), (3, &foreign), "{kept:?}");
+    tool(&["restore", text(&kept[2]), "--data-dir", text(&restored)]);
+    let server = Mainstay::serve(&restored, &[]);
+    assert_eq!(get(&server.etcd, "a").as_deref(), Some("1"));
+    for name in ["pki/ca.crt", "pki/ca.key", "pki/sa.key"] {
+        assert_eq!(fs::read(data.join(name)).unwrap(), fs::read(restored.join(name)).unwrap());
+    }
+    if has_etcdctl("etcd restores a backup with keys") {
+        let restore = ["snapshot", "restore", text(&kept[2]), "--data-dir", text(&etcd)];
+        Etcdctl::new(&server.etcd).ok(&restore);
+    }
+}
+
+#[test]
+fn salvage_reports_exactly_the_revisions_that_it_loses() {
+    let directory = Directory::new();
+    let [data, whole, salvaged] = paths(&directory, ["data", "whole", "salvaged"]);
+    let server = Mainstay::store(&data, &[]);
+    let revisions: Vec<i64> = (0..12)
+        .map(|number| put(&server.etcd, &format!("key-{number}"), &marked(number)))
+        .collect();
+    let before = look_at(&server.etcd);
+    let salvage = |to| ["salvage", "--data-dir", text(&data), "--to", text(to)];
+    assert!(refused(&salvage(&whole)).contains("in use"));
+    assert!(server.stop().success());
+    assert!(tool(&salvage(&whole)).contains("up to 13: none\nrevision 13 was the last one"));
+    assert_eq!(look_at(&Mainstay::store(&whole, &[]).etcd), before);
+
+    let lost = [3, 7, 8, 11];
+    lost.iter().for_each(|number| flip_a_bit_of(&data, "log", marked(*number).as_bytes()));
+    let report = tool(&salvage(&salvaged));
+    assert!(report.contains("missing revisions up to 13: 5, 9-10, 13\n"), "{report}");
+    let after = look_at(&Mainstay::store(&salvaged, &[]).etcd);
+    let mut expected = before.keys;
+    expected.retain(|kv| lost.iter().all(|number| revisions[*number] != kv.mod_revision));
+    assert_eq!((after.revision, after.keys), (before.revision, expected));
+}

@@ -1,0 +1,106 @@
+//! Disks that stall or fill up, as clients and health checks see them.
+
+use std::time::Instant;
+
+use mainstay_proto::maintenance::{AlarmRequest, AlarmResponse, AlarmType};
+use mainstay_tests::cluster::scenario::{announce, one_at_a_time};
+use mainstay_tests::cluster::{Cluster, Kind, Options, SmallDisk};
+use mainstay_tests::etcdctl::Etcdctl;
+use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::http;
+use mainstay_tests::kubernetes::Api;
+use mainstay_tests::process::Mainstay;
+use serde_json::json;
+
+use crate::support::{DISK_BYTES, has_etcdctl, id, put, try_put, wait_for};
+
+#[test]
+fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
+    const WHAT: &str = "a leader with a stalled disk";
+    let _exclusive = one_at_a_time();
+    let disk = match SmallDisk::ext4(DISK_BYTES) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip(WHAT, reason),
+    };
+    if !has_etcdctl(WHAT) {
+        return;
+    }
+    let data_of = Some((0, disk.path().join("data")));
+    let mut cluster = Cluster::start(Options { data_of, ..Options::three(Kind::Mainstay) });
+    Etcdctl::new(cluster.client(cluster.leader())).ok(&["move-leader", &id(&cluster, 0)]);
+    wait_for("it leads", || cluster.leader() == 0);
+    put(cluster.client(1), "a", "before");
+
+    let frozen = disk.freeze();
+    let frozen_at = Instant::now();
+    // More writes than the leader keeps in flight for its own disk.
+    for number in 0..20 {
+        put(cluster.client(1), "a", &number.to_string());
+    }
+    cluster.leader_other_than(Some(0));
+    announce(&format!("{WHAT}: another member leads after {:?}", frozen_at.elapsed()));
+    wait_for("it is not ready", || {
+        http::get(cluster.client(0), "/readyz").body.contains("the disk is stalled")
+    });
+    assert!(http::get(cluster.client(0), "/health").body.contains("DISK STALLED"));
+    assert_eq!(http::get(cluster.client(0), "/livez").status, 200);
+    assert!(cluster.log(0).contains("slow disk"), "{}", cluster.log(0));
+    let revision = put(cluster.client(2), "a", "during");
+
+    drop(frozen);
+    cluster.wait_member_healthy(0);
+    cluster.assert_replicas_equal(revision);
+}
+
+fn alarms(address: &str) -> Vec<i32> {
+    let listed: AlarmResponse = block_on(async {
+        let (client, path) = (Client::connect(address).await, "/etcdserverpb.Maintenance/Alarm");
+        client.unary(path, &AlarmRequest::default()).await.expect("the alarms")
+    });
+    listed.alarms.iter().map(|alarm| alarm.alarm).collect()
+}
+
+#[test]
+fn full_disk_raises_nospace_until_there_is_space() {
+    let _exclusive = one_at_a_time();
+    let disk = match SmallDisk::new(160 << 20) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip("the alarm of a full disk", reason),
+    };
+    // There is room for the first, small WAL segment, and not for the next one.
+    let filler = disk.path().join("filler");
+    std::fs::write(&filler, vec![1; 120 << 20]).unwrap();
+    let server = Mainstay::store(&disk.path().join("data"), &[]);
+    wait_for("a write is refused", || {
+        let refusal = try_put(&server.etcd, "a", "1").err();
+        refusal.is_some_and(|refusal| refusal.message.contains("database space exceeded"))
+    });
+    assert_eq!(alarms(&server.etcd), [i32::from(AlarmType::NoSpace)]);
+    assert!(http::get(&server.etcd, "/health").body.contains("ALARM NOSPACE"));
+    assert_eq!(http::get(&server.etcd, "/health?exclude=NOSPACE").status, 200);
+
+    std::fs::remove_file(filler).unwrap();
+    put(&server.etcd, "a", "2");
+    assert_eq!(alarms(&server.etcd), [0; 0]);
+    assert_eq!(http::get(&server.etcd, "/health").status, 200);
+}
+
+/// The quota refuses the compactor's own key just as a full disk does, with far fewer bytes.
+#[test]
+fn periodic_compaction_runs_while_writes_are_refused() {
+    let _exclusive = one_at_a_time();
+    let data = mainstay_tests::process::Directory::new();
+    let flags = ["--quota-backend-bytes=2000000", "--etcd-compaction-interval=1s"];
+    let server = Mainstay::serve(data.path(), &flags);
+    let api = Api::new(data.path());
+    let create = |name: String| {
+        let map = json!({"metadata": {"name": name}, "data": {"filler": "x".repeat(500_000)}});
+        api.post("/api/v1/namespaces/default/configmaps", &map)
+    };
+    let is_refused = |number| create(format!("map-{number}")).message().contains("space exceeded");
+    assert!((0..10).any(is_refused));
+    let last = mainstay_tests::migration::look_at(&server.etcd).revision;
+    wait_for("the history before the last write is compacted", || {
+        crate::support::get_at(&server.etcd, "a", last - 1).is_err()
+    });
+}

@@ -1,0 +1,144 @@
+//! Runs the commands of docs/backup.md as they are written there.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use mainstay_tests::cluster::Cluster;
+use mainstay_tests::cluster::scenario::one_at_a_time;
+use mainstay_tests::migration::text;
+use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
+
+use crate::support::{flip_a_bit_of, get, has_etcdctl, id, marked, put, start, wait_for_voters};
+
+const PAGE: &str = include_str!("../../../docs/backup.md");
+
+/// The page's `sh` blocks by heading, and whether each has been run.
+struct Runbook {
+    blocks: BTreeMap<&'static str, (String, bool)>,
+    backup: PathBuf,
+}
+
+impl Runbook {
+    fn new(backup: PathBuf) -> Runbook {
+        let mut blocks = BTreeMap::new();
+        for section in PAGE.split("\n## ").skip(1) {
+            let fenced = section.split("```sh\n").skip(1);
+            let script: String = fenced.filter_map(|block| block.split("```").next()).collect();
+            if !script.is_empty() {
+                blocks.insert(section.lines().next().unwrap(), (script, false));
+            }
+        }
+        Runbook { blocks, backup }
+    }
+
+    #[track_caller]
+    fn run(&mut self, heading: &str, variables: &[(&str, &str)]) -> String {
+        let (script, was_run) = self.blocks.get_mut(heading).expect("a section with commands");
+        *was_run = true;
+        let tools = mainstayctl().parent().unwrap().display();
+        let output = Command::new("bash")
+            .args(["-eu", "-c", script])
+            .env("PATH", format!("{tools}:{}", std::env::var("PATH").unwrap()))
+            .env("BACKUP", &self.backup)
+            .envs(variables.iter().copied())
+            .output()
+            .expect("bash runs");
+        assert!(output.status.success(), "{heading}: {output:?}");
+        String::from_utf8_lossy(&output.stdout).into_owned()
+    }
+
+    /// Runs a section on the machine of `member`; `via` is the member that clients talk to.
+    #[track_caller]
+    fn run_on(
+        &mut self,
+        heading: &str,
+        cluster: &Cluster,
+        (member, via): (usize, usize),
+        id: &str,
+    ) {
+        let variables = [
+            ("NAME", &format!("m{member}")[..]),
+            ("DATA_DIR", text(cluster.data(member))),
+            ("PEER_URL", &cluster.peer_url(member)),
+            ("CLUSTER", &cluster.initial_cluster()),
+            ("ENDPOINT", cluster.client(via)),
+            ("ID", id),
+        ];
+        self.run(heading, &variables);
+    }
+}
+
+fn single_node(runbook: &mut Runbook, data: &Path) {
+    let server = Mainstay::serve(data, &[]);
+    put(&server.etcd, "lost", &marked(1));
+    put(&server.etcd, "kept", "1");
+    let variables = [("DATA_DIR", text(data)), ("ENDPOINT", &server.etcd.clone())];
+    runbook.run("Back up the keys too", &variables);
+    assert!(server.stop().success());
+    let authority = || std::fs::read(data.join("pki/ca.key")).unwrap();
+    let before = authority();
+
+    flip_a_bit_of(data, "log", marked(1).as_bytes());
+    assert!(
+        runbook.run("Salvage a damaged data directory", &variables).contains("missing revisions")
+    );
+    let server = Mainstay::serve(data, &[]);
+    assert_eq!(
+        (get(&server.etcd, "lost"), get(&server.etcd, "kept").as_deref()),
+        (None, Some("1"))
+    );
+    assert!(server.stop().success());
+    assert_eq!(authority(), before);
+
+    runbook.run("Restore a single node", &variables);
+    assert_eq!(get(&Mainstay::serve(data, &[]).etcd, "lost"), Some(marked(1)));
+    assert_eq!(authority(), before);
+    std::fs::remove_file(&runbook.backup).unwrap();
+}
+
+fn three_members(runbook: &mut Runbook) {
+    let mut cluster = start(3);
+    put(cluster.client(0), "kept", "1");
+    let lost = id(&cluster, 2);
+    cluster.kill(2);
+    cluster.leader_other_than(Some(2));
+    runbook.run_on("Replace a member", &cluster, (2, 0), &lost);
+    cluster.join_member(2);
+    wait_for_voters(&cluster, 0..3, 3);
+    assert_ne!(id(&cluster, 2), lost);
+    cluster.assert_replicas_equal(put(cluster.client(2), "kept", "2"));
+
+    (1..3).for_each(|member| cluster.kill(member));
+    runbook.run_on("Take a backup", &cluster, (0, 0), "");
+    cluster.stop(0);
+    runbook.run_on("Recover from a lost quorum", &cluster, (0, 0), "");
+    cluster.start_member_with(0, &["--force-new-cluster"]);
+    cluster.wait_member_healthy(0);
+    let newest = put(cluster.client(0), "kept", "after the backup");
+
+    cluster.stop(0);
+    for member in 0..3 {
+        runbook.run_on("Restore a cluster", &cluster, (member, member), "");
+        cluster.start_member(member);
+    }
+    wait_for_voters(&cluster, 0..3, 3);
+    let revision = put(cluster.client(1), "written", "1");
+    assert!(revision > newest + 1_000_000);
+    cluster.assert_replicas_equal(revision);
+    assert_eq!(get(cluster.client(2), "kept").as_deref(), Some("2"));
+}
+
+#[test]
+fn every_command_of_the_runbook_works() {
+    let _exclusive = one_at_a_time();
+    if !has_etcdctl("the runbook") {
+        return;
+    }
+    let directory = Directory::new();
+    let mut runbook = Runbook::new(directory.path().join("backup.db"));
+    single_node(&mut runbook, &directory.path().join("data"));
+    three_members(&mut runbook);
+    runbook.blocks.retain(|_, (_, was_run)| !*was_run);
+    assert!(runbook.blocks.is_empty(), "not run: {:?}", runbook.blocks.keys());
+}

@@ -1,0 +1,144 @@
+//! What the cluster tests share.
+
+use std::fs::{self, OpenOptions};
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use mainstay_proto::cluster::{MemberListRequest, MemberListResponse};
+use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
+use mainstay_tests::cluster::{Cluster, Kind, Options};
+use mainstay_tests::etcdctl;
+use mainstay_tests::grpc::{Client, Failure, block_on};
+
+/// Long enough for several elections.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Enough for a member's preallocated log, plus some slack.
+pub(crate) const DISK_BYTES: u64 = 384 << 20;
+
+#[track_caller]
+pub(crate) fn wait_for(what: &str, mut condition: impl FnMut() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !condition() {
+        assert!(Instant::now() < deadline, "{what}: not within {TIMEOUT:?}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+/// Whether etcdctl is there. Reports a skip if it is not.
+pub(crate) fn has_etcdctl(what: &str) -> bool {
+    let is_present = etcdctl::is_present();
+    if !is_present {
+        etcdctl::skipped(what);
+    }
+    is_present
+}
+
+/// Starts a cluster and waits until every member knows that all have started.
+pub(crate) fn start(members: usize) -> Cluster {
+    let cluster = Cluster::start(Options { members, ..Options::three(Kind::Mainstay) });
+    wait_for_voters(&cluster, 0..members, members);
+    cluster
+}
+
+/// Waits until each of `members` lists exactly `count` members, all of them started voters.
+#[track_caller]
+pub(crate) fn wait_for_voters(
+    cluster: &Cluster,
+    members: impl IntoIterator<Item = usize>,
+    count: usize,
+) {
+    for member in members {
+        wait_for(&format!("member {member} lists {count} voters"), || {
+            let request = MemberListRequest::default();
+            let list: Option<Result<MemberListResponse, _>> =
+                cluster.ask(member, "/etcdserverpb.Cluster/MemberList", &request);
+            let members = list.and_then(Result::ok).map(|list| list.members).unwrap_or_default();
+            members.len() == count
+                && members.iter().all(|one| !one.name.is_empty() && !one.is_learner)
+        });
+    }
+}
+
+pub(crate) fn id(cluster: &Cluster, member: usize) -> String {
+    cluster.wait_member_id(member)
+}
+
+/// Writes a key and returns the revision.
+pub(crate) fn try_put(address: &str, key: &str, value: &str) -> Result<i64, Failure> {
+    let (key, value) = (key.to_owned().into(), value.to_owned().into());
+    let request = PutRequest { key, value, ..PutRequest::default() };
+    block_on(async {
+        let client = Client::connect(address).await;
+        let response: PutResponse = client.unary("/etcdserverpb.KV/Put", &request).await?;
+        Ok(response.header.expect("a header").revision)
+    })
+}
+
+/// Writes a key, again if an election interferes, and returns the revision.
+#[track_caller]
+pub(crate) fn put(address: &str, key: &str, value: &str) -> i64 {
+    let mut revision = None;
+    wait_for("a write succeeds", || {
+        revision = try_put(address, key, value).ok();
+        revision.is_some()
+    });
+    revision.expect("just seen")
+}
+
+/// Reads a key at a revision; 0 for the newest.
+pub(crate) fn get_at(address: &str, key: &str, revision: i64) -> Result<Option<String>, Failure> {
+    let request = RangeRequest { key: key.to_owned().into(), revision, ..RangeRequest::default() };
+    block_on(async {
+        let client = Client::connect(address).await;
+        let response: RangeResponse = client.unary("/etcdserverpb.KV/Range", &request).await?;
+        Ok(response.kvs.first().map(|kv| String::from_utf8_lossy(&kv.value).into_owned()))
+    })
+}
+
+#[track_caller]
+pub(crate) fn get(address: &str, key: &str) -> Option<String> {
+    get_at(address, key, 0).expect("a read")
+}
+
+/// Replaces `to` with a copy of the directory `from`.
+pub(crate) fn copy_directory(from: &Path, to: &Path) {
+    if to.exists() {
+        fs::remove_dir_all(to).expect("a directory");
+    }
+    let copied = Command::new("cp").args(["-a", "--sparse=always"]).args([from, to]).status();
+    assert!(copied.expect("cp runs").success());
+}
+
+/// A value that can be found in the WAL.
+pub(crate) fn marked(number: usize) -> String {
+    format!("record-{number:04}-{}", "x".repeat(200))
+}
+
+/// Flips one bit of `bytes` in the one file with this extension that contains them near its start.
+pub(crate) fn flip_a_bit_of(data: &Path, extension: &str, bytes: &[u8]) {
+    const SEARCHED_BYTES: usize = 4 << 20;
+    let mut flipped = 0;
+    for path in files(data).iter().filter(|path| path.extension().is_some_and(|e| e == extension)) {
+        let file = OpenOptions::new().read(true).write(true).open(path).expect("a file");
+        let mut content = vec![0; SEARCHED_BYTES.min(file.metadata().unwrap().len() as usize)];
+        file.read_exact_at(&mut content, 0).expect("its content");
+        if let Some(offset) = content.windows(bytes.len()).position(|window| window == bytes) {
+            file.write_all_at(&[bytes[0] ^ 1], offset as u64).expect("written");
+            flipped += 1;
+        }
+    }
+    assert_eq!(flipped, 1, "one file has these bytes");
+}
+
+pub(crate) fn files(directory: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(directory).expect("a directory").map(|entry| entry.expect("one"));
+    entries
+        .flat_map(|entry| match entry.path().is_dir() {
+            true => files(&entry.path()),
+            false => vec![entry.path()],
+        })
+        .collect()
+}
