@@ -8,6 +8,7 @@ mod allocations;
 mod audit;
 mod by_node;
 mod calls;
+mod claim_status;
 mod concurrent_writes;
 mod configuration_files;
 mod controllers;

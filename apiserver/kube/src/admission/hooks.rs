@@ -2,7 +2,7 @@
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::quota::charges::Charge;
 use crate::authn::User;
@@ -30,6 +30,16 @@ impl Admission for Registry {
             ..Attributes::default()
         };
         authz::authorize(self, &context.user, &attributes).await
+    }
+
+    fn authorize_claim_status(
+        &self,
+        target: &Target,
+        verb: &str,
+        claims: [&Object; 2],
+        user: &User,
+    ) -> impl Future<Output = Vec<FieldError>> {
+        super::claim_status::authorize(self, target, verb, claims, user)
     }
 
     fn mutate_create(

@@ -6,6 +6,7 @@
 
 mod attempt;
 mod certificates;
+mod claim_status;
 mod classes;
 mod configuration;
 mod dynamic;

@@ -26,6 +26,29 @@ pub async fn check(
     let requests_admin_access =
         |request: &Value| request["exactly"]["adminAccess"] == Value::Bool(true);
     let Some(index) = requests.iter().position(requests_admin_access) else { return Ok(None) };
+    check_label(registry, object, format!("spec.devices.requests[{index}].adminAccess")).await
+}
+
+/// Returns an error if a status write allocates admin access that the claim's namespace does not allow.
+pub(super) async fn check_status(
+    registry: &Registry,
+    new: &Object,
+    old: &Object,
+) -> Result<Option<FieldError>, ApiError> {
+    let granted = |claim: &Object| {
+        let results = object::list_at(claim, &["status", "allocation", "devices", "results"]);
+        results.iter().position(|result| result["adminAccess"] == Value::Bool(true))
+    };
+    let (Some(index), None) = (granted(new), granted(old)) else { return Ok(None) };
+    let field = format!("status.allocation.devices.results[{index}].adminAccess");
+    check_label(registry, new, field).await
+}
+
+async fn check_label(
+    registry: &Registry,
+    object: &Object,
+    field: String,
+) -> Result<Option<FieldError>, ApiError> {
     let key = keys::object("namespaces", "", object::namespace(object));
     let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
     let namespace = match (stored, registry.catalog.entry("", "v1", "namespaces")) {
@@ -35,7 +58,6 @@ pub async fn check(
     if object::text_at(&namespace, &["metadata", "labels", LABEL]) == "true" {
         return Ok(None);
     }
-    let field = format!("spec.devices.requests[{index}].adminAccess");
     let detail = format!(
         "admin access to devices requires the `{LABEL}: true` label on the containing namespace"
     );

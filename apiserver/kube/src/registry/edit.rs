@@ -112,7 +112,9 @@ impl Registry {
                     changed.await?
                 }
             };
-            if let Some(saved) = self.try_save(target, change, &old, &stored, context).await? {
+            let verb = if matches!(edit, Edit::Replace(_)) { "update" } else { "patch" };
+            if let Some(saved) = self.try_save(target, verb, change, &old, &stored, context).await?
+            {
                 return Ok(saved);
             }
         }

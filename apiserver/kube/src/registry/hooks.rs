@@ -3,7 +3,7 @@
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::Target;
 use super::catalog::Entry;
@@ -31,6 +31,15 @@ pub(crate) trait Admission {
         target: &Target,
         context: &WriteContext,
     ) -> Result<(), ApiError>;
+
+    /// Checks that the user may change each part in which a ResourceClaim's new status differs from the old.
+    async fn authorize_claim_status(
+        &self,
+        target: &Target,
+        verb: &str,
+        claims: [&Object; 2],
+        user: &User,
+    ) -> Vec<FieldError>;
 
     /// The mutating phase of a create.
     async fn mutate_create(

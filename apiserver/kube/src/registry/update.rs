@@ -57,6 +57,7 @@ impl Registry {
     pub(super) async fn try_save(
         &self,
         target: &Target,
+        verb: &str,
         change: Change,
         old: &Object,
         stored: &Stored,
@@ -81,6 +82,14 @@ impl Registry {
         let mut errors =
             self.compute(target, context, false, [&new, old], Registry::validate_update).await;
         errors = self.check_rules(target, &new, Some(old), errors, context).await;
+        if target.subresource == "status"
+            && entry.resource.plural == "resourceclaims"
+            && entry.resource.group == "resource.k8s.io"
+        {
+            let access = Box::pin(super::admin_access::check_status(self, &new, old)).await?;
+            let denied = self.authorize_claim_status(target, verb, [&new, old], &context.user);
+            errors = access.into_iter().chain(Box::pin(denied).await).chain(errors).collect();
+        }
         if !errors.is_empty() {
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
         }
