@@ -51,48 +51,11 @@ fn a_seed_is_always_the_same_history() {
 }
 
 mod clusters {
-    use mainstay_simulation::cluster::{self, Bug, Faults, Report, Scenario};
+    use mainstay_simulation::cluster::{
+        self, Bug, Drill, DrillBug, DrillCounts, Faults, Report, Scenario,
+    };
 
     use super::*;
-
-    /// Regression seeds, with the failure that each exposed.
-    const REGRESSIONS: &[(u64, Option<usize>, &str)] = &[
-        (9, Some(3), "entries after a corrupt one were mishandled"),
-        (16, Some(3), "the same, when what it could not read changed the revision"),
-        (29, Some(3), "the same, in the midst of its log"),
-        (5, None, "a slow disk was never done with what it had, so that nobody could vote"),
-        (
-            9207,
-            None,
-            "the acknowledgement of the term's first entry was lost and not requested again",
-        ),
-        (9194, None, "a watcher that wants to see nothing more did not ask how far it was"),
-        (20, Some(3), "a clock jumped ahead: a lease ended early"),
-        (1345, None, "a new leader gave a lease more than its time, as it should"),
-        (1337, None, "writes were reported in another order than they were done in"),
-        // These seeds cover byte-level logs and snapshots.
-        (42, None, "entries that were being replaced passed for durable"),
-        (70, None, "what was damaged before a snapshot was looked at behind it"),
-        (81, None, "a snapshot was taken for whole with a gap in the log between its two ends"),
-        (91, None, "a member that had just joined took a snapshot without members"),
-        (
-            1330,
-            None,
-            "history that a member lacks since it took a snapshot is said to be compacted",
-        ),
-        (183, None, "entries that were replaced before a snapshot were read behind it"),
-        (
-            1797646020000149,
-            None,
-            "the simulated disk looked keys up in snapshots from before the log's beginning",
-        ),
-        (
-            20261263,
-            None,
-            "it took a member's own snapshot from before its disk was lost for a new one",
-        ),
-        (1798160787609817, None, "recovery checks ran in step with lease checkpoints"),
-    ];
 
     fn check(scenario: Scenario) -> (Report, Faults) {
         cluster::run(scenario)
@@ -121,10 +84,77 @@ mod clusters {
         assert!(total.answered > 0 && total.elections > 0 && faults.crashes > 0);
     }
 
+    /// Runs a script with a few seeds. Every drill checks that its situation arose.
+    fn scripted(members: usize, script: &[Drill]) -> Report {
+        let mut total = Report::default();
+        for seed in 1..=3 {
+            let scenario = Scenario { seed, members: Some(members), ..Scenario::default() };
+            let outcome = cluster::run_drills(scenario, script, None);
+            total += outcome.unwrap_or_else(|failure| panic!("seed {seed}: {}", failure.reason)).0;
+        }
+        total
+    }
+
     #[test]
-    fn seeds_that_failed_once_do_not_fail_again() {
-        for &(seed, members, _) in REGRESSIONS {
-            check(Scenario { seed, members, ..Scenario::default() });
+    fn entries_after_a_damaged_one_are_kept() {
+        scripted(3, &[Drill::SnapshotAfter(u64::MAX), Drill::DamageEntries, Drill::RestartAll]);
+    }
+
+    #[test]
+    fn damage_is_repaired_between_snapshots() {
+        let script = [Drill::SnapshotAfter(150_000), Drill::DamageEntries, Drill::RestartAll];
+        assert!(scripted(3, &script).snapshots > 0);
+    }
+
+    #[test]
+    fn replaced_entries_are_not_read_after_a_snapshot() {
+        let script = [Drill::SnapshotAfter(20_000), Drill::ReplaceEntries, Drill::RestartAll];
+        assert!(scripted(3, &script).snapshots > 0);
+    }
+
+    #[test]
+    fn members_that_began_with_a_snapshot_take_their_own_and_restart() {
+        let often = Drill::SnapshotAfter(20_000);
+        for beginning in [Drill::AddLearnerAndPromote, Drill::LoseDisk] {
+            assert!(scripted(3, &[often, beginning, often, Drill::RestartAll]).installed > 0);
+        }
+    }
+
+    #[test]
+    fn single_member_grows_and_shrinks_without_learners() {
+        scripted(
+            1,
+            &[Drill::AddVoter, Drill::AddVoter, Drill::Replace, Drill::Remove, Drill::Remove],
+        );
+    }
+
+    #[test]
+    fn fresh_seeds_survive_random_drills() {
+        const TIME: Duration = Duration::from_secs(8);
+        let first = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_micros();
+        let (started, mut total) = (Instant::now(), DrillCounts::default());
+        for seed in (first as u64..).take(100).take_while(|_| started.elapsed() < TIME) {
+            match cluster::run_drills(Scenario { seed, ..Scenario::default() }, &[], None) {
+                Ok((_, _, counts)) => total += counts,
+                Err(failure) => panic!("{}\nagain: {} --drills", failure.reason, failure.command()),
+            }
+        }
+        println!("seeds from {first}: {total:?}");
+        assert_ne!(total, DrillCounts::default());
+    }
+
+    #[test]
+    fn every_bug_planted_in_a_drill_is_detected() {
+        for &(bug, members, drill) in DrillBug::ALL {
+            let detect = |seed| {
+                let scenario = Scenario { seed, members: Some(members), ..Scenario::default() };
+                let failure = cluster::run_drills(scenario, &[drill], Some(bug)).err()?;
+                cluster::run_drills(scenario, &[drill], None).expect("it passes without the bug");
+                Some(failure.reason).filter(|reason| !reason.starts_with("Progress"))
+            };
+            let reason =
+                (1..20).find_map(detect).unwrap_or_else(|| panic!("{bug:?} is not noticed"));
+            println!("{bug:?}: {reason:.100}");
         }
     }
 

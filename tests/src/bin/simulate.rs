@@ -4,6 +4,7 @@
 //! * `--seeds N`: N fresh seeds of each kind (or starting at `--first SEED`); `--seed N`: one seed.
 //! * `--members N`: only clusters, with N initial members (`any`: drawn from the seed); `--store`:
 //!   only single stores.
+//! * `--drills`: only recovery histories, with membership changes, restores and stalled disks.
 //! * `--requests N`: requests per single-store history.
 //! * `--bug NAME`: plant this bug; `--no-bugs`: skip the planted bugs.
 //! * `--trace`: print a cluster's events.
@@ -24,6 +25,7 @@ struct Options {
     requests: usize,
     store: bool,
     clusters: bool,
+    drills: bool,
     members: Option<usize>,
     bug: Option<String>,
     bugs: bool,
@@ -38,6 +40,7 @@ fn options() -> Result<Options, String> {
         requests: 300,
         store: true,
         clusters: true,
+        drills: false,
         members: None,
         bug: None,
         bugs: true,
@@ -48,6 +51,7 @@ fn options() -> Result<Options, String> {
         match &name[..] {
             "--no-bugs" => options.bugs = false,
             "--store" => options.clusters = false,
+            "--drills" => options.drills = true,
             "--trace" => options.trace = true,
             _ => {
                 let value = arguments.next().ok_or_else(|| format!("{name} needs a value"))?;
@@ -93,6 +97,9 @@ fn main() -> ExitCode {
 
 /// Returns whether all checks passed.
 fn run(options: &Options) -> Result<bool, String> {
+    if options.drills {
+        return Ok(run_drills(options));
+    }
     let mut passed = true;
     if options.store {
         passed &= run_store(options)?;
@@ -175,6 +182,34 @@ fn run_clusters(options: &Options) -> Result<bool, String> {
     }
     row("took, seconds", started.elapsed().as_secs());
     Ok(failed + missed == 0)
+}
+
+fn run_drills(options: &Options) -> bool {
+    use cluster::{DrillCounts, Faults, Report};
+    println!("== recovery drills");
+    let started = Instant::now();
+    let (mut total, mut faults) = (Report::default(), Faults::default());
+    let (mut drills, mut failed) = (DrillCounts::default(), 0);
+    for seed in options.first..options.first + options.seeds {
+        let scenario = Scenario { seed, members: options.members, bug: None, trace: options.trace };
+        match cluster::run_drills(scenario, &[], None) {
+            Ok((report, injected, counts)) => {
+                total += report;
+                faults += injected;
+                drills += counts;
+            }
+            Err(failure) => {
+                let command = failure.command();
+                println!("seed {seed} failed: {}\n  {command} --drills", failure.reason);
+                failed += 1;
+            }
+        }
+    }
+    summary(options, failed, total.simulated_ms as u64, started.elapsed());
+    let rows = total.rows().into_iter().chain(faults.rows()).chain(drills.rows());
+    rows.for_each(|(what, count)| row(what, count));
+    row("took, seconds", started.elapsed().as_secs());
+    failed == 0
 }
 
 /// Prints a planted bug's result. Returns 1 if it was missed.

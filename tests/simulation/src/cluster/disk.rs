@@ -91,7 +91,9 @@ impl Disk {
         bug: Option<Bug>,
         random: &mut Random,
     ) -> Result<Opened, String> {
-        self.owner = owner(voter.id, voter.incarnation);
+        if self.owner == Owner::default() {
+            self.owner = owner(voter.id, voter.incarnation);
+        }
         if bug != Some(Bug::InstallationForgotten) {
             self.finish_installation(voter.clone(), segment_bytes, random)?;
         }
@@ -294,6 +296,18 @@ impl Disk {
     /// Loses all contents.
     pub(super) fn lose(&mut self) {
         *self = Disk::default();
+    }
+
+    /// A copy of the disk of a stopped member.
+    pub(super) fn copy(&self) -> Disk {
+        assert!(self.log.is_none(), "its member is stopped");
+        Disk {
+            contents: self.contents.clone(),
+            owner: self.owner,
+            partial: self.partial.clone(),
+            is_clustered: self.is_clustered,
+            ..Disk::default()
+        }
     }
 
     pub(super) fn damage(&self, index: u64) -> Option<Damage> {

@@ -22,6 +22,11 @@ impl World {
     /// Runs a whole history.
     pub(super) fn run(&mut self) {
         self.run_until(self.swarm.fault_phase_us);
+        self.finish();
+    }
+
+    /// Ends a history and checks it.
+    pub(super) fn finish(&mut self) {
         self.heal();
         self.recover();
         self.check();
@@ -33,6 +38,11 @@ impl World {
         self.log(|| "everything heals".to_owned());
         self.healing = true;
         self.network.heal();
+        self.heal_members();
+    }
+
+    /// Ends the faults of processes and disks, and starts the members that are down.
+    pub(super) fn heal_members(&mut self) {
         let all: Vec<u64> = self.members.keys().copied().collect();
         for id in all {
             let member = self.members.get_mut(&id).expect("every id is a member");

@@ -8,6 +8,7 @@ use mainstay_engine::peer::PeerMessage;
 use mainstay_raft::{Body, Message};
 
 use super::Bug;
+use super::drills::DrillBug;
 use super::network::End;
 use super::world::{Event, Life, World};
 
@@ -123,6 +124,13 @@ impl World {
             && let Body::VoteResponse { pre: false, granted } = &mut message.body
         {
             *granted = true;
+        }
+        match (self.operator.planted, &mut message.body) {
+            (Some(DrillBug::RollbackUnnoticed), Body::Heartbeat { commit, round: 1.., .. }) => {
+                *commit = 0
+            }
+            (Some(DrillBug::TransferLost), body @ Body::TimeoutNow) => *body = Body::StaleTerm,
+            _ => {}
         }
         message
     }

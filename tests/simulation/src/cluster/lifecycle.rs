@@ -25,7 +25,7 @@ use super::world::{Event, Life, Requester, World};
 impl World {
     /// Starts a member from its disk, with a random number of cores.
     pub(super) fn start(&mut self, id: u64) {
-        if self.members[&id].machine.is_some() {
+        if self.members[&id].machine.is_some() || self.members[&id].is_retired {
             return;
         }
         let Some(opened) = self.open_disk(id) else { return };
@@ -53,7 +53,7 @@ impl World {
     }
 
     /// Recovers a member's disk. Returns `None` if recovery refuses it.
-    fn open_disk(&mut self, id: u64) -> Option<Opened> {
+    pub(super) fn open_disk(&mut self, id: u64) -> Option<Opened> {
         let member = self.members.get_mut(&id).expect("every id is a member");
         let opened =
             member.disk.open(member.voter(), self.swarm.segment_bytes, self.bug, &mut self.random);

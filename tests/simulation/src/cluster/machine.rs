@@ -17,7 +17,7 @@ use super::snapshots::Draft;
 use super::world::{Event, Life, Requester, World};
 
 /// Batches in flight to the log, as in the real store.
-const DEPTH: usize = 4;
+pub(super) const DEPTH: usize = 4;
 
 /// A core's pending work.
 #[derive(Default, Clone, Copy)]
@@ -302,6 +302,9 @@ impl World {
             return;
         }
         let member = self.members.get_mut(&life.member).expect("every id is a member");
+        if member.disk_is_stalled {
+            return self.at(50_000, Event::Written(life, number));
+        }
         let damaged = member.disk.damaged.len();
         let progress = member.disk.complete(&mut self.random);
         self.report.repaired += damaged - member.disk.damaged.len();
@@ -357,6 +360,7 @@ impl World {
         let next_us = self.members[&life.member].interval_us(100_000);
         self.at(next_us, Event::RaftTick(life));
         self.drive(life.member, 0, |replica, now_ms, out| replica.raft_tick(now_ms, out));
+        self.recover_from_rollback(life.member);
     }
 
     /// Reads old entries for a peer that lacks them.

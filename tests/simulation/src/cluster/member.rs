@@ -46,6 +46,12 @@ pub(super) struct Member {
     pub(super) drifts: bool,
     pub(super) paused_until_us: u64,
     pub(super) slow_disk: bool,
+    /// No write completes.
+    pub(super) disk_is_stalled: bool,
+    /// Its disk is an older copy, and it has not noticed yet.
+    pub(super) is_rolled_back: bool,
+    /// It never starts again.
+    pub(super) is_retired: bool,
     /// An operator removed it, or tried to.
     pub(super) was_removed: bool,
     /// It is an initial member, or has been added.
@@ -70,6 +76,9 @@ impl Member {
             drifts: false,
             paused_until_us: 0,
             slow_disk: false,
+            disk_is_stalled: false,
+            is_rolled_back: false,
+            is_retired: false,
             was_removed: false,
             has_begun: false,
             cores_before: None,

@@ -4,10 +4,13 @@
 //!
 //! `network` and `disk` define the fault model. `truth`, `ending` and the history checkers define
 //! the invariants. `bugs` are planted to check that they are detected. `run` runs one history.
+//! `run_drills` runs one with the recovery procedures of `drills`.
 
 mod bugs;
 mod clients;
 mod disk;
+mod disk_drills;
+mod drills;
 mod ending;
 mod entries;
 mod forwards;
@@ -18,6 +21,8 @@ mod machine;
 mod member;
 mod nemesis;
 mod network;
+mod operator;
+mod procedures;
 mod report;
 mod requests;
 mod snapshots;
@@ -29,7 +34,8 @@ mod watchers;
 mod world;
 
 pub use bugs::Bug;
-pub use report::{Faults, Report};
+pub use drills::{Drill, DrillBug, run_drills};
+pub use report::{DrillCounts, Faults, Report};
 use swarm::Swarm;
 use world::World;
 

@@ -4,6 +4,7 @@ use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::Request;
 
 use super::network::End;
+use super::operator::peer_url;
 use super::world::{Event, Requester, World};
 
 impl World {
@@ -13,6 +14,9 @@ impl World {
         }
         let next_us = 1 + self.random.below(self.swarm.fault_interval_us) as u64;
         self.at(next_us, Event::Nemesis);
+        if self.operator.is_calm {
+            return;
+        }
         match self.random.weighted(&self.swarm.fault_weights.weights()) {
             0 => self.crash_one(),
             1 => self.crash_all(),
@@ -144,7 +148,7 @@ impl World {
         let membership = self.membership(member);
         let all: Vec<u64> = self.members.keys().copied().collect();
         let id = all[self.random.below(all.len())];
-        let peer_urls = vec![format!("http://member-{id}:2380")];
+        let peer_urls = vec![peer_url(id)];
         let is_learner = self.random.chance(60);
         let change = if membership.is_learner(id) && self.random.chance(80) {
             MemberChange::Promote { id }

@@ -88,3 +88,18 @@ counters! {
         starts: "starts",
     }
 }
+
+counters! {
+    /// Drills that had their outcome, by kind.
+    DrillCounts {
+        voters_added: "drill: voters added",
+        learners_promoted: "drill: learners added and promoted",
+        removed: "drill: members removed",
+        replaced: "drill: members replaced",
+        forced: "drill: new clusters forced, old members back",
+        restored: "drill: clusters restored",
+        older_copies: "drill: older copies of a disk",
+        stalled_disks: "drill: stalled disks of leaders",
+        entries_replaced: "drill: entries replaced, then a restart",
+    }
+}

@@ -13,6 +13,7 @@ use super::clients::Client;
 use super::forwards::Forwards;
 use super::member::Member;
 use super::network::Network;
+use super::operator::Operator;
 use super::report::{Faults, Report};
 use super::swarm::Swarm;
 use super::truth::Truth;
@@ -108,6 +109,10 @@ pub(super) enum Requester {
     Keeper {
         draft: u64,
     },
+    /// A drill, which waits for the response.
+    Drill {
+        number: u64,
+    },
     /// The nemesis or an operator. It does not wait for the response.
     Operator,
 }
@@ -136,6 +141,7 @@ pub(super) struct World {
     pub(super) trace: bool,
     pub(super) report: Report,
     pub(super) faults: Faults,
+    pub(super) operator: Operator,
 }
 
 impl World {
@@ -170,6 +176,7 @@ impl World {
             trace,
             report: Report { histories: 1, ..Report::default() },
             faults: Faults::default(),
+            operator: Operator::default(),
             swarm,
         };
         world.begin(&voters);
@@ -249,7 +256,10 @@ impl World {
                 self.send_response(member, (client, number), reported);
             }
             Some(Requester::Keeper { draft }) => self.slice_taken(member, draft, reported),
-            Some(Requester::Operator) => {
+            Some(Requester::Drill { number }) if number == self.operator.pending.0 => {
+                self.operator.pending.1 = Some(reported);
+            }
+            Some(Requester::Operator | Requester::Drill { .. }) => {
                 self.log(|| format!("{member} answers an operator: {reported:?}"))
             }
             None => panic!("response without a request: {reported:?}"),
