@@ -261,3 +261,43 @@ fn a_lost_acknowledgement_is_probed_for() {
     };
     assert!(node.ready().messages.iter().any(is_probe), "2 was asked for what it has");
 }
+
+/// The operator starts the new voter only after the addition is acknowledged.
+#[test]
+fn addition_of_a_voter_commits_without_it_and_later_entries_do_not() {
+    let mut cluster = Cluster::new(&[1], &[2], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    cluster.isolated.insert(2);
+    let change = cluster.node(1).propose_change(&[Change::AddVoter(2)], Transition::Auto);
+    propose(&mut cluster, 1);
+    cluster.settle();
+    assert_eq!(Ok(cluster.node(1).commit()), change);
+    cluster.isolated.clear();
+    tick_and_settle(&mut cluster, 3);
+    assert_eq!(cluster.node(1).commit(), cluster.node(1).last_index());
+}
+
+#[test]
+fn follower_with_an_older_disk_is_silent_and_then_returns_as_a_new_incarnation() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    let copy = cluster.member(3).disk.clone();
+    propose(&mut cluster, 3);
+    cluster.settle();
+    cluster.crash(3);
+    cluster.member(3).disk = copy;
+    cluster.start(3);
+    tick_and_settle(&mut cluster, 2);
+    assert!(cluster.node(3).has_lost_entries());
+    cluster.node(3).campaign();
+    assert_eq!(cluster.node(3).role(), Role::Follower);
+
+    cluster.node(3).reincarnate(1);
+    tick_and_settle(&mut cluster, 8);
+    let membership = cluster.node(1).membership().clone();
+    assert!(membership.is_voter(3) && membership.incarnation(3) == 1, "{membership:?}");
+    assert_eq!(cluster.node(3).commit(), cluster.node(1).commit());
+    assert!(!cluster.node(3).has_lost_entries());
+}
