@@ -35,9 +35,9 @@ pub(super) fn prepare(
         (Some(_), _) if file.is_removed() => Err(StartError::Removed),
         (None, Some(config)) if directory.is_fresh()? => {
             directory.write_identity(&config.first_identity()?)?;
-            Ok(directory)
+            prepare(directory, Some(config), log)
         }
-        (None, Some(config)) if !config.options.initial.other_peer_urls().is_empty() => {
+        (None, Some(config)) if config.starts_with_peers() => {
             let path = directory.path().to_owned();
             config.adopt(directory)?;
             Ok(DataDirectory::open(&path)?)
@@ -47,6 +47,11 @@ pub(super) fn prepare(
 }
 
 impl ClusterConfig {
+    /// Whether the flags ask for a cluster with other members.
+    fn starts_with_peers(&self) -> bool {
+        !self.options.force_new_cluster && !self.options.initial.other_peer_urls().is_empty()
+    }
+
     /// Determines the identity of a member that starts with an empty data directory.
     fn first_identity(&self) -> Result<Identity, StartError> {
         let options = &self.options;
