@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use mainstay_tests::cluster::SmallDisk;
@@ -12,7 +12,8 @@ use mainstay_tests::migration::{fill, look_at, refused, text, tool};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 
 use crate::support::{
-    DISK_BYTES, files, flip_a_bit_of, get, get_at, has_etcdctl, marked, put, wait_for,
+    DISK_BYTES, copy_directory, files, flip_a_bit_of, get, get_at, has_etcdctl, marked, put,
+    wait_for,
 };
 
 fn paths<const N: usize>(directory: &Directory, names: [&str; N]) -> [PathBuf; N] {
@@ -141,4 +142,32 @@ fn salvage_reports_exactly_the_revisions_that_it_loses() {
     let mut expected = before.keys;
     expected.retain(|kv| lost.iter().all(|number| revisions[*number] != kv.mod_revision));
     assert_eq!((after.revision, after.keys), (before.revision, expected));
+}
+
+/// The fixture has three snapshots, and a WAL that reaches back only to the oldest.
+#[test]
+fn salvage_falls_back_to_older_snapshots_and_to_the_wal() {
+    const FIRST_RECORD: usize = 200;
+    let directory = Directory::new();
+    let [data] = paths(&directory, ["data"]);
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    copy_directory(&root.join("engine/tests/fixtures/format-2/data"), &data);
+    fs::write(data.join("LOCK"), "").unwrap();
+    let salvage = |name: &str| {
+        let to = directory.path().join(name);
+        let report = tool(&["salvage", "--data-dir", text(&data), "--to", text(&to)]);
+        (report, look_at(&Mainstay::store(&to, &[]).etcd).keys)
+    };
+    let (_, intact) = salvage("intact");
+    assert_eq!(intact.len(), 3);
+    let mut snapshots = files(&data.join("member/snap"));
+    snapshots.sort();
+    while let Some(newest) = snapshots.pop() {
+        let mut bytes = fs::read(&newest).unwrap();
+        bytes[FIRST_RECORD] ^= 1;
+        fs::write(&newest, bytes).unwrap();
+        let (report, keys) = salvage(&snapshots.len().to_string());
+        assert_eq!(keys, intact, "{report}");
+        assert_eq!(report.contains("records of the snapshot are lost"), snapshots.is_empty());
+    }
 }

@@ -78,8 +78,22 @@ fn intact_blocks(snapshot: &Snapshot, survey: &Survey) -> (State, Losses) {
     let (leases, documents) = (snapshot.leases(), snapshot.documents());
     let metadata_is_lost = leases.is_err() || documents.is_err();
     state.load_metadata(snapshot, leases.unwrap_or_default(), documents.unwrap_or_default());
+    add_logged_versions(&mut state, survey);
     let mut losses = Losses::after(state.reached, survey.end());
     losses.snapshot_records = snapshot.layout().footer.records.saturating_sub(records);
     losses.snapshot_metadata = metadata_is_lost;
     (state, losses)
+}
+
+/// Adds the versions in the WAL entries that lead up to the state's position without a gap. Before
+/// a gap, a key may have been deleted since.
+fn add_logged_versions(state: &mut State, survey: &Survey) {
+    let position = state.reached.index;
+    let before: Vec<_> = survey.entries().filter(|entry| entry.header.index <= position).collect();
+    for (entry, index) in before.into_iter().rev().zip((1..=position).rev()) {
+        let Some(batch) = survey.batch(entry).filter(|batch| batch.index == index) else { return };
+        for change in batch.effects().flat_map(|effect| &effect.changes) {
+            state.install(change.record.clone());
+        }
+    }
 }
