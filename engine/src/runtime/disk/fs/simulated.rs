@@ -93,6 +93,13 @@ impl Mount {
         for change in std::mem::take(&mut state.unsynced_names).into_iter().take(surviving) {
             apply(&mut state.durable_names, &change);
         }
+        // A lost directory takes its contents with it. Parents sort before their children.
+        for (path, node) in std::mem::take(&mut state.durable_names) {
+            let has_parent = path.parent().is_some_and(|up| state.durable_names.contains_key(up));
+            if has_parent || path == self.root {
+                state.durable_names.insert(path, node);
+            }
+        }
         state.names = state.durable_names.clone();
         for file in &mut state.files {
             file.lose_unsynced(&mut state.random);
