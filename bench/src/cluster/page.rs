@@ -2,7 +2,7 @@
 
 use super::result::{Class, ClusterReport, Measurement, ServerResult};
 use super::text::{self, count};
-use super::verdict::p99_us;
+use super::verdict::{Objectives, p99_us};
 use crate::cli::simulation::Scenario;
 use crate::compare::chart::{escape, ratio_text};
 use crate::compare::comparison::Unit;
@@ -15,9 +15,10 @@ use std::fmt::Write;
 /// Renders a report. `violations` are the thresholds that it missed.
 pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
     let searched = report.servers.iter().any(|server| server.search.is_some());
+    let whose = if report.objectives == Objectives::KUBERNETES { "Kubernetes'" } else { "custom" };
     let title = match report.scenario {
-        _ if searched => "The largest cluster within Kubernetes' SLOs".to_owned(),
-        Scenario::Steady => "A simulated cluster against Kubernetes' SLOs".to_owned(),
+        _ if searched => format!("The largest cluster within {whose} SLOs"),
+        Scenario::Steady => format!("A simulated cluster against {whose} SLOs"),
         scenario => format!("A simulated cluster: {}", text::fault_name(scenario)),
     };
     let peers: Vec<_> = report.servers.iter().map(|server| server.peer.clone()).collect();
@@ -50,10 +51,15 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
 /// One card per server with its result, and everything that casts doubt on it.
 fn answers(out: &mut String, report: &ClusterReport) {
     let max_nodes = |server: &ServerResult| server.search.as_ref().map(|search| search.max_nodes);
-    let base = report.servers.first().and_then(max_nodes).filter(|nodes| *nodes > 0);
+    let is_lower_bound = |server: &ServerResult| {
+        server.search.as_ref().is_some_and(|one| one.lower_bound_because.is_some())
+    };
+    // A multiple of a lower bound would overstate the difference.
+    let base = report.servers.first().filter(|first| !is_lower_bound(first));
+    let base = base.and_then(max_nodes).filter(|nodes| *nodes > 0);
     out.push_str("<div class=\"grid-cards\">");
     for (number, server) in report.servers.iter().enumerate() {
-        let is_bound = server.search.as_ref().is_some_and(|one| one.lower_bound_because.is_some());
+        let is_bound = is_lower_bound(server);
         let (figure, class) = match (max_nodes(server), server.largest_holding()) {
             (Some(nodes), _) => {
                 (format!("{}{} nodes", if is_bound { "≥ " } else { "" }, count(nodes)), "")
@@ -128,6 +134,7 @@ fn sizes(out: &mut String, report: &ClusterReport) {
     let columns = [
         "Server",
         "Nodes",
+        "SLOs",
         "Setup",
         "Write p99",
         "List p99",
@@ -135,8 +142,6 @@ fn sizes(out: &mut String, report: &ClusterReport) {
         "Server cores",
         "Server memory",
         "Loader cores",
-        "Loader memory",
-        "Verdict",
     ];
     let row = |server: &ServerResult, one: &Measurement| {
         let p99 = |class| match worst_p99_us(one, class) {
@@ -152,6 +157,7 @@ fn sizes(out: &mut String, report: &ClusterReport) {
         vec![
             Cell::plain(&server.peer.name),
             Cell::plain(count(one.nodes)),
+            Cell::bad_if(!one.verdict.holds, if one.verdict.holds { "held" } else { "missed" }),
             Cell::plain(format!("{:.0} s", one.setup_seconds)),
             p99(Class::Write),
             p99(Class::List),
@@ -159,11 +165,6 @@ fn sizes(out: &mut String, report: &ClusterReport) {
             known(cost.map(|cost| format!("{:.2}", cost.cpu_cores))),
             known(cost.map(|cost| Unit::Bytes.format(cost.resident_bytes))),
             known(cost.map(|_| format!("{:.2}", one.costs.loader_cores))),
-            known(cost.map(|_| Unit::Bytes.format(one.costs.loader_resident_peak_bytes))),
-            Cell::bad_if(
-                !one.verdict.holds,
-                one.verdict.violations.first().map_or("holds", String::as_str),
-            ),
         ]
     };
     let rows = report

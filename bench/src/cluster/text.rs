@@ -81,6 +81,12 @@ pub(super) fn description(report: &ClusterReport) -> String {
     let join =
         |parts: [Option<String>; 4]| parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
     let mut text = format!("{}. Cluster-wide: {}.", join(parts), join(whole));
+    let Objectives { request_seconds, list_seconds, watch_seconds } = report.objectives;
+    let _ = write!(
+        text,
+        " Limits on the p99: {request_seconds} s for one object, {list_seconds} s for lists, \
+         {watch_seconds} s for watch delivery and pod startup."
+    );
     if report.api == Api::Etcd {
         text += " Sent straight to etcd, as one API server would send it.";
     }

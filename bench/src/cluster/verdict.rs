@@ -28,6 +28,9 @@ pub(crate) struct Verdict {
 }
 
 impl Objectives {
+    pub(crate) const KUBERNETES: Self =
+        Self { request_seconds: 1.0, list_seconds: 30.0, watch_seconds: 5.0 };
+
     pub(crate) fn limit_us(&self, class: Class) -> f64 {
         1e6 * match class {
             Class::Write | Class::Read => self.request_seconds,
@@ -104,8 +107,7 @@ mod tests {
     use super::*;
     use crate::result::histogram::SavedHistogram;
 
-    const OBJECTIVES: Objectives =
-        Objectives { request_seconds: 1.0, list_seconds: 30.0, watch_seconds: 5.0 };
+    const OBJECTIVES: Objectives = Objectives::KUBERNETES;
 
     fn measurement(class: Class, fast: u64, slow: u64, failed: u64) -> Measurement {
         let mut histogram = SavedHistogram::default();
