@@ -45,7 +45,7 @@ fn build(name: &str) -> PathBuf {
     // target/PROFILE/deps/test
     let directory = test.ancestors().nth(2).expect("a target directory").to_owned();
     let mut build = Command::new(env!("CARGO"));
-    build.args(["build", "--quiet", "--workspace", "--bin", name]);
+    build.args(["build", "--quiet", "--workspace", "--exclude=mainstay", "--bin", name]);
     if directory.ends_with("release") {
         build.arg("--release");
     }

@@ -67,7 +67,13 @@ enum Command {
     Schema(schema::Command),
 }
 
-fn main() -> ExitCode {
+/// All commands and flags, for manual pages and completions.
+pub fn command() -> clap::Command {
+    <Arguments as clap::CommandFactory>::command()
+}
+
+/// Runs the command on this process's command line.
+pub fn run() -> ExitCode {
     let arguments = Arguments::parse();
     let result = match arguments.command {
         Command::Doctor(command) => command.run(),

@@ -1,0 +1,1 @@
+../../bench/src/main.rs

@@ -1,0 +1,5 @@
+//! The `mainstayctl` binary.
+
+fn main() -> std::process::ExitCode {
+    mainstay_tools::run()
+}
