@@ -6,6 +6,7 @@
 mod certificates;
 mod configuration;
 mod drop_in;
+mod packages;
 
 use std::path::Path;
 use std::process::{Command, Output};

@@ -1,0 +1,191 @@
+#!/usr/bin/env python3
+"""Builds a Debian package and an OCI image of Mainstay for this machine's architecture."""
+
+import argparse
+import gzip
+import hashlib
+import io
+import json
+import os
+import platform
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+PROGRAMS = ["mainstay", "mainstayctl", "mainstay-bench"]
+ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
+COMPLETIONS = {
+    "bash": "usr/share/bash-completion/completions/{}",
+    "zsh": "usr/share/zsh/vendor-completions/_{}",
+    "fish": "usr/share/fish/vendor_completions.d/{}.fish",
+}
+SYSTEM_ROOTS = Path("/etc/ssl/certs/ca-certificates.crt")
+# The time of every packaged file, so that the same programs give the same packages.
+EPOCH = int(os.environ.get("SOURCE_DATE_EPOCH", "0"))
+
+
+def output_of(*command: str | Path) -> bytes:
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout
+
+
+def put(path: Path, content: bytes, mode: int = 0o644) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(content)
+    path.chmod(mode)
+
+
+def install_programs(programs: Path, directory: Path, names: list[str]) -> None:
+    directory.mkdir(parents=True)
+    for name in names:
+        output_of("strip", "-o", directory / name, programs / name)
+
+
+def build_deb(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
+    install_programs(programs, root / "usr/bin", PROGRAMS)
+    manuals = programs / "examples/manuals"
+    for name in PROGRAMS:
+        page = output_of(manuals, name, "man")
+        put(root / f"usr/share/man/man1/{name}.1.gz", gzip.compress(page, mtime=0))
+        for shell, path in COMPLETIONS.items():
+            put(root / path.format(name), output_of(manuals, name, shell))
+    # Not on PATH, so that the package can be installed beside etcd.
+    (root / "usr/lib/mainstay").mkdir(parents=True)
+    for name in ["etcd", "kube-apiserver"]:
+        (root / "usr/lib/mainstay" / name).symlink_to("../../bin/mainstay")
+    put(root / "lib/systemd/system/mainstay.service", (HERE / "mainstay.service").read_bytes())
+    put(root / "etc/mainstay/mainstay.yaml", (HERE / "mainstay.yaml").read_bytes())
+    notices = b"\n".join((HERE.parent / name).read_bytes() for name in ["NOTICE", "LICENSE"])
+    put(root / "usr/share/doc/mainstay/copyright", notices)
+    for document in (HERE.parent / "docs").glob("*.md"):
+        put(root / "usr/share/doc/mainstay" / document.name, document.read_bytes())
+
+    size = sum(path.lstat().st_size for path in root.rglob("*")) // 1024
+    control = (HERE / "debian/control").read_text()
+    libc = platform.libc_ver()[1]
+    control = control.format(version=version, architecture=architecture, size=size, libc=libc)
+    put(root / "DEBIAN/control", control.encode())
+    put(root / "DEBIAN/conffiles", b"/etc/mainstay/mainstay.yaml\n")
+    for script in ["postinst", "prerm", "postrm"]:
+        put(root / "DEBIAN" / script, (HERE / "debian" / script).read_bytes(), 0o755)
+    package = output / f"mainstay_{version}_{architecture}.deb"
+    os.environ["SOURCE_DATE_EPOCH"] = str(EPOCH)
+    output_of("dpkg-deb", "--root-owner-group", "-Zgzip", "-z6", "--build", root, package)
+    return package
+
+
+def image_layer(programs: Path, root: Path) -> bytes:
+    """The server, the operator's tool, their shared libraries and the system's CA bundle."""
+    names = ["mainstay", "mainstayctl"]
+    install_programs(programs, root / "usr/local/bin", names)
+    for name in ["etcd", "kube-apiserver"]:
+        (root / "usr/local/bin" / name).symlink_to("mainstay")
+    for name in names:
+        for library in re.findall(r"(/\S+) \(0x", output_of("ldd", programs / name).decode()):
+            put(root / library.lstrip("/"), Path(library).read_bytes(), 0o755)
+    put(root / SYSTEM_ROOTS.relative_to("/"), SYSTEM_ROOTS.read_bytes())
+    put(root / "etc/nsswitch.conf", b"hosts: files dns\n")
+    put(root / "etc/passwd", b"root:x:0:0::/:/sbin/nologin\n")
+    put(root / "etc/group", b"root:x:0:\n")
+    for name in ["LICENSE", "NOTICE"]:
+        put(root / "usr/share/doc/mainstay" / name, (HERE.parent / name).read_bytes())
+    (root / "var/lib/mainstay").mkdir(parents=True)
+    (root / "tmp").mkdir()
+    (root / "tmp").chmod(0o1777)
+
+    def normalized(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+        entry.uid, entry.gid, entry.uname, entry.gname, entry.mtime = 0, 0, "", "", EPOCH
+        return entry
+
+    layer = io.BytesIO()
+    with tarfile.open(fileobj=layer, mode="w") as archive:
+        for path in sorted(root.iterdir()):
+            archive.add(path, path.name, filter=normalized)
+    return layer.getvalue()
+
+
+def build_image(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
+    files: dict[str, bytes] = {"oci-layout": b'{"imageLayoutVersion":"1.0.0"}'}
+
+    def blob(kind: str, content: bytes) -> dict[str, object]:
+        digest = hashlib.sha256(content).hexdigest()
+        files[f"blobs/sha256/{digest}"] = content
+        media_type = f"application/vnd.oci.image.{kind}"
+        return {"mediaType": media_type, "digest": f"sha256:{digest}", "size": len(content)}
+
+    layer = image_layer(programs, root)
+    configuration = {
+        "architecture": architecture,
+        "os": "linux",
+        "config": {
+            "Entrypoint": ["mainstay"],
+            "Cmd": ["serve", "--data-dir=/var/lib/mainstay", "--bind-address=0.0.0.0"],
+            "Env": ["PATH=/usr/local/bin"],
+            "ExposedPorts": {"6443/tcp": {}},
+            "Volumes": {"/var/lib/mainstay": {}},
+        },
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(layer).hexdigest()}"]},
+    }
+    manifest = {
+        "schemaVersion": 2,
+        "mediaType": "application/vnd.oci.image.manifest.v1+json",
+        "config": blob("config.v1+json", json.dumps(configuration).encode()),
+        "layers": [blob("layer.v1.tar+gzip", gzip.compress(layer, compresslevel=6, mtime=0))],
+    }
+    descriptor = blob("manifest.v1+json", json.dumps(manifest).encode())
+    descriptor["annotations"] = {
+        "io.containerd.image.name": f"localhost/mainstay:{version}",
+        "org.opencontainers.image.ref.name": version,
+    }
+    files["index.json"] = json.dumps({"schemaVersion": 2, "manifests": [descriptor]}).encode()
+
+    image = output / f"mainstay_{version}_{architecture}.oci.tar"
+    with tarfile.open(image, "w") as archive:
+        for name, content in sorted(files.items()):
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mtime = len(content), EPOCH
+            archive.addfile(entry, io.BytesIO(content))
+    return image
+
+
+def compile_programs() -> Path:
+    targets = ["--package=mainstay", "--bins", "--example=manuals"]
+    subprocess.run(["cargo", "build", "--release", "--locked", *targets], check=True, cwd=HERE.parent)
+    metadata = ["cargo", "metadata", "--no-deps", "--format-version=1"]
+    found = subprocess.run(metadata, check=True, cwd=HERE.parent, stdout=subprocess.PIPE)
+    return Path(json.loads(found.stdout)["target_directory"]) / "release"
+
+
+def main() -> None:
+    builders = {"deb": build_deb, "image": build_image}
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", choices=list(builders), help="build only this package")
+    parser.add_argument("--programs", type=Path, help="use the programs in this directory")
+    parser.add_argument("--output", type=Path, default=HERE.parent / "target/packages")
+    arguments = parser.parse_args()
+    kinds = [arguments.only] if arguments.only else list(builders)
+
+    for tool in ["strip", "ldd"] + (["dpkg-deb"] if "deb" in kinds else []):
+        if shutil.which(tool) is None:
+            sys.exit(f"{tool} is not on PATH")
+    if platform.machine() not in ARCHITECTURES:
+        sys.exit(f"the architecture {platform.machine()} is not supported")
+    programs = (arguments.programs or compile_programs()).resolve()
+    for name in PROGRAMS + (["examples/manuals"] if "deb" in kinds else []):
+        if not (programs / name).is_file():
+            sys.exit(f"{programs / name} is missing")
+    version = output_of(programs / "mainstay", "--version").decode().split()[1]
+    architecture = ARCHITECTURES[platform.machine()]
+    os.umask(0o022)
+    arguments.output.mkdir(parents=True, exist_ok=True)
+    for kind in kinds:
+        with tempfile.TemporaryDirectory() as work:
+            print(builders[kind](programs, version, architecture, Path(work, kind), arguments.output))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,93 @@
+# shellcheck shell=bash
+# Sourced by the scripts here. Each takes a directory with the three programs, works in a temporary
+# directory, prints the commands that it checks, and fails at the first wrong result.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+project=$(cd "$here/../.." && pwd)
+programs=$(cd "${1:?usage: $0 DIRECTORY-WITH-PROGRAMS}" && pwd)
+work=$(mktemp -d)
+beds=()
+export bed_image=bed.invalid/busybox:1
+cd "$work"
+
+clean_up() {
+    local status=$? name
+    for name in "${beds[@]}"; do
+        [ "$status" = 0 ] || find "$work/$name/log" -type f -name '*.log' -exec tail -n 8 {} + || true
+        bed "$name" down || true
+    done
+    rm -rf --one-file-system "$work"
+}
+trap clean_up EXIT
+
+fail() { echo "FAILED: $*" >&2; exit 1; }
+show() { echo "\$ $*"; "$@"; }
+
+# retry SECONDS COMMAND...
+retry() {
+    local deadline=$((SECONDS + $1))
+    shift
+    until "$@" >/dev/null 2>&1; do
+        [ "$SECONDS" -lt "$deadline" ] || { "$@" || fail "timed out: $*"; }
+        sleep 0.5
+    done
+}
+
+# bed NAME ARGUMENTS...: a node with containerd and nothing else, in namespaces of its own.
+bed() { BED=$work/$1 BED_SERVER=${BED_SERVER:-none} "${NODE_BED:-$project/tests/node/bed.sh}" "${@:2}"; }
+new_bed() { beds+=("$1"); bed "$1" up; }
+
+# on NAME COMMAND...
+on() { bed "$1" run "${@:2}"; }
+
+# connect FIRST OTHER HOST_NAME ADDRESS: puts another bed on the network of the first.
+connect() {
+    ip link add "to-$2" netns "$(cat "$work/$1/first.pid")" type veth \
+        peer name uplink netns "$(cat "$work/$2/first.pid")"
+    on "$1" sh -ec "ip link set to-$2 master node0 up; echo $4 $3 >>/etc/hosts"
+    on "$2" sh -ec "hostname $3; ip address flush dev node0; ip address add $4/24 dev node0
+        ip route replace default via 10.200.0.254; ip link set uplink master node0 up; echo $4 $3 >>/etc/hosts"
+}
+
+# What a kubelet needs in a bed, which may change no setting of the machine.
+kubelet_settings() {
+    cat <<END
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: cgroupfs
+volumePluginDir: /var/lib/kubelet/volume-plugins
+resolvConf: ""
+protectKernelDefaults: true
+failSwapOn: false
+failCgroupV1: false
+oomScoreAdj: 0
+maxOpenFiles: $(ulimit -Hn)
+enforceNodeAllocatable: [none]
+evictionHard: {memory.available: "0%", nodefs.available: "0%", imagefs.available: "0%"}
+imageGCHighThresholdPercent: 100
+END
+}
+
+# guide HEADING [N]: the Nth code block of that section of the guide, with the beds' addresses.
+guide() {
+    awk -v heading="## $1" -v wanted="${2:-1}" '
+        /^## / {found = ($0 == heading)}
+        found && /^```/ {fences++; next}
+        found && fences == 2 * wanted - 1' "$project/docs/getting-started.md" | sed 's/10\.0\.0\./10.200.0./g'
+}
+
+# Prepares the directories in which the guide's components run. A bed's kernel settings are
+# read-only, which takes a kubelet drop-in and two kube-proxy flags.
+prepare_components() {
+    local directory
+    for directory in "$@"; do
+        mkdir -p "$directory/kubelet.conf.d"
+        kubelet_settings >"$directory/kubelet.conf.d/bed.conf"
+    done
+    mkdir bin
+    printf '#!/bin/sh\nexec %s "$@" --conntrack-max-per-core=0 --oom-score-adj=0\n' "$(command -v kube-proxy)" >bin/kube-proxy
+    chmod +x bin/kube-proxy
+    PATH=$work/bin:$programs:$PATH
+}
+
+build_package() { "$project/packaging/build.py" --only "$1" --programs "$programs" --output "$work"; }

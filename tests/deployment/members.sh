@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Runs the commands of "Three members" in docs/getting-started.md, then loses the first machine.
+# shellcheck source-path=SCRIPTDIR source=common.sh
+. "$(dirname "$0")/common.sh"
+
+names=(one two three)
+prepare_components machine-{one,two,three}/node
+for name in "${names[@]}"; do new_bed "$name"; done
+connect one two second 10.200.0.2
+connect one three third 10.200.0.3
+for index in 0 1 2; do
+    name=${names[index]}
+    guide "Three members" | sed "/--initial-cluster/!{s/=one/=$name/; s/10.200.0.1/10.200.0.$((index + 1))/g}" | tee "$name.sh"
+    on "$name" env -C "machine-$name" bash -e "../$name.sh" >"$name/log/guide.log" 2>&1
+done
+
+admin() { on two kubectl --kubeconfig machine-two/mainstay-data/admin.kubeconfig "$@"; }
+are_ready() { [ "$(admin get nodes --no-headers | grep -cw Ready)" = 3 ]; }
+retry 180 are_ready
+show admin get nodes
+show admin --server https://10.200.0.3:6443 --tls-server-name kubernetes.example.com get --raw /readyz
+# The first bed is also the switch, so only its address goes away.
+show on one ip address flush dev node0
+retry 60 admin create configmap survived --request-timeout=5s
+show admin --server https://10.200.0.3:6443 get configmap survived
