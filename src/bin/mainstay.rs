@@ -1,1 +1,44 @@
-../../apiserver/src/main.rs
+//! The `mainstay` binary.
+
+use std::process::ExitCode;
+
+use mainstay_apiserver::allocator::Mimalloc;
+use mainstay_apiserver::cli::{Cli, Command};
+use mainstay_apiserver::serve;
+use mainstay_engine::runtime::recycling::Recycling;
+use mainstay_engine::runtime::{barriers, huge_pages};
+
+#[global_allocator]
+#[allow(unsafe_code)]
+// SAFETY: this is the only `Recycling` instance in the process.
+static ALLOCATOR: Recycling<Mimalloc> = unsafe { Recycling::new(Mimalloc) };
+
+/// Runs before mimalloc's constructor (priority 101), which would otherwise fault in two huge pages
+/// for a few kilobytes.
+#[used]
+#[allow(unsafe_code)]
+// SAFETY: the section holds pointers to `extern "C"` functions, and this one needs no
+// initialization: it makes one system call.
+#[unsafe(link_section = ".init_array.00100")]
+static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
+    extern "C" fn defer_huge_pages() {
+        huge_pages::put_off();
+    }
+    defer_huge_pages
+};
+
+fn main() -> ExitCode {
+    barriers::register();
+    let served = match Cli::read() {
+        Command::Store(flags) => serve::store(&flags),
+        Command::Serve(flags) => serve::serve(&flags),
+        Command::Apiserver(flags) => serve::apiserver(&flags),
+    };
+    match served {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("mainstay: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}

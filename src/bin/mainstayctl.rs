@@ -1,1 +1,5 @@
-../../tools/src/bin/mainstayctl.rs
+//! The `mainstayctl` binary.
+
+fn main() -> std::process::ExitCode {
+    mainstay_tools::run()
+}
