@@ -9,7 +9,6 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{metadata, names, object, value};
-use mainstay_resources as resources;
 
 use super::commit::{Commit, Committed};
 use super::context::WriteContext;
@@ -89,10 +88,7 @@ impl Registry {
             object::metadata_mut(&mut object).insert("generation", 1.into());
         }
         (entry.strategy.prepare_create)(&mut object);
-        if entry.resource.group.is_empty() && entry.resource.plural == "pods" {
-            let warnings = resources::app_armor::annotations_to_fields(&mut object);
-            warnings.into_iter().for_each(|warning| context.warnings.add(warning));
-        }
+        super::lifecycle::of(entry).prepare_create(&mut object, context);
         // kube-apiserver applies defaults again when it decodes what it stored.
         (entry.strategy.defaults)(&mut object);
         entry.canonicalize_to_store(&mut object);

@@ -13,9 +13,7 @@ use mainstay_machinery::{object, value};
 use super::commit::{Commit, Committed};
 use super::hooks::{Admission as _, Deletion};
 use super::{Registry, Target, storage_error};
-use crate::crd;
-use crate::storage::Attempts;
-use crate::storage::{Stored, Write, Written};
+use crate::storage::{Attempts, Stored, Write, Written};
 
 /// The result of a deletion.
 #[derive(Debug)]
@@ -27,7 +25,7 @@ pub enum Deleted {
 }
 
 /// The write that a deletion needs.
-enum Plan {
+pub(super) enum Plan {
     Remove(Object),
     Store(Object),
     /// The object is already being deleted.
@@ -150,11 +148,8 @@ pub(super) fn check_preconditions(
 }
 
 fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Plan {
-    if target.entry.resource.kind == "Namespace" && target.entry.resource.group.is_empty() {
-        return plan_namespace(old, now);
-    }
-    if target.entry.resource.group == crd::GROUP && !object::is_being_deleted(old) {
-        return Plan::Store(crd::definition::marked_for_deletion(old, now));
+    if let Some(plan) = super::lifecycle::of(&target.entry).plan_deletion(old, now) {
+        return plan;
     }
     let mut new = old.clone();
     let grace_seconds = (target.entry.strategy.grace_seconds)(old, options.grace_period_seconds);
@@ -237,22 +232,6 @@ fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
     } else {
         metadata.insert("finalizers", json!(finalizers));
     }
-}
-
-/// A namespace is removed after the namespace controller has emptied it and cleared
-/// `spec.finalizers`.
-fn plan_namespace(old: &Object, now: Now) -> Plan {
-    let held = !object::list_at(old, &["spec", "finalizers"]).is_empty()
-        || !object::finalizers(old).is_empty();
-    let mut new = old.clone();
-    if !object::is_being_deleted(&new) {
-        let metadata = object::metadata_mut(&mut new);
-        metadata.insert("deletionTimestamp", now.seconds().into());
-        object::map_mut(&mut new, "status").insert("phase", "Terminating".into());
-    } else if held {
-        return Plan::Nothing;
-    }
-    if held { Plan::Store(new) } else { Plan::Remove(new) }
 }
 
 /// The `Status` returned for a removed object, unless the resource returns the object.

@@ -113,7 +113,7 @@ impl Registry {
         }
         let commit =
             Commit { entry, key: Bytes::from(target.key()), old: Some((old, stored.revision)) };
-        let is_removed = is_finished(&new);
+        let is_removed = is_finished(&new) && !super::lifecycle::of(entry).blocks_removal(&new);
         let Committed::Done(stored) =
             self.commit(commit, (!is_removed).then_some(&mut new)).await?
         else {
@@ -152,12 +152,7 @@ impl Registry {
         match target.subresource.as_str() {
             "status" => {
                 (entry.strategy.prepare_status_update)(&mut new, old);
-                if resources::certificates::are_of(&entry.resource) {
-                    resources::certificates::set_status(&mut new, old, &context.now.seconds());
-                }
-                if entry.resource.plural == "persistentvolumes" {
-                    resources::stamp_phase(&mut new, old, &context.now.seconds());
-                }
+                super::lifecycle::of(entry).prepare_status_update(&mut new, old, context.now);
             }
             "finalize" => {}
             "approval" => resources::certificates::approve(&mut new, old, &context.now.seconds()),
@@ -332,10 +327,6 @@ fn is_desired_state(field: &str) -> bool {
 fn is_finished(object: &Object) -> bool {
     let grace = object::at(object, &["metadata", "deletionGracePeriodSeconds"]);
     let grace_is_over = grace.and_then(mainstay_json::Value::as_i64).unwrap_or(0) == 0;
-    let held_by_spec = !object::list_at(object, &["spec", "finalizers"]).is_empty()
-        && object::text(object, "kind") == "Namespace";
-    object::is_being_deleted(object)
-        && grace_is_over
-        && object::finalizers(object).is_empty()
-        && !held_by_spec
+
+    object::is_being_deleted(object) && grace_is_over && object::finalizers(object).is_empty()
 }

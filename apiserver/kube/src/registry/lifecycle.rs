@@ -1,0 +1,98 @@
+//! Steps of the verbs that only a few kinds have, and that need the request's time or warnings.
+
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object::{self, Object};
+use mainstay_resources as resources;
+
+use super::catalog::Entry;
+use super::context::WriteContext;
+use super::delete::Plan;
+use crate::crd;
+
+/// What a kind adds to the generic verbs, after its [`Strategy`](resources::Strategy).
+pub(super) trait Lifecycle {
+    fn prepare_create(&self, _new: &mut Object, _context: &WriteContext) {}
+
+    fn prepare_status_update(&self, _new: &mut Object, _old: &Object, _now: Now) {}
+
+    /// Replaces the generic handling of grace periods and finalizers.
+    fn plan_deletion(&self, _old: &Object, _now: Now) -> Option<Plan> {
+        None
+    }
+
+    /// Whether something besides `metadata.finalizers` keeps a terminating object.
+    fn blocks_removal(&self, _object: &Object) -> bool {
+        false
+    }
+}
+
+pub(super) fn of(entry: &Entry) -> &'static dyn Lifecycle {
+    match (entry.resource.group.as_str(), entry.resource.plural.as_str()) {
+        ("", "namespaces") => &Namespaces,
+        ("", "persistentvolumes") => &PersistentVolumes,
+        ("", "pods") => &Pods,
+        (crd::GROUP, _) => &Definitions,
+        _ if resources::certificates::are_of(&entry.resource) => &SigningRequests,
+        _ => &Generic,
+    }
+}
+
+struct Generic;
+
+impl Lifecycle for Generic {}
+
+struct Namespaces;
+
+impl Lifecycle for Namespaces {
+    fn plan_deletion(&self, old: &Object, now: Now) -> Option<Plan> {
+        let held = self.blocks_removal(old) || !object::finalizers(old).is_empty();
+        let mut new = old.clone();
+        if !object::is_being_deleted(&new) {
+            object::metadata_mut(&mut new).insert("deletionTimestamp", now.seconds().into());
+            object::map_mut(&mut new, "status").insert("phase", "Terminating".into());
+        } else if held {
+            return Some(Plan::Nothing);
+        }
+        Some(if held { Plan::Store(new) } else { Plan::Remove(new) })
+    }
+
+    /// The namespace controller clears `spec.finalizers` after it has emptied the namespace.
+    fn blocks_removal(&self, namespace: &Object) -> bool {
+        !object::list_at(namespace, &["spec", "finalizers"]).is_empty()
+    }
+}
+
+struct PersistentVolumes;
+
+impl Lifecycle for PersistentVolumes {
+    fn prepare_status_update(&self, new: &mut Object, old: &Object, now: Now) {
+        resources::stamp_phase(new, old, &now.seconds());
+    }
+}
+
+struct Pods;
+
+impl Lifecycle for Pods {
+    fn prepare_create(&self, new: &mut Object, context: &WriteContext) {
+        for warning in resources::app_armor::annotations_to_fields(new) {
+            context.warnings.add(warning);
+        }
+    }
+}
+
+struct Definitions;
+
+impl Lifecycle for Definitions {
+    fn plan_deletion(&self, old: &Object, now: Now) -> Option<Plan> {
+        (!object::is_being_deleted(old))
+            .then(|| Plan::Store(crd::definition::marked_for_deletion(old, now)))
+    }
+}
+
+struct SigningRequests;
+
+impl Lifecycle for SigningRequests {
+    fn prepare_status_update(&self, new: &mut Object, old: &Object, now: Now) {
+        resources::certificates::set_status(new, old, &now.seconds());
+    }
+}
