@@ -119,8 +119,13 @@ impl<'a> CelAuthorizer<'a> {
 
     /// Repeats the evaluation until all of its checks are resolved.
     pub(super) async fn evaluate_with_checks<T>(&self, evaluate: impl Fn() -> T) -> T {
+        self.repeat_with_checks(async || evaluate()).await
+    }
+
+    /// Like [`evaluate_with_checks`](Self::evaluate_with_checks), for an evaluation that yields.
+    pub(crate) async fn repeat_with_checks<T>(&self, evaluate: impl AsyncFn() -> T) -> T {
         loop {
-            let result = evaluate();
+            let result = evaluate().await;
             let Some(check) = self.checks.borrow_mut().pending.take() else { return result };
             let account = check.account();
             let user = account.as_ref().unwrap_or(self.user);

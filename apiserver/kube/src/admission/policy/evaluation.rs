@@ -1,5 +1,6 @@
 //! Evaluates a validating policy against one object.
 
+use crate::slices::Slices;
 use mainstay_cel::{Budget, Value, limits};
 use mainstay_resources::expressions::ExpressionError;
 
@@ -50,7 +51,7 @@ fn error_decision(policy: &Policy, cause: String) -> Decision {
 }
 
 /// Evaluates a validating policy.
-pub(super) fn evaluate(policy: &Policy, facts: &Inputs<'_>) -> Results {
+pub(super) async fn evaluate(policy: &Policy, facts: &Inputs<'_>, slices: &Slices) -> Results {
     match policy.conditions.hold(facts, &policy.variables) {
         Ok(true) => {}
         Ok(false) => return Results::default(),
@@ -60,7 +61,7 @@ pub(super) fn evaluate(policy: &Policy, facts: &Inputs<'_>) -> Results {
     let mut budget = Budget::new(limits::COST_PER_OBJECT);
     let mut outcomes = Vec::with_capacity(policy.validations.len());
     for validation in &policy.validations {
-        match scene.evaluate(&validation.rule, &mut budget) {
+        match scene.evaluate_in_turn(&validation.rule, &mut budget, slices).await {
             Err(ExpressionError::OutOfBudget) => {
                 return Results::failed(policy, ExpressionError::OutOfBudget.to_string());
             }
@@ -73,8 +74,10 @@ pub(super) fn evaluate(policy: &Policy, facts: &Inputs<'_>) -> Results {
     let mut is_out_of_budget = false;
     for validation in &policy.validations {
         let message = validation.message_expression.as_ref();
-        let evaluated = message.filter(|_| !is_out_of_budget);
-        let evaluated = evaluated.map(|message| scene.evaluate(message, &mut budget));
+        let evaluated = match message.filter(|_| !is_out_of_budget) {
+            Some(message) => Some(scene.evaluate_in_turn(message, &mut budget, slices).await),
+            None => None,
+        };
         is_out_of_budget |= matches!(evaluated, Some(Err(ExpressionError::OutOfBudget)));
         messages.push(evaluated.and_then(Result::ok));
     }
@@ -99,14 +102,19 @@ pub(super) fn evaluate(policy: &Policy, facts: &Inputs<'_>) -> Results {
         }
     };
     let decisions = policy.validations.iter().zip(outcomes).zip(messages).map(decide).collect();
-    annotate(policy, &scene, decisions)
+    annotate(policy, &scene, decisions, slices).await
 }
 
-fn annotate<'a>(policy: &'a Policy, scene: &Activation<'a>, decisions: Vec<Decision>) -> Results {
+async fn annotate<'a>(
+    policy: &'a Policy,
+    scene: &Activation<'a>,
+    decisions: Vec<Decision>,
+    slices: &Slices,
+) -> Results {
     let mut budget = Budget::new(limits::COST_PER_OBJECT);
     let mut annotations = Vec::with_capacity(policy.annotations.len());
     for (key, expression) in &policy.annotations {
-        let annotation = match scene.evaluate(expression, &mut budget) {
+        let annotation = match scene.evaluate_in_turn(expression, &mut budget, slices).await {
             Err(ExpressionError::OutOfBudget) => {
                 return Results::failed(policy, ExpressionError::OutOfBudget.to_string());
             }

@@ -79,7 +79,9 @@ async fn run_policy(
         let namespace = request.namespace_object().await?;
         for param in &params {
             let facts = Inputs::new(request, versioned, namespace.as_deref(), param.as_ref());
-            let results = facts.settle(|| evaluate(policy, &facts)).await;
+            let results = facts
+                .settle_async(async || evaluate(policy, &facts, &request.registry.slices).await)
+                .await;
             for (index, decision) in results.decisions.into_iter().enumerate() {
                 if let Decision::Denied { message, reason } = decision {
                     act(policy, binding, request, index, message, reason, denials);
