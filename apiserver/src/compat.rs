@@ -408,6 +408,7 @@ pub(crate) mod root {
             pub use mainstay_kube::documents::serve;
         }
         pub mod encoding {
+            #[allow(deprecated)]
             pub use mainstay_kube::encoding::{
                 BodyFormat, cbor_patch_as_json, decode_delete_options, decode_patch_yaml,
                 decode_stored_protobuf, decode_value, enclose, enclose_metadata, encode_value,

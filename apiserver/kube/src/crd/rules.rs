@@ -1,5 +1,7 @@
 //! Validation of CRDs.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
@@ -7,6 +9,8 @@ use mainstay_machinery::{names, object};
 use mainstay_resources::validation::admission;
 use mainstay_resources::validation::common;
 use mainstay_resources::validation::field_ref::{Errors, FieldRef};
+use rustls::pki_types::CertificateDer;
+use rustls::pki_types::pem::PemObject as _;
 use std::collections::{BTreeSet, HashSet};
 
 use super::v1beta1::SHARED_FIELDS;
@@ -50,8 +54,24 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     for path in &fixed[if is_established { 0 } else { 2 }..] {
         common::immutable(&spec.descend(path), &old_spec.descend(path), &mut errors);
     }
+    // Before that, an injector may still be about to fill in the bundle.
+    if is_established && bad_ca_bundle(&old_spec).is_none() {
+        errors.extend(bad_ca_bundle(&spec));
+    }
     errors.extend(outside_spec(new, Some(old)));
     errors
+}
+
+fn bad_ca_bundle(spec: &FieldRef<'_>) -> Option<FieldError> {
+    let bundle = spec.descend(&["conversion", "webhook", "clientConfig", "caBundle"]);
+    let pem = STANDARD.decode(bundle.text()).ok().filter(|pem| !pem.is_empty())?;
+    let has_certificate = CertificateDer::pem_slice_iter(&pem)
+        .flatten()
+        .any(|der| x509_parser::parse_x509_certificate(&der).is_ok());
+    let bundle = bundle.with_path("spec.conversion.webhookClientConfig.caBundle");
+    (!has_certificate).then(|| {
+        bundle.invalid_text("unable to load root certificates: unable to parse bytes as PEM block")
+    })
 }
 
 /// Validates an update of the status.

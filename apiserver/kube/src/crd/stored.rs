@@ -21,6 +21,14 @@ impl CustomType {
         object.insert("apiVersion", api_version.into());
     }
 
+    /// Prunes and defaults a stored object in its own version, before a webhook converts it.
+    pub(crate) fn complete_stored(&self, object: &mut Object) {
+        if let Some(schema) = self.schema.value_of(object::text(object, "apiVersion")) {
+            self.prune(object, schema);
+            defaults::apply_to_fields(object, schema);
+        }
+    }
+
     /// Converts an object of any version to the storage version, whose name is `api_version`.
     pub(crate) fn write_stored(&self, object: &mut Object, api_version: &str) {
         if let Some(schema) = self.schema.value_of(api_version) {

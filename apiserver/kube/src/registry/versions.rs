@@ -43,6 +43,7 @@ impl Registry {
                 convert_stored(self, conversion, entry, full).await?;
                 bytes = 0;
             }
+            entry.custom.iter().for_each(|custom| custom.complete_stored(&mut object));
             bytes += stored.len();
             waiting.push((stored, object));
         }

@@ -292,10 +292,7 @@ fn key_text(key: Node<'static>) -> Result<Cow<'static, str>, DecodeError> {
     match key {
         Node::String(text) | Node::Number(text) => Ok(text),
         Node::Boolean(value) => Ok(Cow::Owned(value.to_string())),
-        other => Err(DecodeError::new(format!(
-            "error converting YAML to JSON: unsupported map key of type {}",
-            other.word()
-        ))),
+        other => Err(DecodeError::new(format!("unsupported map key of type {}", other.word()))),
     }
 }
 
@@ -429,7 +426,7 @@ mod tests {
             ("!!int a", "yaml: cannot decode !!str `a` as a !!int"),
             ("!!binary '*'", "yaml: !!binary value contains invalid base64 data"),
             ("a: .inf", "json: unsupported value: +Inf"),
-            ("? [a]\n: b\n", "error converting YAML to JSON: unsupported map key of type array"),
+            ("? [a]\n: b\n", "unsupported map key of type array"),
         ] {
             assert_eq!(parse(text.as_bytes()).unwrap_err().to_string(), message, "{text:?}");
         }

@@ -1,6 +1,7 @@
 //! Migration from client-side apply. When kubectl switches to server-side apply, it may change the
 //! fields of its last-applied annotation without a conflict, and the annotation is kept up to date.
 
+use crate::codec::json_text;
 use mainstay_json::{Map, Value};
 
 use super::Request;
@@ -56,7 +57,9 @@ pub(super) fn refresh(object: &mut Map, configuration: &Value) {
     else {
         return;
     };
-    let text = format!("{configuration}\n");
+    let mut text = String::new();
+    json_text::write_any(&configuration, &mut text);
+    text.push('\n');
     annotations.insert(ANNOTATION.to_string(), Value::from(text));
     let bytes: usize = annotations
         .iter()
