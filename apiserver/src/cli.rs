@@ -13,6 +13,7 @@ mod help;
 mod io;
 mod kubelet;
 mod kubernetes;
+mod log;
 mod providers;
 mod remote;
 mod requests;
@@ -38,6 +39,7 @@ pub use etcd::EtcdFlags;
 pub use io::IoFlags;
 pub use kubelet::KubeletFlags;
 pub use kubernetes::{KubernetesFlags, NamedCertificate};
+pub use log::LogFlags;
 use mainstay_engine::durability::Classes;
 pub use mainstay_kube::admission::flags::AdmissionFlags;
 pub use mainstay_net::listen_url::{ListenAddress, ListenUrl};
@@ -182,6 +184,8 @@ pub struct StoreFlags {
     /// Minimum severity to log
     #[arg(long, value_name = "LEVEL", default_value = "info")]
     pub log_level: LogLevel,
+    #[command(flatten)]
+    pub log: LogFlags,
     /// Comma-separated Kubernetes feature gates; see docs/features.md. etcd's feature gates have no
     /// effect
     #[arg(long, value_name = "NAME=BOOL", value_delimiter = ',')]

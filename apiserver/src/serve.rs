@@ -138,7 +138,11 @@ fn run(
     kubernetes: Option<&ServeFlags>,
     on_ready: Option<Sender<Started>>,
 ) -> Result<(), ServeError> {
-    log::set_level(flags.log_level);
+    match on_ready {
+        // A program that embeds the server chooses its own subscriber.
+        Some(_) => log::set_level(flags.log_level),
+        None => start_log(flags)?,
+    }
     log_notices(flags);
     let kubernetes = kubernetes.map(credentials::complete).transpose()?;
     let kubernetes = kubernetes.as_ref();
@@ -214,6 +218,12 @@ fn run(
         Some(failure) => Err(ServeError::Door(failure.clone())),
         None => Ok(()),
     }
+}
+
+fn start_log(flags: &StoreFlags) -> Result<(), ServeError> {
+    log::set_level(flags.log.level(flags.log_level));
+    log::init(flags.log.log_format, &flags.log.log_outputs)
+        .map_err(|error| ServeError::Flag(format!("--log-outputs: {error}")))
 }
 
 /// The first start creates the certificates and the log concurrently, since both wait for the disk.
@@ -559,6 +569,9 @@ impl Banner {
             let _abandoned = started().map(|started| sender.send(started));
             return;
         }
+        tracing::info!(version = env!("CARGO_PKG_VERSION"), cores, "serving client requests");
+        // Whoever waits for the banner then finds the startup's warnings in the log.
+        log::flush();
         // A closed standard output must not stop the server.
         let mut output = std::io::stdout().lock();
         let _lost = output.write_all(text.as_bytes()).and_then(|()| output.flush());

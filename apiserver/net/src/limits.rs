@@ -238,3 +238,23 @@ pub const PASSED_BYTES: usize = 32 << 10;
 
 const _: () = assert!(POOLED_PER_SERVER < POOLED_CONNECTIONS);
 const _: () = assert!(STREAM_WINDOW_BYTES < CONNECTION_WINDOW_BYTES);
+
+/// Bytes of log lines queued for one output: minutes of ordinary logging. Further lines are
+/// dropped and counted.
+pub(crate) const LOG_QUEUE_BYTES: usize = 1 << 20;
+
+/// The longest message or field of a log line: enough for a backtrace, while a client's text cannot
+/// fill the queue with a few lines.
+pub(crate) const LOG_VALUE_BYTES: usize = 8 << 10;
+
+/// Lines that one log statement may write at once: more than the warnings about every ignored flag.
+pub(crate) const LOG_BURST: u64 = 100;
+
+/// After its burst, a log statement may write one line in this interval.
+pub(crate) const LOG_REFILL_MS: u64 = 1000;
+
+/// How long an error waits for its line to be written. A blocked output costs this once.
+pub(crate) const LOG_ERROR_FLUSH: Duration = Duration::from_millis(50);
+
+/// How long the exit of the process waits for a log output.
+pub(crate) const LOG_EXIT_FLUSH: Duration = Duration::from_millis(500);

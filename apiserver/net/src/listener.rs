@@ -22,8 +22,6 @@ pub use super::refuse::ConnectionLimiter;
 use super::refuse::refuse;
 use super::tls::Acceptor;
 use crate::listen_url::ListenAddress;
-use crate::log;
-use crate::log::LogLevel;
 
 /// A TCP address or Unix socket that cannot be bound.
 #[derive(Debug, thiserror::Error)]
@@ -129,7 +127,7 @@ async fn accept<H, F>(
                 });
             }
             Err(error) => {
-                log::write(LogLevel::Warn, format_args!("can't accept a connection: {error}"));
+                tracing::warn!("can't accept a connection: {error}");
                 timer::sleep(limits::ACCEPT_RETRY).await;
             }
         }
@@ -143,19 +141,26 @@ where
 {
     let (peer_address, batching) = (stream.peer_address(), stream.batching());
     let mut info = ConnectionInfo { peer_address, batching, ..ConnectionInfo::default() };
+    let peer = || peer_address.map_or_else(|| "unix".to_owned(), |peer| peer.to_string());
     let ended = match acceptor {
         None => server.serve_connection(stream, Rc::new(info), handler).await,
         Some(acceptor) => match Box::pin(acceptor.accept(stream, &mut info)).await {
             Ok(stream) => server.serve_connection(stream, Rc::new(info), handler).await,
-            Err(error) => Err(error.into()),
+            // A probe that only opens and closes the connection is no failure.
+            Err(error) if is_disconnect(&error) => Err(error.into()),
+            Err(error) => return tracing::warn!(peer = peer(), %error, "TLS handshake failed"),
         },
     };
     // Client-side failures (disconnects, protocol errors, timeouts) affect only this connection, so
     // they are logged at debug level.
     if let Err(error) = ended {
-        let peer = peer_address.map_or_else(|| "a Unix socket".to_owned(), |peer| peer.to_string());
-        log::write(LogLevel::Debug, format_args!("connection of {peer} ended: {error}"));
+        tracing::debug!(peer = peer(), "connection ended: {error}");
     }
+}
+
+fn is_disconnect(error: &io::Error) -> bool {
+    use io::ErrorKind::{BrokenPipe, ConnectionReset, UnexpectedEof};
+    matches!(error.kind(), BrokenPipe | ConnectionReset | UnexpectedEof)
 }
 
 async fn drain(open: &Cell<usize>) {

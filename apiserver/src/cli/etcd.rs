@@ -63,7 +63,7 @@ const NO_V2: &str = "there is no v2 API";
 const OWN_PACE: &str = "the store tunes this automatically";
 const SAFE: &str = "writes are always synced; see --durability";
 const CHECKED: &str = "every entry carries a checksum, and damaged entries are repaired from peers";
-const STDERR: &str = "logs are written as text to standard error";
+const NO_ROTATION: &str = "log files are not rotated; use logrotate with copytruncate";
 
 /// etcd flags that are accepted without effect, each with the reason.
 const WITHOUT_EFFECT: &[Flag] = &[
@@ -123,11 +123,9 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("enable-v2", Switch, NO_V2),
     ("v2-deprecation", Value, NO_V2),
     ("metrics", Value, "all metrics are always served"),
-    ("logger", Value, STDERR),
-    ("log-outputs", Value, STDERR),
-    ("log-format", Value, STDERR),
-    ("enable-log-rotation", Switch, STDERR),
-    ("log-rotation-config-json", Value, STDERR),
+    ("logger", Value, "there is one logger; see --log-format"),
+    ("enable-log-rotation", Switch, NO_ROTATION),
+    ("log-rotation-config-json", Value, NO_ROTATION),
     ("warning-apply-duration", Value, "slow requests are counted, not logged"),
     ("warning-unary-request-duration", Value, "slow requests are counted, not logged"),
     ("enable-distributed-tracing", Switch, "there is no tracing"),

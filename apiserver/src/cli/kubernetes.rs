@@ -75,7 +75,7 @@ impl NamedCertificate {
 
 /// Reasons why a flag has no effect.
 const NO_GO: &str = "there is no Go runtime to profile";
-const STDERR: &str = "logs are written as text to standard error; see --log-level";
+const UNBUFFERED: &str = "every line is written at once to --log-outputs";
 const ALL_METRICS: &str = "all metrics are always served";
 const ONE_VERSION: &str = "this server has the API of one version";
 const STORE_IS_CACHE: &str = "watches and lists are served directly from the store";
@@ -117,10 +117,9 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("livez-grace-period", Value, "a server that listens is alive"),
     ("log-json-info-buffer-size", Value, "log lines are not buffered"),
     ("log-json-split-stream", Switch, "all log lines go to the same output"),
-    ("log-flush-frequency", Value, STDERR),
-    ("log-text-info-buffer-size", Value, STDERR),
-    ("log-text-split-stream", Switch, STDERR),
-    ("logging-format", Value, STDERR),
+    ("log-flush-frequency", Value, UNBUFFERED),
+    ("log-text-info-buffer-size", Value, UNBUFFERED),
+    ("log-text-split-stream", Switch, UNBUFFERED),
     ("max-connection-bytes-per-sec", Value, "connections are not slowed down"),
     ("min-compatibility-version", Value, ONE_VERSION),
     ("peer-advertise-ip", Value, "requests are not passed on to servers of other versions"),
@@ -139,8 +138,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("storage-media-type", Value, "objects are written as JSON, and read in either form"),
     ("tls-curve-preferences", Value, "all supported curves are offered, in a fixed order"),
     ("tracing-config-file", Value, "there is no tracing"),
-    ("v", Value, STDERR),
-    ("vmodule", Value, STDERR),
+    ("vmodule", Value, "one level applies to all modules; see --log-level"),
     ("watch-cache", Switch, STORE_IS_CACHE),
     ("watch-cache-sizes", Value, STORE_IS_CACHE),
 ];
@@ -210,6 +208,6 @@ mod tests {
         assert_eq!(flags.event_ttl, Duration::from_secs(1800));
         assert_eq!(flags.tls_sni_cert_key[0].names, ["a.example", "*.b.example"]);
         let names: Vec<_> = flags.without_effect.reasons().map(|(name, _)| name).collect();
-        assert_eq!(names, ["profiling", "v", "watch-cache-sizes"]);
+        assert_eq!(names, ["profiling", "watch-cache-sizes"]);
     }
 }

@@ -54,7 +54,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
     if let ListenAddress::Tcp(free) = ports::check_free(&ListenAddress::Tcp(address))? {
         serve.secure_port = free.port();
     }
-    log::set_level(serve.store.log_level);
+    super::start_log(&serve.store)?;
     log_notices(&serve.store);
     open_files::raise_limit();
     held::set_budget(serve.store.bounds.held_bytes());

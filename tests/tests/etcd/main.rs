@@ -12,6 +12,7 @@ mod gateway;
 mod http;
 mod listeners;
 mod locks;
+mod log;
 mod operation;
 mod protocol;
 mod python;
