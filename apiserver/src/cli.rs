@@ -7,6 +7,7 @@ mod authorization;
 mod backup;
 mod bounds;
 pub(crate) mod certificates;
+mod client_access;
 mod cluster;
 mod etcd;
 mod help;
@@ -34,6 +35,7 @@ pub use backup::BackupFlags;
 pub use bounds::BoundFlags;
 pub use certificates::CertificateFlags;
 use clap::{Args, CommandFactory, Parser, Subcommand};
+pub use client_access::ClientAccessFlags;
 pub use cluster::{ClusterFlags, ClusterState};
 pub use etcd::EtcdFlags;
 pub use io::IoFlags;
@@ -120,6 +122,9 @@ pub enum Command {
 /// Flags of the store and the etcd API.
 #[derive(Debug, Clone, Args)]
 pub struct StoreFlags {
+    // First, because it looks at --listen-client-urls, which parsing that field consumes.
+    #[command(flatten)]
+    pub access: ClientAccessFlags,
     /// Data directory; created if missing
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA_DIR)]
     pub data_dir: PathBuf,
@@ -134,7 +139,8 @@ pub struct StoreFlags {
     /// Name of this member
     #[arg(long, default_value = "default")]
     pub name: String,
-    /// Comma-separated URLs to listen on for etcd clients: http, https, unix or unixs
+    /// Comma-separated URLs to listen on for etcd clients: http, https, unix or unixs. The default
+    /// listener reserves /registry/ for root and this process's user
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url,
           default_value = "http://127.0.0.1:2379")]
     pub listen_client_urls: Vec<ListenUrl>,

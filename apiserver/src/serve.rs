@@ -166,6 +166,9 @@ fn run(
         log::write(LogLevel::Warn, format_args!("--{name} has no effect: {reason}"));
     }
     warn_about_plaintext_listeners(flags);
+    if kubernetes.is_some() && !flags.access.default_listener.0 {
+        warn_about_exposed_objects(flags);
+    }
     let options = Options {
         data_dir: flags.data_dir.clone(),
         cores: flags.cores,
@@ -266,6 +269,17 @@ fn warn_about_plaintext_listeners(flags: &StoreFlags) {
                  who reaches it may read and write everything; use https:// or unixs:// URLs",
                 open.join(", "),
             ),
+        );
+    }
+}
+
+/// The etcd API bypasses the Kubernetes API's authentication and authorization.
+fn warn_about_exposed_objects(flags: &StoreFlags) {
+    for url in clients(flags).filter(|url| !url.tls && url.tcp().is_some()) {
+        tracing::warn!(
+            %url,
+            "unless etcd authentication is enabled, anyone who reaches this URL can read and write \
+             all Kubernetes objects; use https:// with --client-cert-auth, or unix://"
         );
     }
 }
@@ -421,9 +435,10 @@ async fn open(core: Core, config: CoreConfig) {
     let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
     for port in made.etcd {
         let Some(listener) = listen(&core.shutdown, &config.banner, &port.endpoint) else { return };
-        let etcd = EtcdServer::new(
+        let etcd = EtcdServer::with_access(
             core.store.clone(),
             config.options.clone(),
+            port.access,
             core.shutdown.clone(),
             metrics::of_core(core.number),
         );

@@ -267,6 +267,10 @@ fn not_found() -> Response<BoxedBody> {
     respond(StatusCode::NOT_FOUND, PLAIN, "404 page not found\n".to_owned())
 }
 
+pub(crate) fn plain_text(status: StatusCode, text: String) -> Response<BoxedBody> {
+    respond(status, PLAIN, text)
+}
+
 fn respond(status: StatusCode, content_type: &'static str, body: String) -> Response<BoxedBody> {
     const NOSNIFF: HeaderName = HeaderName::from_static("x-content-type-options");
     let mut response = Response::new(BoxedBody::full(body));

@@ -4,6 +4,7 @@
 //! validated and converted for the store, and the result is converted back. This layer keeps no
 //! data.
 
+pub mod access;
 pub mod alarm;
 mod auth;
 pub mod auto_compaction;
@@ -54,6 +55,7 @@ use mainstay_proto::ResponseHeader;
 pub use methods::{Kind, Method};
 use prost::Message;
 
+use self::access::{AccessPolicy, Verdict};
 use self::alarm::Alarms;
 use self::errors::EtcdError;
 use crate::metrics::{CallGuard, CoreMetrics};
@@ -93,6 +95,7 @@ pub struct EtcdServerOptions {
 pub struct EtcdServer {
     store: Store,
     options: EtcdServerOptions,
+    access: Arc<AccessPolicy>,
     shutdown: Shutdown,
     metrics: &'static CoreMetrics,
     auth: Rc<Auth>,
@@ -110,6 +113,17 @@ impl EtcdServer {
         shutdown: Shutdown,
         metrics: &'static CoreMetrics,
     ) -> Rc<EtcdServer> {
+        EtcdServer::with_access(store, options, Arc::default(), shutdown, metrics)
+    }
+
+    /// Like [`new`](EtcdServer::new), for a listener with its own access rules.
+    pub fn with_access(
+        store: Store,
+        options: EtcdServerOptions,
+        access: Arc<AccessPolicy>,
+        shutdown: Shutdown,
+        metrics: &'static CoreMetrics,
+    ) -> Rc<EtcdServer> {
         let auth = Auth::new(store.clone(), options.auth.clone());
         spawn_local(auth.clone().notify_changes(shutdown.clone()));
         let leaderless = options.election.map(|election| {
@@ -122,6 +136,7 @@ impl EtcdServer {
         Rc::new(EtcdServer {
             store,
             options,
+            access,
             shutdown,
             metrics,
             auth,
@@ -161,7 +176,13 @@ impl EtcdServer {
         request: Request<RequestBody>,
         connection: Rc<ConnectionInfo>,
     ) -> Response<BoxedBody> {
-        self.route(request, connection).await
+        let origin = match self.access.check(&request, &connection) {
+            Verdict::Serve(origin) => origin,
+            Verdict::Respond(response) => return *response,
+        };
+        let mut response = self.route(request, connection).await;
+        access::allow_origin(&mut response, origin);
+        response
     }
 
     /// Selects the handler. Each kind of request is boxed separately, so that the few large futures
@@ -172,8 +193,11 @@ impl EtcdServer {
         connection: Rc<ConnectionInfo>,
     ) -> ResponseFuture {
         let is_grpc = grpc::is_grpc(request.headers());
-        let at_gateway = !is_grpc && gateway::is_path(request.uri().path());
-        let caller = Rc::new(Caller::new(request.headers(), connection, at_gateway));
+        let at_gateway =
+            !is_grpc && !self.access.without_gateway && gateway::is_path(request.uri().path());
+        let is_restricted = self.access.is_restricted(&connection);
+        let caller = Caller::new(request.headers(), connection, at_gateway);
+        let caller = Rc::new(caller.restricted(is_restricted));
         if at_gateway {
             return Box::pin(gateway::handle(self, caller, request));
         }

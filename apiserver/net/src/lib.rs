@@ -15,6 +15,7 @@ pub mod http2;
 pub mod limits;
 pub mod listen_url;
 pub mod listener;
+pub mod local_user;
 pub mod log;
 pub mod open_files;
 mod pace;

@@ -118,7 +118,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("unsafe-no-fsync", Switch, SAFE),
     ("socket-reuse-port", Switch, "every core listens on the same port already"),
     ("socket-reuse-address", Switch, "it is always set"),
-    ("enable-grpc-gateway", Switch, "the gateway is always served"),
     ("enable-pprof", Switch, "there is no Go runtime to profile"),
     ("enable-v2", Switch, NO_V2),
     ("v2-deprecation", Value, NO_V2),

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use http::{Request, Response, StatusCode};
 use mainstay_engine::runtime::net::{self, Listener, UnixSocket};
+use mainstay_etcd::access::{AccessPolicy, Exposure, host_of};
 use mainstay_kube::KubeOptions;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
@@ -33,6 +34,7 @@ pub(super) struct EtcdPort {
     pub(super) gate: Arc<ConnectionLimiter>,
     pub(super) tls: Option<Arc<Reloading>>,
     pub(super) serves: Serves,
+    pub(super) access: Arc<AccessPolicy>,
 }
 
 /// An address that all cores listen on.
@@ -126,12 +128,35 @@ pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort
         gate: ConnectionLimiter::new(flags.bounds.max_connections),
         tls: tls.clone().filter(|_| url.tls),
         serves,
+        access: Arc::new(access_policy(flags, url)),
     };
     let all = if http.is_empty() { Serves::Everything } else { Serves::Grpc };
     let clients = clients.iter().map(|url| port(url, all));
     let http = http.iter().map(|url| port(url, Serves::Http));
     let monitoring = monitoring.iter().map(|url| port(url, Serves::Monitoring));
     Ok(clients.chain(http).chain(monitoring).collect())
+}
+
+fn access_policy(flags: &StoreFlags, url: &ListenUrl) -> AccessPolicy {
+    let given = &flags.access;
+    let is_default = given.default_listener.0 && flags.listen_client_urls.contains(url);
+    let advertised = flags.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
+    let mut policy = AccessPolicy::default();
+    policy.exposure = match url.tcp() {
+        Some(address) if is_default => Exposure::Default(address),
+        Some(address) if address.ip().is_loopback() => Exposure::Loopback,
+        _ => Exposure::Network,
+    };
+    policy.own_names = advertised.map(|authority| host_of(authority).to_owned()).collect();
+    policy.own_names.extend(super::host_name());
+    // As in etcd, an empty list allows every host.
+    policy.host_whitelist = given.host_whitelist.clone().map(|hosts| match hosts.concat().is_empty() {
+        true => vec!["*".to_owned()],
+        false => hosts,
+    });
+    policy.cors.clone_from(&given.cors);
+    policy.without_gateway = !given.enable_grpc_gateway;
+    policy
 }
 
 fn etcd_tls(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Arc<Reloading>, ServeError> {

@@ -22,7 +22,7 @@ use mainstay_net::tls::common_name;
 use super::need::{Guarded, Identity, Need, View, Who};
 use super::permission::{Access, Span};
 use super::token::SECRET_BYTES;
-use super::{AuthOptions, document};
+use super::{AuthOptions, document, reserved};
 use crate::errors::{EtcdError, from_store};
 use crate::{errors, limits, metrics};
 
@@ -39,6 +39,8 @@ pub(crate) struct Caller {
     /// The request came through the JSON gateway, where a client certificate identifies no user: a
     /// browser would attach it to cross-site requests.
     gateway: bool,
+    /// Another local user on the default listener; see [`reserved`].
+    is_restricted: bool,
 }
 
 impl Caller {
@@ -59,7 +61,11 @@ impl Caller {
             let text = text.strip_prefix("Bearer ").unwrap_or(text);
             Box::from(if text.len() <= limits::AUTH_TOKEN_BYTES { text } else { "" })
         });
-        Caller { token, connection, requires_leader, gateway }
+        Caller { token, connection, requires_leader, gateway, is_restricted: false }
+    }
+
+    pub(crate) fn restricted(self, is_restricted: bool) -> Caller {
+        Caller { is_restricted, ..self }
     }
 
     /// Whether the call or stream must fail when there is no leader.
@@ -229,6 +235,9 @@ impl Auth {
         let version = self.version();
         let view = self.view().await?;
         if !view.state.enabled {
+            if caller.is_restricted {
+                Box::pin(reserved::check(&self.store, &request.need()?)).await?;
+            }
             return Ok(None);
         }
         let permit = Permit::new(caller, request.need()?, version);
@@ -242,6 +251,8 @@ impl Auth {
         let view = self.view().await?;
         if view.state.enabled {
             self.authorize(&permit, &view).await?;
+        } else if caller.is_restricted {
+            Box::pin(reserved::check(&self.store, &permit.need)).await?;
         }
         Ok(permit)
     }
@@ -255,6 +266,8 @@ impl Auth {
         let view = self.view().await?;
         if view.state.enabled {
             self.authorize(permit, &view).await?;
+        } else if permit.caller.is_restricted {
+            Box::pin(reserved::check(&self.store, &permit.need)).await?;
         }
         permit.version.set(version);
         Ok(())

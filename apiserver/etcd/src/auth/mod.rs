@@ -9,6 +9,7 @@ mod need;
 mod password;
 mod permission;
 mod requests;
+mod reserved;
 pub(super) mod service;
 mod state;
 #[cfg(test)]

@@ -1,0 +1,53 @@
+//! Flags for who may use the etcd API's listeners.
+
+use clap::parser::ValueSource;
+use clap::{ArgAction, ArgMatches, Args, Command, FromArgMatches};
+
+/// etcd's flags for HTTP clients.
+#[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct ClientAccessFlags {
+    /// Comma-separated Host headers accepted without TLS; '*' for all [default: on loopback,
+    /// localhost, IP addresses and this member's own names]
+    #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
+    pub host_whitelist: Option<Vec<String>>,
+    /// Comma-separated origins of web pages that may use the etcd API; '*' for all [default: none]
+    #[arg(long, value_name = "ORIGINS", value_delimiter = ',')]
+    pub cors: Vec<String>,
+    /// Serve the JSON gateway at /v3/
+    #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
+          num_args = 0..=1, default_missing_value = "true", require_equals = true,
+          value_parser = clap::builder::BoolishValueParser::new())]
+    pub enable_grpc_gateway: bool,
+    #[command(flatten)]
+    pub(crate) default_listener: DefaultListener,
+}
+
+/// Whether `--listen-client-urls` was left out. Not a flag itself.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct DefaultListener(pub(crate) bool);
+
+impl FromArgMatches for DefaultListener {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<DefaultListener, clap::Error> {
+        let source = matches.value_source("listen_client_urls");
+        Ok(DefaultListener(!matches!(
+            source,
+            Some(ValueSource::CommandLine | ValueSource::EnvVariable)
+        )))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = DefaultListener::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+impl Args for DefaultListener {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
+}
