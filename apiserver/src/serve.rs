@@ -479,7 +479,7 @@ async fn open(core: Core, config: CoreConfig) {
             Server::new(core.shutdown.clone(), config.kubernetes_bounds),
             listener,
             port.gate,
-            Some(Acceptor::new(port.tls)),
+            Some(port.tls),
             move |request, connection| kube.clone().handle(request, connection),
         )));
     }

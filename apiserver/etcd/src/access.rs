@@ -80,7 +80,8 @@ impl AccessPolicy {
             return refuse(StatusCode::MISDIRECTED_REQUEST, text);
         }
         let origin_text = text(header::ORIGIN);
-        let is_listed = |entry: &String| entry.trim_end_matches('/').eq_ignore_ascii_case(origin_text);
+        let is_listed =
+            |entry: &String| entry.trim_end_matches('/').eq_ignore_ascii_case(origin_text);
         let allowed = match self.cors.iter().any(|entry| entry == "*") {
             true => Some(HeaderValue::from_static("*")),
             false => origin.filter(|_| self.cors.iter().any(is_listed)).cloned(),
@@ -89,8 +90,13 @@ impl AccessPolicy {
         // rebinding, which is why the name must be known.
         let own = origin_text.split_once("://").is_some_and(|(_, rest)| rest == authority);
         if origin.is_some() && allowed.is_none() && !(own && is_known) {
-            tracing::warn!(origin = origin_text, "refused a request from an origin that is not in --cors");
-            let text = format!("cross-site request refused: the origin {origin_text:?} is not in --cors\n");
+            tracing::warn!(
+                origin = origin_text,
+                "refused a request from an origin that is not in --cors"
+            );
+            let text = format!(
+                "cross-site request refused: the origin {origin_text:?} is not in --cors\n"
+            );
             return refuse(StatusCode::FORBIDDEN, text);
         }
         if request.method() == Method::OPTIONS {
@@ -181,7 +187,10 @@ mod tests {
             of(Exposure::Default("127.0.0.1:2379".parse().unwrap())),
             of(Exposure::Loopback),
             of(Exposure::Network),
-            AccessPolicy { host_whitelist: Some(vec!["a.test".to_owned()]), ..of(Exposure::Network) },
+            AccessPolicy {
+                host_whitelist: Some(vec!["a.test".to_owned()]),
+                ..of(Exposure::Network)
+            },
         ];
         let (local, foreign) = (("host", "127.0.0.1:2379"), ("host", "a.test:2379"));
         let (browser, grpc) = (("user-agent", "Mozilla/5.0"), ("content-type", "application/grpc"));
@@ -200,7 +209,11 @@ mod tests {
             (&[local, ("origin", "http://127.0.0.1:2379")], [200, 200, 200, 421]),
             (&[local, ("origin", "https://console.test")], [200, 200, 200, 421]),
         ] {
-            assert_eq!(policies.each_ref().map(|one| status(one, headers)), expected, "{headers:?}");
+            assert_eq!(
+                policies.each_ref().map(|one| status(one, headers)),
+                expected,
+                "{headers:?}"
+            );
         }
     }
 }

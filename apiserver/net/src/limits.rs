@@ -258,3 +258,8 @@ pub(crate) const LOG_ERROR_FLUSH: Duration = Duration::from_millis(50);
 
 /// How long the exit of the process waits for a log output.
 pub(crate) const LOG_EXIT_FLUSH: Duration = Duration::from_millis(500);
+
+/// Intermediate certificates considered, and signatures checked, for one chain. Real chains have
+/// one or two of each, and a client must not choose how much CPU its handshake takes.
+pub(crate) const CHAIN_INTERMEDIATES: usize = 8;
+pub(crate) const CHAIN_SIGNATURES: usize = 32;

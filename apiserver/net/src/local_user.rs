@@ -83,7 +83,8 @@ fn search_table(client: SocketAddr, server: SocketAddr) -> Option<(u32, u64)> {
     };
     let pair = format!(" {} {} ", text(client)?, text(server)?);
     let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
-    let fields: Vec<&str> = table.lines().find(|line| line.contains(&pair))?.split_whitespace().collect();
+    let fields: Vec<&str> =
+        table.lines().find(|line| line.contains(&pair))?.split_whitespace().collect();
     Some((fields.get(7)?.parse().ok()?, fields.get(9)?.parse().ok()?))
 }
 

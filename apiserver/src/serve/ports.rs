@@ -12,7 +12,7 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::pki::Pki;
-use mainstay_net::tls::{Files, NamedFiles, Reloading, Rules};
+use mainstay_net::tls::{Acceptor, DeferredConfig, Files, NamedFiles, Reloading, Rules};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 
 use super::ServeError;
@@ -23,7 +23,7 @@ use crate::cli::{NamedCertificate, ServeFlags, StoreFlags};
 pub(super) struct KubePort {
     pub(super) address: SocketAddr,
     pub(super) gate: Arc<ConnectionLimiter>,
-    pub(super) tls: Arc<Reloading>,
+    pub(super) tls: Acceptor,
     pub(super) options: KubeOptions,
 }
 
@@ -150,10 +150,11 @@ fn access_policy(flags: &StoreFlags, url: &ListenUrl) -> AccessPolicy {
     policy.own_names = advertised.map(|authority| host_of(authority).to_owned()).collect();
     policy.own_names.extend(super::host_name());
     // As in etcd, an empty list allows every host.
-    policy.host_whitelist = given.host_whitelist.clone().map(|hosts| match hosts.concat().is_empty() {
-        true => vec!["*".to_owned()],
-        false => hosts,
-    });
+    policy.host_whitelist =
+        given.host_whitelist.clone().map(|hosts| match hosts.concat().is_empty() {
+            true => vec!["*".to_owned()],
+            false => hosts,
+        });
     policy.cors.clone_from(&given.cors);
     policy.without_gateway = !given.enable_grpc_gateway;
     policy
@@ -186,7 +187,7 @@ fn etcd_tls(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Arc<Reloading>, Ser
 pub(super) fn kubernetes_tls(
     flags: &ServeFlags,
     pki: Option<&Pki>,
-) -> Result<Arc<Reloading>, ServeError> {
+) -> Result<Acceptor, ServeError> {
     let proxy = &flags.authentication.front_proxy.requestheader_client_ca_file;
     let authorities = client_authorities(flags, pki).into_iter().chain(proxy.clone()).collect();
     let files = Files {
@@ -198,7 +199,12 @@ pub(super) fn kubernetes_tls(
         without_http2: flags.kubernetes.disable_http2_serving,
         ..Rules::default()
     };
-    Ok(Reloading::new("Kubernetes API", files, rules)?)
+    Ok(Acceptor::deferring(Reloading::made_by(
+        DeferredConfig::make,
+        "Kubernetes API",
+        files,
+        rules,
+    )?))
 }
 
 fn named_files(one: &NamedCertificate) -> NamedFiles {

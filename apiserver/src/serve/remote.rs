@@ -18,7 +18,6 @@ use mainstay_net::client::TlsFiles;
 use mainstay_net::client::{Calls, Route, TlsOptions, TlsPaths};
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::log::LogLevel;
-use mainstay_net::tls::Acceptor;
 use mainstay_net::{Bounds, Server, held, listener, log, open_files, pki};
 use time::OffsetDateTime;
 
@@ -212,7 +211,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
         Server::new(shutdown.clone(), config.bounds),
         listener,
         config.port.gate,
-        Some(Acceptor::new(config.port.tls)),
+        Some(config.port.tls),
         move |request, connection| served.clone().handle(request, connection),
     );
     let ready = async {

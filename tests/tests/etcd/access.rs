@@ -14,7 +14,10 @@ fn web_pages_need_cors_and_a_known_host() {
     let foreign = get_as(&server.etcd, "/version", "Origin: https://other.test\r\n");
     assert!(foreign.status == 403 && foreign.body.contains("--cors"), "{foreign:?}");
     let listed = get_as(&server.etcd, "/version", "Origin: https://console.test\r\n");
-    assert!(listed.head.contains("access-control-allow-origin: https://console.test"), "{listed:?}");
+    assert!(
+        listed.head.contains("access-control-allow-origin: https://console.test"),
+        "{listed:?}"
+    );
     drop(server);
     let server = Mainstay::store(directory.path(), &["--host-whitelist=localhost"]);
     assert_eq!(post(&server.etcd, "/v3/kv/put", r#"{"key":"YQ=="}"#).status, 421);
@@ -33,7 +36,8 @@ struct Isolated(Child);
 
 impl Isolated {
     fn start(directory: &Directory) -> Option<Isolated> {
-        let probe = Command::new("unshare").args(["--net", "ip", "link", "set", "lo", "up"]).output();
+        let probe =
+            Command::new("unshare").args(["--net", "ip", "link", "set", "lo", "up"]).output();
         probe.ok().filter(|probe| probe.status.success())?;
         let child = Command::new("unshare")
             .args(["--net", "sh", "-c", r#"ip link set lo up && exec "$0" store --data-dir "$1""#])

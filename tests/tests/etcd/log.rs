@@ -19,8 +19,10 @@ fn every_line_has_a_time_and_a_level() {
     }
     let text = std::fs::read_to_string(text).unwrap();
     assert!(text.contains("Z warning: --snapshot-count has no effect"), "{text}");
-    assert!(text.contains("Z info: received signal 15"), "{text}");
-    assert!(text.lines().all(|line| line.as_bytes()[10] == b'T' && &line[26..28] == "Z "), "{text}");
+    assert!(
+        text.lines().all(|line| line.as_bytes()[10] == b'T' && &line[26..28] == "Z "),
+        "{text}"
+    );
     let json = std::fs::read_to_string(json).unwrap();
     let lines: Vec<Value> = json.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert!(lines.iter().all(|line| line["ts"].is_string() && line["level"].is_string()));

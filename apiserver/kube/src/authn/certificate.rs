@@ -1,5 +1,5 @@
 //! Authenticates client certificates: the common name is the user, and the organizations are its
-//! groups. The TLS handshake verifies against all CAs together; this module determines whether the
+//! groups. The listener verifies against all CAs together; this module determines whether the
 //! client CA or the front proxy CA signed it.
 
 use std::collections::BTreeMap;
@@ -10,10 +10,8 @@ use http::HeaderMap;
 use mainstay_gate::names::CREDENTIAL_ID;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
-use mainstay_net::tls::{Material, Rules, TlsError, authorities, common_name};
+use mainstay_net::tls::{ClientVerifier, Material, Rules, TlsError, common_name};
 use rustls::pki_types::{CertificateDer, UnixTime};
-use rustls::server::WebPkiClientVerifier;
-use rustls::server::danger::ClientCertVerifier;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::User;
@@ -21,7 +19,7 @@ use super::settings::FrontProxy;
 
 /// A set of certificate authorities.
 #[derive(Debug)]
-pub struct Authorities(Option<Arc<dyn ClientCertVerifier>>);
+pub struct Authorities(Option<ClientVerifier>);
 
 impl Authorities {
     /// Uses only the client CAs of `material`.
@@ -29,16 +27,12 @@ impl Authorities {
         if material.client_authorities.is_empty() {
             return Ok(Arc::new(Authorities(None)));
         }
-        let provider = Arc::new(rules.policy.provider());
-        let roots = Arc::new(authorities(material)?);
-        let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider).build()?;
-        Ok(Arc::new(Authorities(Some(verifier))))
+        Ok(Arc::new(Authorities(Some(ClientVerifier::new(material, rules)?))))
     }
 
     fn verify(&self, chain: &[CertificateDer<'static>], now_unix_seconds: u64) -> bool {
-        let Some((own, others)) = chain.split_first() else { return false };
         let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now_unix_seconds));
-        self.0.as_ref().is_some_and(|all| all.verify_client_cert(own, others, now).is_ok())
+        self.0.as_ref().is_some_and(|all| all.accepts(chain, now))
     }
 }
 

@@ -25,6 +25,7 @@ use mainstay_machinery::clock::Now;
 use mainstay_machinery::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
+use mainstay_net::tls::has_rejected_certificate;
 
 pub use self::certificate::Authorities;
 pub use self::impersonated::impersonated;
@@ -71,16 +72,20 @@ impl Authentication {
     ) -> Result<Rc<User>, ApiError> {
         let now = Now::new(timer::wall_clock());
         let proxy = self.settings.front_proxy.as_ref();
-        if let Some(user) = certificate::user(connection, headers, proxy, now.unix_seconds())? {
-            return Ok(user);
-        }
+        // A client with an unusable certificate may present a token, but is never anonymous.
+        let is_unusable = match certificate::user(connection, headers, proxy, now.unix_seconds()) {
+            Ok(Some(user)) => return Ok(user),
+            Ok(None) => false,
+            Err(_) => true,
+        };
         if let Some(token) = bearer::token(headers).map_err(|()| ApiError::unauthorized())? {
             let audiences = self.settings.issuer.audiences();
             // Boxed, so that requests without a token keep a small future.
             let known = Box::pin(self.user_of_token(registry, &token, audiences, now)).await;
             return known.map(|known| Rc::new(known.user)).map_err(|_| ApiError::unauthorized());
         }
-        match self.settings.anonymous.allows(path) {
+        let is_unusable = is_unusable || has_rejected_certificate(connection);
+        match !is_unusable && self.settings.anonymous.allows(path) {
             true => Ok(Rc::new(User::anonymous())),
             false => Err(ApiError::unauthorized()),
         }

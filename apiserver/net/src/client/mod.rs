@@ -16,7 +16,6 @@ mod response_body;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls;
-mod verify;
 
 use std::fmt;
 use std::future::poll_fn;

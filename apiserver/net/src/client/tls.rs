@@ -6,12 +6,15 @@ use std::sync::{Arc, OnceLock};
 use rustls::client::WebPkiServerVerifier;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::sign::SingleCertAndKey;
 use rustls::{ClientConfig, RootCertStore};
 
 use super::Failure;
-use super::verify::Verifier;
 use crate::limits;
-use crate::tls::{AnyCertificate, TlsPolicy, certificates};
+use crate::tls::{
+    AllowedNames, AnyCertificate, ServerVerifier, TlsPolicy, TrustStore, certificates,
+    certified_key,
+};
 
 /// The TLS settings of a client. Requests with equal options share connections.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
@@ -54,21 +57,20 @@ fn configuration(options: &TlsOptions) -> Result<ClientConfig, String> {
         .map_err(|error| format!("tls: {error}"))?
         .dangerous();
     let builder = if options.unverified {
-        builder.with_custom_certificate_verifier(Arc::new(AnyCertificate(provider)))
+        builder.with_custom_certificate_verifier(Arc::new(AnyCertificate(provider.clone())))
     } else {
-        let (roots, given) = match &options.authorities {
-            None => (system_roots()?, Vec::new()),
-            Some(pem) => {
-                let given =
-                    certificates("the CA bundle", pem).map_err(|error| error.to_string())?;
-                let mut roots = RootCertStore::empty();
-                roots.add_parsable_certificates(given.iter().cloned());
-                (Arc::new(roots), given)
-            }
+        let given = match &options.authorities {
+            None => system_roots()?,
+            Some(pem) => certificates("the CA bundle", pem).map_err(|error| error.to_string())?,
         };
-        let inner = WebPkiServerVerifier::builder_with_provider(roots, provider).build();
-        let inner = inner.map_err(|error| format!("tls: the CA bundle can't be used: {error}"))?;
-        builder.with_custom_certificate_verifier(Arc::new(Verifier { inner, given }))
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(given.iter().cloned());
+        let webpki = WebPkiServerVerifier::builder_with_provider(roots.into(), provider.clone());
+        let webpki =
+            webpki.build().map_err(|error| format!("tls: the CA bundle can't be used: {error}"))?;
+        let trust = TrustStore::new(given, &[], provider.signature_verification_algorithms)?;
+        let verifier = ServerVerifier { webpki, trust, allowed: AllowedNames::default() };
+        builder.with_custom_certificate_verifier(Arc::new(verifier))
     };
     let mut config = if options.certificate.is_empty() {
         builder.with_no_client_auth()
@@ -77,8 +79,9 @@ fn configuration(options: &TlsOptions) -> Result<ClientConfig, String> {
             .map_err(|error| error.to_string())?;
         let key = PrivateKeyDer::from_pem_slice(&options.key)
             .map_err(|error| format!("tls: no private key of the client certificate: {error}"))?;
-        let built = builder.with_client_auth_cert(chain, key);
-        built.map_err(|error| format!("tls: the client certificate can't be used: {error}"))?
+        let own = certified_key(chain, key, &provider)
+            .map_err(|error| format!("tls: the client certificate can't be used: {error}"))?;
+        builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own)))
     };
     let protocol = if options.http2 { &b"h2"[..] } else { b"http/1.1" };
     config.alpn_protocols = vec![protocol.to_vec()];
@@ -101,18 +104,17 @@ pub(crate) fn system_bundle() -> Option<std::path::PathBuf> {
 }
 
 /// Read once: the bundle is at most a megabyte and changes only with system packages.
-fn system_roots() -> Result<Arc<RootCertStore>, String> {
-    static ROOTS: OnceLock<Arc<RootCertStore>> = OnceLock::new();
+fn system_roots() -> Result<Vec<CertificateDer<'static>>, String> {
+    // Leaked, so that configurations share the certificates instead of copying them.
+    static ROOTS: OnceLock<Vec<&'static [u8]>> = OnceLock::new();
     let roots = ROOTS.get_or_init(|| {
         let pem = system_bundle().and_then(|path| std::fs::read(path).ok()).unwrap_or_default();
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
-        Arc::new(roots)
+        CertificateDer::pem_slice_iter(&pem).flatten().map(|root| &*root.to_vec().leak()).collect()
     });
     match roots.is_empty() {
         true => Err("tls: failed to verify certificate: x509: certificate signed by unknown \
                      authority (no CA bundle is given, and the system has none)"
             .to_owned()),
-        false => Ok(roots.clone()),
+        false => Ok(roots.iter().map(|root| CertificateDer::from(*root)).collect()),
     }
 }

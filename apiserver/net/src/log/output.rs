@@ -158,7 +158,8 @@ mod tests {
     #[test]
     fn a_blocked_destination_drops_lines_and_reports_the_gap() {
         let (sender, receiver) = mpsc::sync_channel::<String>(0);
-        let sink: Sink = Box::new(move |_, line| sender.send(line.into()).map_err(io::Error::other));
+        let sink: Sink =
+            Box::new(move |_, line| sender.send(line.into()).map_err(io::Error::other));
         let output = Output::start(sink).unwrap();
         let report = |count| format!("{count} dropped");
         let line: Arc<str> = "x".repeat(LOG_QUEUE_BYTES / 4).into();

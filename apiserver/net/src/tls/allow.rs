@@ -1,14 +1,9 @@
 //! Restricts verified certificates to an allowlist of names.
 
-use std::sync::Arc;
-
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::verify_server_name;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
-use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
-use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
+use rustls::pki_types::CertificateDer;
 use x509_parser::prelude::{FromDer, X509Certificate};
+
+use super::host_name;
 
 /// The subject's common name. As in Go, the last one counts if there are several, so that the
 /// allowlist and the user name agree.
@@ -32,7 +27,7 @@ impl AllowedNames {
         self.common_names.is_empty() && self.host_names.is_empty()
     }
 
-    fn allow(&self, certificate: &CertificateDer<'_>) -> bool {
+    pub(super) fn allow(&self, certificate: &CertificateDer<'_>) -> bool {
         self.allow_common_name(certificate) || self.allow_host_name(certificate)
     }
 
@@ -42,120 +37,8 @@ impl AllowedNames {
     }
 
     fn allow_host_name(&self, certificate: &CertificateDer<'_>) -> bool {
-        let Ok(certificate) = ParsedCertificate::try_from(certificate) else { return false };
-        self.host_names.iter().any(|allowed| {
-            ServerName::try_from(allowed.as_str())
-                .is_ok_and(|name| verify_server_name(&certificate, &name).is_ok())
-        })
-    }
-}
-
-/// Runs another verifier, then checks the name.
-#[derive(Debug)]
-pub(super) struct NameVerifier {
-    pub(super) inner: Arc<dyn ClientCertVerifier>,
-    pub(super) allowed: AllowedNames,
-}
-
-impl ClientCertVerifier for NameVerifier {
-    fn offer_client_auth(&self) -> bool {
-        self.inner.offer_client_auth()
-    }
-
-    fn client_auth_mandatory(&self) -> bool {
-        self.inner.client_auth_mandatory()
-    }
-
-    fn root_hint_subjects(&self) -> &[DistinguishedName] {
-        self.inner.root_hint_subjects()
-    }
-
-    fn verify_client_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        now: UnixTime,
-    ) -> Result<ClientCertVerified, Error> {
-        let verified = self.inner.verify_client_cert(certificate, intermediates, now)?;
-        if self.allowed.allow(certificate) {
-            return Ok(verified);
-        }
-        // Sends the client an "access denied" alert.
-        Err(Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure))
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.inner.verify_tls12_signature(message, certificate, signature)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.inner.verify_tls13_signature(message, certificate, signature)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.inner.supported_verify_schemes()
-    }
-}
-
-/// The same check for server certificates.
-#[derive(Debug)]
-pub(super) struct ServerNameVerifier {
-    pub(super) inner: Arc<dyn ServerCertVerifier>,
-    pub(super) allowed: AllowedNames,
-}
-
-impl ServerCertVerifier for ServerNameVerifier {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        server_name: &ServerName<'_>,
-        ocsp_response: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        let verified = self.inner.verify_server_cert(
-            certificate,
-            intermediates,
-            server_name,
-            ocsp_response,
-            now,
-        )?;
-        if self.allowed.allow(certificate) {
-            return Ok(verified);
-        }
-        Err(Error::InvalidCertificate(CertificateError::ApplicationVerificationFailure))
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.inner.verify_tls12_signature(message, certificate, signature)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.inner.verify_tls13_signature(message, certificate, signature)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.inner.supported_verify_schemes()
+        let Ok((_, certificate)) = X509Certificate::from_der(certificate) else { return false };
+        self.host_names.iter().any(|allowed| host_name::verify(&certificate, allowed).is_ok())
     }
 }
 

@@ -5,16 +5,20 @@ use std::sync::Arc;
 use mainstay_engine::runtime::timer;
 use rustls::RootCertStore;
 use rustls::client::WebPkiServerVerifier;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
-use rustls::server::danger::ClientCertVerifier;
-use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
-use rustls::sign::CertifiedKey;
+use rustls::server::NoServerSessionStorage;
+use rustls::sign::SingleCertAndKey;
 
 use super::TlsError;
-use super::allow::{AllowedNames, NameVerifier, ServerNameVerifier};
+use super::allow::AllowedNames;
+use super::chain::TrustStore;
+use super::client_verifier::{ClientAuth, ClientVerifier, HandshakeVerifier};
 use super::named::{ByName, Named};
 use super::policy::TlsPolicy;
+use super::server_verifier::ServerVerifier;
+use super::signature::certified_key;
 use super::tickets::Tickets;
 
 /// The certificates and keys of a TLS listener, in PEM.
@@ -47,15 +51,54 @@ pub fn server_config(
     material: &Material,
     rules: &Rules,
 ) -> Result<Arc<rustls::ServerConfig>, TlsError> {
+    let mode = if rules.client_required { ClientAuth::Required } else { ClientAuth::Optional };
+    config_with_verifier(material, rules, verifier(material, rules, mode)?)
+}
+
+fn verifier(
+    material: &Material,
+    rules: &Rules,
+    mode: ClientAuth,
+) -> Result<Option<HandshakeVerifier>, TlsError> {
+    if material.client_authorities.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(HandshakeVerifier { verifier: Arc::new(ClientVerifier::new(material, rules)?), mode }))
+}
+
+/// A server configuration that verifies client certificates after the handshake, so that a client
+/// with an unusable one can still present a token.
+#[derive(Debug)]
+pub struct DeferredConfig {
+    pub(super) config: Arc<rustls::ServerConfig>,
+    /// `None` without a CA; no certificate is requested then.
+    pub(super) verifier: Option<Arc<ClientVerifier>>,
+}
+
+impl DeferredConfig {
+    /// Client certificates are optional, whatever `rules` says.
+    pub fn make(material: &Material, rules: &Rules) -> Result<Arc<DeferredConfig>, TlsError> {
+        let handshake = verifier(material, rules, ClientAuth::Deferred)?;
+        let verifier = handshake.as_ref().map(|handshake| handshake.verifier.clone());
+        let config = config_with_verifier(material, rules, handshake)?;
+        Ok(Arc::new(DeferredConfig { config, verifier }))
+    }
+}
+
+fn config_with_verifier(
+    material: &Material,
+    rules: &Rules,
+    verifier: Option<HandshakeVerifier>,
+) -> Result<Arc<rustls::ServerConfig>, TlsError> {
     let provider = Arc::new(rules.policy.provider());
     let builder = rustls::ServerConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&rules.policy.versions()?)?;
-    let builder = match verifier(material, rules, provider.clone())? {
+    let builder = match verifier {
         None => builder.with_no_client_auth(),
-        Some(verifier) => builder.with_client_cert_verifier(verifier),
+        Some(verifier) => builder.with_client_cert_verifier(Arc::new(verifier)),
     };
     let chain = certificates("the server certificate", &material.certificate)?;
-    let usual = CertifiedKey::from_der(chain, key("the server key", material)?, &provider)?;
+    let usual = certified_key(chain, key("the server key", material)?, &provider)?;
     let all = ByName::new(usual, &material.named, &provider)?;
     let mut config = builder.with_cert_resolver(Arc::new(all));
     config.ticketer = Arc::new(Tickets::new(timer::monotonic_ms));
@@ -76,21 +119,16 @@ pub fn client_config(
     let builder = rustls::ClientConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&rules.policy.versions()?)?;
     let roots = Arc::new(authorities(material)?);
-    let mut verifier = WebPkiServerVerifier::builder_with_provider(roots, provider);
-    if let Some(lists) = &material.revoked {
-        verifier = verifier.with_crls(revocation_lists(lists)?).allow_unknown_revocation_status();
-    }
-    let inner = verifier.build()?;
-    let builder = match rules.allowed.is_empty() {
-        true => builder.with_webpki_verifier(inner),
-        false => {
-            let verifier = ServerNameVerifier { inner, allowed: rules.allowed.clone() };
-            builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier))
-        }
-    };
+    let webpki = WebPkiServerVerifier::builder_with_provider(roots, provider.clone())
+        .with_crls(revocation_lists(material)?)
+        .allow_unknown_revocation_status()
+        .build()?;
+    let trust = trust_store(material, &provider)?;
+    let verifier = ServerVerifier { webpki, trust, allowed: rules.allowed.clone() };
+    let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
     let chain = certificates("the client certificate", &material.certificate)?;
-    let key = key("the client key", material)?;
-    Ok(Arc::new(builder.with_client_auth_cert(chain, key)?))
+    let own = certified_key(chain, key("the client key", material)?, &provider)?;
+    Ok(Arc::new(builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own)))))
 }
 
 fn key(what: &'static str, material: &Material) -> Result<PrivateKeyDer<'static>, TlsError> {
@@ -109,29 +147,17 @@ pub fn authorities(material: &Material) -> Result<RootCertStore, TlsError> {
     Ok(roots)
 }
 
-fn verifier(
+/// The CAs and revocation lists of `material`.
+pub(super) fn trust_store(
     material: &Material,
-    rules: &Rules,
-    provider: Arc<rustls::crypto::CryptoProvider>,
-) -> Result<Option<Arc<dyn ClientCertVerifier>>, TlsError> {
-    if material.client_authorities.is_empty() {
-        return Ok(None);
+    provider: &CryptoProvider,
+) -> Result<TrustStore, TlsError> {
+    let mut roots = Vec::new();
+    for pem in &material.client_authorities {
+        roots.extend(certificates("the client CA", pem)?);
     }
-    let roots = Arc::new(authorities(material)?);
-    let mut builder = WebPkiClientVerifier::builder_with_provider(roots, provider);
-    if let Some(lists) = &material.revoked {
-        // As in etcd, accept a certificate that no list covers, and an outdated list: refusing
-        // every client would be worse.
-        builder = builder.with_crls(revocation_lists(lists)?).allow_unknown_revocation_status();
-    }
-    if !rules.client_required {
-        builder = builder.allow_unauthenticated();
-    }
-    let inner = builder.build()?;
-    if rules.allowed.is_empty() {
-        return Ok(Some(inner));
-    }
-    Ok(Some(Arc::new(NameVerifier { inner, allowed: rules.allowed.clone() })))
+    let algorithms = provider.signature_verification_algorithms;
+    TrustStore::new(roots, &revocation_lists(material)?, algorithms).map_err(TlsError::Revoked)
 }
 
 /// Parses the certificates of a PEM file; fails if there is none.
@@ -145,10 +171,13 @@ pub fn certificates(
     if found.is_empty() { Err(refuse("no CERTIFICATE section".to_owned())) } else { Ok(found) }
 }
 
-fn revocation_lists(bytes: &[u8]) -> Result<Vec<CertificateRevocationListDer<'static>>, TlsError> {
+pub(super) fn revocation_lists(
+    material: &Material,
+) -> Result<Vec<CertificateRevocationListDer<'static>>, TlsError> {
+    let Some(bytes) = &material.revoked else { return Ok(Vec::new()) };
     // DER begins with a SEQUENCE.
     if bytes.first() == Some(&0x30) {
-        return Ok(vec![CertificateRevocationListDer::from(bytes.to_vec())]);
+        return Ok(vec![CertificateRevocationListDer::from(bytes.clone())]);
     }
     let found: Result<Vec<_>, _> = CertificateRevocationListDer::pem_slice_iter(bytes).collect();
     match found {

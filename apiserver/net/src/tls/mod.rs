@@ -2,14 +2,20 @@
 //!
 //! `config` builds configurations from PEM, `policy` selects versions and cipher suites, `allow`
 //! restricts client names, `named` selects certificates by SNI, `tickets` resumes sessions, and
-//! `reload` follows file changes.
+//! `reload` follows file changes. `client_verifier` and `server_verifier` ask webpki first, and
+//! `chain` about the certificates that only Go accepts.
 
 mod allow;
 mod any;
+mod chain;
+mod client_verifier;
 mod config;
+mod host_name;
 mod named;
 mod policy;
 mod reload;
+mod server_verifier;
+mod signature;
 mod tickets;
 
 use std::io;
@@ -18,7 +24,11 @@ use std::sync::Arc;
 
 pub use allow::{AllowedNames, common_name};
 pub use any::AnyCertificate;
-pub use config::{Material, Rules, authorities, certificates, client_config, server_config};
+pub(crate) use chain::TrustStore;
+pub use client_verifier::ClientVerifier;
+pub use config::{
+    DeferredConfig, Material, Rules, authorities, certificates, client_config, server_config,
+};
 use futures_rustls::TlsAcceptor;
 use futures_rustls::server::TlsStream;
 use futures_util::io::{AsyncRead, AsyncWrite};
@@ -27,6 +37,9 @@ pub use named::Named;
 pub use policy::{CipherName, TlsPolicy, Version};
 pub use reload::{Files, Make, NamedFiles, Reloading};
 use rustls::ServerConfig;
+use rustls::pki_types::UnixTime;
+pub(crate) use server_verifier::ServerVerifier;
+pub(crate) use signature::certified_key;
 
 use super::http::{ConnectionInfo, Protocol};
 use super::limits;
@@ -68,11 +81,31 @@ where
 
 /// Accepts TLS connections on this core.
 #[derive(Debug, Clone)]
-pub struct Acceptor(Arc<Reloading>);
+pub struct Acceptor(Source);
+
+#[derive(Debug, Clone)]
+enum Source {
+    Strict(Arc<Reloading>),
+    Deferred(Arc<Reloading<DeferredConfig>>),
+}
+
+/// Whether a connection's client sent a certificate that is not valid.
+struct Rejected(bool);
+
+/// Whether an [`Acceptor::deferring`] found the client's certificate invalid. The connection then
+/// has no `peer_certificates`.
+pub fn has_rejected_certificate(connection: &ConnectionInfo) -> bool {
+    connection.remembered(|| Rejected(false)).0
+}
 
 impl Acceptor {
     pub fn new(source: Arc<Reloading>) -> Acceptor {
-        Acceptor(source)
+        Acceptor(Source::Strict(source))
+    }
+
+    /// Also accepts a client with an invalid certificate; see [`has_rejected_certificate`].
+    pub fn deferring(source: Arc<Reloading<DeferredConfig>>) -> Acceptor {
+        Acceptor(Source::Deferred(source))
     }
 
     /// Performs the handshake with a timeout and records its results in `info`. The stream is
@@ -85,10 +118,20 @@ impl Acceptor {
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let handshake = handshake(self.0.current(), stream);
-        let stream = timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake)
-            .await
-            .ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "TLS handshake timed out"))??;
+        let handshake = async {
+            Ok::<_, io::Error>(match &self.0 {
+                Source::Strict(source) => (handshake(source.current(), stream).await?, None),
+                Source::Deferred(source) => {
+                    let current = source.current();
+                    let acceptor = TlsAcceptor::from(current.config.clone());
+                    (acceptor.accept(stream).await?, current.verifier.clone())
+                }
+            })
+        };
+        let (stream, deferred) =
+            timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake).await.ok_or_else(|| {
+                io::Error::new(io::ErrorKind::TimedOut, "TLS handshake timed out")
+            })??;
         let (_, session) = stream.get_ref();
         info.tls = true;
         info.protocol = match session.alpn_protocol() {
@@ -97,7 +140,14 @@ impl Acceptor {
             _ => None,
         };
         let chain = session.peer_certificates().unwrap_or_default();
-        info.peer_certificates = chain.iter().map(|link| link.clone().into_owned()).collect();
+        let now = timer::wall_clock().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+        if let (Some(deferred), [leaf, others @ ..]) = (deferred, chain)
+            && deferred.verify(leaf, others, UnixTime::since_unix_epoch(now)).is_err()
+        {
+            info.remembered(|| Rejected(true));
+        } else {
+            info.peer_certificates = chain.iter().map(|link| link.clone().into_owned()).collect();
+        }
         Ok(Box::new(stream))
     }
 }

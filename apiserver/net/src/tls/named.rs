@@ -12,6 +12,7 @@ use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::TlsError;
 use super::config::certificates;
+use super::signature::certified_key;
 
 /// A certificate and key in PEM, and the names to serve it for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -45,7 +46,7 @@ impl ByName {
                 true => names_in(&chain[0]),
                 false => one.names.clone(),
             };
-            Ok((names, Arc::new(CertifiedKey::from_der(chain, key, provider)?)))
+            Ok((names, Arc::new(certified_key(chain, key, provider)?)))
         };
         let named = named.iter().map(read).collect::<Result<_, TlsError>>()?;
         Ok(ByName { default_key: Arc::new(default_key), named })

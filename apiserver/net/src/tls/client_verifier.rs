@@ -1,0 +1,166 @@
+//! Verification of client certificates.
+
+use std::sync::Arc;
+
+use rustls::client::danger::HandshakeSignatureValid;
+use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::server::WebPkiClientVerifier;
+use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
+use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
+use x509_parser::prelude::{FromDer, X509Certificate};
+
+use super::chain::{ChainError, TrustStore, Usage};
+use super::config::{Material, Rules, authorities, revocation_lists, trust_store};
+use super::{AllowedNames, TlsError, signature};
+
+/// Checks client certificates against CAs, revocation lists and an allowlist of names.
+#[derive(Debug)]
+pub struct ClientVerifier {
+    webpki: Arc<dyn ClientCertVerifier>,
+    trust: TrustStore,
+    allowed: AllowedNames,
+}
+
+/// Why a certificate is refused: the error that selects the TLS alert, and the cause for the log.
+struct Refusal(Error, String);
+
+impl ClientVerifier {
+    /// Uses the client CAs and revocation lists of `material`.
+    ///
+    /// # Errors
+    /// There is no CA, or a CA or list is unusable.
+    pub fn new(material: &Material, rules: &Rules) -> Result<ClientVerifier, TlsError> {
+        let provider = Arc::new(rules.policy.provider());
+        let roots = Arc::new(authorities(material)?);
+        // As in etcd, accept a certificate that no list covers, and an outdated list: refusing every
+        // client would be worse.
+        let webpki = WebPkiClientVerifier::builder_with_provider(roots, provider.clone())
+            .with_crls(revocation_lists(material)?)
+            .allow_unknown_revocation_status()
+            .build()?;
+        let trust = trust_store(material, &provider)?;
+        Ok(ClientVerifier { webpki, trust, allowed: rules.allowed.clone() })
+    }
+
+    /// Whether `chain`, leaf first, is valid at `now`.
+    pub fn accepts(&self, chain: &[CertificateDer<'_>], now: UnixTime) -> bool {
+        chain.split_first().is_some_and(|(leaf, others)| self.check(leaf, others, now).is_ok())
+    }
+
+    fn check(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), Refusal> {
+        match self.webpki.verify_client_cert(leaf, intermediates, now) {
+            Ok(_) => {}
+            Err(error @ Error::InvalidCertificate(CertificateError::Revoked)) => {
+                return Err(Refusal(error, ChainError::Revoked.to_string()));
+            }
+            Err(error) => {
+                let verified = self.trust.verify(leaf, intermediates, Usage::Client, now);
+                verified.map_err(|cause| Refusal(error, cause.to_string()))?;
+            }
+        }
+        if self.allowed.is_empty() || self.allowed.allow(leaf) {
+            return Ok(());
+        }
+        // Sends the client an "access denied" alert.
+        let error = CertificateError::ApplicationVerificationFailure.into();
+        Err(Refusal(error, "its name is not among the allowed ones".to_owned()))
+    }
+
+    /// Like [`accepts`](ClientVerifier::accepts), and logs a refusal.
+    pub(super) fn verify(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<(), Error> {
+        self.check(leaf, intermediates, now).map_err(|Refusal(error, reason)| {
+            log_refusal(leaf, &reason);
+            error
+        })
+    }
+}
+
+fn log_refusal(leaf: &CertificateDer<'_>, reason: &str) {
+    let names = X509Certificate::from_der(leaf).ok();
+    let names = names.map(|(_, leaf)| (leaf.subject().to_string(), leaf.issuer().to_string()));
+    let (subject, issuer) = names.unwrap_or_default();
+    tracing::warn!(subject, issuer, reason, "refused a client certificate");
+}
+
+/// What a handshake demands of a client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ClientAuth {
+    /// A valid certificate.
+    Required,
+    /// A valid certificate or none.
+    Optional,
+    /// Only the key of whatever certificate it sends. The chain is verified after the handshake.
+    Deferred,
+}
+
+/// Applies a [`ClientVerifier`] to handshakes.
+#[derive(Debug)]
+pub(super) struct HandshakeVerifier {
+    pub(super) verifier: Arc<ClientVerifier>,
+    pub(super) mode: ClientAuth,
+}
+
+/// A weak key fails its signature check, which alone would not tell the operator why.
+fn log_bad_signature(leaf: &CertificateDer<'_>, error: &Error) {
+    let parsed = X509Certificate::from_der(leaf).ok();
+    match parsed.and_then(|(_, leaf)| signature::weak_key_bits(&leaf)) {
+        Some(bits) => log_refusal(leaf, &ChainError::WeakKey(bits).to_string()),
+        None => log_refusal(leaf, &error.to_string()),
+    }
+}
+
+impl ClientCertVerifier for HandshakeVerifier {
+    fn client_auth_mandatory(&self) -> bool {
+        self.mode == ClientAuth::Required
+    }
+
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        self.verifier.webpki.root_hint_subjects()
+    }
+
+    fn verify_client_cert(
+        &self,
+        leaf: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, Error> {
+        if self.mode != ClientAuth::Deferred {
+            self.verifier.verify(leaf, intermediates, now)?;
+        }
+        Ok(ClientCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        signature::verify_tls12(message, leaf, signed, &self.verifier.trust.algorithms)
+            .inspect_err(|error| log_bad_signature(leaf, error))
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        leaf: &CertificateDer<'_>,
+        signed: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        signature::verify_tls13(message, leaf, signed, &self.verifier.trust.algorithms)
+            .inspect_err(|error| log_bad_signature(leaf, error))
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.verifier.trust.algorithms.supported_schemes()
+    }
+}
