@@ -158,6 +158,7 @@ impl Kube {
             by_node: store.is_some().then(|| ByNode::new(registry.clone(), shutdown.clone())),
             slices: Slices::of_a_core(),
         });
+        registry.extensions.routes_to_endpoints.set(options.aggregation.to_endpoints);
         let address = options.advertise_address.to_string();
         let documents = Rc::new(Discovery::new(schema.resources(), &address));
         let discovery =

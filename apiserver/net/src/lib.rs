@@ -20,6 +20,7 @@ pub mod log;
 pub mod open_files;
 mod pace;
 pub mod peers;
+mod percent;
 pub mod pki;
 pub mod raw;
 pub mod ready;

@@ -263,3 +263,6 @@ pub(crate) const LOG_EXIT_FLUSH: Duration = Duration::from_millis(500);
 /// one or two of each, and a client must not choose how much CPU its handshake takes.
 pub(crate) const CHAIN_INTERMEDIATES: usize = 8;
 pub(crate) const CHAIN_SIGNATURES: usize = 32;
+
+/// The head of a proxy's response to CONNECT: a few headers.
+pub(crate) const PROXY_HEAD_BYTES: usize = 16 << 10;

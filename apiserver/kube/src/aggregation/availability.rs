@@ -10,7 +10,8 @@ use mainstay_net::client::{Bounds, Failure, Route};
 
 use super::Remote;
 use super::objects::Condition;
-use super::resolve::{self, port_name};
+use super::resolve;
+use crate::callout::service::{self, port_name};
 use crate::server::Kube;
 
 /// A healthy server responds quickly.
@@ -50,7 +51,7 @@ pub(super) async fn check(kube: &Kube, remote: &Remote) -> Condition {
 async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
     let (namespace, name) = (&remote.namespace, &remote.service);
     let service_text = format!("service/{name} in \"{namespace}\"");
-    let service = match resolve::service(&kube.registry, namespace, name).await {
+    let service = match service::service(&kube.registry, namespace, name).await {
         Ok(Some(service)) => service,
         Ok(None) => {
             return Some(unavailable("ServiceNotFound", format!("{service_text} is not present")));
@@ -65,7 +66,7 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
             let message = format!("{service_text} is not listening on port {}", remote.port);
             return Some(unavailable("ServicePortError", message));
         };
-        let slices = match resolve::slices(&kube.registry, namespace, name).await {
+        let slices = match service::slices(&kube.registry, namespace, name).await {
             Ok(slices) => slices,
             Err(error) => {
                 let message = format!("{service_text} cannot be checked due to: {error}");
@@ -76,7 +77,7 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
             let message = format!("cannot find endpointslices for {service_text}");
             return Some(unavailable("EndpointsNotFound", message));
         }
-        if resolve::endpoints(&slices, port_name).is_empty() {
+        if service::endpoints(&slices, port_name).is_empty() {
             let message = format!(
                 "endpointslices for {service_text} have no addresses with port name \"{port_name}\""
             );
@@ -95,10 +96,8 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
 
 /// Requests the discovery document that every API server must serve.
 async fn probe(kube: &Kube, remote: &Remote) -> Result<(), String> {
-    let to_endpoints = kube.options.aggregation.to_endpoints;
     let (registry, port) = (&kube.registry, remote.port);
-    let address =
-        resolve::address(registry, &remote.namespace, &remote.service, port, to_endpoints).await?;
+    let address = resolve::address(registry, &remote.namespace, &remote.service, port).await?;
     let url = format!("https://{address}/apis/{}/{}", remote.group, remote.version);
     let request = request(&url)?;
     let route = Route { address: Some(address), tls: remote.tls.clone() };

@@ -38,10 +38,8 @@ async fn open_api(kube: &Kube, remote: &Remote, path: &str) -> Result<(String, V
 }
 
 async fn get(kube: &Kube, remote: &Remote, path: &str) -> Result<Value, String> {
-    let to_endpoints = kube.options.aggregation.to_endpoints;
     let (registry, port) = (&kube.registry, remote.port);
-    let address =
-        resolve::address(registry, &remote.namespace, &remote.service, port, to_endpoints).await?;
+    let address = resolve::address(registry, &remote.namespace, &remote.service, port).await?;
     let request = availability::request(&format!("https://{address}{path}"))?;
     let route = Route { address: Some(address), tls: remote.tls.clone() };
     let bounds = Bounds { timeout: TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 0 };

@@ -35,10 +35,8 @@ pub async fn serve(
     if !remote.is_available {
         return unavailable();
     }
-    let to_endpoints = kube.options.aggregation.to_endpoints;
     let (registry, port) = (&kube.registry, remote.port);
-    let address =
-        resolve::address(registry, &remote.namespace, &remote.service, port, to_endpoints).await;
+    let address = resolve::address(registry, &remote.namespace, &remote.service, port).await;
     let Ok(address) = address else { return unavailable() };
     let upstream = Upstream {
         scheme: "https",

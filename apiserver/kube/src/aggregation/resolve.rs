@@ -1,73 +1,11 @@
-//! Resolves a Service port to a socket address.
+//! Resolves an `APIService`'s Service to a socket address.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 
 use mainstay_engine::runtime::net::look_up;
-use mainstay_json::Value;
-use mainstay_machinery::object;
-use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
 
-use super::objects;
-use crate::registry::{Registry, Target};
-
-/// The Service, if it exists.
-pub(super) async fn service(
-    registry: &Registry,
-    namespace: &str,
-    name: &str,
-) -> Result<Option<Object>, ApiError> {
-    let target = Target {
-        entry: objects::entry(registry, "", "services")?,
-        namespace: namespace.into(),
-        name: name.into(),
-        subresource: "".into(),
-    };
-    Ok(registry.find(&target).await?.map(|(service, _)| service))
-}
-
-/// The Service's EndpointSlices.
-pub(super) async fn slices(
-    registry: &Registry,
-    namespace: &str,
-    name: &str,
-) -> Result<Vec<Object>, ApiError> {
-    let mut slices =
-        objects::all(registry, "discovery.k8s.io", "endpointslices", namespace).await?;
-    slices.retain(|slice| {
-        let labels = object::labels(slice);
-        labels.is_some_and(|labels| labels.get("kubernetes.io/service-name") == Some(&name.into()))
-    });
-    Ok(slices)
-}
-
-/// The name of a service's port.
-pub(super) fn port_name(service: &Object, port: u16) -> Option<&str> {
-    let mut ports = object::list_at(service, &["spec", "ports"]).iter();
-    let found = ports.find(|one| one["port"].as_u64() == Some(port.into()))?;
-    Some(found["name"].as_str().unwrap_or(""))
-}
-
-/// An endpoint without a ready condition counts as ready.
-fn is_ready(endpoint: &&Value) -> bool {
-    endpoint["conditions"]["ready"].as_bool().unwrap_or(true)
-}
-
-/// The ready addresses of a Service port.
-pub(super) fn endpoints(slices: &[Object], port_name: &str) -> Vec<SocketAddr> {
-    let mut found = Vec::new();
-    for slice in slices {
-        let is_it = |port: &&Value| port["name"].as_str().unwrap_or("") == port_name;
-        let port = object::list(slice, "ports").iter().find(is_it);
-        let port = port.and_then(|port| u16::try_from(port["port"].as_u64()?).ok());
-        let Some(port) = port else { continue };
-        let ready = object::list(slice, "endpoints").iter().filter(is_ready);
-        let addresses =
-            ready.filter_map(|one| one["addresses"][0].as_str()?.parse::<IpAddr>().ok());
-        found.extend(addresses.map(|address| SocketAddr::new(address, port)));
-    }
-    found
-}
+use crate::callout::{ServiceAddress, resolve};
+use crate::registry::Registry;
 
 /// The address to connect to for a Service port.
 ///
@@ -78,64 +16,13 @@ pub(super) async fn address(
     namespace: &str,
     name: &str,
     port: u16,
-    to_endpoints: bool,
 ) -> Result<SocketAddr, String> {
-    let text = |error: ApiError| error.to_string();
-    let service = service(registry, namespace, name).await.map_err(text)?;
-    let service = service.ok_or_else(|| format!("service \"{name}\" not found"))?;
-    let spec = |field: &str| object::text_at(&service, &["spec", field]);
-    if spec("type") == "ExternalName" && !to_endpoints {
-        let host = spec("externalName");
-        let found = look_up(host, port).await.ok().and_then(|found| found.first().copied());
-        return found.ok_or_else(|| format!("lookup {host}: no such host"));
-    }
-    if spec("type") == "ExternalName" {
-        return Err("unsupported service type \"ExternalName\"".to_owned());
-    }
-    let port_name = port_name(&service, port)
-        .ok_or_else(|| format!("no service port {port} found for service \"{name}\""))?;
-    if to_endpoints {
-        let all = endpoints(&slices(registry, namespace, name).await.map_err(text)?, port_name);
-        if all.is_empty() {
-            return Err(format!("no endpoints available for service \"{name}\""));
+    match resolve(registry, namespace, name, port).await? {
+        ServiceAddress::Address(address) => Ok(address),
+        ServiceAddress::Host(authority) => {
+            let host = authority.rsplit_once(':').map_or("", |(host, _)| host);
+            let found = look_up(host, port).await.ok().and_then(|found| found.first().copied());
+            found.ok_or_else(|| format!("lookup {host}: no such host"))
         }
-        let chosen = registry.random.below(all.len() as u64);
-        return Ok(all[chosen as usize]);
-    }
-    match spec("clusterIP").parse::<IpAddr>() {
-        Ok(address) => Ok(SocketAddr::new(address, port)),
-        Err(_) => Err("cannot route to service with ClusterIP \"None\"".to_owned()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use mainstay_json::json;
-    use mainstay_machinery::object::into_object;
-
-    use super::*;
-
-    #[test]
-    fn ready_endpoints_of_the_port_are_found() {
-        let slice = |port: Value, endpoints: Value| {
-            into_object(json!({"ports": [port], "endpoints": endpoints}))
-        };
-        let slices = [
-            slice(
-                json!({"name": "https", "port": 8443}),
-                json!([
-                    {"addresses": ["10.0.0.1", "10.0.0.9"]},
-                    {"addresses": ["10.0.0.2"], "conditions": {"ready": false}},
-                    {"addresses": ["10.0.0.3"], "conditions": {"ready": true}},
-                ]),
-            ),
-            slice(json!({"port": 1}), json!([{"addresses": ["fd00::1"]}])),
-        ];
-        let found = |name| -> Vec<String> {
-            endpoints(&slices, name).iter().map(SocketAddr::to_string).collect()
-        };
-        assert_eq!(found("https"), ["10.0.0.1:8443", "10.0.0.3:8443"]);
-        assert_eq!(found(""), ["[fd00::1]:1"]);
-        assert!(found("other").is_empty());
     }
 }

@@ -1,5 +1,5 @@
 //! Authenticates OpenID Connect tokens. A provider's keys are fetched on first use, and again when
-//! a token names an unknown key.
+//! none of them verifies a token.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -21,7 +21,7 @@ use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_net::client::{Bounds, Client, Route, TlsOptions};
 
-/// The minimum interval between key fetches, because any client can name an unknown key.
+/// The minimum interval between key fetches, because any client can send such a token.
 const FETCH_INTERVAL_MS: u64 = 10_000;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 const DOCUMENT_BYTES: usize = 1 << 20;
@@ -84,8 +84,16 @@ impl Provider {
         token: &Unverified<'_>,
         now: Now,
     ) -> Result<Value, String> {
-        let keys = self.keys_for(client, token.key_id()).await?;
-        self.authenticator.verify(token, &keys, now.unix_seconds()).cloned()
+        let verify =
+            |keys: &[PublicKey]| self.authenticator.verify(token, keys, now.unix_seconds());
+        let known = self.keys.borrow().clone();
+        match verify(&known) {
+            // A new key may have the old one's ID, or none.
+            Err(reason) if reason.contains("failed to verify signature") => {
+                verify(&self.refreshed_keys(client).await?).cloned()
+            }
+            verified => verified.cloned(),
+        }
     }
 
     /// Resolves a distributed claim, which arrives in a token of this or another issuer.
@@ -123,18 +131,8 @@ impl Provider {
         others.entry(issuer.to_owned()).or_insert_with(make).clone()
     }
 
-    async fn keys_for(&self, client: &Client, key_id: &str) -> Result<Rc<[PublicKey]>, String> {
-        let known = || {
-            let keys = self.keys.borrow().clone();
-            keys.iter().any(|key| key_id.is_empty() || key.id == key_id).then_some(keys)
-        };
-        if let Some(keys) = known() {
-            return Ok(keys);
-        }
+    async fn refreshed_keys(&self, client: &Client) -> Result<Rc<[PublicKey]>, String> {
         let _turn = self.fetching.lock().await;
-        if let Some(keys) = known() {
-            return Ok(keys);
-        }
         let now_ms = timer::monotonic_ms();
         let is_early = |at: u64| now_ms.saturating_sub(at) < FETCH_INTERVAL_MS;
         if !self.fetched_at_ms.get().is_some_and(is_early) {

@@ -1,7 +1,7 @@
 //! The client for admission and conversion webhooks, with kube-apiserver's error texts.
 
 mod response;
-mod service;
+pub(crate) mod service;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,57 +1,159 @@
-//! Resolves a webhook's Service to an address.
+//! Resolves the Service of a webhook or an aggregated API server to an address.
 
 use std::net::{IpAddr, SocketAddr};
+use std::rc::Rc;
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
 
-use crate::registry::{Registry, Target};
+use crate::registry::catalog::Entry;
+use crate::registry::{Registry, Target, storage_error};
 
 /// Where a Service is reached.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ServiceAddress {
-    /// Its cluster IP.
+    /// Its cluster IP, or one of its endpoints.
     Address(SocketAddr),
     /// An external name and port, to be resolved.
     Host(String),
 }
 
-/// Resolves a Service port to its cluster IP, as kube-apiserver does by default.
+/// Resolves a Service port to its cluster IP or, with `--enable-aggregator-routing`, to a random
+/// ready endpoint.
 ///
 /// # Errors
-/// The Service is missing or cannot be connected to.
+/// The Service is missing or cannot be connected to; the text is kube-apiserver's.
 pub async fn resolve(
     registry: &Registry,
     namespace: &str,
     name: &str,
     port: u16,
 ) -> Result<ServiceAddress, String> {
-    let Some(entry) = registry.catalog.entry("", "v1", "services") else {
-        return Err("there are no services".to_owned());
-    };
-    let target = Target {
-        entry: entry.clone(),
-        namespace: namespace.into(),
-        name: name.into(),
-        subresource: "".into(),
-    };
-    let found = registry.find(&target).await.map_err(|error| error.to_string())?;
-    let Some((service, _)) = found else {
-        return Err(format!("service \"{name}\" not found"));
-    };
+    let to_endpoints = registry.extensions.routes_to_endpoints.get();
+    let text = |error: ApiError| error.to_string();
+    let service = service(registry, namespace, name).await.map_err(text)?;
+    let service = service.ok_or_else(|| format!("service \"{name}\" not found"))?;
     let spec = |field: &str| object::text_at(&service, &["spec", field]);
     if spec("type") == "ExternalName" {
-        return Ok(ServiceAddress::Host(format!("{}:{port}", spec("externalName"))));
+        return match to_endpoints {
+            true => Err("unsupported service type \"ExternalName\"".to_owned()),
+            false => Ok(ServiceAddress::Host(format!("{}:{port}", spec("externalName")))),
+        };
     }
-    if spec("clusterIP") == "None" {
+    if spec("clusterIP") == "None" && !to_endpoints {
         return Err("cannot route to service with ClusterIP \"None\"".to_owned());
     }
-    let ports = object::list_at(&service, &["spec", "ports"]);
-    if !ports.iter().any(|one| one.get("port").and_then(Value::as_u64) == Some(port.into())) {
-        return Err(format!("no service port {port} found for service \"{name}\""));
+    let port_name = port_name(&service, port)
+        .ok_or_else(|| format!("no service port {port} found for service \"{name}\""))?;
+    if to_endpoints {
+        let all = endpoints(&slices(registry, namespace, name).await.map_err(text)?, port_name);
+        if all.is_empty() {
+            return Err(format!("no endpoints available for service \"{name}\""));
+        }
+        return Ok(ServiceAddress::Address(all[registry.random.below(all.len() as u64) as usize]));
     }
     match spec("clusterIP").parse::<IpAddr>() {
         Ok(address) => Ok(ServiceAddress::Address(SocketAddr::new(address, port))),
         Err(_) => Err(format!("service \"{name}\" has no address yet")),
+    }
+}
+
+fn entry(registry: &Registry, group: &str, plural: &str) -> Result<Rc<Entry>, ApiError> {
+    registry.catalog.entry(group, "v1", plural).cloned().ok_or_else(ApiError::no_such_path)
+}
+
+/// The Service, if it exists.
+pub(crate) async fn service(
+    registry: &Registry,
+    namespace: &str,
+    name: &str,
+) -> Result<Option<Object>, ApiError> {
+    let target = Target {
+        entry: entry(registry, "", "services")?,
+        namespace: namespace.into(),
+        name: name.into(),
+        subresource: "".into(),
+    };
+    Ok(registry.find(&target).await?.map(|(service, _)| service))
+}
+
+/// The Service's EndpointSlices.
+pub(crate) async fn slices(
+    registry: &Registry,
+    namespace: &str,
+    name: &str,
+) -> Result<Vec<Object>, ApiError> {
+    let entry = entry(registry, "discovery.k8s.io", "endpointslices")?;
+    let directory = entry.directory(namespace);
+    let directory = directory.as_bytes();
+    let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
+    let decoded = page.items.iter().filter_map(|stored| registry.decode(&entry, stored).ok());
+    let mut slices: Vec<Object> = decoded.collect();
+    slices.retain(|slice| {
+        let labels = object::labels(slice);
+        labels.is_some_and(|labels| labels.get("kubernetes.io/service-name") == Some(&name.into()))
+    });
+    Ok(slices)
+}
+
+/// The name of a service's port.
+pub(crate) fn port_name(service: &Object, port: u16) -> Option<&str> {
+    let mut ports = object::list_at(service, &["spec", "ports"]).iter();
+    let found = ports.find(|one| one["port"].as_u64() == Some(port.into()))?;
+    Some(found["name"].as_str().unwrap_or(""))
+}
+
+/// An endpoint without a ready condition counts as ready.
+fn is_ready(endpoint: &&Value) -> bool {
+    endpoint["conditions"]["ready"].as_bool().unwrap_or(true)
+}
+
+/// The ready addresses of a Service port.
+pub(crate) fn endpoints(slices: &[Object], port_name: &str) -> Vec<SocketAddr> {
+    let mut found = Vec::new();
+    for slice in slices {
+        let is_it = |port: &&Value| port["name"].as_str().unwrap_or("") == port_name;
+        let port = object::list(slice, "ports").iter().find(is_it);
+        let port = port.and_then(|port| u16::try_from(port["port"].as_u64()?).ok());
+        let Some(port) = port else { continue };
+        let ready = object::list(slice, "endpoints").iter().filter(is_ready);
+        let addresses =
+            ready.filter_map(|one| one["addresses"][0].as_str()?.parse::<IpAddr>().ok());
+        found.extend(addresses.map(|address| SocketAddr::new(address, port)));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn ready_endpoints_of_the_port_are_found() {
+        let slice = |port: Value, endpoints: Value| {
+            into_object(json!({"ports": [port], "endpoints": endpoints}))
+        };
+        let slices = [
+            slice(
+                json!({"name": "https", "port": 8443}),
+                json!([
+                    {"addresses": ["10.0.0.1", "10.0.0.9"]},
+                    {"addresses": ["10.0.0.2"], "conditions": {"ready": false}},
+                    {"addresses": ["10.0.0.3"], "conditions": {"ready": true}},
+                ]),
+            ),
+            slice(json!({"port": 1}), json!([{"addresses": ["fd00::1"]}])),
+        ];
+        let found = |name| -> Vec<String> {
+            endpoints(&slices, name).iter().map(SocketAddr::to_string).collect()
+        };
+        assert_eq!(found("https"), ["10.0.0.1:8443", "10.0.0.3:8443"]);
+        assert_eq!(found(""), ["[fd00::1]:1"]);
+        assert!(found("other").is_empty());
     }
 }

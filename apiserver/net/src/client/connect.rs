@@ -14,6 +14,7 @@ use mainstay_engine::runtime::net::{Stream, look_up};
 use mainstay_engine::runtime::{spawn_local, timer};
 use rustls::pki_types::ServerName;
 
+use super::proxy::{FROM_ENVIRONMENT, Proxy};
 use super::tls::{Configurations, TlsOptions};
 use super::{Connection, Failure, Route};
 use crate::raw::RawStream;
@@ -66,6 +67,26 @@ impl Destination {
         })
     }
 
+    /// The proxy from the environment that HTTP/1.1 requests go through.
+    fn proxy(&self) -> Result<Option<&'static Proxy>, Failure> {
+        let address = self.address.map(|address| address.ip());
+        FROM_ENVIRONMENT.select(self.tls.is_some(), &self.host, self.port, address)
+    }
+
+    /// The proxy that gets the requests themselves instead of a tunnel, as it does without TLS.
+    pub(super) fn forwarding_proxy(&self) -> Result<Option<&'static Proxy>, Failure> {
+        if self.tls.is_some() { Ok(None) } else { self.proxy() }
+    }
+
+    /// The host and port to connect to.
+    pub(super) fn authority(&self) -> String {
+        match self.address {
+            Some(address) => address.to_string(),
+            None if self.host.contains(':') => format!("[{}]:{}", self.host, self.port),
+            None => format!("{}:{}", self.host, self.port),
+        }
+    }
+
     /// The scheme and authority, which an HTTP/2 request must include.
     pub(super) fn url(&self) -> String {
         let scheme = if self.tls.is_some() { "https" } else { "http" };
@@ -102,7 +123,7 @@ impl Connector {
         &self,
         destination: &Destination,
     ) -> Result<NewConnection, Failure> {
-        let stream = self.stream(destination).await?;
+        let stream = self.stream(destination, destination.proxy()?).await?;
         let mut builder = http1::Builder::new();
         builder.max_buf_size(limits::HTTP1_HEADER_BYTES);
         let (sender, connection) =
@@ -115,7 +136,7 @@ impl Connector {
         &self,
         destination: &Destination,
     ) -> Result<http2::SendRequest<BoxedBody>, Failure> {
-        let stream = self.stream(destination).await?;
+        let stream = self.stream(destination, None).await?;
         let mut builder = http2::Builder::new(OnThisCore);
         builder
             .timer(self.timer.clone())
@@ -133,19 +154,50 @@ impl Connector {
         Ok(sender)
     }
 
-    async fn stream(&self, destination: &Destination) -> Result<HyperStream<RawStream>, Failure> {
-        let stream = dial(destination).await?;
-        let stream: RawStream = match &destination.tls {
-            None => Box::new(stream),
+    async fn stream(
+        &self,
+        destination: &Destination,
+        proxy: Option<&Proxy>,
+    ) -> Result<HyperStream<RawStream>, Failure> {
+        let stream: RawStream = match proxy {
+            None => Box::new(dial(destination).await?),
+            Some(proxy) => Box::pin(self.through(proxy, destination)).await?,
+        };
+        let stream = match &destination.tls {
+            None => stream,
             Some(options) => self.encrypt(stream, options, &destination.host).await?,
         };
         let (buffer, timer) = (self.buffer.clone(), self.timer.clone());
         Ok(HyperStream::new(stream, Bytes::new(), buffer, timer, RequestLines::default()))
     }
 
+    async fn through(&self, proxy: &Proxy, to: &Destination) -> Result<RawStream, Failure> {
+        let first = Destination {
+            host: proxy.host.clone(),
+            port: proxy.port,
+            address: None,
+            socket: None,
+            tls: None,
+        };
+        let stream = dial(&first).await;
+        let stream =
+            stream.map_err(|error| Failure::Broken(format!("proxyconnect tcp: {error}")))?;
+        let mut stream: RawStream = Box::new(stream);
+        if proxy.tls {
+            stream = self.encrypt(stream, &Arc::default(), &proxy.host).await?;
+        }
+        if to.tls.is_some() {
+            let authority = to.authority();
+            let tunnel =
+                timer::timeout(limits::DIAL_TIMEOUT, proxy.tunnel(&mut stream, &authority));
+            tunnel.await.ok_or(Failure::Deadline)??;
+        }
+        Ok(stream)
+    }
+
     async fn encrypt(
         &self,
-        stream: Stream,
+        stream: RawStream,
         options: &Arc<TlsOptions>,
         host: &str,
     ) -> Result<RawStream, Failure> {

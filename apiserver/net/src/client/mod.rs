@@ -11,6 +11,7 @@ mod connect;
 mod error;
 mod files;
 mod pool;
+mod proxy;
 mod redirect;
 mod response_body;
 #[cfg(test)]
@@ -182,7 +183,7 @@ impl Client {
         route: &Route,
     ) -> Result<Response<ResponseBody>, Failure> {
         let destination = Destination::of(request.uri(), route)?;
-        let mut request = to_origin_form(request)?;
+        let mut request = set_target(request, &destination)?;
         while let Some(mut sender) = self.0.pool.take(&destination).await {
             let again = clone_if_idempotent(&request);
             match sender.try_send_request(request).await {
@@ -235,7 +236,7 @@ impl Client {
 
     async fn switch(&self, request: Request<BoxedBody>, route: &Route) -> Result<Upgrade, Failure> {
         let destination = Destination::of(request.uri(), route)?;
-        let request = to_origin_form(request)?;
+        let request = set_target(request, &destination)?;
         let NewConnection { mut sender, mut connection } =
             self.0.connector.connect(&destination).await?;
         let responded = pin!(sender.send_request(request));
@@ -267,8 +268,12 @@ impl Client {
     }
 }
 
-/// Rewrites the URI to origin form and moves the authority to `Host`.
-fn to_origin_form(mut request: Request<BoxedBody>) -> Result<Request<BoxedBody>, Failure> {
+/// Copies the authority to `Host`, and rewrites the URI to origin form, or to absolute form for a
+/// proxy.
+fn set_target(
+    mut request: Request<BoxedBody>,
+    destination: &Destination,
+) -> Result<Request<BoxedBody>, Failure> {
     let uri = std::mem::take(request.uri_mut());
     if !request.headers().contains_key(header::HOST) {
         let host = uri.authority().map_or("", |authority| authority.as_str());
@@ -277,7 +282,13 @@ fn to_origin_form(mut request: Request<BoxedBody>) -> Result<Request<BoxedBody>,
         request.headers_mut().insert(header::HOST, host);
     }
     let path = uri.path_and_query().map_or("/", |path| path.as_str());
-    let path = if path.starts_with('/') { path.to_owned() } else { format!("/{path}") };
+    let mut path = if path.starts_with('/') { path.to_owned() } else { format!("/{path}") };
+    if let Some(proxy) = destination.forwarding_proxy()? {
+        path = format!("http://{}{path}", destination.authority());
+        if let Some(credentials) = &proxy.authorization {
+            request.headers_mut().insert(header::PROXY_AUTHORIZATION, credentials.clone());
+        }
+    }
     *request.uri_mut() = path.parse().map_err(|_| Failure::Url("bad path".to_owned()))?;
     Ok(request)
 }

@@ -112,24 +112,9 @@ fn percent_encode(text: &str) -> String {
     encoded
 }
 
-/// The inverse of [`percent_encode`]. Invalid escapes are left unchanged.
+/// The inverse of [`percent_encode`].
 fn percent_decode(text: &[u8]) -> String {
-    let mut decoded = Vec::with_capacity(text.len());
-    let mut rest = text;
-    while let [byte, after @ ..] = rest {
-        let escape = after.get(..2).and_then(|digits| std::str::from_utf8(digits).ok());
-        match escape.and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(escaped) if *byte == b'%' => {
-                decoded.push(escaped);
-                rest = &after[2..];
-            }
-            _ => {
-                decoded.push(*byte);
-                rest = after;
-            }
-        }
-    }
-    String::from_utf8_lossy(&decoded).into_owned()
+    String::from_utf8_lossy(&crate::percent::decode(text)).into_owned()
 }
 
 #[cfg(test)]

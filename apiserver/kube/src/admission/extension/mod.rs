@@ -26,6 +26,8 @@ pub const GROUP: &str = "admissionregistration.k8s.io";
 /// One core's cache of all webhooks and policies.
 #[derive(Debug, Default)]
 pub struct Extensions {
+    /// `--enable-aggregator-routing`.
+    pub(crate) routes_to_endpoints: std::cell::Cell<bool>,
     mutating_policies: Policies,
     mutating_webhooks: ConfigCache<Hook>,
     validating_policies: Policies,
