@@ -217,10 +217,35 @@ pub(super) fn transaction_response(
     response: TransactionResponse,
     keys_only: Option<&KeysOnly>,
 ) -> TxnResponse {
-    let revision = response.revision;
+    let (end, changes) = (response.revision, has_changes(&response));
+    let mut revisions = Revisions { current: end - i64::from(changes), end };
+    branch_response(header, response, keys_only, &mut revisions)
+}
+
+/// The revision that a transaction's operations see, which advances with its first change.
+struct Revisions {
+    current: i64,
+    end: i64,
+}
+
+fn has_changes(response: &TransactionResponse) -> bool {
+    response.responses.iter().any(|response| match response {
+        OperationResponse::Range(_) => false,
+        OperationResponse::Put { .. } => true,
+        OperationResponse::DeleteRange { deleted, .. } => *deleted > 0,
+        OperationResponse::Transaction(nested) => has_changes(nested),
+    })
+}
+
+fn branch_response(
+    header: ResponseHeader,
+    response: TransactionResponse,
+    keys_only: Option<&KeysOnly>,
+    revisions: &mut Revisions,
+) -> TxnResponse {
     let branch = keys_only.map_or(&[][..], |mask| mask.branch(response.succeeded));
     let responses = response.responses.into_iter().enumerate().map(|(position, response)| {
-        ResponseOp { response: Some(operation_response(revision, response, branch.get(position))) }
+        ResponseOp { response: Some(operation_response(revisions, response, branch.get(position))) }
     });
     TxnResponse {
         header: Some(header),
@@ -230,10 +255,16 @@ pub(super) fn transaction_response(
 }
 
 fn operation_response(
-    revision: i64,
+    revisions: &mut Revisions,
     response: OperationResponse,
     keys_only: Option<&KeysOnly>,
 ) -> Response {
+    if let OperationResponse::Put { .. } | OperationResponse::DeleteRange { deleted: 1.., .. } =
+        response
+    {
+        revisions.current = revisions.end;
+    }
+    let revision = revisions.current;
     let at = |revision| ResponseHeader { revision, ..ResponseHeader::default() };
     match response {
         OperationResponse::Range(response) => Response::Range(range_response(
@@ -250,7 +281,12 @@ fn operation_response(
         }
         OperationResponse::Transaction(response) => {
             // etcd gives a nested transaction's response an empty header.
-            Response::Txn(transaction_response(ResponseHeader::default(), response, keys_only))
+            Response::Txn(branch_response(
+                ResponseHeader::default(),
+                response,
+                keys_only,
+                revisions,
+            ))
         }
     }
 }
@@ -412,6 +448,21 @@ mod tests {
             }
         }
         assert_eq!(values, [(5, "v".into()), (6, Bytes::new()), (0, Bytes::new())]);
+    }
+
+    #[test]
+    fn a_deletion_has_the_old_revision_until_something_changes() {
+        let delete = |deleted| OperationResponse::DeleteRange { deleted, previous: Vec::new() };
+        for (deleted, expected) in [([0, 0, 0], [7, 7, 7]), ([0, 1, 0], [6, 7, 7])] {
+            let responses = deleted.map(delete).into();
+            let response = TransactionResponse { succeeded: true, responses, revision: 7 };
+            let response = transaction_response(ResponseHeader::default(), response, None);
+            let revision = |one: ResponseOp| match one.response {
+                Some(Response::DeleteRange(deletion)) => deletion.header.unwrap().revision,
+                other => panic!("{other:?}"),
+            };
+            assert_eq!(response.responses.into_iter().map(revision).collect::<Vec<_>>(), expected);
+        }
     }
 
     #[test]

@@ -189,12 +189,15 @@ impl EtcdServer {
     /// do not enlarge the many small ones.
     fn route(
         self: Rc<EtcdServer>,
-        request: Request<RequestBody>,
+        mut request: Request<RequestBody>,
         connection: Rc<ConnectionInfo>,
     ) -> ResponseFuture {
         let is_grpc = grpc::is_grpc(request.headers());
         let at_gateway =
             !is_grpc && !self.access.without_gateway && gateway::is_path(request.uri().path());
+        if at_gateway {
+            gateway::adopt_token(request.headers_mut());
+        }
         let is_restricted = self.access.is_restricted(&connection);
         let caller = Caller::new(request.headers(), connection, at_gateway);
         let caller = Rc::new(caller.restricted(is_restricted));
@@ -216,7 +219,9 @@ impl EtcdServer {
             },
             Err(response) => return ready_response(*response),
         };
-        self.call(method, caller, timeout, request.into_body())
+        let (head, body) = request.into_parts();
+        let limit = limits::message_bytes(self.options.request_bytes);
+        self.call(method, caller, timeout, grpc::decompressed(&head.headers, body, limit))
     }
 
     /// Serves a request on a metrics listener.

@@ -20,7 +20,7 @@ use futures_util::FutureExt;
 use futures_util::future::select;
 use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite};
 use http::{Request, Response, StatusCode};
-use hyper::body::{Body as _, Incoming};
+use hyper::body::Incoming;
 use hyper::service::service_fn;
 use mainstay_engine::runtime::net::Batching;
 use mainstay_engine::runtime::signal::Shutdown;
@@ -33,7 +33,7 @@ use super::http2::driver::{self, DriveError, World};
 use super::raw::Takeover;
 use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
-use super::{Bounds, limits};
+use super::{Bounds, http1, limits};
 
 /// Facts about a connection's client, shared by all its requests.
 #[derive(Debug, Clone, Default)]
@@ -186,15 +186,13 @@ impl Server {
         let lines = RequestLines::new(between_bodies.clone());
         let (buffer, timer) = (self.buffer.clone(), self.timer.clone());
         let stream = HyperStream::new(stream, prefix, buffer, timer, lines);
+        let has_read_all = between_bodies.clone();
         let saw_request = Rc::new(Cell::new(false));
         let has_seen_request = saw_request.clone();
         let takeover = info.takeover.clone();
         let service = service_fn(move |request: Request<Incoming>| {
             saw_request.set(true);
-            between_bodies.set(request.body().is_end_stream());
-            let body = |body| RequestBody::Http1(body, between_bodies.clone());
-            let response = handler(request.map(body), info.clone());
-            async move { Ok::<_, Infallible>(response.await) }
+            http1::serve(request, &between_bodies, &info, &handler).map(Ok::<_, Infallible>)
         });
         let mut connection = self.http1().serve_connection(stream, service);
         let mut shutdown = pin!(self.shutdown.requested());
@@ -230,6 +228,10 @@ impl Server {
             let parts = connection.into_parts();
             let upgraded = next(parts.io.into_raw(parts.read_buf));
             select(upgraded, pin!(self.shutdown.requested())).await;
+        } else if !has_read_all.get() {
+            // Closing with unread input would reset the connection, and could discard the response.
+            let mut stream = connection.into_parts().io.into_raw(Bytes::new());
+            driver::linger(&mut stream, Box::pin(timer::sleep(limits::LINGER)), &self.buffer).await;
         }
         Ok(())
     }

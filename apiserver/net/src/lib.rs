@@ -11,6 +11,7 @@ mod compat;
 pub mod grpc;
 pub mod held;
 pub mod http;
+mod http1;
 pub mod http2;
 pub mod limits;
 pub mod listen_url;
@@ -29,6 +30,7 @@ mod request_line;
 mod rt;
 pub mod tls;
 pub mod wake_flag;
+pub mod websocket;
 
 pub use body::{BoxError, BoxedBody, GoAway, RequestBody};
 pub use bounds::Bounds;

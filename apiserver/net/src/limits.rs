@@ -266,3 +266,13 @@ pub(crate) const CHAIN_SIGNATURES: usize = 32;
 
 /// The head of a proxy's response to CONNECT: a few headers.
 pub(crate) const PROXY_HEAD_BYTES: usize = 16 << 10;
+
+/// The unread body of an HTTP/1.1 request that is discarded to keep the connection, as in Go.
+pub(crate) const DISCARDED_BODY_BYTES: u64 = 256 << 10;
+
+/// How long a response waits for that body.
+pub(crate) const DISCARD_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Sent bytes that allow the client one WINDOW_UPDATE. Go returns credit to the stream and to the
+/// connection for every 4 KiB that the application reads; this is four times as generous.
+pub(crate) const BYTES_PER_WINDOW_UPDATE: usize = 512;

@@ -452,7 +452,7 @@ fn calls_that_are_not_well_formed_are_refused() {
         let good = frame(&RangeRequest { key: "k".into(), ..Default::default() });
         let mut compressed = good.to_vec();
         compressed[0] = 1;
-        let gzip = [GRPC, &[("grpc-encoding", "gzip")]].concat();
+        let snappy = [GRPC, &[("grpc-encoding", "snappy")]].concat();
         let late = [GRPC, &[("grpc-timeout", "soon")]].concat();
         for (path, headers, body, code, text) in [
             (
@@ -467,7 +467,7 @@ fn calls_that_are_not_well_formed_are_refused() {
             (RANGE, GRPC, Bytes::from_static(&[0, 0]), 13, "unexpected EOF"),
             (RANGE, GRPC, good.slice(..good.len() - 1), 13, "unexpected EOF"),
             (RANGE, GRPC, compressed.clone().into(), 13, "compressed flag set"),
-            (RANGE, &gzip, compressed.into(), 12, "Decompressor is not installed"),
+            (RANGE, &snappy, compressed.into(), 12, "Decompressor is not installed"),
             (RANGE, &late, good.clone(), 13, "malformed grpc-timeout"),
             (RANGE, GRPC, Bytes::from_static(&[0, 0, 0, 0, 2, 0xff, 0xff]), 13, "unmarshalling"),
             (RANGE, GRPC, [good.clone(), good.clone()].concat().into(), 13, "more than one"),

@@ -78,6 +78,10 @@ impl Caller {
         self.token.as_deref()
     }
 
+    pub(crate) fn connection(&self) -> &ConnectionInfo {
+        &self.connection
+    }
+
     /// The number of watchers on the caller's connection.
     pub(crate) fn watchers(&self) -> &Cell<usize> {
         &self.connection.watchers

@@ -14,6 +14,7 @@ mod tables;
 #[cfg(test)]
 mod tests;
 mod value;
+mod websocket;
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -32,6 +33,7 @@ use self::requests::Requests;
 use self::routes::Route;
 use self::scan::{Extent, Scanner};
 use self::shape::Shape;
+pub(super) use self::websocket::adopt_token;
 use super::{Caller, EtcdServer, Kind, limits};
 
 /// etcd's error for a client certificate with a common name, which the gateway does not
@@ -41,7 +43,7 @@ const COMMON_NAME: &str = "CommonName of client sending a request against gatewa
 
 /// Whether a path belongs to the gateway.
 pub(super) fn is_path(path: &str) -> bool {
-    path.starts_with("/v3/")
+    path.starts_with("/v3/") || path.starts_with("/v3beta/")
 }
 
 /// Serves a gateway request.
@@ -55,9 +57,24 @@ pub(super) async fn handle(
         *response.status_mut() = StatusCode::BAD_REQUEST;
         return response;
     }
-    let Some(route) = routes::find(request.uri().path()) else {
-        return refuse(&Status::new(Code::NotFound, "Not Found"));
+    let path = request.uri().path();
+    let route = match path.strip_prefix("/v3beta/") {
+        Some(rest) => routes::find(&format!("/v3/{rest}")),
+        None => routes::find(path),
     };
+    let Some(route) = route else { return refuse(&Status::new(Code::NotFound, "Not Found")) };
+    if mainstay_net::websocket::is_requested(request.headers()) {
+        return websocket::serve(server, caller, route, &request);
+    }
+    call(server, caller, route, request).await
+}
+
+async fn call(
+    server: Rc<EtcdServer>,
+    caller: Rc<Caller>,
+    route: Route,
+    request: Request<RequestBody>,
+) -> Response<BoxedBody> {
     if request.method() != http::Method::POST {
         return refuse(&Status::new(Code::Unimplemented, "Method Not Allowed"));
     }

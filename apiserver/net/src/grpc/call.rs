@@ -58,15 +58,16 @@ impl<'a> Head<'a> {
         if request.method() != Method::POST {
             return Err(Box::new(method_not_allowed("POST")));
         }
-        if let Some(encoding) = field(headers, "grpc-encoding").filter(|value| *value != "identity")
+        if let Some(encoding) =
+            field(headers, "grpc-encoding").filter(|value| *value != "identity" && *value != "gzip")
         {
             let encoding = String::from_utf8_lossy(encoding.as_bytes());
             let mut response = refuse(&Status::new(
                 Code::Unimplemented,
                 format!("grpc: Decompressor is not installed for grpc-encoding {encoding:?}"),
             ));
-            let identity = HeaderValue::from_static("identity");
-            response.headers_mut().insert("grpc-accept-encoding", identity);
+            let accepted = HeaderValue::from_static("identity,gzip");
+            response.headers_mut().insert("grpc-accept-encoding", accepted);
             return Err(Box::new(response));
         }
         let timeout = match field(headers, "grpc-timeout") {
@@ -323,7 +324,7 @@ mod tests {
             ("POST", "/a/b", &[("content-type", "application/grpcx")], 415, None),
             ("GET", "/a/b", &[grpc], 405, None),
             ("POST", "/a", &[grpc], 200, Some("12")),
-            ("POST", "/a/b", &[grpc, ("grpc-encoding", "gzip")], 200, Some("12")),
+            ("POST", "/a/b", &[grpc, ("grpc-encoding", "snappy")], 200, Some("12")),
             ("POST", "/a/b", &[grpc, ("grpc-timeout", "soon")], 200, Some("13")),
         ] {
             let request = request(method, path, headers);

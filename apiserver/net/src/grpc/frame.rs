@@ -9,6 +9,7 @@ use http::HeaderMap;
 use http_body::Body;
 use prost::Message;
 
+use super::gzip::gunzip;
 use super::status::{Code, Status};
 use crate::held::{Held, Pressure};
 use crate::limits::{HELD_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
@@ -50,6 +51,8 @@ pub struct Messages<B> {
     /// The start of a message that spans several frames.
     partial: BytesMut,
     limit: usize,
+    /// Messages may be compressed with gzip.
+    is_gzipped: bool,
     /// Accounts for an incomplete message.
     held: Held,
     /// The minimum transfer rate, if any.
@@ -72,6 +75,7 @@ where
             chunk,
             partial,
             limit,
+            is_gzipped: false,
             held: Held::received(),
             pace: None,
             ended: false,
@@ -83,6 +87,11 @@ where
     /// messages before they act.
     pub fn paced(body: B, limit: usize) -> Messages<B> {
         Messages { pace: Some(Pace::default()), ..Messages::new(body, limit) }
+    }
+
+    /// Like [`new`](Messages::new), and decompresses the messages that are marked as compressed.
+    pub(super) fn gzipped(body: B, limit: usize) -> Messages<B> {
+        Messages { is_gzipped: true, ..Messages::new(body, limit) }
     }
 
     /// The next message; `None` at the end of the body.
@@ -157,19 +166,19 @@ where
     /// Takes the next message if it is complete.
     fn take(&mut self) -> Result<Option<Bytes>, Status> {
         let here: &[u8] = if self.partial.is_empty() { &self.chunk } else { &self.partial };
-        let Some(length) = message_length(here, self.limit)? else { return Ok(None) };
+        let Some(length) = message_length(here, self.limit, self.is_gzipped)? else {
+            return Ok(None);
+        };
         if here.len() < PREFIX_BYTES + length {
             return Ok(None);
         }
-        if self.partial.is_empty() {
-            self.chunk.advance(PREFIX_BYTES);
-            return Ok(Some(self.chunk.split_to(length)));
+        let is_compressed = here[0] == 1;
+        if !self.partial.is_empty() {
+            self.chunk = std::mem::take(&mut self.partial).freeze();
         }
-        let mut joined = std::mem::take(&mut self.partial).freeze();
-        joined.advance(PREFIX_BYTES);
-        let message = joined.split_to(length);
-        self.chunk = joined;
-        Ok(Some(message))
+        self.chunk.advance(PREFIX_BYTES);
+        let message = self.chunk.split_to(length);
+        Ok(Some(if is_compressed { gunzip(&message, self.limit)? } else { message }))
     }
 }
 
@@ -202,11 +211,12 @@ fn broken_off() -> Status {
 }
 
 /// The length in a message prefix; `None` while the prefix is incomplete.
-fn message_length(bytes: &[u8], limit: usize) -> Result<Option<usize>, Status> {
+fn message_length(bytes: &[u8], limit: usize, is_gzipped: bool) -> Result<Option<usize>, Status> {
     let Some((prefix, _)) = bytes.split_first_chunk::<PREFIX_BYTES>() else { return Ok(None) };
     let [flag, length @ ..] = *prefix;
     match flag {
         0 => {}
+        1 if is_gzipped => {}
         1 => {
             return Err(Status::new(
                 Code::Internal,

@@ -6,6 +6,7 @@
 
 mod call;
 mod frame;
+mod gzip;
 mod replies;
 mod status;
 mod unix;
@@ -15,6 +16,7 @@ pub use call::{
     request, stream, unary, write_response,
 };
 pub use frame::{Messages, PREFIX_BYTES, encode, encode_with, frame, too_busy, unknown_outcome};
+pub use gzip::decompressed;
 pub use replies::Replies;
 pub use status::{Code, Status};
 pub use unix::call_unix;

@@ -3,6 +3,7 @@
 //! The connection's periodic check renews the allowance, and useful work earns some of it back.
 
 use super::error::Fault;
+use super::settings::LARGEST_WINDOW;
 use crate::limits;
 
 /// The remaining allowance of one connection.
@@ -10,6 +11,9 @@ use crate::limits;
 pub(super) struct Floods {
     control_frames: u32,
     resets: u32,
+    /// Sent bytes for which no WINDOW_UPDATE was charged. Never expires: a client may read them much
+    /// later.
+    sent_bytes: usize,
 }
 
 /// The control frames earned by each request and DATA frame, for window updates and
@@ -18,13 +22,13 @@ const EARNED: u32 = 4;
 
 impl Default for Floods {
     fn default() -> Floods {
-        Floods { control_frames: limits::CONTROL_FRAMES, resets: limits::RESETS }
+        Floods { control_frames: limits::CONTROL_FRAMES, resets: limits::RESETS, sent_bytes: 0 }
     }
 }
 
 impl Floods {
     pub(super) fn renew(&mut self) {
-        *self = Floods::default();
+        *self = Floods { sent_bytes: self.sent_bytes, ..Floods::default() };
     }
 
     /// Whether the allowance is unused.
@@ -36,6 +40,21 @@ impl Floods {
     /// Credits useful work.
     pub(super) fn earn(&mut self) {
         self.control_frames = (self.control_frames + EARNED).min(limits::CONTROL_FRAMES);
+    }
+
+    /// Credits a DATA frame that was sent.
+    pub(super) fn sent(&mut self, bytes: usize) {
+        self.earn();
+        self.sent_bytes = (self.sent_bytes + bytes).min(LARGEST_WINDOW as usize);
+    }
+
+    /// Charges a WINDOW_UPDATE, to the data that was sent if possible.
+    pub(super) fn window_update(&mut self) -> Result<(), Fault> {
+        let Some(left) = self.sent_bytes.checked_sub(limits::BYTES_PER_WINDOW_UPDATE) else {
+            return self.control_frame();
+        };
+        self.sent_bytes = left;
+        Ok(())
     }
 
     /// Credits a complete short gRPC message with one frame, enough for a message split in two.

@@ -37,6 +37,7 @@ pub(super) struct Stream {
     /// The position in the request body, if it consists of gRPC messages.
     pub(super) position: Position,
     pub(super) send_window: SendWindow,
+    pub(super) has_sent_data: bool,
     /// Response data that waits for window credit.
     pub(super) pending: VecDeque<Waiting>,
     pub(super) ending: Option<Ending>,

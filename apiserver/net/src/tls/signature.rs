@@ -16,7 +16,7 @@ const RSA_BITS_MIN: usize = 2048;
 fn element(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let [_tag, first, rest @ ..] = bytes else { return None };
     let (length, rest) = match *first {
-        0..0x80 => (usize::from(*first), rest),
+        0..=0x7f => (usize::from(*first), rest),
         0x81..=0x83 => {
             let (digits, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
             (digits.iter().fold(0, |length, digit| length << 8 | usize::from(*digit)), rest)

@@ -126,6 +126,7 @@ impl Connection {
             content_left,
             position: Position::default(),
             send_window: SendWindow::new(self.client.initial_window_size),
+            has_sent_data: false,
             pending: Default::default(),
             ending: None,
             queued: false,

@@ -206,8 +206,13 @@ impl Connection {
         let Ok(code) = payload.try_into().map(u32::from_be_bytes) else {
             return Err(Fault::frame_size("RST_STREAM takes four bytes"));
         };
-        self.floods.reset()?;
-        let Some(stream) = self.streams.find(head.stream) else { return Ok(None) };
+        let stream = self.streams.find(head.stream);
+        // Cancelling is the normal end of a watch or a followed log.
+        match stream.and_then(|key| self.streams.get(key)) {
+            Some(open) if open.has_sent_data => self.floods.control_frame()?,
+            _ => self.floods.reset()?,
+        }
+        let Some(stream) = stream else { return Ok(None) };
         self.close(stream, Closed::ResetByClient);
         Ok(Some(Event::Reset { stream, code: ErrorCode(code) }))
     }
@@ -281,7 +286,7 @@ impl Connection {
         let Some(increment) = frame::number(payload) else {
             return Err(Fault::frame_size("WINDOW_UPDATE takes four bytes"));
         };
-        self.floods.control_frame()?;
+        self.floods.window_update()?;
         if head.stream == 0 {
             if increment == 0 {
                 return Err(Fault::protocol("WINDOW_UPDATE by nothing"));

@@ -269,9 +269,10 @@ impl Connection {
         let length = part.len();
         stream.send_window.spend(length);
         stream.progress.sent += length;
+        stream.has_sent_data = true;
         self.send_window.spend(length);
         self.sent += length;
-        self.floods.earn();
+        self.floods.sent(length);
         self.pings.sent();
         let flags = if end { flag::END_STREAM } else { 0 };
         Head { length, kind: kind::DATA, flags, stream: key.id }.write(self.output.tail());

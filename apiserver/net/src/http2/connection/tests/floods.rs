@@ -34,6 +34,18 @@ fn control_frames_are_limited() {
 }
 
 #[test]
+fn window_updates_for_sent_data_are_no_flood() {
+    let mut floods = crate::http2::floods::Floods::default();
+    // Go returns credit twice for every 4 KiB, possibly long after it was sent.
+    floods.sent(200 << 20);
+    floods.renew();
+    for _ in 0..2 * (200 << 20) / 4096 {
+        floods.window_update().expect("no flood");
+    }
+    assert!((0..1_000_000).any(|_| floods.window_update().is_err()));
+}
+
+#[test]
 fn short_messages_are_no_flood() {
     // The size of a LeaseKeepAlive request.
     let message = [0, 0, 0, 0, 3, 8, 0x80, 1];
