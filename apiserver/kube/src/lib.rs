@@ -45,6 +45,7 @@ mod shutdown;
 pub mod slices;
 pub mod storage;
 pub mod watch;
+mod websocket;
 
 #[doc(hidden)]
 pub use compat::allocate as released_allocator;

@@ -56,7 +56,7 @@ impl Default for Upstream {
 }
 
 impl Upstream {
-    fn url(&self) -> Result<Uri, ApiError> {
+    pub(super) fn url(&self) -> Result<Uri, ApiError> {
         let path = if self.path.is_empty() { "/" } else { &self.path };
         let query = self.query.as_ref().map(|query| format!("?{query}")).unwrap_or_default();
         let url = format!("{}://{}{path}{query}", self.scheme, self.authority);
@@ -146,18 +146,26 @@ async fn upgrade(
     upstream: &Upstream,
     request: Request<BoxedBody>,
 ) -> Result<HttpResponse, ApiError> {
-    let failed = |error: ClientError| {
-        ApiError::internal(format!("error dialing backend: {}", error.failure))
-    };
     let upgraded = kube.registry.client.upgrade(request, &upstream.route, upstream.patience).await;
-    match upgraded.map_err(failed)? {
+    match upgraded.map_err(dial_error)? {
         Upgrade::Switched(response, backend) => {
             connection.takeover.set(move |client| raw::pass_on(client, backend));
             Ok(response.map(|()| BoxedBody::empty()))
         }
-        Upgrade::Answered(response) if response.status().as_u16() < 400 => Err(ApiError::internal(
-            format!("invalid upgrade response: status code {}", response.status().as_u16()),
-        )),
-        Upgrade::Answered(response) => Ok(returned(response)),
+        Upgrade::Answered(response) => refused_upgrade(response),
+    }
+}
+
+pub(super) fn dial_error(error: ClientError) -> ApiError {
+    ApiError::internal(format!("error dialing backend: {}", error.failure))
+}
+
+/// The client's response when the backend did not switch protocols.
+pub(super) fn refused_upgrade(response: Response<ResponseBody>) -> Result<HttpResponse, ApiError> {
+    match response.status().as_u16() {
+        code @ ..400 => {
+            Err(ApiError::internal(format!("invalid upgrade response: status code {code}")))
+        }
+        _ => Ok(returned(response)),
     }
 }

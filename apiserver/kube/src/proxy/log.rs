@@ -49,7 +49,11 @@ pub(super) async fn serve(proxied: &ProxyRequest<'_>) -> Result<HttpResponse, Ap
         let text = text.map_err(|error| ApiError::internal(error.to_string()))?;
         return Err(refusal(code, &String::from_utf8_lossy(&text), &target.name));
     }
-    Ok(response::streamed("text/plain", BoxedBody::new(response.into_body())))
+    let body = BoxedBody::new(response.into_body());
+    match mainstay_net::websocket::is_requested(&proxied.call.head.headers) {
+        true => crate::websocket::stream_bytes(&proxied.call.head, proxied.connection, body),
+        false => Ok(response::streamed("text/plain", body)),
+    }
 }
 
 /// The same route without certificate verification.

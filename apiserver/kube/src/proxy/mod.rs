@@ -2,7 +2,7 @@
 //!
 //! [`serve`] is the entry point. `locate` and `kubelets` resolve the backend, `forward` relays the
 //! request, and `rewrite` adjusts links in the response. `log` and `streams` implement the
-//! kubelet's pod subresources.
+//! kubelet's pod subresources, and `translate` serves WebSocket clients from a `spdy` kubelet.
 
 mod forward;
 mod headers;
@@ -11,7 +11,9 @@ mod kubelets;
 mod locate;
 mod log;
 mod rewrite;
+mod spdy;
 mod streams;
+mod translate;
 
 use std::rc::Rc;
 

@@ -1,15 +1,16 @@
 //! `exec`, `attach` and `portforward`: proxies the client's SPDY or WebSocket connection to the
 //! kubelet.
 
+use http::StatusCode;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::query::Query;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
 
-use super::ProxyRequest;
 use super::forward::{Upstream, forward};
 use super::locate::load;
+use super::{ProxyRequest, translate};
 use crate::response::HttpResponse;
 
 pub(super) async fn serve(
@@ -32,7 +33,8 @@ pub(super) async fn serve(
     if node.is_empty() {
         return Err(ApiError::bad_request(format!("pod {name} does not have a host assigned")));
     }
-    let kubelet = request.kube.kubelets.of_node(&load(registry, "nodes", "", node).await?)?;
+    let node = load(registry, "nodes", "", node).await?;
+    let kubelet = request.kube.kubelets.of_node(&node)?;
     let upstream = Upstream {
         scheme: "https",
         authority: kubelet.authority(),
@@ -42,7 +44,32 @@ pub(super) async fn serve(
         must_upgrade: true,
         ..Upstream::default()
     };
-    forward(request.kube, request.call, request.connection, upstream, body).await
+    let pass_through =
+        |upstream| forward(request.kube, request.call, request.connection, upstream, body);
+    let is_port_forward = target.subresource == "portforward";
+    let Some(protocol) = translate::protocol(&request.call.head.headers, is_port_forward) else {
+        return pass_through(upstream).await;
+    };
+    match speaks_websocket(&node) {
+        Some(true) => return pass_through(upstream).await,
+        Some(false) => {}
+        None => {
+            // A kubelet refuses a subprotocol that it does not know with 403.
+            let response = pass_through(upstream.clone()).await?;
+            if response.status() != StatusCode::FORBIDDEN {
+                return Ok(response);
+            }
+        }
+    }
+    Box::pin(translate::serve(request, &upstream, protocol)).await
+}
+
+/// Whether a node's kubelet takes kubectl's WebSocket subprotocols; `None` if it has not reported.
+fn speaks_websocket(node: &Object) -> Option<bool> {
+    let features = object::list_at(node, &["status", "declaredFeatures"]);
+    let is_declared = features.iter().any(|name| name == "ExtendWebSocketsToKubelet");
+    let has_reported = !object::text_at(node, &["status", "nodeInfo", "kubeletVersion"]).is_empty();
+    (is_declared || has_reported).then_some(is_declared)
 }
 
 /// The named container, or the pod's only one.
