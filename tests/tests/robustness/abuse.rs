@@ -176,7 +176,7 @@ fn excess_connections_get_an_error() {
 #[test]
 fn slow_clients_are_cut_off_in_time() {
     let directory = Directory::new();
-    let server = start(&directory, &[]);
+    let server = start(&directory, &["--log-level=debug"]);
     put(&server, "large", MIB);
     let address = server.etcd.as_str();
     let bystander = Bystander::start(address);
@@ -246,11 +246,15 @@ fn slow_clients_are_cut_off_in_time() {
                 raw.send(&raw::call(2 * at + 1, RANGE, &range)).expect("sent");
             }
             let begun = Instant::now();
-            std::thread::sleep(Duration::from_secs(45));
+            // Reading would let the server go on, so its log has to tell when it gives up.
+            while !server.stderr().contains("the client stopped reading") {
+                assert!(begun.elapsed() < Duration::from_secs(60), "the connection stays open");
+                std::thread::sleep(Duration::from_millis(100));
+            }
             // The data buffered by the kernel arrives, and then the connection ends.
             let received = raw.rest(TIMEOUT).expect("an end").len();
             assert!(received < 64 * MIB, "{received}");
-            assert!(begun.elapsed() < Duration::from_secs(60));
+            assert!(seconds(29, 60).contains(&begun.elapsed()), "{:?}", begun.elapsed());
         });
     });
     bystander.assert_fine("beside them");
