@@ -11,6 +11,7 @@ mod client_crate;
 mod etcdctl;
 mod gateway;
 mod http;
+mod http1;
 mod listeners;
 mod locks;
 mod log;

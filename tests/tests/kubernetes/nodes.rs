@@ -8,14 +8,14 @@ use std::time::Duration;
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::kubelet::Kubelet;
 use mainstay_tests::process::{Directory, Mainstay};
-use mainstay_tests::tls::Authority;
+use mainstay_tests::tls::{self, Authority, Identity};
 use serde_json::json;
 
 struct World {
     kubectl: Kubectl,
     kubelet: Kubelet,
-    _server: Mainstay,
-    _directory: Directory,
+    server: Mainstay,
+    directory: Directory,
 }
 
 /// Starts a server and a node with a mock kubelet, running the two-container pod `web`.
@@ -62,7 +62,7 @@ fn start(what: &str) -> Option<World> {
     kubectl.ok_with(&["create", "-f", "-"], &all.to_string());
     let running = json!({"status": {"phase": "Running"}}).to_string();
     kubectl.ok(&["patch", "pod", "web", "--subresource=status", "--patch", &running]);
-    Some(World { kubectl, kubelet, _server: server, _directory: directory })
+    Some(World { kubectl, kubelet, server, directory })
 }
 
 #[test]
@@ -108,12 +108,54 @@ fn commands_run_by_either_protocol() {
         let header = format!("upgrade: {}", expected.to_lowercase());
         assert!(last.contains(&header) && !last.contains("authorization"), "{last}");
     }
-    // An older kubelet refuses the WebSocket, and kubectl falls back to SPDY.
+    // A kubelet that refuses the WebSocket is asked again with SPDY.
     let output = world.kubectl.ok(&["exec", "web", "-c", "waiting", "--", "a"]);
     assert!(output.starts_with("ran /exec/default/web/waiting?command=a"), "{output}");
     let path = "/api/v1/namespaces/default/pods/web/exec?container=server&command=a";
     let refused = world.kubectl.fails(&["get", "--raw", path], "");
     assert!(refused.contains("Upgrade request required"), "{refused}");
+}
+
+#[test]
+fn websocket_clients_reach_a_kubelet_that_speaks_only_spdy() {
+    let Some(world) = start("WebSocket to SPDY translation") else { return };
+    let version = json!({"status": {"nodeInfo": {"kubeletVersion": "v1.34.0"}}}).to_string();
+    world.kubectl.ok(&["patch", "node", "one", "--subresource=status", "--patch", &version]);
+    let kubectl = world.kubectl.clone().with("KUBECTL_REMOTE_COMMAND_WEBSOCKETS", "true");
+    let kubectl = kubectl.with("KUBECTL_PORT_FORWARD_WEBSOCKETS", "true");
+    let output = kubectl.ok_with(&["exec", "-i", "web", "-c", "server", "--", "cat"], "hello\n");
+    assert!(output.ends_with("input=1&output=1\nHELLO\n"), "{output}");
+    let forwarding = kubectl.start(&["port-forward", "pod/web", ":8080"]);
+    let mut stream = TcpStream::connect(forwarding.line().split(' ').nth(2).unwrap()).unwrap();
+    stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    stream.write_all(b"hello").unwrap();
+    assert_ne!(stream.read(&mut [0; 100]).unwrap(), 0);
+    let requests = world.kubelet.asked();
+    let is_translated = |head: &String| head.contains("SPDY/3.1") && !head.contains("kubectl");
+    assert!(requests.len() == 2 && requests.iter().all(is_translated), "{requests:?}");
+}
+
+#[test]
+fn logs_are_served_over_websocket() {
+    let Some(world) = start("pod logs over WebSocket") else { return };
+    let read =
+        |name| std::fs::read_to_string(world.directory.path().join("pki").join(name)).unwrap();
+    let admin = Identity { certificate: read("admin.crt"), key: read("admin.key") };
+    let address =
+        world.server.banner.lines().find_map(|line| line.split_once("https://")).unwrap().1;
+    let mut stream =
+        tls::connect(address, &read("ca.crt"), Some(&admin), rustls::ALL_VERSIONS).unwrap();
+    let request = "GET /api/v1/namespaces/default/pods/web/log?container=server HTTP/1.1\r\n\
+        Host: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
+        Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Protocol: binary.k8s.io\r\n\r\n";
+    stream.write_all(request.as_bytes()).unwrap();
+    let mut received = Vec::new();
+    let _without_close_notify = stream.read_to_end(&mut received);
+    let log = b"asked for /containerLogs/default/web/server\n";
+    // An empty message, the log, and a normal close.
+    let frames = [&[0x82, 0, 0x82, log.len() as u8][..], log, &[0x88, 2, 3, 0xe8]].concat();
+    let text = String::from_utf8_lossy(&received);
+    assert!(text.starts_with("HTTP/1.1 101") && received.ends_with(&frames), "{text}");
 }
 
 #[test]
