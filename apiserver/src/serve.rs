@@ -187,6 +187,7 @@ fn run(
     // Lock the data directory before touching the certificates, which may belong to a running
     // server.
     let opened = runtime::open(&options).map_err(failed)?;
+    metrics::server().set_data_dir(&flags.data_dir);
     let cluster_config = cluster::cluster_config(flags, &opened)?;
     let server = etcd_options(flags, cluster_config.is_some())?;
     let opened = match cluster_config {

@@ -11,6 +11,8 @@ use mainstay_engine::runtime::timer;
 use mainstay_json::json;
 use mainstay_net::BoxedBody;
 use mainstay_net::grpc::{Status, method_not_allowed};
+use mainstay_net::metrics::endpoint::{self, View};
+use mainstay_net::metrics::{Prefixes, summary};
 use mainstay_proto::maintenance::AlarmType;
 
 use super::auth::{Caller, Need, Who};
@@ -30,7 +32,12 @@ const READY_CHECKS: &[&str] =
     &["data_corruption", "serializable_read", "linearizable_read", "non_learner"];
 
 impl EtcdServer {
-    pub(super) async fn endpoint<B>(&self, request: &Request<B>) -> Response<BoxedBody> {
+    /// `caller` is `None` on a metrics listener.
+    pub(super) async fn endpoint<B>(
+        &self,
+        request: &Request<B>,
+        caller: Option<&Rc<Caller>>,
+    ) -> Response<BoxedBody> {
         let path = request.uri().path();
         let (root, check) = match path.match_indices('/').nth(1) {
             Some((position, _)) => (&path[..position], &path[position + 1..]),
@@ -47,13 +54,14 @@ impl EtcdServer {
         if checks.is_empty() && !check.is_empty() {
             return not_found();
         }
-        if request.method() != Method::GET {
+        let is_head = root == "/metrics" && request.method() == Method::HEAD;
+        if request.method() != Method::GET && !is_head {
             return method_not_allowed("GET");
         }
         match root {
             "/health" => self.health(request.uri().query().unwrap_or("")).await,
             "/version" => version(),
-            "/metrics" => respond(StatusCode::OK, metrics::CONTENT_TYPE, self.metrics_page().await),
+            "/metrics" => self.metrics_view(request, caller).await,
             root => {
                 let query = request.uri().query().unwrap_or("");
                 let excluded =
@@ -212,10 +220,32 @@ impl EtcdServer {
         counter.add(1);
     }
 
-    async fn metrics_page(&self) -> String {
-        let disk_bytes = self.store.disk_bytes().await;
-        metrics::server().set_alarms(&self.options.alarms.list(&self.store, AlarmType::None));
-        metrics::render(&self.store.status(), disk_bytes)
+    async fn metrics_view<B>(
+        &self,
+        request: &Request<B>,
+        caller: Option<&Rc<Caller>>,
+    ) -> Response<BoxedBody> {
+        match View::of(request.uri()) {
+            View::Metrics => {
+                let disk_bytes = self.store.disk_bytes().await;
+                metrics::server()
+                    .set_alarms(&self.options.alarms.list(&self.store, AlarmType::None));
+                endpoint::metrics(
+                    request.headers(),
+                    metrics::render(&self.store.status(), disk_bytes),
+                )
+            }
+            View::StatusPage => endpoint::status_page(),
+            View::Summary => {
+                // Key names are only for those who may read `/usage`.
+                let is_root = match caller {
+                    Some(caller) => self.auth.permit(caller, Need::who(Who::Root)).await.is_ok(),
+                    None => false,
+                };
+                let visible = if is_root { Prefixes::All } else { Prefixes::OfKubernetes };
+                endpoint::summary(summary(Some(&self.store), visible).await)
+            }
+        }
     }
 }
 

@@ -210,7 +210,7 @@ impl EtcdServer {
             });
         }
         if !is_grpc && !is_service_path(request.uri().path()) {
-            return Box::pin(self.monitor(request));
+            return Box::pin(async move { self.endpoint(&request, Some(&caller)).await });
         }
         let (method, timeout) = match Head::of(&request) {
             Ok(head) => match find(&head) {
@@ -229,7 +229,7 @@ impl EtcdServer {
         self: Rc<EtcdServer>,
         request: Request<RequestBody>,
     ) -> Response<BoxedBody> {
-        self.endpoint(&request).await
+        self.endpoint(&request, None).await
     }
 
     /// Calls a method with the messages of `body`.

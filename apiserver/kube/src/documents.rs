@@ -14,18 +14,18 @@ use mainstay_machinery::status::ApiError;
 
 use super::chain::RequestContext;
 use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES};
-use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document, KUBERNETES_VERSION};
+use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
 use super::health::{self, Check};
 use super::response::HttpResponse;
 use super::server::Kube;
-use super::{aggregation, fairness, metrics, response};
+use super::{fairness, metrics, response};
 
 pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.as_str();
     let first = path.trim_start_matches('/').split('/').next().unwrap_or("");
     match first {
         "healthz" | "livez" | "readyz" => return Ok(health_report(kube, call).await),
-        "metrics" if path == "/metrics" => return Ok(metrics_page(kube).await),
+        "metrics" if path == "/metrics" => return Ok(Box::pin(metrics::serve(kube, call)).await),
         ".well-known" | "openid" => return Ok(issuer(kube, call)),
         "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call).await,
         "openapi" => return openapi(kube, call).await,
@@ -312,24 +312,4 @@ async fn fairness_page(kube: &Kube, call: &RequestContext) -> HttpResponse {
         Some(page) => response::text(StatusCode::OK, page),
         None => response::page_not_found(),
     }
-}
-
-async fn metrics_page(kube: &Kube) -> HttpResponse {
-    let mut page = match kube.store.as_ref().zip(kube.store_metrics.get()) {
-        Some((store, render)) => render(&store.status(), store.disk_bytes().await),
-        None => String::new(),
-    };
-    page += &metrics::render(KUBERNETES_VERSION);
-    if let Some(auditor) = &kube.options.audit {
-        page += &auditor.render();
-    }
-    if kube.options.fairness.settings.priorities {
-        page += &fairness::metrics::render(&kube.fairness.reports().await);
-    }
-    page += &aggregation::metrics(&kube.remotes());
-    let mut response = response::text(StatusCode::OK, page);
-    response
-        .headers_mut()
-        .insert(CONTENT_TYPE, HeaderValue::from_static(mainstay_net::METRICS_CONTENT_TYPE));
-    response
 }

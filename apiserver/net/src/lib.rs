@@ -18,6 +18,7 @@ pub mod listen_url;
 pub mod listener;
 pub mod local_user;
 pub mod log;
+pub mod metrics;
 pub mod open_files;
 mod pace;
 pub mod peers;
@@ -44,4 +45,4 @@ pub fn in_a_box<F>(make: impl FnOnce() -> F) -> std::pin::Pin<Box<F>> {
 }
 
 /// Prometheus' text format.
-pub const METRICS_CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+pub const METRICS_CONTENT_TYPE: &str = metrics::CONTENT_TYPE;

@@ -276,3 +276,12 @@ pub(crate) const DISCARD_TIMEOUT: Duration = Duration::from_secs(1);
 /// Sent bytes that allow the client one WINDOW_UPDATE. Go returns credit to the stream and to the
 /// connection for every 4 KiB that the application reads; this is four times as generous.
 pub(crate) const BYTES_PER_WINDOW_UPDATE: usize = 512;
+
+/// Label combinations of one metric on one thread. Further ones are not counted.
+pub(crate) const METRIC_SERIES: usize = 8192;
+
+/// Key prefixes that the status page shows.
+pub(crate) const SUMMARY_PREFIXES: usize = 12;
+
+/// How often open status pages may cause a scan of all keys.
+pub(crate) const SUMMARY_SCAN_INTERVAL_MS: u64 = 30_000;

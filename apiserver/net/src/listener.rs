@@ -7,6 +7,7 @@ use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures_util::FutureExt;
@@ -53,12 +54,20 @@ impl PortError {
     }
 }
 
+static OPEN_CONNECTIONS: AtomicUsize = AtomicUsize::new(0);
+
+/// The client connections of all listeners and cores.
+pub(crate) fn open_connections() -> usize {
+    OPEN_CONNECTIONS.load(Ordering::Relaxed)
+}
+
 /// Counts a connection of this core until dropped.
 struct Open(Rc<Cell<usize>>);
 
 impl Open {
     fn new(count: &Rc<Cell<usize>>) -> Open {
         count.set(count.get() + 1);
+        OPEN_CONNECTIONS.fetch_add(1, Ordering::Relaxed);
         Open(count.clone())
     }
 }
@@ -66,6 +75,7 @@ impl Open {
 impl Drop for Open {
     fn drop(&mut self) {
         self.0.set(self.0.get() - 1);
+        OPEN_CONNECTIONS.fetch_sub(1, Ordering::Relaxed);
     }
 }
 

@@ -22,6 +22,7 @@ mod heartbeats;
 mod kube_crate;
 mod kubectl;
 mod load;
+mod monitoring;
 mod network;
 mod node_restriction;
 mod nodes;

@@ -5,7 +5,6 @@
 
 mod page;
 mod peers;
-mod process;
 mod registry;
 mod server;
 

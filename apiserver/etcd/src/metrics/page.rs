@@ -1,16 +1,15 @@
-//! Renders the Prometheus text format.
-
-use std::fmt::Write as _;
+//! The metrics of the etcd API and the store, under etcd's names.
 
 use mainstay_engine::durations::{BUCKETS_US, DurationCounts};
 use mainstay_engine::runtime::store::StoreStatus;
-use mainstay_engine::runtime::{busy_time, io_backend};
 use mainstay_net::grpc::Code;
+use mainstay_net::metrics::MetricType::{Counter, Gauge, Histogram};
+use mainstay_net::metrics::{Buckets, Encoder, process};
 
+use super::peers;
 use super::registry::{CoreMetrics, handling, sum};
 use super::server::{CHECKS, server};
-use super::{peers, process};
-use crate::{ETCD_CLUSTER_VERSION, ETCD_VERSION, Method};
+use crate::{ETCD_MINOR_VERSION, ETCD_VERSION, Method};
 
 /// A metric's name, help text and per-core value.
 type Sum = (&'static str, &'static str, fn(&CoreMetrics) -> u64);
@@ -68,28 +67,26 @@ const GAUGES: &[Sum] = &[
 
 /// Renders the whole page. `disk_bytes` is the store's size on disk.
 pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
-    let mut page = Page::default();
+    let mut page = Encoder::default();
     for (name, help, pick) in COUNTERS {
-        page.single(name, "counter", help, sum(pick) as f64);
+        page.counter(name, help, sum(pick) as f64);
     }
     for (name, help, pick) in GAUGES {
-        page.single(name, "gauge", help, sum(pick) as f64);
+        page.gauge(name, help, sum(pick) as f64);
     }
     store(&mut page, status, disk_bytes);
+    space(&mut page, disk_bytes);
     operation(&mut page, status);
     log(&mut page, status);
     cluster(&mut page, status);
     peers::write(&mut page, status.member_id, &server().peer_counts());
-    cores(&mut page);
     calls(&mut page);
     call_times(&mut page);
-    for (name, kind, value) in process::figures() {
-        page.single(name, kind, "As the kernel counts it.", value);
-    }
-    page.0
+    process::encode(&mut page);
+    page.finish()
 }
 
-fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
+fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {
     let switch = |is_so: bool| f64::from(u8::from(is_so));
     let leads = status.leader != 0 && status.leader == status.member_id;
     for (name, help, value) in [
@@ -133,7 +130,7 @@ fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
             status.watchers as f64,
         ),
     ] {
-        page.single(name, "gauge", help, value);
+        page.gauge(name, help, value);
     }
     for (name, help, index) in [
         (
@@ -147,13 +144,13 @@ fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
             status.raft_applied_index,
         ),
     ] {
-        page.single(name, "gauge", help, index as f64);
+        page.gauge(name, help, index as f64);
     }
-    page.head("etcd_server_id", "gauge", "Server or member ID in hexadecimal format.");
-    page.line("etcd_server_id", &format!("{{server_id=\"{:x}\"}}", status.member_id), 1.0);
+    page.family("etcd_server_id", Gauge, "The member ID, in hexadecimal.")
+        .sample(&[("server_id", &format!("{:x}", status.member_id))], 1);
     for (name, label, version, help) in [
         ("etcd_server_version", "server_version", ETCD_VERSION, "Which version of etcd's API."),
-        ("etcd_cluster_version", "cluster_version", ETCD_CLUSTER_VERSION, "Which version."),
+        ("etcd_cluster_version", "cluster_version", ETCD_MINOR_VERSION, "Which version."),
         (
             "mainstay_build_info",
             "version",
@@ -161,25 +158,25 @@ fn store(page: &mut Page, status: &StoreStatus, disk_bytes: u64) {
             "Which version of Mainstay is running.",
         ),
     ] {
-        page.head(name, "gauge", help);
-        page.line(name, &format!("{{{label}=\"{version}\"}}"), 1.0);
+        page.family(name, Gauge, help).sample(&[(label, version)], 1);
     }
 }
 
-/// The I/O back end and the load of each core.
-fn cores(page: &mut Page) {
-    let name = "mainstay_io_backend";
-    page.head(name, "gauge", "The I/O back end in use: io_uring or threads.");
-    page.line(name, &format!("{{backend=\"{}\"}}", io_backend::current().name()), 1.0);
-    let name = "mainstay_core_busy_seconds_total";
-    page.head(name, "counter", "Time that each core has spent working instead of waiting.");
-    for (core, busy) in busy_time::per_core().into_iter().enumerate() {
-        page.line(name, &format!("{{core=\"{core}\"}}"), busy.as_secs_f64());
+/// Alerts divide the size by the quota, so without a quota the file system's limit is reported.
+fn space(page: &mut Encoder, disk_bytes: u64) {
+    let available = server().available_bytes();
+    if let Some(bytes) = available {
+        page.gauge("mainstay_disk_available_bytes", "Free space for the data directory.", bytes);
+    }
+    let quota = Some(server().quota_bytes.get()).filter(|bytes| *bytes > 0);
+    if let Some(bytes) = quota.or(available.map(|bytes| bytes + disk_bytes)) {
+        let help = "The quota or, without one, the size that the file system leaves room for.";
+        page.gauge("etcd_server_quota_backend_bytes", help, bytes);
     }
 }
 
-/// Alarms, quota, compaction and health checks.
-fn operation(page: &mut Page, status: &StoreStatus) {
+/// Alarms, compaction and health checks.
+fn operation(page: &mut Encoder, status: &StoreStatus) {
     let server = server();
     for (name, help, counter) in [
         (
@@ -203,121 +200,112 @@ fn operation(page: &mut Page, status: &StoreStatus) {
             &server.refused_writes,
         ),
     ] {
-        page.single(name, "counter", help, counter.get() as f64);
+        page.counter(name, help, counter.get() as f64);
     }
-    page.single(
-        "etcd_server_quota_backend_bytes",
-        "gauge",
-        "Current backend storage quota size in bytes; 0 for none.",
-        server.quota_bytes.get() as f64,
-    );
-    page.single(
+    page.gauge(
         "etcd_debugging_auth_revision",
-        "gauge",
         "The current revision of auth store.",
         server.auth_revision.get() as f64,
     );
     let name = "etcd_debugging_server_alarms";
-    page.head(name, "gauge", "Alarms for every member in cluster; 1 for an active alarm.");
+    page.family(name, Gauge, "Alarms for every member in cluster; 1 for an active alarm.");
     for (kind, value) in [("NOSPACE", &server.no_space_alarms), ("CORRUPT", &server.corrupt_alarms)]
     {
-        let labels = format!("{{alarm_type=\"{kind}\",server_id=\"{:x}\"}}", status.member_id);
-        page.line(name, &labels, value.get() as f64);
+        let id = format!("{:x}", status.member_id);
+        page.sample(&[("alarm_type", kind), ("server_id", &id)], value.get());
     }
     checks(page);
 }
 
 /// Health checks by endpoint and name.
-fn checks(page: &mut Page) {
-    let labels = |(kind, name): (&str, &str)| format!("name=\"{name}\",type=\"{kind}\"");
+fn checks(page: &mut Encoder) {
     let checks = || CHECKS.into_iter().zip(&server().checks);
     let name = "etcd_server_healthcheck";
-    page.head(name, "gauge", "The result of each kind of healthcheck.");
+    page.family(name, Gauge, "The result of each kind of healthcheck.");
     // Omit a check that never ran, because 0 would mean failure.
-    for (check, metrics) in checks().filter(|(_, metrics)| metrics.has_result()) {
-        page.line(name, &format!("{{{}}}", labels(check)), metrics.last_succeeded.get() as f64);
+    for ((kind, name), metrics) in checks().filter(|(_, metrics)| metrics.has_result()) {
+        page.sample(&[("name", name), ("type", kind)], metrics.last_succeeded.get());
     }
     let name = "etcd_server_healthchecks_total";
-    page.head(name, "counter", "The total number of each kind of healthcheck.");
-    for (check, metrics) in checks() {
+    page.family(name, Counter, "The total number of each kind of healthcheck.");
+    for ((kind, name), metrics) in checks() {
         for (status, counter) in [("success", &metrics.successes), ("error", &metrics.failures)] {
-            let labels = format!("{{{},status=\"{status}\"}}", labels(check));
-            page.line(name, &labels, counter.get() as f64);
+            page.sample(&[("name", name), ("type", kind), ("status", status)], counter.get());
         }
     }
 }
 
 /// WAL metrics.
-fn log(page: &mut Page, status: &StoreStatus) {
+fn log(page: &mut Encoder, status: &StoreStatus) {
     let name = "etcd_disk_wal_fsync_duration_seconds";
-    page.head(name, "histogram", "The time from handing a batch to the log until it is durable.");
-    page.histogram(name, "", status.log_times);
-    page.single(
+    page.family(name, Histogram, "The time from handing a batch to the log until it is durable.");
+    durations(page, &[], status.log_times);
+    let name = "etcd_disk_backend_commit_duration_seconds";
+    page.family(name, Histogram, "The same as the WAL's, which is the only place of a commit.");
+    durations(page, &[], status.log_times);
+    page.gauge(
         "etcd_disk_wal_write_bytes_total",
-        "gauge",
         "Total number of bytes written in WAL.",
         status.logged_bytes as f64,
     );
-    page.single(
+    page.gauge(
         "etcd_server_proposals_pending",
-        "gauge",
         "Revisions that are taken and not yet committed.",
         status.uncommitted_revisions as f64,
     );
 }
 
 /// Cluster metrics, and constant ones that dashboards expect.
-fn cluster(page: &mut Page, status: &StoreStatus) {
+fn cluster(page: &mut Encoder, status: &StoreStatus) {
     for (name, kind, help, value) in [
         (
             "etcd_server_leader_changes_seen_total",
-            "counter",
+            Counter,
             "The number of leader changes seen.",
             status.leader_changes as f64,
         ),
         (
             "etcd_server_read_indexes_failed_total",
-            "counter",
+            Counter,
             "The total number of failed read indexes seen.",
             server().failed_read_indexes.get() as f64,
         ),
         (
             "etcd_server_learner_promote_successes",
-            "counter",
+            Counter,
             "The total number of successful learner promotions that this member was asked for.",
             server().promotions.get() as f64,
         ),
         (
             "etcd_server_learner_promote_failures",
-            "counter",
+            Counter,
             "The total number of failed learner promotions that this member was asked for.",
             server().failed_promotions.get() as f64,
         ),
         (
             "etcd_debugging_mvcc_pending_events_total",
-            "gauge",
+            Gauge,
             "Events that wait to be sent: no watcher has a queue.",
             0.0,
         ),
         (
             "etcd_disk_defrag_inflight",
-            "gauge",
+            Gauge,
             "Whether or not defrag is active: there is nothing to defragment.",
             0.0,
         ),
     ] {
-        page.single(name, kind, help, value);
+        page.family(name, kind, help).sample(&[], value);
     }
-    page.single(
+    page.counter(
         "etcd_server_proposals_failed_total",
-        "counter",
         "Writes refused because too many wait for the disk, or because it is full.",
         server().failed_writes.get() as f64,
     );
 }
 
 /// Calls by method, as etcd's gRPC middleware counts them.
-fn calls(page: &mut Page) {
+fn calls(page: &mut Encoder) {
     type Pick = fn(&CoreMetrics, Method) -> u64;
     let totals: [(&str, &str, Pick); 3] = [
         (
@@ -337,46 +325,45 @@ fn calls(page: &mut Page) {
         ),
     ];
     for (name, help, pick) in totals {
-        page.head(name, "counter", help);
+        page.family(name, Counter, help);
         for &method in Method::ALL {
             let value = sum(|core| pick(core, method));
-            page.line(name, &format!("{{{}}}", labels(method)), value as f64);
+            page.sample(&labels(method), value);
         }
     }
     let name = "grpc_server_handled_total";
-    page.head(name, "counter", "Total number of RPCs completed on the server.");
+    page.family(name, Counter, "Total number of RPCs completed on the server.");
     for &method in Method::ALL {
         for code in Code::ALL {
             let value = sum(|core| core.calls[method as usize].handled[code as usize].get());
-            // Like the middleware, omit codes that have not occurred, except OK.
-            if value > 0 || code == Code::Ok {
-                let labels = format!("{{grpc_code=\"{}\",{}}}", code_label(code), labels(method));
-                page.line(name, &labels, value as f64);
+            // Omit codes that have not occurred, except those that give error ratios a value.
+            if value > 0 || matches!(code, Code::Ok | Code::Unavailable) {
+                let [name, service, kind] = labels(method);
+                page.sample(&[("grpc_code", &code_label(code)), name, service, kind], value);
             }
         }
     }
 }
 
 /// The latency of unary calls, omitting methods that were never called.
-fn call_times(page: &mut Page) {
+fn call_times(page: &mut Encoder) {
     let name = "grpc_server_handling_seconds";
     let help = "The latency of unary RPCs.";
-    page.head(name, "histogram", help);
+    page.family(name, Histogram, help);
     for &method in Method::ALL {
         let counts = handling(method);
         if counts.count > 0 {
-            page.histogram(name, &labels(method), counts);
+            durations(page, &labels(method), counts);
         }
     }
 }
 
-fn labels(method: Method) -> String {
-    format!(
-        "grpc_method=\"{}\",grpc_service=\"{}\",grpc_type=\"{}\"",
-        method.name(),
-        method.service(),
-        method.kind().label()
-    )
+fn labels(method: Method) -> [(&'static str, &'static str); 3] {
+    [
+        ("grpc_method", method.name()),
+        ("grpc_service", method.service()),
+        ("grpc_type", method.kind().label()),
+    ]
 }
 
 /// A code's name as grpc-go prints it.
@@ -384,46 +371,11 @@ fn code_label(code: Code) -> String {
     if code == Code::Ok { "OK".to_owned() } else { format!("{code:?}") }
 }
 
-#[derive(Default)]
-pub(super) struct Page(String);
-
-// Writing to a String cannot fail.
-impl Page {
-    pub(super) fn head(&mut self, name: &str, kind: &str, help: &str) {
-        let _infallible = writeln!(self.0, "# HELP {name} {help}\n# TYPE {name} {kind}");
-    }
-
-    pub(super) fn line(&mut self, name: &str, labels: &str, value: f64) {
-        let _infallible = writeln!(self.0, "{name}{labels} {value}");
-    }
-
-    /// Writes the samples of a histogram declared with [`head`](Page::head). `labels` has no
-    /// braces.
-    pub(super) fn histogram(&mut self, name: &str, labels: &str, counts: DurationCounts) {
-        let comma = if labels.is_empty() { "" } else { "," };
-        let mut below = 0;
-        for (end_us, count) in BUCKETS_US.iter().zip(counts.buckets) {
-            below += count;
-            let end = *end_us as f64 / 1e6;
-            let labels = format!("{{{labels}{comma}le=\"{end}\"}}");
-            self.line(&format!("{name}_bucket"), &labels, below as f64);
-        }
-        let all = format!("{{{labels}{comma}le=\"+Inf\"}}");
-        self.line(&format!("{name}_bucket"), &all, counts.count as f64);
-        let labels = if labels.is_empty() { String::new() } else { format!("{{{labels}}}") };
-        self.line(&format!("{name}_sum"), &labels, counts.sum_us as f64 / 1e6);
-        self.line(&format!("{name}_count"), &labels, counts.count as f64);
-    }
-
-    fn single(&mut self, name: &str, kind: &str, help: &str, value: f64) {
-        self.head(name, kind, help);
-        self.line(name, "", value);
-    }
-
-    #[cfg(test)]
-    pub(super) fn text(&self) -> &str {
-        &self.0
-    }
+/// Writes one series of a histogram of durations.
+pub(super) fn durations(page: &mut Encoder, labels: &[(&str, &str)], durations: DurationCounts) {
+    let bounds = BUCKETS_US.map(|end_us| end_us as f64 / 1e6);
+    let (count, sum) = (durations.count, durations.sum_us as f64 / 1e6);
+    page.histogram(labels, Buckets { bounds: &bounds, counts: &durations.buckets, count, sum });
 }
 
 #[cfg(test)]

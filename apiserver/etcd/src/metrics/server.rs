@@ -1,5 +1,6 @@
 //! Process-wide metrics.
 
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -79,6 +80,7 @@ pub struct ServerMetrics {
     pub(super) no_space_alarms: Value,
     pub(super) corrupt_alarms: Value,
     peers: OnceLock<Arc<PeerMetrics>>,
+    data_dir: OnceLock<PathBuf>,
 }
 
 static SERVER: ServerMetrics = ServerMetrics {
@@ -96,6 +98,7 @@ static SERVER: ServerMetrics = ServerMetrics {
     no_space_alarms: Value(AtomicU64::new(0)),
     corrupt_alarms: Value(AtomicU64::new(0)),
     peers: OnceLock::new(),
+    data_dir: OnceLock::new(),
 };
 
 /// The process-wide metrics.
@@ -107,6 +110,15 @@ impl ServerMetrics {
     /// The process's peer traffic counters, created on first use.
     pub fn peers(&self) -> Arc<PeerMetrics> {
         Arc::clone(self.peers.get_or_init(Arc::default))
+    }
+
+    /// Names the directory whose free space is reported. Only the first call has an effect.
+    pub fn set_data_dir(&self, path: &Path) {
+        self.data_dir.get_or_init(|| path.to_owned());
+    }
+
+    pub(super) fn available_bytes(&self) -> Option<u64> {
+        mainstay_net::metrics::process::available_bytes(self.data_dir.get()?)
     }
 
     /// The counts by peer; empty for a standalone member.

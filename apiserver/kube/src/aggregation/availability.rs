@@ -13,6 +13,7 @@ use super::objects::Condition;
 use super::resolve;
 use crate::callout::service::{self, port_name};
 use crate::server::Kube;
+use mainstay_net::metrics::{Counter, REGISTRY};
 
 /// A healthy server responds quickly.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -22,6 +23,13 @@ const TRIES: usize = 3;
 
 /// The user and group that this server identifies as.
 const IDENTITY: (&str, &str) = ("system:kube-aggregator", "system:masters");
+
+static OUTAGES: Counter<2> = Counter::new(
+    &REGISTRY,
+    "aggregator_unavailable_apiservice_total",
+    "Times that an aggregated API server became unavailable.",
+    &["name", "reason"],
+);
 
 /// The condition of a locally served API.
 pub(super) fn local() -> Condition {
@@ -39,7 +47,12 @@ fn unavailable(reason: &'static str, message: String) -> Condition {
 /// Checks the Service, its endpoints and the server's discovery document.
 pub(super) async fn check(kube: &Kube, remote: &Remote) -> Condition {
     match find_problem(kube, remote).await {
-        Some(problem) => problem,
+        Some(problem) => {
+            if remote.is_available {
+                OUTAGES.add([&remote.name, problem.reason], 1);
+            }
+            problem
+        }
         None => Condition {
             is_available: true,
             reason: "Passed",

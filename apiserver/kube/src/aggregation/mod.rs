@@ -24,6 +24,7 @@ pub use informer::run as follow;
 use mainstay_json::Value;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::client::{TlsOptions, TlsPaths};
+use mainstay_net::metrics::{Encoder, MetricType};
 pub use priorities::of_group as group_priority;
 
 /// The group and plural of `APIService`.
@@ -114,18 +115,16 @@ pub fn find<'a>(remotes: &'a [Arc<Remote>], info: &RequestInfo) -> Option<&'a Ar
 
 /// Renders kube-apiserver's availability metric.
 pub fn metrics(remotes: &[Arc<Remote>]) -> String {
-    const NAME: &str = "aggregator_unavailable_apiservice";
     if remotes.is_empty() {
         return String::new();
     }
-    let mut page = format!(
-        "# HELP {NAME} Whether an aggregated API server is unavailable (1).\n# TYPE {NAME} gauge\n"
-    );
+    let mut page = Encoder::default();
+    let help = "Whether an aggregated API server is unavailable (1).";
+    page.family("aggregator_unavailable_apiservice", MetricType::Gauge, help);
     for remote in remotes {
-        let value = u8::from(!remote.is_available);
-        page += &format!("{NAME}{{name=\"{}\"}} {value}\n", remote.name);
+        page.sample(&[("name", &remote.name)], u8::from(!remote.is_available));
     }
-    page
+    page.finish()
 }
 
 #[cfg(test)]

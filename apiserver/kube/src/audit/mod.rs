@@ -13,6 +13,7 @@ use std::sync::atomic::Ordering;
 
 pub use context::AuditContext;
 use mainstay_engine::runtime::timer;
+use mainstay_net::metrics::{Encoder, MetricType};
 
 use self::event::Event;
 use self::log::Log;
@@ -79,15 +80,18 @@ impl Auditor {
 
     /// Renders the counts of lost events by backend.
     pub fn render(&self) -> String {
-        let mut page = "# HELP apiserver_audit_error_total Audit events that were lost.\n\
-                        # TYPE apiserver_audit_error_total counter\n"
-            .to_owned();
+        let mut page = Encoder::default();
+        page.family(
+            "apiserver_audit_error_total",
+            MetricType::Counter,
+            "Audit events that were lost.",
+        );
         let log = self.log.as_ref().map(|log| ("log", log.lost.load(Ordering::Relaxed)));
         let webhook = self.webhook.as_ref();
         let webhook = webhook.map(|one| ("webhook", one.lost.load(Ordering::Relaxed)));
         for (plugin, lost) in [log, webhook].into_iter().flatten() {
-            page += &format!("apiserver_audit_error_total{{plugin=\"{plugin}\"}} {lost}\n");
+            page.sample(&[("plugin", plugin)], lost);
         }
-        page
+        page.finish()
     }
 }

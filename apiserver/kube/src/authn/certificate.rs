@@ -10,12 +10,37 @@ use http::HeaderMap;
 use mainstay_gate::names::CREDENTIAL_ID;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
+use mainstay_net::metrics::{Histogram, REGISTRY};
 use mainstay_net::tls::{ClientVerifier, Material, Rules, TlsError, common_name};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::User;
 use super::settings::FrontProxy;
+
+static EXPIRATION: Histogram<0> = Histogram::new(
+    &REGISTRY,
+    "apiserver_client_certificate_expiration_seconds",
+    "The remaining lifetime of the client certificate of each request.",
+    &[],
+    // kube-apiserver's bounds, from half an hour to a year.
+    &[
+        0.0,
+        1800.0,
+        3600.0,
+        7200.0,
+        21_600.0,
+        43_200.0,
+        86_400.0,
+        172_800.0,
+        345_600.0,
+        604_800.0,
+        2_592_000.0,
+        7_776_000.0,
+        15_552_000.0,
+        31_104_000.0,
+    ],
+);
 
 /// A set of certificate authorities.
 #[derive(Debug)]
@@ -58,6 +83,7 @@ pub(super) fn user(
         return Ok(None);
     }
     let peer = connection.remembered(|| Peer::read(connection, proxy, now_unix_seconds));
+    EXPIRATION.observe([], (peer.ends_at - now_unix_seconds) as f64);
     // The connection may have outlived its certificate.
     if now_unix_seconds > peer.ends_at {
         return Err(ApiError::unauthorized());

@@ -2,7 +2,24 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use mainstay_net::metrics::{Counter, Gauge, Histogram, REGISTRY};
+
 use super::names::Controller;
+
+/// The `name` label: all built-in controllers share one queue.
+const NAME: [&str; 1] = ["controllers"];
+
+static ADDS: Counter<1> =
+    Counter::new(&REGISTRY, "workqueue_adds_total", "Tasks queued.", &["name"]);
+static DEPTH: Gauge<1> =
+    Gauge::new(&REGISTRY, "workqueue_depth", "Queued tasks, including delayed ones.", &["name"]);
+static WAIT: Histogram<1> = Histogram::new(
+    &REGISTRY,
+    "workqueue_queue_duration_seconds",
+    "How long tasks waited after they were due.",
+    &["name"],
+    &[0.001, 0.01, 0.1, 1.0, 10.0],
+);
 
 /// One item for one controller.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -57,13 +74,17 @@ impl Queue {
         self.next_number += 1;
         self.positions.insert(task.clone(), position);
         self.due.insert(position, task);
+        ADDS.add(NAME, 1);
+        DEPTH.set(NAME, self.due.len() as i64);
     }
 
     /// A task that is due.
     pub fn take(&mut self, now_ms: u64) -> Option<Task> {
-        let position = self.next_due_ms().filter(|at_ms| *at_ms <= now_ms);
-        position?;
+        let due_ms = self.next_due_ms().filter(|at_ms| *at_ms <= now_ms)?;
         let (_, task) = self.due.pop_first()?;
+        // A task that is due at once has the time 0.
+        WAIT.observe(NAME, if due_ms == 0 { 0.0 } else { (now_ms - due_ms) as f64 / 1e3 });
+        DEPTH.set(NAME, self.due.len() as i64);
         self.positions.remove(&task);
         Some(task)
     }

@@ -1,61 +1,48 @@
 //! Flow control metrics, under kube-apiserver's names.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use mainstay_fairness::queues::Refusal;
+use mainstay_net::metrics::MetricType::{Counter, Gauge};
+use mainstay_net::metrics::{Buckets, Encoder, MetricType};
 
 use super::counts::{FlowCounts, Histogram, LENGTHS, SEATS, SECONDS, WATCHERS};
 use super::report::{LevelReport, Report};
 
 const PREFIX: &str = "apiserver_flowcontrol";
 
-struct Page(String);
+fn family(page: &mut Encoder, name: &str, kind: MetricType, help: &str) {
+    page.family(&format!("{PREFIX}_{name}"), kind, help);
+}
 
-impl Page {
-    fn head(&mut self, name: &str, kind: &str, help: &str) {
-        let page = &mut self.0;
-        let _infallible =
-            writeln!(page, "# HELP {PREFIX}_{name} {help}\n# TYPE {PREFIX}_{name} {kind}");
-    }
-
-    fn line(&mut self, name: &str, labels: &str, value: impl std::fmt::Display) {
-        let _infallible = writeln!(self.0, "{PREFIX}_{name}{{{labels}}} {value}");
-    }
-
-    fn histogram<const N: usize>(
-        &mut self,
-        name: &str,
-        labels: &str,
-        ends: &[f64; N],
-        histogram: &Histogram<N>,
-    ) {
-        if histogram.count == 0 {
-            return;
-        }
-        let mut below = 0;
-        for (end, count) in ends.iter().zip(histogram.buckets) {
-            below += count;
-            self.line(&format!("{name}_bucket"), &format!("{labels},le=\"{end}\""), below);
-        }
-        let count = histogram.count;
-        self.line(&format!("{name}_bucket"), &format!("{labels},le=\"+Inf\""), count);
-        self.line(&format!("{name}_sum"), labels, histogram.sum);
-        self.line(&format!("{name}_count"), labels, count);
+/// Writes one series, unless it is empty.
+fn histogram<const N: usize>(
+    page: &mut Encoder,
+    labels: &[(&str, &str)],
+    bounds: &[f64; N],
+    values: &Histogram<N>,
+) {
+    if values.count > 0 {
+        let (count, sum) = (values.count, values.sum);
+        page.histogram(labels, Buckets { bounds, counts: &values.buckets, count, sum });
     }
 }
 
+fn labels<'a>(&(level, schema): &(&'a str, &'a str)) -> [(&'static str, &'a str); 2] {
+    [("flow_schema", schema), ("priority_level", level)]
+}
+
 /// A flow schema metric: name, type, help text and value.
-type OfFlow = (&'static str, &'static str, &'static str, fn(&FlowCounts) -> u64);
+type OfFlow = (&'static str, MetricType, &'static str, fn(&FlowCounts) -> u64);
 
 const FLOWS: [OfFlow; 5] = [
-    ("dispatched_requests_total", "counter", "Requests that ran.", |flow| flow.dispatched),
-    ("current_inqueue_requests", "gauge", "Requests that wait in queues.", |flow| flow.waiting),
-    ("current_inqueue_seats", "gauge", "Seats that waiting requests will take.", |flow| {
+    ("dispatched_requests_total", Counter, "Requests that ran.", |flow| flow.dispatched),
+    ("current_inqueue_requests", Gauge, "Requests that wait in queues.", |flow| flow.waiting),
+    ("current_inqueue_seats", Gauge, "Seats that waiting requests will take.", |flow| {
         flow.waiting_seats
     }),
-    ("current_executing_requests", "gauge", "Requests that run.", |flow| flow.executing),
-    ("current_executing_seats", "gauge", "Seats that are taken.", |flow| flow.executing_seats),
+    ("current_executing_requests", Gauge, "Requests that run.", |flow| flow.executing),
+    ("current_executing_seats", Gauge, "Seats that are taken.", |flow| flow.executing_seats),
 ];
 
 type OfLevel = (&'static str, &'static str, fn(&LevelReport) -> f64);
@@ -89,72 +76,65 @@ pub fn render(reports: &[Report]) -> String {
             flows.entry((&level.name, schema)).or_default().merge(counts);
         }
     }
-    let mut page = Page(String::new());
+    let mut page = Encoder::default();
     for (name, help, value) in LEVELS {
-        page.head(name, "gauge", help);
+        family(&mut page, name, Gauge, help);
         if name == "seat_fair_frac" {
-            let part = levels.values().next().map_or(0.0, |level| value(level));
-            let _infallible = writeln!(page.0, "{PREFIX}_{name} {part}");
+            page.sample(&[], levels.values().next().map_or(0.0, |level| value(level)));
             continue;
         }
         for (level, report) in &levels {
-            page.line(name, &format!("priority_level=\"{level}\""), value(report));
+            page.sample(&[("priority_level", level)], value(report));
         }
     }
-    let labels =
-        |level: &str, schema: &str| format!("flow_schema=\"{schema}\",priority_level=\"{level}\"");
     for (name, kind, help, value) in FLOWS {
-        page.head(name, kind, help);
-        for ((level, schema), counts) in &flows {
-            page.line(name, &labels(level, schema), value(counts));
+        family(&mut page, name, kind, help);
+        for (flow, counts) in &flows {
+            page.sample(&labels(flow), value(counts));
         }
     }
-    page.head("rejected_requests_total", "counter", "Requests that were refused.");
-    for ((level, schema), counts) in &flows {
-        for (reason, count) in
-            Refusal::ALL.iter().zip(counts.refused).filter(|(_, count)| *count > 0)
-        {
-            let labels = format!("{},reason=\"{}\"", labels(level, schema), reason.text());
-            page.line("rejected_requests_total", &labels, count);
+    family(&mut page, "rejected_requests_total", Counter, "Requests that were refused.");
+    for (flow, counts) in &flows {
+        let [schema, level] = labels(flow);
+        for (reason, count) in Refusal::ALL.iter().zip(counts.refused).filter(|one| one.1 > 0) {
+            page.sample(&[schema, level, ("reason", reason.text())], count);
         }
     }
-    histograms(&mut page, &flows, labels);
-    page.0
+    histograms(&mut page, &flows);
+    page.finish()
 }
 
-fn histograms(
-    page: &mut Page,
-    flows: &BTreeMap<(&str, &str), FlowCounts>,
-    labels: impl Fn(&str, &str) -> String,
-) {
-    let name = "request_wait_duration_seconds";
-    page.head(name, "histogram", "How long requests waited in queues.");
-    for ((level, schema), counts) in flows {
+fn histograms(page: &mut Encoder, flows: &BTreeMap<(&str, &str), FlowCounts>) {
+    let declare = |page: &mut Encoder, name, help| family(page, name, MetricType::Histogram, help);
+    declare(page, "request_wait_duration_seconds", "How long requests waited in queues.");
+    for (flow, counts) in flows {
+        let [schema, level] = labels(flow);
         for (waited, ran) in counts.waited.iter().zip(["true", "false"]) {
-            let labels = format!("{},execute=\"{ran}\"", labels(level, schema));
-            page.histogram(name, &labels, &SECONDS, waited);
+            histogram(page, &[schema, level, ("execute", ran)], &SECONDS, waited);
         }
     }
-    let name = "request_execution_seconds";
-    page.head(name, "histogram", "How long requests ran; watches until they had begun.");
-    for ((level, schema), counts) in flows {
+    declare(page, "request_execution_seconds", "How long requests ran; watches until they began.");
+    for (flow, counts) in flows {
+        let [schema, level] = labels(flow);
         for (executed, kind) in counts.executed.iter().zip(["watch", "regular"]) {
-            let labels = format!("{},type=\"{kind}\"", labels(level, schema));
-            page.histogram(name, &labels, &SECONDS, executed);
+            histogram(page, &[schema, level, ("type", kind)], &SECONDS, executed);
         }
     }
-    page.head("work_estimated_seats", "histogram", "Estimated seats per request.");
-    for ((level, schema), counts) in flows {
-        page.histogram("work_estimated_seats", &labels(level, schema), &SEATS, &counts.seats);
+    declare(page, "work_estimated_seats", "Estimated seats per request.");
+    for (flow, counts) in flows {
+        histogram(page, &labels(flow), &SEATS, &counts.seats);
     }
-    let name = "request_queue_length_after_enqueue";
-    page.head(name, "histogram", "Queued requests on the core after an enqueue.");
-    for ((level, schema), counts) in flows {
-        page.histogram(name, &labels(level, schema), &LENGTHS, &counts.queue_length);
+    declare(
+        page,
+        "request_queue_length_after_enqueue",
+        "Queued requests on the core after an enqueue.",
+    );
+    for (flow, counts) in flows {
+        histogram(page, &labels(flow), &LENGTHS, &counts.queue_length);
     }
-    page.head("watch_count_samples", "histogram", "Watches that saw a write.");
-    for ((level, schema), counts) in flows {
-        page.histogram("watch_count_samples", &labels(level, schema), &WATCHERS, &counts.watchers);
+    declare(page, "watch_count_samples", "Watches that saw a write.");
+    for (flow, counts) in flows {
+        histogram(page, &labels(flow), &WATCHERS, &counts.watchers);
     }
 }
 

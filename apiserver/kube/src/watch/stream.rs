@@ -354,9 +354,13 @@ impl Watch {
     fn write_changes(&mut self, batch: Changes, out: &mut BytesMut) -> Result<(), ApiError> {
         let mut columns_sent = self.columns_sent;
         let mut writer = self.writer(&mut columns_sent);
+        let mut sent = 0;
         for change in batch.changes {
+            let before = out.len();
             writer.event(&Event::new(change), out)?;
+            sent += u64::from(out.len() > before);
         }
+        crate::metrics::watch_events(&self.request.target.entry, sent);
         self.columns_sent = columns_sent;
         self.bookmarks.delivered(batch.revision);
         Ok(())
@@ -366,10 +370,14 @@ impl Watch {
         let Source::Shared(subscription) = &self.source else { return Ok(()) };
         let mut columns_sent = self.columns_sent;
         let mut writer = self.writer(&mut columns_sent);
+        let mut sent = 0;
         let step = subscription.deliver(&self.registry, |event| {
+            let before = out.len();
             writer.event(event, out)?;
+            sent += u64::from(out.len() > before);
             Ok(out.len() >= LIST_CHUNK_BYTES)
         })?;
+        crate::metrics::watch_events(&self.request.target.entry, sent);
         self.columns_sent = columns_sent;
         match step {
             Step::Delivered(revision) => self.bookmarks.delivered(revision),

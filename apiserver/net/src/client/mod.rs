@@ -39,8 +39,16 @@ use pool::Pool;
 pub use response_body::ResponseBody;
 pub use tls::TlsOptions;
 
+use super::metrics::{Counter, REGISTRY};
 use super::raw::RawStream;
 use super::{BoxedBody, limits};
+
+static REQUESTS: Counter<3> = Counter::new(
+    &REGISTRY,
+    "rest_client_requests_total",
+    "Requests to webhooks, identity providers and the discovery of aggregated servers.",
+    &["code", "host", "method"],
+);
 
 /// Connection settings that the URL does not carry.
 #[derive(Debug, Clone, Default)]
@@ -132,7 +140,12 @@ impl Client {
             let to_error = ClientError::about(request.method(), request.uri());
             let (head, body) = request.into_parts();
             let sent = Request::from_parts(head.clone(), BoxedBody::full(body.clone()));
-            let (response, received) = self.round_trip(sent, &route).await?.into_parts();
+            let result = self.round_trip(sent, &route).await;
+            let status = result.as_ref().map(Response::status);
+            let host = head.uri.authority().and_then(|all| all.as_str().rsplit('@').next());
+            let code = status.as_ref().map_or("<error>", StatusCode::as_str);
+            REQUESTS.add([code, host.unwrap_or_default(), head.method.as_str()], 1);
+            let (response, received) = result?.into_parts();
             if bounds.redirects > 0
                 && let Some(next) = redirect::next(&head, &body, &response)
             {

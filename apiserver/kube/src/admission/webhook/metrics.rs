@@ -1,15 +1,35 @@
-//! Metrics of webhook calls, with kube-apiserver's names. A call costs far more than a lock, so all
-//! cores share one table.
+//! Metrics of webhook calls, with kube-apiserver's names.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use mainstay_net::metrics::{Counter, Encoder, Histogram, REGISTRY};
 
 use super::hook::{Hook, Kind};
 
-/// The upper bounds of the histogram's buckets.
-const BUCKETS_MS: [u32; 8] = [5, 25, 100, 500, 1000, 2500, 10_000, 25_000];
-/// The most series that are kept. Further ones are not counted.
-const SERIES: usize = 1024;
+static DURATION: Histogram<4> = Histogram::new(
+    &REGISTRY,
+    "apiserver_admission_webhook_admission_duration_seconds",
+    "Seconds that webhooks took.",
+    &["name", "operation", "type", "rejected"],
+    &[0.0005, 0.001, 0.005, 0.025, 0.1, 0.5, 1.0, 2.5, 10.0, 25.0],
+);
+static CALLS: Counter<5> = Counter::new(
+    &REGISTRY,
+    "apiserver_admission_webhook_request_total",
+    "Webhook calls, by outcome.",
+    &["code", "name", "operation", "type", "rejected"],
+);
+static REJECTIONS: Counter<5> = Counter::new(
+    &REGISTRY,
+    "apiserver_admission_webhook_rejection_count",
+    "Requests that webhooks refused, or that failed with them.",
+    &["error_type", "name", "operation", "type", "rejection_code"],
+);
+static FAILED_OPEN: Counter<2> = Counter::new(
+    &REGISTRY,
+    "apiserver_admission_webhook_fail_open_count",
+    "Requests that went on without a webhook that failed.",
+    &["name", "type"],
+);
+
 /// The code recorded for a failed call.
 const CALL_FAILED: u16 = 503;
 
@@ -21,125 +41,33 @@ pub(super) enum Outcome {
     Failed,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Series {
-    name: String,
-    kind: &'static str,
-    operation: &'static str,
-    rejected: bool,
-}
-
-#[derive(Debug, Default)]
-struct Counts {
-    buckets: [u64; BUCKETS_MS.len()],
-    count: u64,
-    sum_us: u64,
-    /// By status code.
-    codes: BTreeMap<u16, u64>,
-    /// The rejections that were failed calls.
-    failed: u64,
-    failed_open: u64,
-}
-
-static TABLE: Mutex<BTreeMap<Series, Counts>> = Mutex::new(BTreeMap::new());
-
 pub(super) fn record(hook: &Hook, kind: Kind, operation: &'static str, end: Outcome, took_us: u64) {
+    let (name, kind) =
+        (&hook.name[..], if kind == Kind::Mutating { "admit" } else { "validating" });
     let fails_open = end == Outcome::Failed && hook.fails_open;
-    let series = Series {
-        name: hook.name.clone(),
-        kind: if kind == Kind::Mutating { "admit" } else { "validating" },
-        operation,
-        rejected: end != Outcome::Allowed && !fails_open,
+    let is_rejected = end != Outcome::Allowed && !fails_open;
+    let rejected = if is_rejected { "true" } else { "false" };
+    let (code, error) = match end {
+        Outcome::Allowed => (200, "no_error"),
+        Outcome::Rejected(code) => (code.min(600), "no_error"),
+        Outcome::Failed => (CALL_FAILED, "calling_webhook_error"),
     };
-    let mut table = TABLE.lock().unwrap_or_else(PoisonError::into_inner);
-    if table.len() >= SERIES && !table.contains_key(&series) {
-        return;
+    let code = code.to_string();
+    DURATION.observe([name, operation, kind, rejected], took_us as f64 / 1e6);
+    CALLS.add([&code, name, operation, kind, rejected], 1);
+    if is_rejected {
+        REJECTIONS.add([error, name, operation, kind, &code], 1);
     }
-    let counts = table.entry(series).or_default();
-    if let Some(bucket) = BUCKETS_MS.iter().position(|end| took_us <= u64::from(*end) * 1000) {
-        counts.buckets[bucket] += 1;
+    if fails_open {
+        FAILED_OPEN.add([name, kind], 1);
     }
-    counts.count += 1;
-    counts.sum_us += took_us;
-    let code = match end {
-        Outcome::Allowed => 200,
-        Outcome::Rejected(code) => code.min(600),
-        Outcome::Failed => CALL_FAILED,
-    };
-    *counts.codes.entry(code).or_default() += 1;
-    counts.failed += u64::from(end == Outcome::Failed && !fails_open);
-    counts.failed_open += u64::from(fails_open);
 }
 
-/// Appends these metrics to the page.
+/// Appends these metrics, and no others, to the page.
 pub fn render(page: &mut String) {
-    let table = TABLE.lock().unwrap_or_else(PoisonError::into_inner);
-    if !table.is_empty() {
-        render_table(&table, page);
-    }
-}
-
-fn render_table(table: &BTreeMap<Series, Counts>, page: &mut String) {
-    const PREFIX: &str = "apiserver_admission_webhook";
-    let mut line = |text: String| {
-        page.push_str(&text);
-        page.push('\n');
-    };
-    let about = |name: &str, kind: &str, help: &str| {
-        format!("# HELP {PREFIX}_{name} {help}\n# TYPE {PREFIX}_{name} {kind}")
-    };
-    let of = |series: &Series| {
-        let Series { name, kind, operation, .. } = series;
-        format!("name=\"{name}\",operation=\"{operation}\",type=\"{kind}\"")
-    };
-    line(about("admission_duration_seconds", "histogram", "Seconds that webhooks took."));
-    for (series, counts) in table {
-        let labels = format!("{},rejected=\"{}\"", of(series), series.rejected);
-        let name = format!("{PREFIX}_admission_duration_seconds");
-        let mut below = 0;
-        for (end_ms, count) in BUCKETS_MS.iter().zip(counts.buckets) {
-            below += count;
-            let end = f64::from(*end_ms) / 1000.0;
-            line(format!("{name}_bucket{{{labels},le=\"{end}\"}} {below}"));
-        }
-        let (count, sum) = (counts.count, counts.sum_us as f64 / 1e6);
-        line(format!("{name}_bucket{{{labels},le=\"+Inf\"}} {count}"));
-        line(format!("{name}_sum{{{labels}}} {sum}\n{name}_count{{{labels}}} {count}"));
-    }
-    line(about("request_total", "counter", "Webhook calls, by outcome."));
-    for (series, counts) in table {
-        for (code, count) in &counts.codes {
-            let (labels, rejected) = (of(series), series.rejected);
-            line(format!(
-                "{PREFIX}_request_total{{code=\"{code}\",{labels},rejected=\"{rejected}\"}} {count}"
-            ));
-        }
-    }
-    line(about(
-        "rejection_count",
-        "counter",
-        "Requests that webhooks refused, or that failed with them.",
-    ));
-    for (series, counts) in table.iter().filter(|(series, _)| series.rejected) {
-        for (code, count) in &counts.codes {
-            // A webhook's own 503 is counted with the failed calls; it is rare.
-            let has_failed = *code == CALL_FAILED && counts.failed > 0;
-            let error = if has_failed { "calling_webhook_error" } else { "no_error" };
-            let labels = of(series);
-            line(format!(
-                "{PREFIX}_rejection_count{{error_type=\"{error}\",{labels},rejection_code=\"{code}\"}} {count}"
-            ));
-        }
-    }
-    line(about(
-        "fail_open_count",
-        "counter",
-        "Requests that went on without a webhook that failed.",
-    ));
-    for (series, counts) in table.iter().filter(|(_, counts)| counts.failed_open > 0) {
-        let (name, kind, count) = (&series.name, series.kind, counts.failed_open);
-        line(format!("{PREFIX}_fail_open_count{{name=\"{name}\",type=\"{kind}\"}} {count}"));
-    }
+    let mut encoder = Encoder::default();
+    REGISTRY.encode_prefix("apiserver_admission_webhook_", &mut encoder);
+    *page += &encoder.finish();
 }
 
 #[cfg(test)]

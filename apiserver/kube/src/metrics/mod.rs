@@ -1,0 +1,67 @@
+//! The Kubernetes API's `/metrics`, under kube-apiserver's names, and its status page.
+
+mod objects;
+mod requests;
+
+use mainstay_net::metrics::endpoint::{self, View};
+use mainstay_net::metrics::{Encoder, MetricType, Prefixes, REGISTRY, process, summary};
+pub(crate) use requests::watch_events;
+pub use requests::{Labels, Running, heartbeat, indexed_list, record_response};
+
+use crate::chain::RequestContext;
+use crate::discovery::KUBERNETES_VERSION;
+use crate::response::HttpResponse;
+use crate::server::Kube;
+use crate::{aggregation, fairness};
+
+/// Serves `/metrics`.
+pub(crate) async fn serve(kube: &Kube, call: &RequestContext) -> HttpResponse {
+    match View::of(&call.head.uri) {
+        View::Metrics => endpoint::metrics(&call.head.headers, page(kube).await),
+        View::StatusPage => endpoint::status_page(),
+        View::Summary => {
+            endpoint::summary(summary(kube.store.as_ref(), Prefixes::OfKubernetes).await)
+        }
+    }
+}
+
+async fn page(kube: &Kube) -> String {
+    let mut encoder = Encoder::default();
+    // The store's part includes the metrics of the process.
+    let mut page = match kube.store.as_ref().zip(kube.store_metrics.get()) {
+        Some((store, render)) => render(&store.status(), store.disk_bytes().await),
+        None => {
+            process::encode(&mut encoder);
+            String::new()
+        }
+    };
+    objects::encode(&kube.registry, &mut encoder).await;
+    page += &encoder.finish();
+    // Custom resources come and go, and their series must not pile up.
+    REGISTRY.remove(["group", "version", "resource"], |[group, version, resource]| {
+        !resource.is_empty() && kube.registry.catalog.find(group, version, resource).is_none()
+    });
+    page += &render(KUBERNETES_VERSION);
+    if let Some(auditor) = &kube.options.audit {
+        page += &auditor.render();
+    }
+    if kube.options.fairness.settings.priorities {
+        page += &fairness::metrics::render(&kube.fairness.reports().await);
+    }
+    page + &aggregation::metrics(&kube.remotes())
+}
+
+/// Renders the metrics that do not depend on a server's state.
+pub fn render(kubernetes_version: &str) -> String {
+    let mut page = Encoder::default();
+    requests::initialize();
+    REGISTRY.encode(&mut page);
+    requests::encode(&mut page);
+    page.family(
+        "kubernetes_build_info",
+        MetricType::Gauge,
+        "The Kubernetes version that is served.",
+    )
+    .sample(&[("git_version", kubernetes_version)], 1);
+    page.finish()
+}

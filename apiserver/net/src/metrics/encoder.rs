@@ -1,0 +1,130 @@
+//! The Prometheus text format.
+
+use std::fmt::{Display, Write as _};
+
+/// The content type of the text format.
+pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum MetricType {
+    Counter,
+    Gauge,
+    Histogram,
+}
+
+/// The observations of one histogram series.
+#[derive(Debug, Clone, Copy)]
+pub struct Buckets<'a> {
+    /// The upper bounds, ascending, without `+Inf`.
+    pub bounds: &'a [f64],
+    /// The observations in each bucket, not cumulative.
+    pub counts: &'a [u64],
+    /// All observations, including those above the last bound.
+    pub count: u64,
+    pub sum: f64,
+}
+
+/// A metrics page under construction. Samples belong to the family that was declared last.
+#[derive(Debug, Default)]
+pub struct Encoder {
+    text: String,
+    family: String,
+}
+
+impl Encoder {
+    /// Declares a metric family.
+    pub fn family(&mut self, name: &str, kind: MetricType, help: &str) -> &mut Encoder {
+        let kind = match kind {
+            MetricType::Counter => "counter",
+            MetricType::Gauge => "gauge",
+            MetricType::Histogram => "histogram",
+        };
+        let _infallible = writeln!(self.text, "# HELP {name} {help}\n# TYPE {name} {kind}");
+        name.clone_into(&mut self.family);
+        self
+    }
+
+    /// Writes a counter without labels.
+    pub fn counter(&mut self, name: &str, help: &str, value: impl Display) {
+        self.family(name, MetricType::Counter, help).sample(&[], value);
+    }
+
+    /// Writes a gauge without labels.
+    pub fn gauge(&mut self, name: &str, help: &str, value: impl Display) {
+        self.family(name, MetricType::Gauge, help).sample(&[], value);
+    }
+
+    /// Writes one series of a counter or gauge.
+    pub fn sample(&mut self, labels: &[(&str, &str)], value: impl Display) {
+        self.line("", labels.iter().copied(), value);
+    }
+
+    /// Writes one series of a histogram.
+    pub fn histogram(&mut self, labels: &[(&str, &str)], buckets: Buckets<'_>) {
+        let mut below = 0;
+        for (bound, count) in buckets.bounds.iter().zip(buckets.counts) {
+            below += count;
+            let bound = bound.to_string();
+            self.line("_bucket", labels.iter().copied().chain([("le", bound.as_str())]), below);
+        }
+        // Counts that are read while another core adds to them may lag behind their buckets.
+        let count = buckets.count.max(below);
+        self.line("_bucket", labels.iter().copied().chain([("le", "+Inf")]), count);
+        self.line("_sum", labels.iter().copied(), buckets.sum);
+        self.line("_count", labels.iter().copied(), count);
+    }
+
+    /// The page.
+    pub fn finish(self) -> String {
+        self.text
+    }
+
+    fn line<'a>(
+        &mut self,
+        suffix: &str,
+        labels: impl Iterator<Item = (&'a str, &'a str)>,
+        value: impl Display,
+    ) {
+        let text = &mut self.text;
+        text.extend([self.family.as_str(), suffix]);
+        let mut separator = "{";
+        for (name, value) in labels {
+            text.extend([std::mem::replace(&mut separator, ","), name, "=\""]);
+            for character in value.chars() {
+                match character {
+                    '\n' => text.push_str("\\n"),
+                    '"' | '\\' => text.extend(['\\', character]),
+                    _ => text.push(character),
+                }
+            }
+            text.push('"');
+        }
+        let close = if separator == "," { "}" } else { "" };
+        let _infallible = writeln!(text, "{close} {value}");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn label_values_are_escaped_and_buckets_cumulative() {
+        let mut encoder = Encoder::default();
+        encoder.gauge("a", "A.", 1.5);
+        let buckets = Buckets { bounds: &[0.0005, 1.0], counts: &[2, 1], count: 4, sum: 9.5 };
+        encoder.family("b", MetricType::Histogram, "B.").histogram(&[("name", "\"\\\n")], buckets);
+        let expected = r#"# HELP a A.
+# TYPE a gauge
+a 1.5
+# HELP b B.
+# TYPE b histogram
+b_bucket{name="\"\\\n",le="0.0005"} 2
+b_bucket{name="\"\\\n",le="1"} 3
+b_bucket{name="\"\\\n",le="+Inf"} 4
+b_sum{name="\"\\\n"} 9.5
+b_count{name="\"\\\n"} 4
+"#;
+        assert_eq!(encoder.finish(), expected);
+    }
+}

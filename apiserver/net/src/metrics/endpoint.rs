@@ -1,0 +1,88 @@
+//! The responses of `/metrics`. The status page is a view of the same path, so whatever authorizes
+//! the metrics authorizes the page.
+
+use std::io::Write as _;
+use std::sync::LazyLock;
+
+use aws_lc_rs::digest;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use http::header::{self, HeaderMap, HeaderValue};
+use http::{Response, Uri};
+
+use super::CONTENT_TYPE;
+use crate::BoxedBody;
+
+const SCRIPT: &str = include_str!("status.js");
+
+static PAGE: LazyLock<String> =
+    LazyLock::new(|| include_str!("status.html").replace("/* status.js */", SCRIPT));
+
+/// Allows the page's own script and its requests to this server, and nothing else.
+static POLICY: LazyLock<HeaderValue> = LazyLock::new(|| {
+    let hash = STANDARD.encode(digest::digest(&digest::SHA256, SCRIPT.as_bytes()));
+    let policy = format!(
+        "default-src 'none'; script-src 'sha256-{hash}'; style-src 'unsafe-inline'; \
+         connect-src 'self'; frame-ancestors 'none'"
+    );
+    HeaderValue::try_from(policy).expect("base64 is valid in a header")
+});
+
+/// What a request to `/metrics` asks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum View {
+    /// The Prometheus text format.
+    Metrics,
+    /// `?view=status`: the status page.
+    StatusPage,
+    /// `?view=summary`: the JSON with members and prefixes that the status page polls.
+    Summary,
+}
+
+impl View {
+    pub fn of(uri: &Uri) -> View {
+        let mut pairs = uri.query().unwrap_or_default().split('&');
+        match pairs.find_map(|pair| pair.strip_prefix("view=")) {
+            Some("status") => View::StatusPage,
+            Some("summary") => View::Summary,
+            _ => View::Metrics,
+        }
+    }
+}
+
+fn response(content_type: &'static str, body: BoxedBody) -> Response<BoxedBody> {
+    let mut response = Response::new(body);
+    let headers = response.headers_mut();
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache, private"));
+    response
+}
+
+/// The response for [`View::Metrics`], compressed if the request allows it.
+pub fn metrics(request: &HeaderMap, page: String) -> Response<BoxedBody> {
+    let accepted = request.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
+    if !accepted.is_some_and(|codings| codings.split(',').any(|coding| coding.trim() == "gzip")) {
+        return response(CONTENT_TYPE, BoxedBody::full(page));
+    }
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    let compressed = encoder.write_all(page.as_bytes()).and_then(|()| encoder.finish());
+    let mut response =
+        response(CONTENT_TYPE, BoxedBody::full(compressed.expect("a Vec takes all")));
+    response.headers_mut().insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+    response
+}
+
+/// The response for [`View::StatusPage`].
+pub fn status_page() -> Response<BoxedBody> {
+    let mut response = response("text/html; charset=utf-8", BoxedBody::full(PAGE.as_str()));
+    response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, POLICY.clone());
+    response
+}
+
+/// The response for [`View::Summary`].
+pub fn summary(json: String) -> Response<BoxedBody> {
+    response("application/json", BoxedBody::full(json))
+}

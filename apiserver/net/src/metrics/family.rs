@@ -1,0 +1,266 @@
+//! Labelled metrics. Each thread updates its own shard, so only a scrape contends for a lock.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, Once, PoisonError};
+
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::{Buckets, Encoder, MetricType};
+use crate::limits::METRIC_SERIES;
+
+/// Threads beyond this number share shards.
+const SHARDS: usize = 64;
+
+static THREADS: AtomicUsize = AtomicUsize::new(0);
+
+thread_local! {
+    static SHARD: usize = THREADS.fetch_add(1, Ordering::Relaxed) % SHARDS;
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The metrics of one page. A metric joins its registry when it is first updated.
+#[derive(Default)]
+pub struct Registry(Mutex<BTreeMap<&'static str, &'static Family>>);
+
+impl Registry {
+    pub const fn new() -> Registry {
+        Registry(Mutex::new(BTreeMap::new()))
+    }
+
+    /// Writes all metrics, in order of name.
+    pub fn encode(&self, encoder: &mut Encoder) {
+        self.encode_prefix("", encoder);
+    }
+
+    /// Writes the metrics whose names begin with `prefix`.
+    pub fn encode_prefix(&self, prefix: &str, encoder: &mut Encoder) {
+        let families: Vec<&Family> = lock(&self.0).values().copied().collect();
+        for family in families.into_iter().filter(|family| family.name.starts_with(prefix)) {
+            family.encode(family.name, family.help, "", encoder);
+        }
+    }
+
+    /// Removes the series that have the labels `names` with values for which `is_obsolete` holds.
+    pub fn remove<const N: usize>(
+        &self,
+        names: [&str; N],
+        is_obsolete: impl Fn([&str; N]) -> bool,
+    ) {
+        let families: Vec<&Family> = lock(&self.0).values().copied().collect();
+        for family in families {
+            let position = |name| family.labels.iter().position(|label| *label == name);
+            let Some(positions) = names.into_iter().map(position).collect::<Option<Vec<_>>>()
+            else {
+                continue;
+            };
+            for shard in &family.shards {
+                lock(&shard.0).retain(|_, (labels, value)| {
+                    // A raised gauge is going to be lowered, and must still be there then.
+                    let is_in_use = family.kind == MetricType::Gauge && value.sum != 0.0;
+                    is_in_use || !is_obsolete(std::array::from_fn(|at| &*labels[positions[at]]))
+                });
+            }
+        }
+    }
+}
+
+#[derive(Default)]
+struct Value {
+    /// The value of a counter or gauge, or the sum of a histogram.
+    sum: f64,
+    count: u64,
+    buckets: Vec<u64>,
+}
+
+/// Label values and their series, by the hash of the values.
+#[repr(align(128))]
+struct Shard(Mutex<BTreeMap<u64, (Vec<String>, Value)>>);
+
+struct Family {
+    registry: &'static Registry,
+    registered: Once,
+    name: &'static str,
+    help: &'static str,
+    kind: MetricType,
+    labels: &'static [&'static str],
+    bounds: &'static [f64],
+    shards: [Shard; SHARDS],
+}
+
+impl Family {
+    const fn new(
+        registry: &'static Registry,
+        (name, help): (&'static str, &'static str),
+        kind: MetricType,
+        labels: &'static [&'static str],
+        bounds: &'static [f64],
+    ) -> Family {
+        let shards = [const { Shard(Mutex::new(BTreeMap::new())) }; SHARDS];
+        Family { registry, registered: Once::new(), name, help, kind, labels, bounds, shards }
+    }
+
+    fn update(&'static self, labels: &[&str], update: impl FnOnce(&mut Value)) {
+        let key = labels.iter().fold(0, |seed, label| xxh3_64_with_seed(label.as_bytes(), seed));
+        let mut shard = lock(&self.shards[SHARD.with(|shard| *shard)].0);
+        if let Some((_, value)) = shard.get_mut(&key) {
+            return update(value);
+        }
+        if shard.len() < METRIC_SERIES {
+            let mut value = Value { buckets: vec![0; self.bounds.len()], ..Value::default() };
+            update(&mut value);
+            shard.insert(key, (labels.iter().map(|label| (*label).to_owned()).collect(), value));
+        }
+        drop(shard);
+        self.registered.call_once(|| {
+            lock(&self.registry.0).insert(self.name, self);
+        });
+    }
+
+    /// Writes the sums over all shards, and over the label `without`.
+    fn encode(&self, name: &str, help: &str, without: &str, encoder: &mut Encoder) {
+        let mut sums: BTreeMap<Vec<(&str, String)>, Value> = BTreeMap::new();
+        for shard in &self.shards {
+            for (labels, value) in lock(&shard.0).values() {
+                let pairs = self.labels.iter().copied().zip(labels.iter().cloned());
+                let sum = sums.entry(pairs.filter(|pair| pair.0 != without).collect()).or_default();
+                sum.sum += value.sum;
+                sum.count += value.count;
+                sum.buckets.resize(value.buckets.len(), 0);
+                sum.buckets.iter_mut().zip(&value.buckets).for_each(|(sum, count)| *sum += count);
+            }
+        }
+        encoder.family(name, self.kind, help);
+        for (labels, Value { sum, count, buckets }) in &sums {
+            let labels: Vec<_> =
+                labels.iter().map(|(name, value)| (*name, value.as_str())).collect();
+            if self.kind == MetricType::Histogram {
+                let (bounds, count, sum) = (self.bounds, *count, *sum);
+                encoder.histogram(&labels, Buckets { bounds, counts: buckets, count, sum });
+            } else {
+                encoder.sample(&labels, sum);
+            }
+        }
+    }
+}
+
+/// A counter with `N` labels.
+pub struct Counter<const N: usize>(Family);
+
+impl<const N: usize> Counter<N> {
+    pub const fn new(
+        registry: &'static Registry,
+        name: &'static str,
+        help: &'static str,
+        labels: &'static [&'static str; N],
+    ) -> Counter<N> {
+        Counter(Family::new(registry, (name, help), MetricType::Counter, labels, &[]))
+    }
+
+    /// Adding 0 makes a series visible before its first event.
+    pub fn add(&'static self, labels: [&str; N], amount: u64) {
+        self.0.update(&labels, |value| value.sum += amount as f64);
+    }
+}
+
+/// A gauge with `N` labels.
+pub struct Gauge<const N: usize>(Family);
+
+impl<const N: usize> Gauge<N> {
+    pub const fn new(
+        registry: &'static Registry,
+        name: &'static str,
+        help: &'static str,
+        labels: &'static [&'static str; N],
+    ) -> Gauge<N> {
+        Gauge(Family::new(registry, (name, help), MetricType::Gauge, labels, &[]))
+    }
+
+    pub fn add(&'static self, labels: [&str; N], amount: i64) {
+        self.0.update(&labels, |value| value.sum += amount as f64);
+    }
+
+    /// Sets this thread's share; the page shows the sum over all threads.
+    pub fn set(&'static self, labels: [&str; N], amount: i64) {
+        self.0.update(&labels, |value| value.sum = amount as f64);
+    }
+}
+
+/// A histogram with `N` labels.
+pub struct Histogram<const N: usize>(Family);
+
+impl<const N: usize> Histogram<N> {
+    /// `bounds` are the ascending upper bounds of the buckets.
+    pub const fn new(
+        registry: &'static Registry,
+        name: &'static str,
+        help: &'static str,
+        labels: &'static [&'static str; N],
+        bounds: &'static [f64],
+    ) -> Histogram<N> {
+        Histogram(Family::new(registry, (name, help), MetricType::Histogram, labels, bounds))
+    }
+
+    pub fn observe(&'static self, labels: [&str; N], observed: f64) {
+        let bucket = self.0.bounds.partition_point(|bound| *bound < observed);
+        self.0.update(&labels, |value| {
+            value.sum += observed;
+            value.count += 1;
+            if let Some(count) = value.buckets.get_mut(bucket) {
+                *count += 1;
+            }
+        });
+    }
+
+    /// Writes the same observations under another name, summed over the label `without`.
+    pub fn encode_as(&self, name: &str, help: &str, without: &str, encoder: &mut Encoder) {
+        self.0.encode(name, help, without, encoder);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn page(registry: &Registry) -> String {
+        let mut encoder = Encoder::default();
+        registry.encode(&mut encoder);
+        let text = encoder.finish();
+        text.lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n")
+    }
+
+    #[test]
+    fn threads_are_summed_and_obsolete_series_removed() {
+        static REGISTRY: Registry = Registry::new();
+        static TOTAL: Counter<2> = Counter::new(&REGISTRY, "total", "", &["a", "b"]);
+        static OPEN: Gauge<1> = Gauge::new(&REGISTRY, "open", "", &["b"]);
+        static TIME: Histogram<0> = Histogram::new(&REGISTRY, "time", "", &[], &[1.0]);
+        let work = || {
+            TOTAL.add(["x", "yz"], 1);
+            TOTAL.add(["xy", "z"], 2);
+            OPEN.add(["z"], 1);
+            TIME.observe([], 1.0);
+            TIME.observe([], 1.5);
+        };
+        work();
+        std::thread::spawn(work).join().unwrap();
+        let rest = "open{b=\"z\"} 2\ntime_bucket{le=\"1\"} 2\ntime_bucket{le=\"+Inf\"} 4\n\
+                    time_sum 5\ntime_count 4\ntotal{a=\"x\",b=\"yz\"} 2";
+        assert_eq!(page(&REGISTRY), format!("{rest}\ntotal{{a=\"xy\",b=\"z\"}} 4"));
+        REGISTRY.remove(["b"], |[b]| b == "z");
+        assert_eq!(page(&REGISTRY), rest);
+    }
+
+    #[test]
+    fn series_are_bounded() {
+        static REGISTRY: Registry = Registry::new();
+        static TOTAL: Counter<1> = Counter::new(&REGISTRY, "total", "", &["a"]);
+        for number in 0..METRIC_SERIES + 10 {
+            TOTAL.add([&number.to_string()], 1);
+        }
+        assert_eq!(page(&REGISTRY).lines().count(), METRIC_SERIES);
+    }
+}

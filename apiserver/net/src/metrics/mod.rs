@@ -1,0 +1,18 @@
+//! Prometheus metrics.
+//!
+//! A subsystem declares [`Counter`], [`Gauge`] and [`Histogram`] statics that belong to
+//! [`REGISTRY`]. Values that are read at the time of a scrape go straight to the [`Encoder`], which
+//! is the only writer of the text format.
+
+mod encoder;
+pub mod endpoint;
+mod family;
+pub mod process;
+mod summary;
+
+pub use encoder::{Buckets, CONTENT_TYPE, Encoder, MetricType};
+pub use family::{Counter, Gauge, Histogram, Registry};
+pub use summary::{Prefixes, summary};
+
+/// The labelled metrics of this process.
+pub static REGISTRY: Registry = Registry::new();

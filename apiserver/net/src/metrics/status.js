@@ -1,0 +1,187 @@
+"use strict";
+// Polls /metrics and shows the differences between scrapes. Text from the server is only ever
+// assigned to textContent.
+
+const POLL_MS = 2000;
+// Rates and histograms cover this many intervals.
+const WINDOW = 5;
+const scrapes = [];
+
+/** Maps each metric name to its samples. */
+function parse(text) {
+  const metrics = new Map();
+  for (const line of text.split("\n")) {
+    const match = /^([a-z_]\w*)(?:\{(.*)\})? (\S+)$/.exec(line);
+    if (!match) continue;
+    if (!metrics.has(match[1])) metrics.set(match[1], []);
+    metrics.get(match[1]).push({ labels: match[2] ?? "", value: Number(match[3]) });
+  }
+  return metrics;
+}
+
+function label(sample, name) {
+  return new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(sample.labels)?.[1];
+}
+
+/** The latest sums of a metric by the value of one label; `undefined` collects all. */
+function sums(scrape, name, by) {
+  const result = new Map();
+  for (const sample of scrape.metrics.get(name) ?? []) {
+    const key = by && label(sample, by);
+    result.set(key, (result.get(key) ?? 0) + sample.value);
+  }
+  return result;
+}
+
+function current(name) {
+  return sums(scrapes.at(-1), name).get(undefined);
+}
+
+/** Per-second increases of a counter over the window. */
+function rates(name, by) {
+  const [first, last] = [scrapes[0], scrapes.at(-1)];
+  const seconds = (last.time - first.time) / 1000;
+  const before = sums(first, name, by);
+  const rate = (key, value) => (seconds ? Math.max(0, value - (before.get(key) ?? 0)) / seconds : 0);
+  return new Map([...sums(last, name, by)].map(([key, value]) => [key, rate(key, value)]));
+}
+
+function rate(name) {
+  return rates(name).get(undefined) ?? 0;
+}
+
+function count(value) {
+  return value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 });
+}
+
+function bytes(value) {
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
+  return `${count(value / 1024 ** power)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+function duration(seconds) {
+  if (seconds === Infinity) return "∞";
+  const [factor, unit] = seconds < 0.001 ? [1e6, "µs"] : seconds < 1 ? [1e3, "ms"] : [1, "s"];
+  return `${count(seconds * factor)} ${unit}`;
+}
+
+function element(tag, className, ...children) {
+  const made = document.createElement(tag);
+  made.className = className;
+  made.append(...children);
+  return made;
+}
+
+/** A row is `{name, values, share}`; `share`, from 0 to 1, draws a bar. */
+function table(rows) {
+  return element("table", "", ...rows.map(({ name, values, share }) => {
+    const cells = [element("td", "", name), ...values.map((text) => element("td", "number", text))];
+    if (share !== undefined) {
+      const bar = element("div", "bar");
+      bar.style.width = `${Math.min(1, share) * 100}%`;
+      cells.push(element("td", "track", bar));
+    }
+    return element("tr", "", ...cells);
+  }));
+}
+
+function show(id, ...children) {
+  document.getElementById(id).replaceChildren(...children);
+}
+
+function showTable(id, rows, whenEmpty) {
+  show(id, rows.length ? table(rows) : element("p", "dim", whenEmpty));
+}
+
+function showHistogram(id, name) {
+  const cumulative = [...rates(`${name}_bucket`, "le")]
+    .map(([bound, below]) => ({ bound: bound === "+Inf" ? Infinity : Number(bound), below }))
+    .sort((one, other) => one.bound - other.bound);
+  const total = cumulative.at(-1)?.below ?? 0;
+  if (!total) return showTable(id, [], "Nothing in the last seconds.");
+  const shares = cumulative.map(({ below }, at) => (below - (cumulative[at - 1]?.below ?? 0)) / total);
+  const isUsed = (share) => share > 1e-9;
+  const rows = cumulative.map(({ bound }, at) => ({
+    name: `≤ ${duration(bound)}`, values: [`${count(shares[at] * 100)}%`], share: shares[at],
+  }));
+  const quantile = (q) => duration(cumulative.find(({ below }) => below >= q * total).bound);
+  show(id, element("p", "dim", `${count(total)}/s, median ≤ ${quantile(0.5)}, p99 ≤ ${quantile(0.99)}`),
+    table(rows.slice(shares.findIndex(isUsed), shares.findLastIndex(isUsed) + 1)));
+}
+
+function showRates() {
+  const tiles = [
+    ["Kubernetes requests/s", rate("apiserver_request_total")],
+    ["etcd requests/s", rate("grpc_server_started_total")],
+    ["Revisions/s", rate("etcd_debugging_mvcc_current_revision")],
+    ["Watch events/s", rate("apiserver_watch_events_total") + rate("etcd_debugging_mvcc_events_total")],
+    ["Open watches", (current("apiserver_longrunning_requests") ?? 0) +
+      (current("etcd_debugging_mvcc_watcher_total") ?? 0)],
+    ["Connections", current("mainstay_client_connections") ?? 0],
+  ];
+  show("rates", ...tiles.map(([name, value]) =>
+    element("div", "tile", element("span", "dim", name), element("strong", "", count(value)))));
+}
+
+function showStore({ members = [], prefixes }) {
+  const external = "The store is external.";
+  showTable("members", members.map((member) => ({
+    name: `${member.name || member.id}${member.isLocal ? " (this one)" : ""}`,
+    values: [member.role, member.isLocal || sums(scrapes.at(-1), "etcd_network_active_peers", "Remote").get(member.id) ? "connected" : "unreachable"],
+  })), external);
+  const sizes = [
+    ["Files of the store", "etcd_mvcc_db_total_size_in_bytes"],
+    ["Live keys and values", "etcd_mvcc_db_total_size_in_use_in_bytes"],
+    ["Free on the file system", "mainstay_disk_available_bytes"],
+  ].filter(([, name]) => current(name) !== undefined)
+    .map(([name, metric]) => ({ name, values: [bytes(current(metric))] }));
+  const written = { name: "WAL writes", values: [`${bytes(rate("etcd_disk_wal_write_bytes_total"))}/s`] };
+  showTable("disk", sizes.length ? [...sizes, written] : [], external);
+  showTable("prefixes", (prefixes ?? []).map((one) => ({
+    name: one.prefix, values: [`${count(one.keys)} keys`, bytes(one.bytes)], share: one.bytes / prefixes[0].bytes,
+  })), prefixes ? "No keys." : "Not available here.");
+}
+
+function showState(problem) {
+  const state = document.getElementById("state");
+  state.textContent = problem ?? `serving, updated at ${new Date().toLocaleTimeString()}`;
+  state.className = problem ? "bad" : "dim";
+}
+
+function render(summary) {
+  const version = [...sums(scrapes.at(-1), "mainstay_build_info", "version").keys()];
+  show("identity", [...version, `${bytes(current("process_resident_memory_bytes") ?? 0)} of memory`].join(", "));
+  showRates();
+  showHistogram("kubernetes-latency", "apiserver_request_duration_seconds");
+  showHistogram("etcd-latency", "grpc_server_handling_seconds");
+  showHistogram("wal-latency", "etcd_disk_wal_fsync_duration_seconds");
+  showTable("cores", [...rates("mainstay_core_busy_seconds_total", "core")].map(([core, share]) => ({
+    name: `core ${core}`, values: [`${count(share * 100)}%`], share,
+  })), "Not available here.");
+  showStore(summary);
+  showState([
+    [current("etcd_server_has_leader") === 0, "no leader"],
+    [current("mainstay_store_no_space") === 1, "no space: writes are refused"],
+    [current("etcd_debugging_server_alarms") > 0, "an alarm is active"],
+  ].find(([applies]) => applies)?.[1]);
+}
+
+async function get(query) {
+  const response = await fetch(location.pathname + query, { signal: AbortSignal.timeout(10000) });
+  if (!response.ok) throw new Error(`HTTP ${response.status}`);
+  return response.text();
+}
+
+async function poll() {
+  try {
+    const metrics = parse(await get(""));
+    scrapes.push({ metrics, time: performance.now() });
+    scrapes.splice(0, scrapes.length - WINDOW - 1);
+    render(JSON.parse(await get("?view=summary")));
+  } catch (error) {
+    showState(`cannot reach the server, the figures are stale: ${error.message}`);
+  }
+  setTimeout(poll, POLL_MS);
+}
+
+poll();
