@@ -120,46 +120,7 @@ pub(crate) fn show_timestamp(at: OffsetDateTime) -> String {
 
 /// Reads `1h2m3.5s`, in nanoseconds.
 pub(crate) fn parse_duration(text: &str) -> Option<i64> {
-    const UNITS: [(&str, i128); 8] = [
-        ("ns", 1),
-        ("us", 1000),
-        ("\u{b5}s", 1000),
-        ("\u{3bc}s", 1000),
-        ("ms", 1_000_000),
-        ("s", 1_000_000_000),
-        ("m", 60_000_000_000),
-        ("h", 3_600_000_000_000),
-    ];
-    let (is_negative, mut rest) = match text.as_bytes().first()? {
-        b'-' => (true, &text[1..]),
-        b'+' => (false, &text[1..]),
-        _ => (false, text),
-    };
-    if rest == "0" {
-        return Some(0);
-    }
-    let mut total: i128 = 0;
-    while !rest.is_empty() {
-        let end = rest.find(|c: char| !c.is_ascii_digit() && c != '.')?;
-        let (number, after) = rest.split_at(end);
-        let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-        if whole.is_empty() && fraction.is_empty() || fraction.contains('.') {
-            return None;
-        }
-        let end = after.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(after.len());
-        let (unit, after) = after.split_at(end);
-        let nanoseconds = UNITS.iter().find(|(name, _)| *name == unit)?.1;
-        let digits = |text: &str| if text.is_empty() { Some(0) } else { text.parse::<i128>().ok() };
-        total = total.checked_add(digits(whole)?.checked_mul(nanoseconds)?)?;
-        // More digits than these are finer than a nanosecond.
-        let fraction = &fraction[..fraction.len().min(15)];
-        total += digits(fraction)? * nanoseconds / 10_i128.pow(fraction.len() as u32);
-        rest = after;
-    }
-    if text.len() == usize::from(is_negative) {
-        return None;
-    }
-    i64::try_from(if is_negative { -total } else { total }).ok()
+    mainstay_duration::nanoseconds(text).ok()
 }
 
 /// In seconds, as `5400s` or `1.5s`.
