@@ -42,17 +42,50 @@ pub fn read(document: &Value, read_file: ReadFile<'_>) -> Result<Endpoint, Strin
         return Err("no server is named in it".to_owned());
     }
     let content = |value: &Value, name: &str| content(value, name, read_file);
-    let token = match text(&user, "token") {
+    let Credentials { certificate, key, authorization } = credentials(&user, read_file)?;
+    Ok(Endpoint {
+        url,
+        authorities: Some(content(&cluster, "certificate-authority")?)
+            .filter(|pem| !pem.is_empty()),
+        server_name: Some(text(&cluster, "tls-server-name")).filter(|name| !name.is_empty()),
+        unverified: cluster["insecure-skip-tls-verify"] == true,
+        certificate,
+        key,
+        authorization,
+    })
+}
+
+/// What a kubeconfig's user presents to a server.
+#[derive(Clone, Default)]
+pub struct Credentials {
+    /// The client certificate and its key in PEM; empty for none.
+    pub certificate: Vec<u8>,
+    pub key: Vec<u8>,
+    /// The `Authorization` header; empty for none.
+    pub authorization: String,
+}
+
+impl std::fmt::Debug for Credentials {
+    /// Omits the secrets.
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("Credentials").finish_non_exhaustive()
+    }
+}
+
+/// Reads the `user` field of an entry in `users`.
+pub fn credentials(user: &Value, read_file: ReadFile<'_>) -> Result<Credentials, String> {
+    let text = |value: &Value, name: &str| value[name].as_str().unwrap_or("").to_owned();
+    let token = match text(user, "token") {
         token if !token.is_empty() => token,
         _ => {
-            let bytes = match text(&user, "tokenFile").as_str() {
+            let bytes = match text(user, "tokenFile").as_str() {
                 "" => Vec::new(),
                 path => read_file(path)?,
             };
             String::from_utf8_lossy(&bytes).trim().to_owned()
         }
     };
-    let password = format!("{}:{}", text(&user, "username"), text(&user, "password"));
+    let password = format!("{}:{}", text(user, "username"), text(user, "password"));
     let authorization = if !token.is_empty() {
         format!("Bearer {token}")
     } else if password.starts_with(':') {
@@ -63,14 +96,9 @@ pub fn read(document: &Value, read_file: ReadFile<'_>) -> Result<Endpoint, Strin
             base64::Engine::encode(&base64::engine::general_purpose::STANDARD, password)
         )
     };
-    Ok(Endpoint {
-        url,
-        authorities: Some(content(&cluster, "certificate-authority")?)
-            .filter(|pem| !pem.is_empty()),
-        server_name: Some(text(&cluster, "tls-server-name")).filter(|name| !name.is_empty()),
-        unverified: cluster["insecure-skip-tls-verify"] == true,
-        certificate: content(&user, "client-certificate")?,
-        key: content(&user, "client-key")?,
+    Ok(Credentials {
+        certificate: content(user, "client-certificate", read_file)?,
+        key: content(user, "client-key", read_file)?,
         authorization,
     })
 }

@@ -31,6 +31,7 @@ mod policies;
 mod programs;
 mod published;
 mod python;
+mod quota;
 mod real_node;
 mod recorded;
 mod remote_faults;

@@ -59,8 +59,13 @@ struct World {
 
 impl World {
     fn new() -> World {
+        World::with(&[])
+    }
+
+    fn with(flags: &[&str]) -> World {
         let directory = Directory::new();
-        let server = Mainstay::serve(directory.path(), &["--cores=2", "--controllers=namespace"]);
+        let flags = [&["--cores=2", "--controllers=namespace"], flags].concat();
+        let server = Mainstay::serve(directory.path(), &flags);
         let api = Api::new(directory.path());
         let webhook = Webhook::start(&["127.0.0.1", "hook.default.svc"], act);
         World { _directory: directory, _server: server, api, webhook }
@@ -231,4 +236,24 @@ fn image_policy_webhook() {
     let expected = "image policy webhook backend denied one or more images: nobody knows it";
     assert!(cause.ends_with(expected), "{cause}");
     assert_eq!(webhook.asked().len(), 2);
+}
+
+#[test]
+fn a_webhook_gets_the_credentials_for_its_host() {
+    let files = Directory::new();
+    let (kubeconfig, admission) = (files.path().join("kubeconfig"), files.path().join("admission"));
+    let user = |name: &str, token: &str| json!({"name": name, "user": {"token": token}});
+    let users = json!({"users": [user("other.example.com", "wrong"), user("*", "right")]});
+    std::fs::write(&kubeconfig, users.to_string()).unwrap();
+    let version = "apiserver.config.k8s.io/v1";
+    let plugin = json!({"name": "ValidatingAdmissionWebhook", "configuration": {
+        "apiVersion": version, "kind": "WebhookAdmissionConfiguration", "kubeConfigFile": kubeconfig,
+    }});
+    let file =
+        json!({"apiVersion": version, "kind": "AdmissionConfiguration", "plugins": [plugin]});
+    std::fs::write(&admission, file.to_string()).unwrap();
+    let world = World::with(&[&format!("--admission-control-config-file={}", admission.display())]);
+    world.configure("validatingwebhookconfigurations", "/allow", &json!({}));
+    assert_eq!(world.create("a").status, 201);
+    assert_eq!(world.webhook.asked()[0].1["authorization"], "Bearer right");
 }

@@ -9,6 +9,8 @@ use super::optional::pods::Tolerations;
 use super::plugins::{Enabled, Plugin};
 use super::pod_security::PodSecurity;
 use super::quota::charges::Charges;
+use super::quota::limited::LimitedResources;
+use super::webhook::credentials::WebhookCredentials;
 
 /// The admission configuration, shared by all cores.
 #[derive(Debug, Clone)]
@@ -23,6 +25,9 @@ pub struct Settings {
     pub(super) node_selectors: NodeSelectors,
     pub(super) event_rates: EventRates,
     pub(super) image_policy: Option<ImagePolicy>,
+    pub(super) limited_resources: LimitedResources,
+    pub(super) mutating_credentials: WebhookCredentials,
+    pub(super) validating_credentials: WebhookCredentials,
     /// The pending quota charges.
     pub charges: Charges,
 }
@@ -39,6 +44,9 @@ impl Default for Settings {
             node_selectors: NodeSelectors::default(),
             event_rates: EventRates::default(),
             image_policy: None,
+            limited_resources: LimitedResources::default(),
+            mutating_credentials: WebhookCredentials::default(),
+            validating_credentials: WebhookCredentials::default(),
             charges: Charges::default(),
         }
     }
@@ -72,6 +80,11 @@ impl Settings {
             node_selectors: of_plugins.parse(Plugin::PodNodeSelector, NodeSelectors::read)?,
             event_rates: of_plugins.parse(Plugin::EventRateLimit, EventRates::read)?,
             image_policy,
+            limited_resources: of_plugins.parse(Plugin::ResourceQuota, LimitedResources::read)?,
+            mutating_credentials: of_plugins
+                .parse(Plugin::MutatingAdmissionWebhook, WebhookCredentials::read)?,
+            validating_credentials: of_plugins
+                .parse(Plugin::ValidatingAdmissionWebhook, WebhookCredentials::read)?,
             charges: Charges::default(),
         })
     }

@@ -62,7 +62,7 @@ fn is_larger(claim: &Object, old: &Object) -> bool {
     }
 }
 
-fn class_of(claim: &Object) -> &str {
+pub(super) fn class_of(claim: &Object) -> &str {
     match object::text_at(claim, &["metadata", "annotations", CLAIM_ANNOTATION]) {
         "" => object::text_at(claim, &["spec", "storageClassName"]),
         class => class,

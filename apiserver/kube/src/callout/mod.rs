@@ -10,7 +10,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::Request;
-use http::header::{ACCEPT, CONTENT_TYPE, USER_AGENT};
+use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
+use mainstay_gate::kubeconfig::Credentials;
 use mainstay_json::Value;
 use mainstay_machinery::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
 use mainstay_machinery::object;
@@ -27,6 +28,8 @@ const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
 pub struct Callee {
     location: CalleeLocation,
     tls: Arc<TlsOptions>,
+    /// The `Authorization` header; empty for none.
+    authorization: String,
 }
 
 #[derive(Debug, Clone)]
@@ -66,7 +69,28 @@ impl Callee {
                 CalleeLocation::Url { host: url[..end].to_owned(), path: clean_path(&url[end..]) }
             }
         };
-        Callee { location, tls: Arc::new(tls) }
+        Callee { location, tls: Arc::new(tls), authorization: String::new() }
+    }
+
+    /// The same webhook, called with these credentials.
+    pub(crate) fn with(&self, credentials: &Credentials) -> Callee {
+        let Credentials { certificate, key, authorization } = credentials.clone();
+        let tls = Arc::new(TlsOptions { certificate, key, ..(*self.tls).clone() });
+        Callee { location: self.location.clone(), tls, authorization }
+    }
+
+    /// `HOST:PORT`, by which credentials are selected.
+    pub(crate) fn authority(&self) -> String {
+        match &self.location {
+            CalleeLocation::Url { host, .. } => {
+                let host = host.split_once("://").map_or(host.as_str(), |(_, host)| host);
+                let has_port = host.rsplit_once(':').is_some_and(|(_, port)| !port.contains(']'));
+                if has_port { host.to_owned() } else { format!("{host}:443") }
+            }
+            CalleeLocation::Service { namespace, name, port, .. } => {
+                format!("{name}.{namespace}.svc:{port}")
+            }
+        }
     }
 
     /// The URL as it appears in errors.
@@ -110,7 +134,11 @@ impl Callee {
             }
         };
         let body = Bytes::from(review.to_string());
-        let request = Request::post(&url)
+        let mut request = Request::post(&url);
+        if !self.authorization.is_empty() {
+            request = request.header(AUTHORIZATION, &self.authorization);
+        }
+        let request = request
             .header(CONTENT_TYPE, "application/json")
             .header(ACCEPT, "application/json, */*")
             .header(USER_AGENT, AGENT)

@@ -3,6 +3,8 @@
 //! rejected, because no controller may be running to release it.
 
 pub mod charges;
+pub(super) mod limited;
+mod scopes;
 mod usage;
 
 use std::future::Future;
@@ -19,7 +21,7 @@ use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
 use self::charges::Charge;
-use self::usage::{Amounts, add, has_scopes, is_in_scope, missing_resources, usage};
+use self::usage::{Amounts, add, is_resource_claim, missing_resources, usage};
 use super::is_pod;
 use crate::authn::User;
 use crate::registry::context::WriteContext;
@@ -55,7 +57,16 @@ pub(super) async fn charge(
     let all: Result<Vec<Rc<Object>>, ApiError> =
         page.items.iter().map(|stored| registry.decode_cached(quotas, stored)).collect();
     let all = all?;
-    for quota in all.iter().filter(|quota| is_pod(target) && counts(target, quota, new)) {
+    // An update that uses nothing more passes even if the quotas have changed since the create.
+    let limited = &registry.admission.limited_resources;
+    if !limited.is_empty()
+        && old.is_none_or(|old| !increase(usage(row, new), &usage(row, old)).is_empty())
+        && let Some(reason) = limited.uncovered(&all, row, new)
+    {
+        return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
+    }
+    let sets_resources = is_pod(target) && (old.is_none() || target.subresource == "resize");
+    for quota in all.iter().filter(|quota| sets_resources && counts(target, quota, new)) {
         if let Some(missing) = missing_resources(&hard_of(quota), new) {
             let reason = format!("failed quota: {}: must specify {missing}", object::name(quota));
             return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
@@ -108,17 +119,24 @@ fn is_quiet(registry: &Registry, of_quota: &Target, revision: i64) -> bool {
 }
 
 fn counts(target: &Target, quota: &Object, object: &Object) -> bool {
-    !has_scopes(quota) || (is_pod(target) && is_in_scope(quota, object))
+    scopes::is_in_scope(quota, &target.entry.resource, object)
 }
 
 /// The increase in usage, for the resources that the quota limits.
 fn delta(target: &Target, quota: &Object, new: &Object, old: Option<&Object>) -> Amounts {
     let row = &target.entry.resource;
+    // An object that enters the scope brings its whole usage.
+    let old = old.filter(|old| counts(target, quota, old));
     let before = old.map(|old| usage(row, old)).unwrap_or_default();
     let hard = hard_of(quota);
-    usage(row, new)
+    let mut delta = increase(usage(row, new), &before);
+    delta.retain(|name, _| hard.contains_key(name));
+    delta
+}
+
+fn increase(after: Amounts, before: &Amounts) -> Amounts {
+    after
         .into_iter()
-        .filter(|(name, _)| hard.contains_key(name))
         .map(|(name, amount)| match before.get(&name) {
             Some(before) => (name, amount.minus(before)),
             None => (name, amount),
@@ -243,7 +261,8 @@ async fn count(
         let is_counted = row.namespaced && row.stored && row.gvk() == row.stored_as;
         let possible = usage(row, &Object::new());
         let core = ["pods", "services", "persistentvolumeclaims"];
-        let is_wide = row.group.is_empty() && core.contains(&row.plural.as_str());
+        let is_wide =
+            (row.group.is_empty() && core.contains(&row.plural.as_str())) || is_resource_claim(row);
         if !is_counted || !(is_wide || possible.keys().any(|name| hard.contains_key(name))) {
             continue;
         }

@@ -1,5 +1,7 @@
 //! Computes the quota usage of one object.
 
+use std::collections::BTreeMap;
+
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -8,6 +10,7 @@ use mainstay_machinery::schema::quantity::Quantity;
 
 use super::super::requests::of_pod;
 pub(super) use super::super::requests::{Amounts, add};
+use super::super::volumes::class_of;
 
 /// The usage of an object.
 pub(super) fn usage(row: &Resource, object: &Object) -> Amounts {
@@ -17,6 +20,9 @@ pub(super) fn usage(row: &Resource, object: &Object) -> Amounts {
         group => format!("count/{}.{group}", row.plural),
     };
     add(&mut amounts, &counted, one());
+    if is_resource_claim(row) {
+        devices(object, &mut amounts);
+    }
     if !row.group.is_empty() {
         return amounts;
     }
@@ -52,7 +58,8 @@ fn pod(pod: &Object, amounts: &mut Amounts) {
     add(amounts, "pods", one());
     for kind in ["requests", "limits"] {
         for (name, amount) in of_pod(pod, kind) {
-            let short = matches!(name.as_str(), "cpu" | "memory" | "ephemeral-storage");
+            let short = matches!(name.as_str(), "cpu" | "memory" | "ephemeral-storage")
+                || name.starts_with("hugepages-");
             if kind == "requests" && short {
                 add(amounts, &name, amount.clone());
             }
@@ -105,13 +112,17 @@ fn service(service: &Object, amounts: &mut Amounts) {
 
 fn claim(claim: &Object, amounts: &mut Amounts) {
     add(amounts, "persistentvolumeclaims", one());
-    let class = object::text_at(claim, &["spec", "storageClassName"]);
+    let class = class_of(claim);
     let of_class = |name: &str| format!("{class}.storageclass.storage.k8s.io/{name}");
     if !class.is_empty() {
         add(amounts, &of_class("persistentvolumeclaims"), one());
     }
     let storage = object::text_at(claim, &["spec", "resources", "requests", "storage"]);
     if let Ok(storage) = Quantity::parse(storage) {
+        // After a failed expansion the request may be lowered, but the volume keeps its size.
+        let allocated = object::text_at(claim, &["status", "allocatedResources", "storage"]);
+        let larger = Quantity::parse(allocated).ok().filter(|one| one.compare(&storage).is_gt());
+        let storage = larger.unwrap_or(storage);
         if !class.is_empty() {
             add(amounts, &of_class("requests.storage"), storage.clone());
         }
@@ -119,40 +130,37 @@ fn claim(claim: &Object, amounts: &mut Amounts) {
     }
 }
 
-/// Whether a pod matches the quota's scopes.
-pub(super) fn is_in_scope(quota: &Object, pod: &Object) -> bool {
-    let is_best_effort = mainstay_resources::quality_of_service(pod) == "BestEffort";
-    let ends = object::at(pod, &["spec", "activeDeadlineSeconds"]).is_some();
-    let class = object::text_at(pod, &["spec", "priorityClassName"]);
-    let has = |scope: &str| match scope {
-        "BestEffort" => is_best_effort,
-        "NotBestEffort" => !is_best_effort,
-        "Terminating" => ends,
-        "NotTerminating" => !ends,
-        "PriorityClass" => !class.is_empty(),
-        _ => true,
-    };
-    let scopes = object::list_at(quota, &["spec", "scopes"]).iter().filter_map(Value::as_str);
-    let selected = object::list_at(quota, &["spec", "scopeSelector", "matchExpressions"]);
-    let mut scopes = scopes;
-    scopes.all(has)
-        && selected.iter().all(|expression| {
-            let scope = expression["scopeName"].as_str().unwrap_or("");
-            let values = expression["values"].as_array();
-            let listed = values.is_some_and(|values| values.iter().any(|value| value == class));
-            match (scope, expression["operator"].as_str().unwrap_or("")) {
-                ("PriorityClass", "In") => listed,
-                ("PriorityClass", "NotIn") => !listed,
-                (scope, "DoesNotExist") => !has(scope),
-                (scope, _) => has(scope),
-            }
-        })
+pub(super) fn is_resource_claim(resource: &Resource) -> bool {
+    resource.group == "resource.k8s.io" && resource.plural == "resourceclaims"
 }
 
-/// Whether a quota has scopes.
-pub(super) fn has_scopes(quota: &Object) -> bool {
-    !object::list_at(quota, &["spec", "scopes"]).is_empty()
-        || !object::list_at(quota, &["spec", "scopeSelector", "matchExpressions"]).is_empty()
+/// The devices that a ResourceClaim may get, by class.
+fn devices(claim: &Object, amounts: &mut Amounts) {
+    /// A request for all devices counts as the most that a claim can be allocated.
+    const MOST_DEVICES: u64 = 32;
+    for request in object::list_at(claim, &["spec", "devices", "requests"]) {
+        let alternatives = request["firstAvailable"].as_array().into_iter().flatten();
+        // In v1beta1 the fields of `exactly` are part of the request.
+        let exact = request.get("exactly").unwrap_or(request);
+        // Only one alternative is allocated, so each class counts with its largest.
+        let mut largest: BTreeMap<&str, u64> = BTreeMap::new();
+        for choice in alternatives.chain([exact]) {
+            let class = choice["deviceClassName"].as_str().filter(|class| !class.is_empty());
+            let Some(class) = class else { continue };
+            let count = match choice["allocationMode"] == "All" {
+                true => MOST_DEVICES,
+                false => choice["count"].as_u64().unwrap_or(1),
+            };
+            largest.entry(class).and_modify(|most| *most = count.max(*most)).or_insert(count);
+        }
+        for (class, count) in largest {
+            add(
+                amounts,
+                &format!("{class}.deviceclass.resource.k8s.io/devices"),
+                whole(count as usize),
+            );
+        }
+    }
 }
 
 #[cfg(test)]
@@ -197,16 +205,5 @@ mod tests {
         }});
         let missing = missing_resources(&hard, &into_object(pod));
         assert_eq!(missing.as_deref(), Some("cpu for: a,i; limits.memory for: a,b"));
-    }
-
-    #[test]
-    fn scopes() {
-        let quota = |scope: &str| into_object(json!({"spec": {"scopes": [scope]}}));
-        let plain = into_object(json!({"spec": {"containers": [{}]}}));
-        for (scope, expected) in
-            [("BestEffort", true), ("NotBestEffort", false), ("NotTerminating", true)]
-        {
-            assert_eq!(is_in_scope(&quota(scope), &plain), expected, "{scope}");
-        }
     }
 }

@@ -85,8 +85,14 @@ async fn send_review(
         return Err(CallError::failed(hook, reason));
     };
     let uid = request.registry.random.uuid();
-    let send_review = review::review_request(version, &uid, request, versioned);
-    let response = hook.callee.call(request.registry, &send_review, hook.timeout, true).await;
+    let body = review::review_request(version, &uid, request, versioned);
+    let credentials = match kind {
+        Kind::Mutating => &request.registry.admission.mutating_credentials,
+        Kind::Validating => &request.registry.admission.validating_credentials,
+    };
+    let identified = credentials.of(&hook.callee.authority()).map(|user| hook.callee.with(user));
+    let callee = identified.as_ref().unwrap_or(&hook.callee);
+    let response = callee.call(request.registry, &body, hook.timeout, true).await;
     let response = response.and_then(|response| match review::unreadable(version, &response) {
         Some(reason) => Err(reason),
         None => Ok(response),

@@ -1,0 +1,82 @@
+//! The credentials for admission webhooks: the users of the kubeconfig that a
+//! `WebhookAdmissionConfiguration` names, each named after the hosts that it is for.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use mainstay_gate::kubeconfig::{self, Credentials};
+use mainstay_machinery::object::{self, Object};
+
+use crate::config_file::{self, Shape};
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct WebhookCredentials {
+    by_host: BTreeMap<String, Credentials>,
+    /// The user of the current context, for hosts that no name matches.
+    fallback: Option<String>,
+}
+
+impl WebhookCredentials {
+    pub(crate) fn read(document: &Object) -> Result<WebhookCredentials, String> {
+        let path = Path::new(object::text(document, "kubeConfigFile"));
+        if path.as_os_str().is_empty() {
+            return Ok(WebhookCredentials::default());
+        }
+        if !path.is_absolute() {
+            return Err(format!(
+                "kubeConfigFile: {}: must be an absolute file path",
+                path.display()
+            ));
+        }
+        let read = |path: &Path| {
+            std::fs::read(path).map_err(|error| format!("{}: {error}", path.display()))
+        };
+        let (file, _) = config_file::parse_leniently(&read(path)?, Shape::Map(&Shape::Any))
+            .map_err(|reason| format!("{}: {reason}", path.display()))?;
+        let beside = |name: &str| read(&path.with_file_name("").join(name));
+        let mut by_host = BTreeMap::new();
+        for user in file["users"].as_array().into_iter().flatten() {
+            let name = user["name"].as_str().unwrap_or("").to_owned();
+            by_host.insert(name, kubeconfig::credentials(&user["user"], &beside)?);
+        }
+        let mut contexts = file["contexts"].as_array().into_iter().flatten();
+        let current = contexts.find(|context| context["name"] == file["current-context"]);
+        let fallback = current.and_then(|one| one["context"]["user"].as_str()).map(str::to_owned);
+        Ok(WebhookCredentials { by_host, fallback })
+    }
+
+    /// The most specific credentials for `HOST:PORT`: its own name, then wildcards such as
+    /// `*.ns.svc:8443`, then the same without the port if that is 443, then `*`.
+    pub(super) fn of(&self, authority: &str) -> Option<&Credentials> {
+        let lookup = |name: &str| {
+            let mut suffixes = name.match_indices('.').map(|(dot, _)| &name[dot..]);
+            let exact = self.by_host.get(name);
+            exact.or_else(|| suffixes.find_map(|suffix| self.by_host.get(&format!("*{suffix}"))))
+        };
+        lookup(authority)
+            .or_else(|| lookup(authority.strip_suffix(":443")?))
+            .or_else(|| self.by_host.get("*"))
+            .or_else(|| self.by_host.get(self.fallback.as_ref()?))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_most_specific_name_wins() {
+        let names = ["a.n.svc:8443", "a.n.svc", "*.n.svc", "*.svc:443", "*"];
+        let user = |name: &str| Credentials { authorization: name.into(), ..Default::default() };
+        let by_host = names.map(|name| (name.to_owned(), user(name))).into();
+        let credentials = WebhookCredentials { by_host, fallback: None };
+        for (authority, expected) in [
+            ("a.n.svc:8443", "a.n.svc:8443"),
+            ("a.n.svc:443", "*.svc:443"),
+            ("b.n.svc:8443", "*"),
+            ("example.com:443", "*"),
+        ] {
+            assert_eq!(credentials.of(authority).unwrap().authorization, expected, "{authority}");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Quota scopes, device quotas and `limitedResources`.
+
+use mainstay_tests::kube::TestServer;
+use mainstay_tests::process::Directory;
+use serde_json::{Value, json};
+
+const CORE: &str = "/api/v1/namespaces/default";
+
+fn quota(server: &TestServer, name: &str, spec: Value) {
+    let quota = json!({"metadata": {"name": name}, "spec": spec});
+    server.create(&format!("{CORE}/resourcequotas"), quota);
+}
+
+/// Creates an object. Returns the error's message, which is empty on success.
+fn create(server: &TestServer, path: &str, spec: Value) -> String {
+    let object = json!({"metadata": {"generateName": "o-"}, "spec": spec});
+    let response = server.ask(server.admin(), "POST", path, &object.to_string());
+    assert!(matches!(response.code, 201 | 403), "{}", response.text);
+    response.json()["message"].as_str().unwrap_or("").to_owned()
+}
+
+fn create_pod(server: &TestServer, mut spec: Value) -> String {
+    spec["containers"] = json!([{"name": "c", "image": "i"}]);
+    create(server, &format!("{CORE}/pods"), spec)
+}
+
+#[test]
+fn a_scope_counts_only_its_objects() {
+    let server = TestServer::open(&[]);
+    quota(&server, "pods", json!({"hard": {"pods": "0"}, "scopes": ["CrossNamespacePodAffinity"]}));
+    assert_eq!(create_pod(&server, json!({})), "");
+    let term = json!({"topologyKey": "k", "namespaces": ["other"]});
+    let affinity =
+        json!({"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}});
+    assert!(create_pod(&server, json!({"affinity": affinity})).contains("exceeded quota: pods"));
+
+    let gold = json!({"scopeName": "VolumeAttributesClass", "operator": "In", "values": ["gold"]});
+    let selector = json!({"matchExpressions": [gold]});
+    quota(
+        &server,
+        "gold",
+        json!({"hard": {"persistentvolumeclaims": "0"}, "scopeSelector": selector}),
+    );
+    let claim = |class: &str| {
+        let spec = json!({
+            "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}},
+            "volumeAttributesClassName": class,
+        });
+        create(&server, &format!("{CORE}/persistentvolumeclaims"), spec)
+    };
+    assert_eq!(claim("silver"), "");
+    assert!(claim("gold").contains("exceeded quota: gold"));
+}
+
+#[test]
+fn devices_of_claims_are_counted() {
+    let server = TestServer::open(&[]);
+    quota(&server, "q", json!({"hard": {"gpu.deviceclass.resource.k8s.io/devices": "3"}}));
+    let claim = || {
+        let request = json!({"name": "r", "exactly": {"deviceClassName": "gpu", "count": 2}});
+        let path = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims";
+        create(&server, path, json!({"devices": {"requests": [request]}}))
+    };
+    assert_eq!(claim(), "");
+    assert!(claim().contains("used: gpu.deviceclass.resource.k8s.io/devices=2"));
+}
+
+#[test]
+fn a_limited_scope_needs_a_quota() {
+    let directory = Directory::new();
+    let file = directory.path().join("admission.json");
+    let class = "system-node-critical";
+    let scope = json!({"scopeName": "PriorityClass", "operator": "In", "values": [class]});
+    let plugin = json!({"name": "ResourceQuota", "configuration": {
+        "apiVersion": "apiserver.config.k8s.io/v1", "kind": "ResourceQuotaConfiguration",
+        "limitedResources": [{"resource": "pods", "matchScopes": [scope]}],
+    }});
+    let configuration = json!({
+        "apiVersion": "apiserver.config.k8s.io/v1", "kind": "AdmissionConfiguration",
+        "plugins": [plugin],
+    });
+    std::fs::write(&file, configuration.to_string()).unwrap();
+    let server =
+        TestServer::open(&[&format!("--admission-control-config-file={}", file.display())]);
+    let critical = || create_pod(&server, json!({"priorityClassName": class}));
+    assert_eq!(create_pod(&server, json!({})), "");
+    assert!(critical().ends_with("scopes: [{PriorityClass In [system-node-critical]}]"));
+    quota(
+        &server,
+        "q",
+        json!({"hard": {"pods": "1"}, "scopeSelector": {"matchExpressions": [scope]}}),
+    );
+    assert_eq!(critical(), "");
+}
