@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use mainstay_json::Value;
 use mainstay_kube::aggregation::AggregationOptions;
+use mainstay_kube::config_file::{self, Shape};
 use mainstay_kube::proxy::KubeletOptions;
 use mainstay_net::client::TlsPaths;
 use mainstay_net::pki::Pki;
@@ -39,7 +39,19 @@ pub(super) fn check_egress(file: Option<&Path>) -> Result<(), ServeError> {
 
 fn check_selections(text: &str) -> Result<(), String> {
     const NAMES: [&str; 3] = ["cluster", "controlplane", "etcd"];
-    let document: Value = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+    const SELECTION: Shape = Shape::Struct(&[
+        ("name", Shape::String),
+        (
+            "connection",
+            Shape::Struct(&[("proxyProtocol", Shape::String), ("transport", Shape::Any)]),
+        ),
+    ]);
+    const FILE: Shape = Shape::Struct(&[
+        ("apiVersion", Shape::String),
+        ("kind", Shape::String),
+        ("egressSelections", Shape::List(&SELECTION)),
+    ]);
+    let document = config_file::parse(text.as_bytes(), FILE)?;
     if document["kind"] != "EgressSelectorConfiguration" {
         return Err("it is no EgressSelectorConfiguration".to_owned());
     }
