@@ -7,6 +7,7 @@ use mainstay_apiserver::cli::{Cli, Command};
 use mainstay_apiserver::serve;
 use mainstay_engine::runtime::recycling::Recycling;
 use mainstay_engine::runtime::{barriers, huge_pages};
+use mainstay_net::log::{self, LogLevel};
 
 #[global_allocator]
 #[allow(unsafe_code)]
@@ -29,6 +30,7 @@ static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
 
 fn main() -> ExitCode {
     barriers::register();
+    log::capture_panics();
     let served = match Cli::read() {
         Command::Store(flags) => serve::store(&flags),
         Command::Serve(flags) => serve::serve(&flags),
@@ -37,7 +39,7 @@ fn main() -> ExitCode {
     match served {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("mainstay: {error}");
+            log::write(LogLevel::Error, format_args!("{error}"));
             ExitCode::FAILURE
         }
     }
