@@ -1,7 +1,6 @@
 //! Delays transparent huge pages until the process is large. They speed up a large store but double
 //! the resident size of an idle server.
 
-use rustix::param::page_size;
 use rustix::thread::disable_transparent_huge_pages;
 
 /// Resident size at which huge pages are enabled: a third above an idle server. With 128 MiB,
@@ -25,9 +24,10 @@ pub(super) fn allow_for(bytes: u64) -> bool {
 
 /// The resident size of this process; 0 if unknown.
 pub(super) fn resident_bytes() -> u64 {
-    let pages = std::fs::read_to_string("/proc/self/statm").ok();
-    let pages = pages.and_then(|text| text.split(' ').nth(1)?.parse::<u64>().ok());
-    pages.unwrap_or(0) * page_size() as u64
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+    let kib = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());
+    kib.unwrap_or(0) << 10
 }
 
 #[cfg(test)]
