@@ -30,3 +30,19 @@ fn responses_equal_those_of_kube_apiserver() {
     println!("{report}");
     assert!(output.status.success(), "{report}{}", String::from_utf8_lossy(&output.stderr));
 }
+
+#[test]
+fn both_servers_read_what_the_other_stored() {
+    let Some(folder) = std::env::var_os("MAINSTAY_TEST_KUBE_BIN") else {
+        return skip("a store shared with kube-apiserver", "MAINSTAY_TEST_KUBE_BIN is not set");
+    };
+    let output = Command::new("python3")
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .args(["-B", "-m", "differential.shared_store"])
+        .arg(process::binary())
+        .arg(std::path::Path::new(&folder).join("kube-apiserver"))
+        .output()
+        .expect("python3 is on PATH");
+    let report = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{report}{}", String::from_utf8_lossy(&output.stderr));
+}
