@@ -79,7 +79,9 @@ impl Policy {
                 let spec = object.get("spec").cloned().unwrap_or_default();
                 Policy::read_fields(&spec)
             }
-            "" if kind.is_empty() => Policy::read_fields(value).map(Policy::from_unversioned),
+            "" if kind.is_empty() => {
+                Policy::read_fields(value).map(Policy::with_unversioned_defaults)
+            }
             version => Err(format!("there is no {kind} in {version:?}")),
         }
     }
@@ -105,7 +107,7 @@ impl Policy {
     }
 
     /// In the unversioned format, an omitted field matches everything.
-    fn from_unversioned(mut self) -> Policy {
+    fn with_unversioned_defaults(mut self) -> Policy {
         let is_anybody = self.user == ALL || self.group == ALL;
         if is_anybody || (self.user.is_empty() && self.group.is_empty()) {
             self.user = String::new();

@@ -272,7 +272,7 @@ mod tests {
             let masked = payload.iter().map(|byte| byte ^ 7);
             [first, MASKED | payload.len() as u8, 7, 7, 7, 7].into_iter().chain(masked).collect()
         };
-        let cases: [(Vec<Vec<u8>>, Result<&str, u16>); 10] = [
+        let cases: [(_, Result<&str, u16>); 10] = [
             (vec![frame(0x81, b"hello")], Ok("hello")),
             (vec![frame(0x02, b"he"), frame(0x8a, b"pong"), frame(0x80, b"llo")], Ok("hello")),
             (vec![frame(0x88, &[3, 232])], Err(NORMAL_CLOSURE)),

@@ -17,7 +17,7 @@ pub(super) fn strategy() -> Strategy {
         defaults: default_pod,
         prepare_create: prepare_pod,
         prepare_update: |pod, _| disabled::drop_from_pod_spec(object::map_mut(pod, "spec")),
-        prepare_subresource: prepare_subresource,
+        prepare_subresource,
         prepare_status_update,
         generation: true,
         returns_deleted: true,

@@ -16,6 +16,7 @@ use crate::load::wire;
 const UNAVAILABLE: u32 = 14;
 
 /// A running member, or the data directory of a stopped one.
+#[expect(clippy::large_enum_variant, reason = "a cluster has a handful of members")]
 enum MemberState {
     Running(Server),
     Down(ScratchDirectory),

@@ -173,8 +173,11 @@ fn endpoint(server: &str) -> Result<Endpoint, String> {
     Ok(Endpoint::parse(&authority)?.with_base_path(uri.path().trim_end_matches('/')))
 }
 
+/// Both in PEM.
+type CertificateAndKey = (Vec<u8>, Vec<u8>);
+
 impl User {
-    fn identity(&self, base: &Path) -> Result<Option<(Vec<u8>, Vec<u8>)>, String> {
+    fn identity(&self, base: &Path) -> Result<Option<CertificateAndKey>, String> {
         let certificate = (&self.client_certificate_data, &self.client_certificate);
         let certificate = pem("client-certificate", certificate, base)?;
         match (certificate, pem("client-key", (&self.client_key_data, &self.client_key), base)?) {

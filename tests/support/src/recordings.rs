@@ -1,6 +1,8 @@
 //! Recorded kube-apiserver requests and responses, for tests. They are kept outside the repository;
 //! a test skips if they are absent.
 
+#![allow(clippy::unwrap_used)] // only tests call this, and a malformed recording should fail them
+
 use std::fs;
 use std::path::{Path, PathBuf};
 

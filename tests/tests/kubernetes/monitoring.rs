@@ -16,7 +16,7 @@ fn shipped(name: &str) -> PathBuf {
 fn is_installed(program: &str, what: &str) -> bool {
     let is_there = Command::new(program).arg("--version").output().is_ok();
     if !is_there {
-        mainstay_tests::skip(what, &format!("needs {program}"));
+        mainstay_tests::skip(what, format!("needs {program}"));
     }
     is_there
 }

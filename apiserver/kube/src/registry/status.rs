@@ -52,7 +52,7 @@ pub(super) fn restore_metadata(entry: &Entry, new: &mut Object, old: &Object) {
     let Some(old) = object::metadata(old) else { return };
     let new = object::metadata_mut(new);
     for field in fields {
-        if new.get(*field) != old.get(*field) {
+        if new.get(field) != old.get(field) {
             object::copy_field(old, new, field);
         }
     }
