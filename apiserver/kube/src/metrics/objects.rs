@@ -29,7 +29,7 @@ pub(super) async fn encode(registry: &Registry, page: &mut Encoder) {
     let is_due = counts().0.is_none_or(|at_ms| now_ms >= at_ms + INTERVAL_MS);
     if is_due {
         counts().0 = Some(now_ms);
-        if let Some(Some(counted)) = timer::timeout(TIMEOUT, Box::pin(count(registry))).await {
+        if let Some(counted) = timer::timeout(TIMEOUT, Box::pin(count(registry))).await {
             counts().1 = counted;
         }
     }
@@ -39,7 +39,7 @@ pub(super) async fn encode(registry: &Registry, page: &mut Encoder) {
     }
 }
 
-async fn count(registry: &Registry) -> Option<BTreeMap<String, usize>> {
+async fn count(registry: &Registry) -> BTreeMap<String, usize> {
     let mut counts = BTreeMap::new();
     for entry in registry.catalog.all().iter().filter(|entry| entry.resource.stored) {
         let name = format!("{}.{}", entry.resource.plural, entry.resource.group);
@@ -50,8 +50,10 @@ async fn count(registry: &Registry) -> Option<BTreeMap<String, usize>> {
         }
         let directory = entry.directory("");
         let page = registry.storage.range(directory.as_bytes(), directory.as_bytes(), 1, 0).await;
-        let page = page.ok()?;
-        counts.insert(name, page.items.len() + page.remaining);
+        // A resource that cannot be read, for want of its encryption key perhaps, is left out.
+        if let Ok(page) = page {
+            counts.insert(name, page.items.len() + page.remaining);
+        }
     }
-    Some(counts)
+    counts
 }
