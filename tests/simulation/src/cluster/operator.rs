@@ -96,6 +96,7 @@ impl World {
             *node.membership() == membership
                 && node.leader() == leader
                 && node.damages().count() == 0
+                && !machine.shared.disk_is_full()
                 && node.term_at(machine.shared.committed_index()) == Some(node.term())
                 && machine.shared.committed_index() >= commit.max(newest)
                 && membership.incarnation(*id) == member.incarnation
