@@ -12,6 +12,7 @@ use super::Remote;
 use super::objects::Condition;
 use super::resolve;
 use crate::callout::service::{self, port_name};
+use crate::registry::lifecycle::LOCAL_API_SERVICE_MESSAGE;
 use crate::server::Kube;
 use mainstay_net::metrics::{Counter, REGISTRY};
 
@@ -33,11 +34,7 @@ static OUTAGES: Counter<2> = Counter::new(
 
 /// The condition of a locally served API.
 pub(super) fn local() -> Condition {
-    Condition {
-        is_available: true,
-        reason: "Local",
-        message: "Local APIServices are always available".to_owned(),
-    }
+    Condition { is_available: true, reason: "Local", message: LOCAL_API_SERVICE_MESSAGE.to_owned() }
 }
 
 fn unavailable(reason: &'static str, message: String) -> Condition {

@@ -9,6 +9,9 @@ use super::context::WriteContext;
 use super::delete::Plan;
 use crate::crd;
 
+/// The message of the `Available` condition of an APIService that this server serves itself.
+pub(crate) const LOCAL_API_SERVICE_MESSAGE: &str = "Local APIServices are always available";
+
 /// What a kind adds to the generic verbs, after its [`Strategy`](resources::Strategy).
 pub(super) trait Lifecycle {
     fn prepare_create(&self, _new: &mut Object, _context: &WriteContext) {}
@@ -31,6 +34,7 @@ pub(super) fn of(entry: &Entry) -> &'static dyn Lifecycle {
         ("", "namespaces") => &Namespaces,
         ("", "persistentvolumes") => &PersistentVolumes,
         ("", "pods") => &Pods,
+        ("apiregistration.k8s.io", _) => &ApiServices,
         (crd::GROUP, _) => &Definitions,
         _ if resources::certificates::are_of(&entry.resource) => &SigningRequests,
         _ => &Generic,
@@ -76,6 +80,21 @@ impl Lifecycle for Pods {
     fn prepare_create(&self, new: &mut Object, context: &WriteContext) {
         for warning in resources::app_armor::annotations_to_fields(new) {
             context.warnings.add(warning);
+        }
+    }
+}
+
+struct ApiServices;
+
+impl Lifecycle for ApiServices {
+    /// An APIService without a Service is available from the start.
+    fn prepare_create(&self, new: &mut Object, context: &WriteContext) {
+        if object::at(new, &["spec", "service"]).is_none_or(|service| service.is_null()) {
+            let available = mainstay_json::json!({
+                "type": "Available", "status": "True", "lastTransitionTime": context.now.seconds(),
+                "reason": "Local", "message": LOCAL_API_SERVICE_MESSAGE,
+            });
+            new.insert("status", mainstay_json::json!({"conditions": [available]}));
         }
     }
 }

@@ -16,7 +16,7 @@ mod evict;
 mod heartbeat;
 pub(crate) mod hooks;
 mod lengths;
-mod lifecycle;
+pub(crate) mod lifecycle;
 pub mod list;
 pub mod managed;
 pub mod new_object;

@@ -149,8 +149,8 @@ mod tests {
         let pod = json!({
             "kind": "Pod", "apiVersion": "v1",
             "metadata": {"name": "p", "namespace": "ns", "labels": {"nodeName": "decoy"}},
-            "spec": {"nodeName": "node-1"},
-            "status": {"phase": "Running", "podIPs": [{"ip": "fd00::1"}]},
+            "spec": {"nodeName": "node-1", "restartPolicy": "Never", "schedulerName": "other"},
+            "status": {"phase": "Running", "podIP": "fd00::1", "podIPs": [{"ip": "fd00::1"}]},
         });
         let tree = pod.as_object().unwrap();
         let known = entry.resource.field_selectors.iter().map(String::as_str);

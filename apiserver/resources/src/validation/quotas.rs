@@ -29,16 +29,8 @@ const QUOTA_RESOURCES: [&str; 18] = [
     "configmaps",
     "services.nodeports",
 ];
-const POD_RESOURCES: [&str; 8] = [
-    "pods",
-    "cpu",
-    "memory",
-    "ephemeral-storage",
-    "requests.cpu",
-    "requests.memory",
-    "limits.cpu",
-    "limits.memory",
-];
+const POD_RESOURCES: [&str; 7] =
+    ["pods", "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory"];
 const SCOPES: [&str; 7] = [
     "Terminating",
     "NotTerminating",
@@ -60,16 +52,13 @@ fn is_quota_resource(name: &str) -> bool {
 
 /// Whether a scope applies to a resource.
 fn covers(scope: &str, resource: &str) -> bool {
-    let of_pods = POD_RESOURCES.contains(&resource)
-        || ["limits.ephemeral-storage", "requests.ephemeral-storage"].contains(&resource)
-        || resource.contains("hugepages-");
     match scope {
         "BestEffort" => resource == "pods",
         "VolumeAttributesClass" => {
             ["persistentvolumeclaims", "requests.storage"].contains(&resource)
         }
         scope if !SCOPES.contains(&scope) => true,
-        _ => of_pods,
+        _ => POD_RESOURCES.contains(&resource),
     }
 }
 
@@ -336,6 +325,11 @@ mod tests {
                 limit_range,
                 json!({"spec": {"limits": [{"type": "Container", "min": {"cpu": "2"}, "max": {"cpu": "1"}}]}}),
                 &["spec.limits[0].min[cpu]"],
+            ),
+            (
+                quota,
+                json!({"spec": {"hard": {"hugepages-2Mi": "0"}, "scopes": ["Terminating"]}}),
+                &["spec.scopes"],
             ),
             (limit_range, json!({"spec": {"limits": [{"type": "X"}]}}), &["spec.limits[0].type"]),
         ];

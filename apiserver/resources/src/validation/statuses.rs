@@ -120,8 +120,9 @@ fn workload(new: &Object, old: &Object, counts: &Counts) -> Errors {
         let detail = format!("cannot be greater than {}", counts.ready);
         errors.push(status.child("availableReplicas").invalid_number(detail));
     }
-    let before = FieldRef::of(old, "status").child("collisionCount").number_or_zero();
-    if count("collisionCount") < before {
+    let before = FieldRef::of(old, "status").child("collisionCount").number();
+    // Removing the count, even a zero, is a decrement.
+    if status.child("collisionCount").number() < before {
         errors.push(status.child("collisionCount").invalid_number("cannot be decremented"));
     }
     errors
