@@ -12,7 +12,7 @@ import tempfile
 import time
 
 from .seeds import NAMESPACES, RESOURCES, Resource, specs
-from .servers import Server, free_port, spawn, wait_until_ready
+from .servers import GATES_ON_IN_1_36, Server, free_port, spawn, wait_until_ready
 
 SCHEMA = {"openAPIV3Schema": {"type": "object", "properties": {"spec": {"type": "integer"}}}}
 PARTS = {
@@ -56,11 +56,14 @@ def start(stack, directory, mainstay, kube_apiserver):
         "--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC", f"--token-auth-file={tokens}",
         f"--etcd-servers={etcd}",
     ]
+    version = subprocess.run([kube_apiserver, "--version"], check=True, capture_output=True, text=True).stdout
+    gates = ",".join(f"{gate}=true" for gate in GATES_ON_IN_1_36)
     reference, ours = Server("kube-apiserver", free_port(), token), Server("Mainstay", free_port(), token)
     wait_until_ready(reference, *spawn(stack, directory, "kube-apiserver", [
         kube_apiserver, *common, f"--secure-port={reference.port}", f"--cert-dir={directory}/certificates",
         "--service-account-issuer=https://kubernetes.default.svc",
         f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
+        *([f"--feature-gates={gates}"] if " v1.34." in version else []),
     ]))
     wait_until_ready(ours, *spawn(stack, directory, "mainstay", [
         mainstay, "apiserver", *common, f"--secure-port={ours.port}", f"--data-dir={directory}/mainstay",
@@ -79,7 +82,7 @@ def retry(attempt):
 
 def difference(left, right, path=""):
     if isinstance(left, dict) and isinstance(right, dict):
-        found = (difference(left.get(key), right.get(key), f"{path}.{key}") for key in sorted({*left, *right}))
+        found = (difference(left.get(key, ...), right.get(key, ...), f"{path}.{key}") for key in sorted({*left, *right}))
     elif isinstance(left, list) and isinstance(right, list) and len(left) == len(right):
         found = (difference(*pair, f"{path}[]") for pair in zip(left, right))
     else:

@@ -35,7 +35,7 @@ pub mod update;
 mod versions;
 
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use mainstay_json::Text;
 use mainstay_machinery::object::Object;
@@ -43,6 +43,7 @@ use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::value;
 use mainstay_net::client::Client;
 use mainstay_resources::address_range::ServiceRanges;
+use memchr::memmem::Finder;
 
 pub use self::cache::ObjectCache;
 use self::catalog::{Catalog, Entry};
@@ -153,6 +154,12 @@ impl Registry {
     ) -> Result<Object, ApiError> {
         let mut object = entry.from_stored(self.decode_stored(key, bytes, revision)?);
         if !bytes.starts_with(value::PROTOBUF_PREFIX) {
+            // Stored templates can have this member, which no update would match.
+            static NULL_TIME: LazyLock<Finder<'static>> =
+                LazyLock::new(|| Finder::new(r#""creationTimestamp":null"#));
+            if entry.custom.is_none() && NULL_TIME.find(bytes).is_some() {
+                entry.canonicalize(&mut object);
+            }
             return Ok(object);
         }
         // kube-apiserver stored it, possibly in a version that lacked some defaults.

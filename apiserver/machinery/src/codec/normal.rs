@@ -88,6 +88,8 @@ fn is_left_out(field: &Field, value: &Value) -> bool {
     }
     match (&field.kind, value) {
         (FieldKind::Any, _) => false,
+        // It is `omitzero`, and protobuf always carries it.
+        (FieldKind::Time, Value::Null) if field.json_name == "creationTimestamp" => true,
         (_, Value::Null) => !is_struct_like(&field.kind),
         (FieldKind::List(..), Value::Array(list)) => list.is_empty(),
         (FieldKind::Map { .. }, Value::Object(map)) => map.is_empty(),
@@ -212,5 +214,14 @@ mod tests {
             forget_empty(schema, type_id, &mut object);
             assert_eq!(object, expected, "{name}");
         }
+    }
+
+    #[test]
+    fn a_zero_creation_time_is_omitted() {
+        let schema = Schema::builtin();
+        let type_id = schema.type_named("io.k8s.api.core.v1.PodTemplateSpec").unwrap();
+        let mut template = json!({"metadata": {"creationTimestamp": null}});
+        normalize(schema, type_id, &mut template);
+        assert_eq!(template["metadata"], json!({}));
     }
 }

@@ -73,7 +73,8 @@ fn types_and_fields_are_described() {
     assert!(described * 100 > fields * 90, "{described} of {fields}");
 }
 
-/// Removes the intended differences: descriptions, and the wrapper around a reference.
+/// Removes the intended differences: descriptions, the wrapper around a reference, and enums, which
+/// the released documents omit although kube-apiserver serves them.
 fn plain(value: &Value) -> Value {
     match value {
         Value::Object(map) => {
@@ -83,7 +84,7 @@ fn plain(value: &Value) -> Value {
                 return plain(single);
             }
             let kept = map.iter().filter(|(key, value)| {
-                let ignored = ["description", "default", "x-kubernetes-unions"];
+                let ignored = ["description", "default", "enum", "x-kubernetes-unions"];
                 !(ignored.contains(&key.as_str()) && !value.is_object() || *key == "default")
             });
             Value::Object(kept.map(|(key, value)| (key.clone(), plain(value))).collect())

@@ -137,7 +137,7 @@ fn merge_lists(
     Ok(merged)
 }
 
-/// Removes the members of a set from a value. A map or list that becomes empty turns into null.
+/// Removes the members of a set from a value. A map or list that becomes empty stays.
 pub(super) fn remove(
     types: Types<'_>,
     kind: &FieldKind,
