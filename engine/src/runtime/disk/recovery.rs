@@ -154,6 +154,7 @@ impl Recovery {
             replayed.begins_after.revision = FIRST_REVISION;
             begin(wal, &self.sequences, options.first_segment_bytes, direct).map_err(&failed)?;
             self.sequences = vec![1];
+            replayed.end.stale_segments = false;
         }
         let mode = choose_mode(wal, &replayed.end, &options, direct).map_err(&failed)?;
         let files = Files::open(wal, mode, options.segment_bytes).map_err(&failed)?;
@@ -270,7 +271,8 @@ fn use_direct_io(wal: &Path, options: &LogOptions, warnings: &mut Vec<String>) -
 
 /// Creates the first segment of an empty WAL, removing any existing segments.
 fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<()> {
-    for &sequence in sequences {
+    // Newest first, so that a crash leaves a WAL that still starts with segment 1.
+    for &sequence in sequences.iter().rev() {
         fs::remove_file(&wal.join(file_name(sequence)))?;
     }
     let draft = wal.join("first.tmp");
@@ -321,7 +323,8 @@ impl Segments {
     ) -> Result<Segments, DiskError> {
         let failed = DiskError::directory(wal, "opening a segment");
         let mut segments = Segments { live: Vec::new(), prepared: None };
-        for &sequence in sequences {
+        // Newest first, so that a crash between two removals leaves no gap.
+        for &sequence in sequences.iter().rev() {
             let file = Arc::new(SegmentFile::open(wal, sequence, mode).map_err(&failed)?);
             if sequence <= end.segment {
                 segments.live.push(file);
@@ -338,6 +341,7 @@ impl Segments {
                     .map_err(DiskError::directory(wal, "removing a segment without use"))?;
             }
         }
+        segments.live.reverse();
         for file in &segments.live {
             let stale_bytes = if file.sequence == end.segment { end.stale_bytes } else { 0 };
             wipe(file, end.offset, stale_bytes).and_then(|()| file.sync()).map_err(|error| {
