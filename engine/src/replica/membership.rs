@@ -114,7 +114,8 @@ impl Member {
             let has_left = applied.is_some_and(|applied| !applied.contains(node.id()));
             former.retain(|id| *id == node.id() && has_left);
         }
-        marked.chain(former).filter(|id| !node.membership().contains(*id)).collect()
+        let removed: BTreeSet<u64> = marked.chain(former).collect();
+        removed.into_iter().filter(|id| !node.membership().contains(*id)).collect()
     }
 
     /// Marks former members as removed by writing an empty document for each. Usually the leader
