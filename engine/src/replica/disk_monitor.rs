@@ -26,8 +26,8 @@ pub(super) struct DiskMonitor {
     clock_ms: u64,
     /// The newest write's number at past observations, and the clock then.
     marks: VecDeque<(u64, u64)>,
-    /// No leadership transfer begins before the clock reaches this.
-    next_transfer_ms: u64,
+    /// The clock when the last leadership transfer began.
+    transferred_ms: Option<u64>,
 }
 
 impl DiskMonitor {
@@ -76,9 +76,9 @@ impl Member {
         } else {
             return;
         };
-        let clock_ms = self.cluster.disk.clock_ms;
-        if clock_ms >= self.cluster.disk.next_transfer_ms && self.hand_over() {
-            self.cluster.disk.next_transfer_ms = clock_ms + pause_ms;
+        let DiskMonitor { clock_ms, transferred_ms, .. } = self.cluster.disk;
+        if transferred_ms.is_none_or(|at_ms| clock_ms - at_ms >= pause_ms) && self.hand_over() {
+            self.cluster.disk.transferred_ms = Some(clock_ms);
         }
     }
 }
