@@ -35,8 +35,9 @@ pub async fn summary(store: Option<&Store>, visible: Prefixes) -> String {
     let known = store.members(false).await.unwrap_or_default();
     let mut members: Vec<Value> =
         known.iter().map(|member| describe(member.id, &member.name, member.is_learner)).collect();
-    if members.is_empty() {
-        members.push(describe(own, "", false));
+    // A standalone member has an internal ID in that list.
+    if known.len() <= 1 && !known.iter().any(|member| member.id == own) {
+        members = vec![describe(own, "", false)];
     }
     let usage = usage(store).await;
     let is_visible =
