@@ -51,6 +51,10 @@ fn certificates_from_plain_openssl_commands_are_verified() {
     // The other CA has the same name as the server's.
     run("openssl x509 -in data/pki/ca.crt -signkey data/pki/admin.key -out other.crt
          echo basicConstraints=CA:TRUE >marked; echo extendedKeyUsage=serverAuth >server");
+    // Otherwise curl itself refuses the weak key.
+    let weak = "openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]\n\
+                CipherString=DEFAULT@SECLEVEL=0\n";
+    std::fs::write(api.directory.path().join("weak.cnf"), weak).unwrap();
     let own = "-CA data/pki/ca.crt -CAkey data/pki/ca.key";
     for (bits, signing, expected) in [
         (2048, own.to_owned(), "200"),
@@ -64,8 +68,8 @@ fn certificates_from_plain_openssl_commands_are_verified() {
             "rm -f user.crt
              openssl req -newkey rsa:{bits} -nodes -keyout user.key -subj /CN=a/O=system:masters |
                  openssl x509 -req -set_serial 5 {signing} -out user.crt &&
-             curl -qs --noproxy '*' -m20 -o/dev/null -w'%{{http_code}}' --cacert data/pki/ca.crt \
-                 --ciphers DEFAULT@SECLEVEL=0 --cert user.crt --key user.key https://{}/api",
+             OPENSSL_CONF=weak.cnf curl -qs --noproxy '*' -m20 -o/dev/null -w'%{{http_code}}' \
+                 --cacert data/pki/ca.crt --cert user.crt --key user.key https://{}/api",
             api.address()
         ));
         assert_eq!(status, expected, "{bits} bits, {signing}");
