@@ -16,7 +16,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::{PATIENCE, until};
+use crate::{TIMEOUT, until};
 
 #[derive(CustomResource, Clone, Debug, Deserialize, JsonSchema, Serialize)]
 #[kube(group = "example.com", version = "v1", kind = "Greeting", namespaced)]
@@ -39,7 +39,7 @@ pub async fn reconciles(client: Client) {
     let definition = Patch::Apply(Greeting::crd());
     definitions.patch(name, &PatchParams::apply(MANAGER), &definition).await.expect("a definition");
     let established = await_condition(definitions, name, conditions::is_crd_established());
-    tokio::time::timeout(PATIENCE, established).await.expect("in time").expect("established");
+    tokio::time::timeout(TIMEOUT, established).await.expect("in time").expect("established");
 
     let greetings: Api<Greeting> = Api::default_namespaced(client.clone());
     let maps: Api<ConfigMap> = Api::default_namespaced(client.clone());
