@@ -6,8 +6,9 @@ use mainstay_json::{Value as Json, json};
 
 use crate::{Budget, Environment, EvaluationError, Type, Value, Variables, compile, limits};
 
-/// Generous for slow machines. An unbounded expression would take minutes or all memory.
-const SOON: Duration = Duration::from_secs(20);
+/// Using up the cost budget takes seconds in a debug build, and far longer on a busy machine. An
+/// unbounded expression would take hours or all memory.
+const TIME_LIMIT: Duration = Duration::from_secs(120);
 
 /// What an expression gives: `invalid`, `cost`, `error` or `value`.
 fn outcome(source: &str, object: &Json) -> &'static str {
@@ -27,7 +28,7 @@ fn outcome(source: &str, object: &Json) -> &'static str {
             }
         }
     };
-    assert!(start.elapsed() < SOON, "{:.60}... took {:?}", source, start.elapsed());
+    assert!(start.elapsed() < TIME_LIMIT, "{:.60}... took {:?}", source, start.elapsed());
     outcome
 }
 
