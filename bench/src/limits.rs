@@ -52,6 +52,11 @@ pub const SERVER_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 pub const SERVER_PROBE_PAUSE: Duration = Duration::from_millis(2);
 /// Time for a server to end on SIGTERM before it is killed.
 pub const SERVER_STOP_TIMEOUT: Duration = Duration::from_secs(20);
+/// The wait between a server's first response and the load of `scaling`. The first executor can
+/// respond before the others listen, and would then get all connections.
+pub(crate) const LISTENERS_WAIT: Duration = Duration::from_millis(500);
+/// The same under callgrind, which runs one thread at a time.
+pub(crate) const LISTENERS_WAIT_UNDER_CALLGRIND: Duration = Duration::from_secs(3);
 /// Pause between a start with data and the next stop.
 pub const SERVER_RESTART_PAUSE: Duration = Duration::from_secs(2);
 /// Lines of a server's log that go with an error.

@@ -137,7 +137,8 @@ fn measure_steps(
     for round in 0..options.rounds {
         for (&count, measured) in cores.iter().zip(&mut rounds) {
             let (peer, plan, parent) = (&with_cores(peer, count), job.plan.clone(), &options.dir);
-            let request = Request { peer, plan, round, idle: Duration::ZERO, members: 1, parent };
+            let idle = limits::LISTENERS_WAIT;
+            let request = Request { peer, plan, round, idle, members: 1, parent };
             let one = measure::measure_job(&request, job)?;
             if interrupt::requested() {
                 return Err("stopped; no report was written".to_owned());

@@ -84,6 +84,8 @@ fn count(
     peer.arguments.push("--io-backend=threads".to_owned());
     let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
     let subject = Subject::start(&peer, is_kubernetes, parent, "counted", 1)?;
+    std::thread::sleep(limits::LISTENERS_WAIT_UNDER_CALLGRIND);
+
     let mut job = job.clone();
     subject.aim(&mut job.plan)?;
     (job.plan.end, job.plan.warm_up) = (End::Total(total), Duration::ZERO);
