@@ -128,19 +128,21 @@ mod clusters {
         );
     }
 
+    /// `MAINSTAY_TEST_SEED` replaces the first seed; `simulate --drills` runs fresh ones.
     #[test]
-    fn fresh_seeds_survive_random_drills() {
-        const TIME: Duration = Duration::from_secs(8);
-        let first = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_micros();
-        let (started, mut total) = (Instant::now(), DrillCounts::default());
-        for seed in (first as u64..).take(100).take_while(|_| started.elapsed() < TIME) {
+    fn random_drills_have_their_outcomes() {
+        const SEEDS: u64 = 30;
+        let given = std::env::var("MAINSTAY_TEST_SEED").ok();
+        let first: u64 = given.map_or(1, |seed| seed.parse().expect("a number"));
+        let mut total = DrillCounts::default();
+        for seed in first..first + SEEDS {
             match cluster::run_drills(Scenario { seed, ..Scenario::default() }, &[], None) {
                 Ok((_, _, counts)) => total += counts,
                 Err(failure) => panic!("{}\nagain: {} --drills", failure.reason, failure.command()),
             }
         }
-        println!("seeds from {first}: {total:?}");
-        assert_ne!(total, DrillCounts::default());
+        println!("{SEEDS} seeds from {first}: {total:?}");
+        assert!(total.rows().iter().all(|(_, count)| *count > 0), "a drill never ran");
     }
 
     #[test]
