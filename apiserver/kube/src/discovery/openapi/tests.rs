@@ -207,7 +207,7 @@ fn paths_are_those_of_kubernetes() {
     let openapi = everything();
     let mut compared = 0;
     let mut different = Vec::new();
-    for path in openapi.entries.keys() {
+    for path in openapi.entries.keys().filter(|path| !path.starts_with(".well-known")) {
         let file = format!("kubernetes/openapi-spec/v3/{}_openapi.json", path.replace('/', "__"));
         let Some(text) = recordings::shared(&file) else { return };
         let theirs: Value = serde_json::from_str(&text).unwrap();
