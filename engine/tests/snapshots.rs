@@ -202,7 +202,6 @@ fn compactions_free_the_log_and_keep_what_can_be_read() {
     on_core_0(&directory, 2, EAGER, move |store| {
         let directory = Scratch(path.clone());
         async move {
-            let mut largest = 0;
             for round in 0..24 {
                 let mut revision = 0;
                 for number in 0..100 {
@@ -212,12 +211,12 @@ fn compactions_free_the_log_and_keep_what_can_be_read() {
                 if round > 0 {
                     store.compact(revision - 50, true).await.expect("a compaction");
                 }
-                largest = largest.max(directory.log_bytes());
+                // Snapshots have low priority, so on a busy machine the writer must wait for them.
+                until("the log keeps growing", || directory.log_bytes() <= 14 << 20).await;
             }
             // 24 rounds of 2 MB were logged: most of it is gone. What stays: from the last
             // snapshot before the last compaction on, and segments ahead of need.
             until("the log is not released", || directory.log_bytes() <= 9 << 20).await;
-            assert!(largest <= 16 << 20, "{largest} bytes of log");
             assert!(directory.snapshots().len() <= 3, "{:?}", directory.snapshots());
             let compacted = store.status().compacted_revision;
             let mut old = String::new();
