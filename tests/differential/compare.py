@@ -54,6 +54,9 @@ def normalize(value, key=""):
     if isinstance(value, str):
         if key == "resourceVersion" and value.isdigit():
             return "<version>"
+        if key == "message" and ": errors:\n" in value:
+            # The errors of an apply configuration come in random order.
+            value = "\n".join(sorted(value.split("\n")))
         return "<age>" if key == "cells" and AGE.match(value) else mask(value)
     if key in ("nodePort", "healthCheckNodePort"):
         return mask(str(value))

@@ -47,6 +47,22 @@ pub(super) fn default(autoscaler: &mut Object) {
     }
 }
 
+/// Restores the part of the status that `v1` holds in annotations, which an update cannot change.
+pub(super) fn keep_status_annotations(new: &mut Object, old: &Object) {
+    for name in [CURRENT_METRICS, CONDITIONS] {
+        let path = ["metadata", "annotations", name];
+        let stored = object::at(old, &path);
+        if object::at(new, &path) == stored {
+            continue;
+        }
+        let annotations = object::map_mut(object::metadata_mut(new), "annotations");
+        match stored {
+            Some(value) => annotations.insert(name, value.clone()),
+            None => annotations.remove(name),
+        };
+    }
+}
+
 fn default_scaling(rules: &mut Object, policies: Value) {
     object::default(rules, "selectPolicy", "Max");
     object::default(rules, "policies", policies);
@@ -197,6 +213,16 @@ mod tests {
     use mainstay_machinery::object::into_object;
 
     use super::*;
+
+    #[test]
+    fn an_update_through_v1_keeps_the_status() {
+        let annotated =
+            |annotations: Value| into_object(json!({"metadata": {"annotations": annotations}}));
+        let old = annotated(json!({ CONDITIONS: "stored" }));
+        let mut new = annotated(json!({ CURRENT_METRICS: "sent" }));
+        keep_status_annotations(&mut new, &old);
+        assert_eq!(new, old);
+    }
 
     #[test]
     fn v2_round_trips_through_v1() {

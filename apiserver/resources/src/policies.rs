@@ -25,8 +25,14 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             unconditional_update: false,
             ..base
         },
-        ("apiregistration.k8s.io", _) => Strategy { defaults: default_api_service, ..base },
-        ("autoscaling", _) => Strategy { defaults: autoscalers::default, ..base },
+        ("apiregistration.k8s.io", _) => {
+            Strategy { defaults: default_api_service, unconditional_update: false, ..base }
+        }
+        ("autoscaling", _) => Strategy {
+            defaults: autoscalers::default,
+            prepare_update: autoscalers::keep_status_annotations,
+            ..base
+        },
         // The spec of a CertificateSigningRequest, including its requester, is immutable.
         ("certificates.k8s.io", _) => {
             Strategy { prepare_update: |new, old| object::copy_field(old, new, "spec"), ..base }
