@@ -19,7 +19,7 @@ from kubernetes.leaderelection.resourcelock.leaselock import LeaseLock
 
 NAMESPACE = "python"
 # For whatever comes a little later on a busy machine.
-PATIENCE_SECONDS = 30
+TIMEOUT_SECONDS = 30
 
 
 def refused(status, function, *arguments, **more):
@@ -115,7 +115,7 @@ def watches(core, etcd):
 
     def next_names(version, count):
         seen, watcher = [], watch.Watch()
-        arguments = {"resource_version": version, "_request_timeout": PATIENCE_SECONDS}
+        arguments = {"resource_version": version, "_request_timeout": TIMEOUT_SECONDS}
         for event in watcher.stream(core.list_namespaced_secret, NAMESPACE, **arguments):
             seen.append((event["type"], event["object"].metadata.name))
             if len(seen) == count:
@@ -130,7 +130,7 @@ def watches(core, etcd):
 
     body = json.dumps({"revision": version}).encode()
     urllib.request.urlopen(f"http://{etcd}/v3/kv/compaction", body).close()
-    old = {"resource_version": first.metadata.resource_version, "timeout_seconds": PATIENCE_SECONDS}
+    old = {"resource_version": first.metadata.resource_version, "timeout_seconds": TIMEOUT_SECONDS}
     try:
         next(watch.Watch().stream(core.list_namespaced_secret, NAMESPACE, **old))
         raise AssertionError("a watch from before the compaction")
@@ -150,12 +150,12 @@ def informers(core):
     service = client.V1Service(metadata=client.V1ObjectMeta(name="before"), spec=spec)
     core.create_namespaced_service(NAMESPACE, service)
     informer.start()
-    assert events.get(timeout=PATIENCE_SECONDS) == ("ADDED", "before")
+    assert events.get(timeout=TIMEOUT_SECONDS) == ("ADDED", "before")
     service.metadata.name = "after"
     core.create_namespaced_service(NAMESPACE, service)
-    assert events.get(timeout=PATIENCE_SECONDS) == ("ADDED", "after")
+    assert events.get(timeout=TIMEOUT_SECONDS) == ("ADDED", "after")
     core.delete_namespaced_service("before", NAMESPACE)
-    assert events.get(timeout=PATIENCE_SECONDS) == ("DELETED", "before")
+    assert events.get(timeout=TIMEOUT_SECONDS) == ("DELETED", "before")
     assert [one.metadata.name for one in informer.cache.list()] == ["after"]
     informer.stop()
 
@@ -178,7 +178,7 @@ def custom_resources(api):
         },
     }
     definitions.create(definition)
-    for event in definitions.watch(name="snakes.example.com", timeout=PATIENCE_SECONDS):
+    for event in definitions.watch(name="snakes.example.com", timeout=TIMEOUT_SECONDS):
         conditions = event["object"].to_dict().get("status", {}).get("conditions")
         # None at first.
         if any(one["type"] == "Established" and one["status"] == "True" for one in conditions or []):
@@ -210,7 +210,7 @@ def elections(coordination):
     def lead(name):
         leaders.put(name)
         if name == "one":
-            assert fail.wait(PATIENCE_SECONDS)
+            assert fail.wait(TIMEOUT_SECONDS)
             raise RuntimeError("a leader that fails on purpose")
 
     def stand(name):
@@ -222,12 +222,12 @@ def elections(coordination):
         leaderelection.LeaderElection(terms).run()
 
     threading.Thread(target=stand, args=["one"], daemon=True).start()
-    assert leaders.get(timeout=PATIENCE_SECONDS) == "one"
+    assert leaders.get(timeout=TIMEOUT_SECONDS) == "one"
     threading.Thread(target=stand, args=["two"], daemon=True).start()
     lease = coordination.read_namespaced_lease("leader", NAMESPACE)
     assert lease.spec.holder_identity == "one", lease
     fail.set()
-    assert leaders.get(timeout=PATIENCE_SECONDS) == "two"
+    assert leaders.get(timeout=TIMEOUT_SECONDS) == "two"
     lease = coordination.read_namespaced_lease("leader", NAMESPACE)
     assert lease.spec.holder_identity == "two", lease
 

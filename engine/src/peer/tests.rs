@@ -194,7 +194,7 @@ fn removed_members_are_refused() {
     acceptor.refuse(RefusalReason::Removed, session::removed(1));
     assert!(pass(&mut acceptor, &mut dialer, &roster).expect_err("removed").says_removed());
     assert!(roster.update([1, 2]).is_empty());
-    assert!(!roster.has_removed(1) && roster.contains(1), "it was added anew");
+    assert!(!roster.has_removed(1) && roster.contains(1), "it was added again");
 }
 
 #[test]

@@ -99,7 +99,7 @@ pub struct Opened {
     cpus: CpuPlan,
     settings: Settings,
     tuning: Tuning,
-    company: Option<ClusterConfig>,
+    cluster: Option<ClusterConfig>,
 }
 
 /// Locks the data directory without modifying its data. Fails if another process holds it.
@@ -111,7 +111,7 @@ pub fn open(options: &Options) -> Result<Opened, StartError> {
         disk::check_device_can_poll(directory.wal())?;
     }
     let (settings, tuning) = (options.settings.clone(), Tuning::default());
-    Ok(Opened { directory, cpus, settings, tuning, company: None })
+    Ok(Opened { directory, cpus, settings, tuning, cluster: None })
 }
 
 /// [`open`], [`Opened::recover`] and [`Recovered::run`].
@@ -141,22 +141,22 @@ impl Opened {
     }
 
     /// Runs as a cluster member instead of a single node.
-    pub fn with_cluster(self, company: ClusterConfig) -> Opened {
-        Opened { company: Some(company), ..self }
+    pub fn with_cluster(self, cluster: ClusterConfig) -> Opened {
+        Opened { cluster: Some(cluster), ..self }
     }
 
     /// Loads the newest snapshot and replays the WAL after it, or creates a new WAL.
     pub fn recover(self) -> Result<Recovered, StartError> {
-        let Opened { directory, cpus, settings, mut tuning, company } = self;
+        let Opened { directory, cpus, settings, mut tuning, cluster } = self;
         if io_backend::current() == IoBackend::IoUring
             && tuning.log.durability == Durability::Measured
         {
             // The ring chooses per write, which needs files that are not opened with O_DSYNC.
             tuning.log.durability = Durability::DataSync;
         }
-        let is_new = company.is_none() && directory.is_fresh()?;
+        let is_new = cluster.is_none() && directory.is_fresh()?;
         let new_log = is_new.then(|| directory.wal().to_owned());
-        let mut setups = start::replay(directory, cpus.cores, &tuning, company)?;
+        let mut setups = start::replay(directory, cpus.cores, &tuning, cluster)?;
         setups.iter_mut().for_each(|setup| setup.configure(&settings));
         Ok(Recovered { cpus, setups, new_log })
     }

@@ -134,13 +134,13 @@ impl SnapshotManager {
         core.snapshots_have_stopped();
     }
 
-    fn journal(&self) -> &WalHandle {
+    fn wal(&self) -> &WalHandle {
         self.core.wal().expect("core 0 has the log")
     }
 
     fn is_due(&mut self) -> bool {
         let now_ms = monotonic_ms();
-        let bytes = self.journal().bytes();
+        let bytes = self.wal().bytes();
         if bytes != self.grown.1 {
             self.grown = (now_ms, bytes);
         }
@@ -160,7 +160,7 @@ impl SnapshotManager {
     async fn take(&mut self) -> Result<(), Ended> {
         let header = self.core.drive(|replica, _| replica.snapshot_header());
         let Some(header) = header else { return Ok(()) };
-        let hard_state = self.journal().hard_state();
+        let hard_state = self.wal().hard_state();
         let membership = self.membership(header.index);
         let header = Header {
             cluster_id: membership.as_ref().map_or(0, |_| self.folder.cluster_id()),
@@ -169,7 +169,7 @@ impl SnapshotManager {
             raft_commit: hard_state.commit,
             ..header
         };
-        let bytes_before = self.journal().bytes();
+        let bytes_before = self.wal().bytes();
         let written = self.write(header, membership).await;
         if written.is_err() {
             self.thread.run(|draft| *draft = None).await;
@@ -213,7 +213,7 @@ impl SnapshotManager {
         let mut taking = Taking::new(header);
         loop {
             self.check_stop()?;
-            match taking.step(self.journal().durable_index()) {
+            match taking.step(self.wal().durable_index()) {
                 Step::Take(part) => {
                     let run = if let Part::Entries { shard, .. } = &part { *shard } else { 0 };
                     let slice = self.slice(part).await?;
@@ -362,12 +362,12 @@ impl SnapshotManager {
             return false;
         }
         // The released segments may hold the newest hard state, such as a vote.
-        if self.core.shared().is_clustered() && self.journal().repeat_hard_state().await.is_err() {
+        if self.core.shared().is_clustered() && self.wal().repeat_hard_state().await.is_err() {
             return false;
         }
         // Set the base before releasing the segments that it covers.
         self.set_base(Some(base));
-        self.journal().release_before(base + 1);
+        self.wal().release_before(base + 1);
         true
     }
 
@@ -388,7 +388,7 @@ impl SnapshotManager {
 
     async fn try_to_install(&mut self, install: &Install) -> io::Result<()> {
         let partial = loop {
-            match self.journal().partial() {
+            match self.wal().partial() {
                 Some(partial) => break partial,
                 None => sleep(PAUSE_MIN).await,
             }
@@ -423,10 +423,10 @@ impl SnapshotManager {
         }
         self.obsolete.retain(|&index| index != begins_with.index);
         self.set_base(Some(begins_with.index));
-        self.journal().release_before(begins_with.index + 1);
+        self.wal().release_before(begins_with.index + 1);
         partial.clear()?;
-        self.journal().return_partial(partial);
-        self.bytes_before = self.journal().bytes();
+        self.wal().return_partial(partial);
+        self.bytes_before = self.wal().bytes();
         self.retained = None;
         self.core.drive(|replica, out| {
             replica.snapshot_installed(Installed { state, reached }, monotonic_ms(), out);
@@ -441,7 +441,7 @@ impl SnapshotManager {
             Reached { index: header.index, term: header.term, revision: header.revision };
         let membership = file.layout().membership(file).map_err(io::Error::other)?;
         let membership = membership.ok_or_else(|| io::Error::other("nobody is a member"))?;
-        self.journal().restart(begins_with, membership).await.map_err(io::Error::other)?;
+        self.wal().restart(begins_with, membership).await.map_err(io::Error::other)?;
         let mut incoming = Some(incoming.entries());
         while let Some(mut entries) = incoming.take() {
             let (rest, batch) = blocking(move || {
@@ -452,7 +452,7 @@ impl SnapshotManager {
             let batch = batch?;
             if !batch.is_empty() {
                 incoming = Some(rest);
-                self.journal().append_committed(batch).await.map_err(io::Error::other)?;
+                self.wal().append_committed(batch).await.map_err(io::Error::other)?;
             }
         }
         Ok(())
@@ -470,7 +470,7 @@ impl SnapshotManager {
         });
         repaired.await?;
         // A received snapshot lacks this member's hard state, so log it again.
-        self.journal().repeat_hard_state().await.map_err(io::Error::other)
+        self.wal().repeat_hard_state().await.map_err(io::Error::other)
     }
 }
 

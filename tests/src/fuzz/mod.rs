@@ -1,7 +1,7 @@
 //! Fuzz targets for the parsers of untrusted input. None may panic, and each checks its parser's
 //! invariants.
 //!
-//! `fuzz/` runs them under libFuzzer; `tests/fuzz_corpus.rs` runs them on a corpus and on
+//! `fuzz/` runs them under libFuzzer; the `robustness` tests run them on a corpus and on
 //! [`mutations`](mutate) of it.
 
 mod credentials;

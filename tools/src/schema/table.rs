@@ -1,5 +1,5 @@
 //! Writes the table: one line a type, one indented line a field, sorted, so that a change between
-//! versions reads well. `apiserver/src/kube/schema/text.rs` reads it and documents it.
+//! versions reads well. `mainstay_machinery::schema::text` reads and documents it.
 
 use std::fmt::Write;
 
