@@ -5,6 +5,7 @@
 //! | [`LAGGING_DISK_MS`](limits::LAGGING_DISK_MS) | a leader commits on its followers' disks |
 //! | one election timeout | it transfers leadership, if the followers are ahead of its disk |
 //! | two election timeouts | the member reports that it is not ready |
+//! | three election timeouts | a leader whose transfer has failed steps down |
 
 use std::collections::VecDeque;
 
@@ -68,6 +69,12 @@ impl Member {
         }
         out.pump |= lags && self.has_work();
         let is_overtaken = self.sequencer.node().commit() > self.sequencer.tail().durable_index();
+        if wait_ms >= 3 * election_ms && is_overtaken {
+            // A transfer needs a follower with the whole log, which may be unreadable here.
+            self.sequencer.node_mut().give_up_leading();
+            self.cluster.raft_pending = true;
+            return;
+        }
         let pause_ms = if wait_ms >= election_ms && is_overtaken {
             // A transfer that fails blocks proposals for one election timeout.
             2 * election_ms

@@ -161,6 +161,14 @@ mod clusters {
     }
 
     #[test]
+    fn leader_with_a_stalled_disk_steps_down_if_its_transfer_is_lost() {
+        let scenario = Scenario { seed: 1, members: Some(3), ..Scenario::default() };
+        let (script, bug) = ([Drill::StallLeaderDisk], Some(DrillBug::TransferLost));
+        let failure = cluster::run_drills(scenario, &script, bug).expect_err("it is late");
+        assert!(failure.reason.contains("steps down late"), "{}", failure.reason);
+    }
+
+    #[test]
     fn every_planted_bug_is_detected() {
         const FIRST: u64 = 1;
         const SEEDS: u64 = 150;

@@ -58,8 +58,12 @@ impl World {
             "a stalled leader commits {commit} after {durable}"
         );
         self.write_for(leader, ELECTION_US * 5 / 4);
-        let successor = self.leader().filter(|id| *id != leader);
-        assert!(successor.is_some(), "member {leader} keeps leading with a stalled disk");
+        let successor = |world: &mut World| world.leader().filter(|id| *id != leader);
+        if successor(self).is_none() {
+            let is_late = self.within(8 * ELECTION_US, successor).is_some();
+            let what = if is_late { "steps down late" } else { "keeps leading" };
+            panic!("member {leader} {what} with a stalled disk");
+        }
         self.run_for(ELECTION_US / 2);
         assert!(self.machine(leader).shared.disk_is_stalled(), "a stalled member is ready");
         if self.random.chance(30) {
@@ -92,6 +96,11 @@ impl World {
 
     pub(super) fn replace_entries(&mut self, leader: u64, followers: &[u64]) {
         let others: Vec<End> = followers.iter().map(|id| End::Member(*id)).collect();
+        // The followers acknowledge what they have, so that the leader has room for more.
+        self.write_for(leader, 10 * STEP_US);
+        self.wait_for("the leader's disk is idle", |world| {
+            world.members[&leader].disk.is_idle().then_some(())
+        });
         self.network.cut(&[End::Member(leader)], &others, false);
         self.write_for(leader, 10 * STEP_US);
         let node = self.node(leader).expect("it is up");

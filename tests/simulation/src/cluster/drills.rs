@@ -117,6 +117,8 @@ pub fn run_drills(
         // The drills change the members, and make a history several times as long.
         (swarm.spares, swarm.fault_weights.change_members) = (0, 0);
         swarm.think_us = swarm.think_us.max(400_000);
+        // As in production, Raft's cache holds the backlog of a stalled disk.
+        swarm.cache_bytes += 1 << 20;
         if !script.is_empty() {
             // Small segments, so that snapshots release them.
             swarm.segment_bytes = 16 << 10;
