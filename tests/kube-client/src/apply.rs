@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 pub async fn fields_have_owners(client: Client) {
     let maps: Api<ConfigMap> = Api::default_namespaced(client);
     let apply = async |parameters: PatchParams, data: Value| {
-        let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": data});
+        let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": data,
+            "metadata": {"name": "applied"}});
         maps.patch("applied", &parameters, &Patch::Apply(map)).await
     };
     apply(PatchParams::apply("one"), json!({"a": "1", "b": "1"})).await.expect("a new object");

@@ -95,14 +95,15 @@ async fn reconcile(
             Event::Apply(greeting) => {
                 let (name, text) = (greeting.name_any(), &greeting.spec.text);
                 let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "data": {"text": text},
-                    "metadata": {"ownerReferences": [greeting.controller_owner_ref(&())]}});
+                    "metadata": {"name": name,
+                        "ownerReferences": [greeting.controller_owner_ref(&())]}});
                 maps.patch(&name, &apply, &Patch::Apply(map)).await?;
                 let status = Patch::Merge(json!({"status": {"said": text}}));
                 greetings.patch_status(&name, &PatchParams::default(), &status).await?;
             }
             Event::Cleanup(greeting) => {
                 let map = json!({"apiVersion": "v1", "kind": "ConfigMap",
-                    "data": {"text": greeting.spec.text}});
+                    "metadata": {"name": "goodbye"}, "data": {"text": greeting.spec.text}});
                 maps.patch("goodbye", &apply, &Patch::Apply(map)).await?;
             }
         }
