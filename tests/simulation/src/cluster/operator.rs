@@ -73,9 +73,11 @@ impl World {
         let delay_us = delay_us.min(5_000);
         self.network.conditions = Conditions { lost: 0, repeated: 0, slow: 0, delay_us, slow_us };
         self.network.clear_partitions();
+        let resumed_us = self.members.values().map(|member| member.paused_until_us).max();
         self.heal_members();
         if !was_calm {
-            // Delayed messages and writes arrive.
+            // Delayed messages and writes arrive, and so do the events of paused members.
+            self.run_until(resumed_us.unwrap_or(0));
             self.run_for(slow_us.max(self.swarm.slow_write_us) as u64);
         }
         self.wait_for("the cluster settles", |world| {

@@ -155,14 +155,17 @@ impl World {
         let incarnations = vec![(chosen, self.members[&chosen].incarnation)];
         let alone = Membership { incarnations, ..Membership::of_voters(&[chosen]) };
         self.commit_offline(chosen, &alone);
+        // Starts that earlier faults have scheduled would skip the check below.
+        let old: Vec<u64> = voters.iter().copied().filter(|id| *id != chosen).collect();
+        old.iter().for_each(|id| self.retire(*id));
         self.start(chosen);
         let delay_us = self.random.below(2_000_000) as u64 * self.random.below(2) as u64;
         self.run_for(delay_us);
 
         // An old member dials its peers when it starts, and stops if one refuses it as removed.
         let accepts_all = self.operator.planted == Some(DrillBug::OldMembersAccepted);
-        let old: Vec<u64> = voters.iter().copied().filter(|id| *id != chosen).collect();
         for &id in &old {
+            self.members.get_mut(&id).expect("every id is a member").is_retired = false;
             self.start(id);
             let forced = self.machine(chosen).replicas[0].member().expect("core 0");
             if !accepts_all && forced.removed_members().contains(&id) {
