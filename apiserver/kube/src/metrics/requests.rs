@@ -216,7 +216,9 @@ pub(super) fn initialize() {
     ONCE.call_once(|| {
         for verb in ["GET", "POST"] {
             let values = ["apiserver", "", "", "", "", "", verb, ""];
-            TOTAL.add(with_code("500", values), 0);
+            for code in ["304", "404", "500"] {
+                TOTAL.add(with_code(code, values), 0);
+            }
             TERMINATIONS.add(with_code("504", values), 0);
         }
         IN_FLIGHT.add(["mutating"], 0);
