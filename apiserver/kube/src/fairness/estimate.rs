@@ -8,6 +8,7 @@ use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_fairness::estimate::{self, Listing, Seats, Stored};
+use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::path::RequestInfo;
 
 use super::counts::{FlowCounts, WATCHERS};
@@ -31,6 +32,14 @@ pub fn watched(info: &RequestInfo) -> Watched<'_> {
         namespace: &info.namespace,
         name: &info.name,
     }
+}
+
+/// Whether a watch selects the pods of one node. Such watches are indexed, so a write reaches one
+/// node's, however many nodes there are. Like kube-apiserver, the estimate leaves them out.
+pub(super) fn watches_one_node(resource: &str, field_selector: &str) -> bool {
+    resource == "pods"
+        && FieldSelector::parse(field_selector)
+            .is_ok_and(|fields| fields.exact("spec.nodeName").is_some_and(|node| !node.is_empty()))
 }
 
 pub fn seats(
@@ -105,6 +114,20 @@ pub async fn keep_counting(store: &Store, shared: &Shared, shutdown: &Shutdown) 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_watches_of_one_nodes_pods_are_left_out() {
+        for (resource, selector, expected) in [
+            ("pods", "spec.nodeName=a", true),
+            ("pods", "status.phase!=Failed,spec.nodeName==a", true),
+            ("pods", "spec.nodeName=", false),
+            ("pods", "spec.nodeName!=a", false),
+            ("pods", "", false),
+            ("resourceslices", "spec.nodeName=a", false),
+        ] {
+            assert_eq!(watches_one_node(resource, selector), expected, "{resource} {selector}");
+        }
+    }
 
     #[test]
     fn folders() {

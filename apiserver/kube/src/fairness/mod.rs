@@ -172,7 +172,9 @@ impl Fairness {
             }
         }
         let watched = estimate::watched(info);
-        let watch = (info.verb == "watch").then(|| Watchers::count(&self.shared, &watched));
+        let counts = info.verb == "watch"
+            && !estimate::watches_one_node(&info.resource, call.query.text("fieldSelector"));
+        let watch = counts.then(|| Watchers::count(&self.shared, &watched));
         let held = Held { _seats: Some(pass), _in_flight: None, watch };
         call.turn.seats.replace(Some(held));
         Ok(())
