@@ -66,7 +66,7 @@ pub mod value;
 pub use self::declared::{Declared, Structure};
 pub use self::environment::Environment;
 pub use self::error::{CompileErrors, EvaluationError, Issue};
-pub use self::evaluate::{Budget, Variables};
+pub use self::evaluate::{Budget, Variables, attempt};
 pub use self::library::authorizer::{Attributes, Authorizer, Decision, ResourceAttributes};
 pub use self::names::{escape, is_reserved};
 pub use self::program::{Program, compile};

@@ -6,6 +6,8 @@ pub const COST_PER_CALL: u64 = 1_000_000;
 pub const COST_PER_OBJECT: u64 = 10_000_000;
 /// What all match conditions of one webhook or binding may cost for one object.
 pub const COST_OF_MATCH_CONDITIONS: u64 = 2_500_000;
+/// The cost of an authorization check, which limits their number and does not reflect their time.
+pub(crate) const AUTHORIZATION_COST: u64 = 350_000;
 
 /// The maximum object size assumed by cost estimation.
 pub const REQUEST_BYTES: u64 = 3 * 1024 * 1024;

@@ -36,10 +36,10 @@ pub struct CelEnvironment {
 }
 
 /// An expression, compiled once.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Expression {
-    text: String,
-    program: Result<Program, String>,
+    text: Arc<str>,
+    program: Result<Arc<Program>, String>,
 }
 
 /// Why an expression could not be evaluated.
@@ -72,7 +72,7 @@ impl Expression {
     }
 
     pub fn program(&self) -> Result<&Program, &str> {
-        self.program.as_ref().map_err(String::as_str)
+        self.program.as_deref().map_err(String::as_str)
     }
 }
 
@@ -155,9 +155,9 @@ impl CelEnvironment {
         let compiled = mainstay_cel::compile(text, &self.environment());
         let program = match compiled {
             Err(errors) => Err(format!("compilation failed: {errors}")),
-            Ok(program) => expected_type.check(program.of()).map(|()| program),
+            Ok(program) => expected_type.check(program.of()).map(|()| Arc::new(program)),
         };
-        Expression { text: text.to_owned(), program }
+        Expression { text: text.into(), program }
     }
 }
 

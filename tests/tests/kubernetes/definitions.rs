@@ -122,32 +122,9 @@ fn expensive_objects_do_not_stall_other_clients() {
     }
 }
 
-#[test]
-fn expensive_policies_do_not_stall_other_clients() {
-    let directory = Directory::new();
-    let (_server, api) = start(&directory);
-    let rule =
-        |n| json!({"expression": format!("object.data.all(a, object.data.all(b, a != 'x{n}'))")});
-    let rules = json!([{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}]);
-    let policy = json!({"matchConstraints": {"resourceRules": rules}, "validations": (0..10).map(rule).collect::<Value>()});
-    let binding = json!({"policyName": "a", "validationActions": ["Deny"]});
-    for (plural, spec) in
-        [("validatingadmissionpolicies", policy), ("validatingadmissionpolicybindings", binding)]
-    {
-        let path = format!("/apis/admissionregistration.k8s.io/v1/{plural}");
-        assert_eq!(api.post(&path, &json!({"metadata": {"name": "a"}, "spec": spec})).status, 201);
-    }
-    let map = |data: Value| json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": data});
-    let path = "/api/v1/namespaces/default/configmaps/a?fieldManager=m&dryRun=All";
-    api.until(
-        |reply| reply.status == 422,
-        |api| api.call("PATCH", path, APPLY, &map(json!({"x0": ""}))),
-    );
-    assert_no_stall(&api, path, &map((0..250).map(|n| (format!("k{n}"), "")).collect()));
-}
 
 /// Creates an object by apply while another client measures how long the server takes to respond.
-fn assert_no_stall(api: &Api, path: &str, object: &Value) {
+pub(crate) fn assert_no_stall(api: &Api, path: &str, object: &Value) -> Value {
     thread::scope(|scope| {
         let (begun, mut longest) = (Instant::now(), Duration::ZERO);
         let write = scope.spawn(|| api.call("PATCH", path, APPLY, object));
@@ -160,9 +137,10 @@ fn assert_no_stall(api: &Api, path: &str, object: &Value) {
         let total = begun.elapsed();
         let reply = write.join().unwrap();
         assert_eq!(reply.status, 201, "{}", reply.message());
-        let allowed = (total * 2 / 3).max(Duration::from_secs(1));
+        let allowed = (total / 2).max(Duration::from_secs(1));
         assert!(longest < allowed, "{path}: a ping took {longest:?} of {total:?}");
-    });
+        reply.body
+    })
 }
 
 #[test]

@@ -4,6 +4,9 @@ use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
+use crate::custom_resources::APPLY;
+use crate::definitions::assert_no_stall;
+
 const GROUP: &str = "/apis/admissionregistration.k8s.io/v1";
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/default/deployments";
@@ -158,4 +161,69 @@ fn policy_status_reports_type_errors() {
     assert_eq!(warnings[0]["fieldRef"], "spec.validations[1].expression");
     let message = warnings[0]["warning"].as_str().unwrap_or_default();
     assert!(message.contains("undefined field 'replica'"), "{message}");
+}
+
+/// An expression that is true unless there is a key `x`, at a cost that is quadratic in the keys.
+const QUADRATIC: &str = "object.data.all(a, object.data.all(b, a != 'x'))";
+const PROBE: &str = "/api/v1/namespaces/default/configmaps/a?fieldManager=m&dryRun=All";
+
+fn applied_map(keys: impl Iterator<Item = String>) -> Value {
+    let data: Value = keys.map(|key| (key, "")).collect();
+    json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": data})
+}
+
+#[test]
+fn expensive_expressions_do_not_stall_other_clients() {
+    // One expression uses all variables, so yielding between expressions does not help.
+    let names = || (0..8).map(|number| format!("v{number}"));
+    let variables: Value =
+        names().map(|name| json!({"name": name, "expression": QUADRATIC})).collect();
+    let all = names().map(|name| format!("variables.{name}")).collect::<Vec<_>>().join(" && ");
+    let may_get = |account: &str| {
+        format!("authorizer{account}.group('').resource('secrets').check('get').allowed()")
+    };
+    let all = format!("{all} && {} && !{}", may_get(""), may_get(".serviceAccount('a', 'b')"));
+    let label = format!(
+        "[JSONPatch{{op: 'add', path: '/metadata/labels', value: {{'all': string({all})}}}}]"
+    );
+    let conditions: Value =
+        (0..3).map(|n| json!({"name": format!("c{n}"), "expression": QUADRATIC})).collect();
+    let mutating = json!({
+        "variables": variables, "matchConditions": conditions, "reinvocationPolicy": "Never",
+        "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": label}}],
+    });
+    let validating = json!({"variables": variables, "validations": [{"expression": all}]});
+    for (kind, spec, bound) in [
+        ("mutating", mutating, json!({})),
+        ("validating", validating, json!({"validationActions": ["Deny"]})),
+    ] {
+        let directory = Directory::new();
+        let _server = Mainstay::serve(directory.path(), &["--cores=1"]);
+        let api = Api::new(directory.path());
+        configure(&api, kind, "a", ("", "configmaps"), spec, bound);
+        let is_mutating = kind == "mutating";
+        let probe = applied_map([if is_mutating { "y" } else { "x" }.to_owned()].into_iter());
+        api.until(
+            |reply| reply.status == 422 || reply.body["metadata"]["labels"]["all"] == "true",
+            |api| api.call("PATCH", PROBE, APPLY, &probe),
+        );
+        let large = applied_map((0..300).map(|number| format!("k{number}")));
+        let created = assert_no_stall(&api, PROBE, &large);
+        assert_eq!(created["metadata"]["labels"]["all"] == "true", is_mutating, "{kind}");
+    }
+}
+
+#[test]
+fn large_objects_are_mutated() {
+    let (_directory, _server, api) = start();
+    let label = "Object{metadata: Object.metadata{labels: {'keys': string(size(object.data))}}}";
+    let mutation =
+        json!({"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": label}});
+    let spec = json!({"reinvocationPolicy": "Never", "mutations": [mutation]});
+    configure(&api, "mutating", "a", ("", "configmaps"), spec, json!({}));
+    let large = applied_map((0..9000).map(|number| format!("k{number}")));
+    api.until(
+        |reply| reply.body["metadata"]["labels"]["keys"] == "9000",
+        |api| api.post(&format!("{MAPS}?dryRun=All"), &large),
+    );
 }

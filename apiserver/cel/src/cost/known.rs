@@ -32,7 +32,7 @@ pub(super) fn estimate(call: &Call, overload: &Overload, all: &[Part<'_>]) -> Kn
         return known;
     }
     let cost = match &*call.function {
-        "check" => Range::exactly(350_000),
+        "check" => Range::exactly(crate::limits::AUTHORIZATION_COST),
         "fieldSelector" | "labelSelector" => {
             let requirements = size(1).by(0.5).by(50.0);
             Range::exactly(10).plus(reading(1)).plus(requirements)

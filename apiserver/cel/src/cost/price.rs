@@ -209,7 +209,7 @@ fn by_variant(id: &str) -> Option<Price> {
 /// Prices that apply to all overloads of a function.
 fn by_name(function: &str, id: &str) -> Option<Price> {
     Some(match function {
-        "check" => Price::Fixed(350_000),
+        "check" => Price::Fixed(crate::limits::AUTHORIZATION_COST),
         "fieldSelector" | "labelSelector" => Price::Selector,
         "isSorted" | "sum" | "max" | "min" | "indexOf" | "lastIndexOf" => Price::Traversal,
         "ip" if id == "cidr_ip" => Price::Fixed(1),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use regex::Regex;
 
+use super::attempt::{self, STEPS_PER_COST};
 use crate::error::EvaluationError;
 use crate::{limits, pattern};
 
@@ -50,12 +51,19 @@ impl Meter {
     }
 
     pub(crate) fn charge(&mut self, cost: u64) -> Result<(), EvaluationError> {
+        attempt::spend(cost.saturating_mul(STEPS_PER_COST))?;
+        self.charge_nominal(cost)
+    }
+
+    /// Counts a cost that takes no time.
+    pub(crate) fn charge_nominal(&mut self, cost: u64) -> Result<(), EvaluationError> {
         self.cost = self.cost.saturating_add(cost);
         if self.cost > self.limit { Err(EvaluationError::CostExceeded) } else { Ok(()) }
     }
 
     /// Counts steps that have no cost.
     pub(crate) fn work(&mut self, steps: u64) -> Result<(), EvaluationError> {
+        attempt::spend(steps)?;
         self.work = self.work.saturating_add(steps);
         if self.work > WORK { Err(EvaluationError::CostExceeded) } else { Ok(()) }
     }

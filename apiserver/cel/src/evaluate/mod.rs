@@ -1,5 +1,6 @@
 //! The tree-walking evaluator.
 
+mod attempt;
 mod field;
 mod fold;
 mod logic;
@@ -7,12 +8,14 @@ mod meter;
 
 use std::collections::{BTreeMap, HashMap};
 
+pub use self::attempt::attempt;
 pub use self::meter::Budget;
 pub(crate) use self::meter::{Meter, Patterns, Tools};
 use crate::ast::{ACCUMULATOR, Call, Entry, Expression, Kind, Literal, Structure};
 use crate::cost::price::Price;
 use crate::error::EvaluationError;
 use crate::library::Function;
+use crate::limits::AUTHORIZATION_COST;
 use crate::types;
 use crate::value::{Key, Made, Map, Outcome, Text, Value};
 
@@ -187,7 +190,10 @@ impl<'a, 'v> Evaluation<'a, 'v> {
             }
         }
         let cost = price.of(&arguments, &mut self.tools.meter)?;
-        self.tools.meter.charge(cost)?;
+        match price {
+            Price::Fixed(AUTHORIZATION_COST) => self.tools.meter.charge_nominal(cost)?,
+            _ => self.tools.meter.charge(cost)?,
+        }
         if &*call.function == "cel.@mapInsert" {
             return insert(arguments);
         }

@@ -170,12 +170,15 @@ impl CustomType {
         }
         let new = Value::Object(object.clone());
         let old = old.cloned().map(Value::Object);
-        let (schema, mut budget) = (self.schema.value(), Budget::new(cost));
-        let outcome =
-            cel::evaluate::evaluate_at("", rules, schema, &new, old.as_ref(), &mut budget);
-        if budget.left() == 0 && cost < COST_PER_OBJECT {
-            return false;
-        }
+        let evaluate = || {
+            let (schema, mut budget) = (self.schema.value(), Budget::new(COST_PER_OBJECT));
+            cel::evaluate::evaluate_at("", rules, schema, &new, old.as_ref(), &mut budget)
+        };
+        let outcome = match cost < COST_PER_OBJECT {
+            true => mainstay_cel::attempt(&mut Budget::new(cost), evaluate),
+            false => Some(evaluate()),
+        };
+        let Some(outcome) = outcome else { return false };
         errors.extend(outcome.errors);
         outcome.warnings.into_iter().for_each(|warning| warnings.add(warning));
         true

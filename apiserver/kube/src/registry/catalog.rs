@@ -259,7 +259,7 @@ impl Entry {
     }
 
     /// A copy that another thread can use for decoding and validation.
-    pub(super) fn detached(&self) -> Entry {
+    pub(crate) fn detached(&self) -> Entry {
         Entry {
             strategy: self.strategy.clone(),
             splice: self.splice.clone(),

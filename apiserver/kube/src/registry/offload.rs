@@ -105,11 +105,11 @@ fn may_compile(target: &Target) -> bool {
 }
 
 /// Whether an object exceeds [`INLINE_VALUES`]. Looks at no more than that many values.
-pub(super) fn is_large(object: &Object) -> bool {
+pub(crate) fn is_large(object: &Object) -> bool {
     object.values().try_fold(INLINE_VALUES, remaining).is_none()
 }
 
-pub(super) fn is_large_value(value: &Value) -> bool {
+pub(crate) fn is_large_value(value: &Value) -> bool {
     remaining(INLINE_VALUES, value).is_none()
 }
 

@@ -1,7 +1,7 @@
 //! Binds a request to the variables of CEL expressions, and evaluates them.
 
-use crate::slices::Slices;
-use mainstay_machinery::limits::INLINE_CEL_COST;
+mod offload;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -64,12 +64,12 @@ impl<'a> Inputs<'a> {
     /// Runs `evaluate`, and repeats it while it makes authorization checks that are not resolved
     /// yet.
     pub async fn settle<T>(&self, evaluate: impl Fn() -> T) -> T {
-        self.rights.evaluate_with_checks(evaluate).await
-    }
-
-    /// Like [`settle`](Self::settle), for an evaluation that yields.
-    pub(crate) async fn settle_async<T>(&self, evaluate: impl AsyncFn() -> T) -> T {
-        self.rights.repeat_with_checks(evaluate).await
+        loop {
+            let result = evaluate();
+            if !self.rights.resolve_pending().await {
+                return result;
+            }
+        }
     }
 
     fn variables(&'a self) -> Variables<'a> {
@@ -111,19 +111,6 @@ impl<'a> Activation<'a> {
             known: RefCell::default(),
             spent: Cell::new(0),
         }))
-    }
-
-    /// Like [`evaluate`](Self::evaluate), for a budget per object. Once much of it is spent, other
-    /// requests run before each expression.
-    pub(crate) async fn evaluate_in_turn(
-        &self,
-        expression: &'a Expression,
-        budget: &mut Budget,
-        slices: &Slices,
-    ) -> Result<Value<'a>, ExpressionError> {
-        let is_expensive = mainstay_cel::limits::COST_PER_OBJECT - budget.left() > INLINE_CEL_COST;
-        let _slice = if is_expensive { Some(slices.turn().await) } else { None };
-        self.evaluate(expression, budget)
     }
 
     /// Evaluates an expression and charges its cost to `budget`.

@@ -1,12 +1,13 @@
 //! The admission attributes of a request, as webhooks and policies see them.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::rc::Rc;
 
+use mainstay_cel::Budget;
 use mainstay_json::{Value, json};
+use mainstay_machinery::limits::INLINE_CEL_COST;
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
-use mainstay_machinery::patch::apply::check_managed_fields;
 use mainstay_machinery::schema::{GroupVersionKind, Resource};
 use mainstay_machinery::status::{ApiError, Named};
 
@@ -17,8 +18,6 @@ use crate::registry::{Registry, Target, storage_error};
 use crate::storage::keys;
 
 pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
-
-const BAD_MANAGERS: &str = ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: ";
 
 /// The admission operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,6 +55,8 @@ pub struct Attributes<'a> {
     pub options: Value,
     equivalents: OnceCell<Vec<Rc<Entry>>>,
     namespace: OnceCell<Rc<Object>>,
+    /// The work that expressions may still do on the executor.
+    pub(super) inline_budget: Cell<Budget>,
 }
 
 /// The incoming object (`None` for a delete) and the stored one.
@@ -92,6 +93,7 @@ impl<'a> Attributes<'a> {
             options: Value::Null,
             equivalents: OnceCell::new(),
             namespace: OnceCell::new(),
+            inline_budget: Cell::new(Budget::new(INLINE_CEL_COST)),
         }
     }
 
@@ -198,26 +200,6 @@ impl<'a> Attributes<'a> {
             true => Ok(object),
             false => self.registry.convert(from, to, object).await,
         }
-    }
-
-    /// Decodes and defaults `changed`, a mutation of `before`, as if a client had sent it.
-    pub fn read_changed(
-        &self,
-        entry: &Entry,
-        before: &Object,
-        changed: Value,
-    ) -> Result<Object, String> {
-        if self.kind_in(entry) != entry.gvk() {
-            return Ok(into_object(changed));
-        }
-        let decoded = entry.decode_tree(&changed)?;
-        let mut changed = entry.completed(into_object(decoded.value));
-        if let Err(reason) = check_managed_fields(&changed) {
-            let (from, to) = (object::metadata(before), object::metadata_mut(&mut changed));
-            object::copy_field(from.unwrap_or(&Object::new()), to, "managedFields");
-            self.notes.add(format!("{BAD_MANAGERS}{reason}"));
-        }
-        Ok(changed)
     }
 
     /// The `admission.k8s.io` `AdmissionRequest` in the version of `entry`, without its objects.

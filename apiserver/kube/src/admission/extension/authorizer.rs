@@ -2,7 +2,7 @@
 //!
 //! It uses the same authorizers as requests do. Evaluation is synchronous, but the Node and webhook
 //! authorizers are not. A check that needs them is recorded and resolved after the evaluation,
-//! which is then repeated.
+//! which is then repeated. On another thread than the executor's, all checks are.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -20,14 +20,15 @@ const MAX_DEFERRED_CHECKS: usize = 100;
 
 #[derive(Clone)]
 pub(super) struct CelAuthorizer<'a> {
-    registry: &'a Registry,
+    /// `None` on another thread.
+    registry: Option<&'a Registry>,
     user: &'a User,
     checks: Rc<RefCell<DeferredChecks>>,
 }
 
 /// The checks that needed an asynchronous authorizer.
 #[derive(Debug, Default)]
-struct DeferredChecks {
+pub(super) struct DeferredChecks {
     decisions: BTreeMap<Check, Decision>,
     /// The first unresolved check.
     pending: Option<Check>,
@@ -114,24 +115,31 @@ fn checks(decision: authorizers::Decision) -> Decision {
 
 impl<'a> CelAuthorizer<'a> {
     pub(super) fn new(registry: &'a Registry, user: &'a User) -> CelAuthorizer<'a> {
-        CelAuthorizer { registry, user, checks: Rc::default() }
+        CelAuthorizer { registry: Some(registry), user, checks: Rc::default() }
     }
 
-    /// Repeats the evaluation until all of its checks are resolved.
-    pub(super) async fn evaluate_with_checks<T>(&self, evaluate: impl Fn() -> T) -> T {
-        self.repeat_with_checks(async || evaluate()).await
+    /// An authorizer for another thread, which knows only the decisions in `checks`.
+    pub(super) fn detached(user: &'a User, checks: DeferredChecks) -> CelAuthorizer<'a> {
+        CelAuthorizer { registry: None, user, checks: Rc::new(RefCell::new(checks)) }
     }
 
-    /// Like [`evaluate_with_checks`](Self::evaluate_with_checks), for an evaluation that yields.
-    pub(crate) async fn repeat_with_checks<T>(&self, evaluate: impl AsyncFn() -> T) -> T {
-        loop {
-            let result = evaluate().await;
-            let Some(check) = self.checks.borrow_mut().pending.take() else { return result };
-            let account = check.account();
-            let user = account.as_ref().unwrap_or(self.user);
-            let decision = decide(self.registry, user, &check.attributes()).await;
-            self.checks.borrow_mut().decisions.insert(check, checks(decision));
-        }
+    pub(super) fn take_checks(&self) -> DeferredChecks {
+        self.checks.take()
+    }
+
+    pub(super) fn set_checks(&self, checks: DeferredChecks) {
+        self.checks.replace(checks);
+    }
+
+    /// Resolves the check that the last evaluation deferred. Returns false if there is none.
+    pub(super) async fn resolve_pending(&self) -> bool {
+        let pending = self.checks.borrow_mut().pending.take();
+        let (Some(check), Some(registry)) = (pending, self.registry) else { return false };
+        let account = check.account();
+        let user = account.as_ref().unwrap_or(self.user);
+        let decision = decide(registry, user, &check.attributes()).await;
+        self.checks.borrow_mut().decisions.insert(check, checks(decision));
+        true
     }
 }
 
@@ -140,7 +148,8 @@ impl Authorizer for CelAuthorizer<'_> {
         let check = Check::new(account, query);
         let account = check.account();
         let user = account.as_ref().unwrap_or(self.user);
-        if let Some(decision) = decide_at_once(self.registry, user, &check.attributes()) {
+        let decide = |registry| decide_at_once(registry, user, &check.attributes());
+        if let Some(decision) = self.registry.and_then(decide) {
             return checks(decision);
         }
         let mut known = self.checks.borrow_mut();
@@ -148,7 +157,7 @@ impl Authorizer for CelAuthorizer<'_> {
             return decision.clone();
         }
         if known.decisions.len() >= MAX_DEFERRED_CHECKS {
-            let error = Some("too many checks that need the Node or webhook authorizer".to_owned());
+            let error = Some("too many authorization checks".to_owned());
             return Decision { error, ..Decision::default() };
         }
         known.pending.get_or_insert(check);

@@ -41,6 +41,10 @@ impl<T> ConfigCache<T> {
         self.is_syncing.set(false);
     }
 
+    pub(super) fn is_synced(&self) -> bool {
+        !self.is_syncing.get()
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.has_none(|_| true)
     }

@@ -7,7 +7,7 @@ use mainstay_resources::expressions::{CelEnvironment, Expression, ExpressionErro
 use super::activation::{Activation, Inputs};
 
 /// The conditions of one webhook or policy.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Conditions {
     expressions: Vec<Expression>,
     /// Whether an evaluation error rejects the request. Otherwise the webhook or policy is skipped.

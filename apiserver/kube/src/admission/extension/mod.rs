@@ -5,6 +5,7 @@ pub mod activation;
 pub mod attributes;
 mod authorizer;
 mod cache;
+pub(crate) mod changes;
 pub mod conditions;
 pub mod matching;
 pub mod options;
@@ -41,6 +42,14 @@ impl Extensions {
         self.mutating_webhooks.expect();
         self.validating_policies.bound.expect();
         self.validating_webhooks.expect();
+    }
+
+    /// Whether the initial sync is over.
+    pub(crate) fn is_synced(&self) -> bool {
+        self.mutating_policies.bound.is_synced()
+            && self.mutating_webhooks.is_synced()
+            && self.validating_policies.bound.is_synced()
+            && self.validating_webhooks.is_synced()
     }
 
     /// Replaces all objects of a resource. `objects` must be sorted by name.

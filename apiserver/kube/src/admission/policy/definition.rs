@@ -11,7 +11,7 @@ use crate::admission::extension::conditions::Conditions;
 use crate::admission::extension::matching::Matching;
 
 /// `ValidatingAdmissionPolicy` or `MutatingAdmissionPolicy`.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Policy {
     pub name: String,
     pub matching: Matching,
@@ -35,7 +35,7 @@ pub struct ParamKind {
 }
 
 /// One validation rule and its failure message.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Validation {
     pub rule: Expression,
     pub message: String,
@@ -44,7 +44,7 @@ pub struct Validation {
 }
 
 /// One mutation.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub enum Mutation {
     Apply(Expression),
     JsonPatch(Expression),

@@ -1,6 +1,5 @@
 //! Evaluates a validating policy against one object.
 
-use crate::slices::Slices;
 use mainstay_cel::{Budget, Value, limits};
 use mainstay_resources::expressions::ExpressionError;
 
@@ -51,7 +50,7 @@ fn error_decision(policy: &Policy, cause: String) -> Decision {
 }
 
 /// Evaluates a validating policy.
-pub(super) async fn evaluate(policy: &Policy, facts: &Inputs<'_>, slices: &Slices) -> Results {
+pub(super) fn evaluate(policy: &Policy, facts: &Inputs<'_>) -> Results {
     match policy.conditions.hold(facts, &policy.variables) {
         Ok(true) => {}
         Ok(false) => return Results::default(),
@@ -61,7 +60,7 @@ pub(super) async fn evaluate(policy: &Policy, facts: &Inputs<'_>, slices: &Slice
     let mut budget = Budget::new(limits::COST_PER_OBJECT);
     let mut outcomes = Vec::with_capacity(policy.validations.len());
     for validation in &policy.validations {
-        match scene.evaluate_in_turn(&validation.rule, &mut budget, slices).await {
+        match scene.evaluate(&validation.rule, &mut budget) {
             Err(ExpressionError::OutOfBudget) => {
                 return Results::failed(policy, ExpressionError::OutOfBudget.to_string());
             }
@@ -74,10 +73,9 @@ pub(super) async fn evaluate(policy: &Policy, facts: &Inputs<'_>, slices: &Slice
     let mut is_out_of_budget = false;
     for validation in &policy.validations {
         let message = validation.message_expression.as_ref();
-        let evaluated = match message.filter(|_| !is_out_of_budget) {
-            Some(message) => Some(scene.evaluate_in_turn(message, &mut budget, slices).await),
-            None => None,
-        };
+        let evaluated = message
+            .filter(|_| !is_out_of_budget)
+            .map(|message| scene.evaluate(message, &mut budget));
         is_out_of_budget |= matches!(evaluated, Some(Err(ExpressionError::OutOfBudget)));
         messages.push(evaluated.and_then(Result::ok));
     }
@@ -102,19 +100,14 @@ pub(super) async fn evaluate(policy: &Policy, facts: &Inputs<'_>, slices: &Slice
         }
     };
     let decisions = policy.validations.iter().zip(outcomes).zip(messages).map(decide).collect();
-    annotate(policy, &scene, decisions, slices).await
+    annotate(policy, &scene, decisions)
 }
 
-async fn annotate<'a>(
-    policy: &'a Policy,
-    scene: &Activation<'a>,
-    decisions: Vec<Decision>,
-    slices: &Slices,
-) -> Results {
+fn annotate<'a>(policy: &'a Policy, scene: &Activation<'a>, decisions: Vec<Decision>) -> Results {
     let mut budget = Budget::new(limits::COST_PER_OBJECT);
     let mut annotations = Vec::with_capacity(policy.annotations.len());
     for (key, expression) in &policy.annotations {
-        let annotation = match scene.evaluate_in_turn(expression, &mut budget, slices).await {
+        let annotation = match scene.evaluate(expression, &mut budget) {
             Err(ExpressionError::OutOfBudget) => {
                 return Results::failed(policy, ExpressionError::OutOfBudget.to_string());
             }

@@ -135,7 +135,10 @@ async fn invoke(
     let mut versioned = request.to_version(entry, Objects { new: object.as_ref(), old }).await?;
     let namespace = request.namespace_object().await?;
     let facts = Inputs::new(request, &versioned, namespace.as_deref(), param.as_ref());
-    match facts.settle(|| policy.conditions.hold(&facts, &policy.variables)).await {
+    let matching = facts.compute(request, *policy, |policy, facts| {
+        policy.conditions.hold(facts, &policy.variables)
+    });
+    match matching.await {
         Ok(true) => {}
         Ok(false) => return Ok(false),
         Err(message) => {
@@ -147,9 +150,9 @@ async fn invoke(
         return Ok(false);
     }
     let mut has_changed = false;
-    for mutation in &policy.mutations {
+    for index in 0..policy.mutations.len() {
         let facts = Inputs::new(request, &versioned, namespace.as_deref(), param.as_ref());
-        match facts.settle(|| change(policy, mutation, &facts, request, entry)).await {
+        match change(policy, index, &facts, request, entry).await {
             Ok(Some(changed)) => {
                 versioned.new = Some(changed);
                 has_changed = true;

@@ -5,12 +5,13 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::merge_unowned;
 use mainstay_machinery::patch::json as json_patch;
-use mainstay_machinery::schema::Schema;
+use mainstay_machinery::schema::{GroupVersionKind, Schema};
 use mainstay_machinery::status::{ApiError, quoted};
 
 use super::definition::{Mutation, Policy};
 use crate::admission::extension::activation::{Activation, Inputs};
 use crate::admission::extension::attributes::Attributes;
+use crate::admission::extension::changes::ChangeError;
 use crate::registry::catalog::Entry;
 
 /// Why a mutation was not applied.
@@ -21,34 +22,50 @@ pub(super) enum MutationError {
     Rejected(ApiError),
 }
 
-/// The mutated object; `None` if it is unchanged.
-pub(super) fn change(
+/// The object after the policy's mutation at `index`; `None` if it is unchanged.
+pub(super) async fn change(
     policy: &Policy,
-    mutation: &Mutation,
+    index: usize,
     facts: &Inputs<'_>,
     request: &Attributes<'_>,
     entry: &Entry,
 ) -> Result<Option<Object>, MutationError> {
     let Some(object) = facts.object else { return Ok(None) };
-    let scene = Activation::new(facts, &policy.variables);
-    let mut budget = Budget::new(limits::COST_PER_OBJECT);
+    let patch = facts.compute(request, policy, move |policy, facts| evaluate(policy, index, facts));
+    let patch = patch.await.map_err(MutationError::Failed)?;
+    let is_apply = matches!(policy.mutations[index], Mutation::Apply(_));
+    let kind = request.kind_in(entry);
+    let patching =
+        request.patched(entry, object, &patch, move |entry, object, patch| match is_apply {
+            true => apply(entry, &kind, object, patch).map(Some),
+            false => apply_json_patch(object, patch),
+        });
+    patching.await.map_err(|error| match error {
+        ChangeError::Patch(reason) => MutationError::Failed(reason),
+        ChangeError::Decode(reason) => MutationError::Rejected(ApiError::internal_error(&reason)),
+    })
+}
+
+/// The apply configuration or the JSON patch that a mutation evaluates to.
+fn evaluate(policy: &Policy, index: usize, facts: &Inputs<'_>) -> Result<Value, String> {
+    let mutation = &policy.mutations[index];
     let (Mutation::Apply(expression) | Mutation::JsonPatch(expression)) = mutation;
     if let Some(problem) = expression.problem() {
-        return Err(MutationError::Failed(problem.to_owned()));
+        return Err(problem.to_owned());
     }
-    let result = scene.evaluate(expression, &mut budget);
-    let result = result.map_err(|problem| MutationError::Failed(problem.to_string()))?;
-    let changed = match mutation {
-        Mutation::Apply(_) => apply(request, entry, object, &result)?,
-        Mutation::JsonPatch(_) => match patch(object, &result)? {
-            Some(changed) => changed,
-            None => return Ok(None),
-        },
-    };
-    let changed = request
-        .read_changed(entry, object, changed)
-        .map_err(|reason| MutationError::Rejected(ApiError::internal_error(&reason)))?;
-    Ok((changed != *object).then_some(changed))
+    let activation = Activation::new(facts, &policy.variables);
+    let result = activation.evaluate(expression, &mut Budget::new(limits::COST_PER_OBJECT));
+    match (mutation, result.map_err(|problem| problem.to_string())?) {
+        (Mutation::Apply(_), result) => {
+            check_names(&result, "Object")?;
+            result.to_json().map_err(|error| error.to_string())
+        }
+        (Mutation::JsonPatch(_), CelValue::List(list)) => list
+            .iter()
+            .map(|element| operation(&element.map_err(|error| error.to_string())?))
+            .collect(),
+        _ => Err("type mismatch: JSONPatchType.expression should evaluate to array".to_owned()),
+    }
 }
 
 /// A type's name must be the path of its field: `Object.spec{}` in `spec`.
@@ -74,46 +91,30 @@ fn check_names(value: &CelValue<'_>, path: &str) -> Result<(), String> {
 }
 
 fn apply(
-    request: &Attributes<'_>,
     entry: &Entry,
+    kind: &GroupVersionKind,
     object: &Object,
-    result: &CelValue<'_>,
-) -> Result<Value, MutationError> {
-    let failed = |reason: String| MutationError::Failed(reason);
-    check_names(result, "Object").map_err(failed)?;
-    let mut configuration = result.to_json().map_err(|error| failed(error.to_string()))?;
+    configuration: &Value,
+) -> Result<Value, String> {
+    let mut configuration = configuration.clone();
     for field in ["kind", "apiVersion"] {
         configuration[field] = object.get(field).cloned().unwrap_or_default();
     }
-    let kind = request.kind_in(entry);
-    let (schema, type_id) = match kind == entry.gvk() {
+    let (schema, type_id) = match *kind == entry.gvk() {
         true => (entry.schema(), Some(entry.resource.type_id)),
-        false => (Schema::builtin(), Schema::builtin().type_of_kind(&kind)),
+        false => (Schema::builtin(), Schema::builtin().type_of_kind(kind)),
     };
-    let Some(type_id) = type_id else {
-        return Err(failed(format!("Resource kind {} not found", kind.kind)));
-    };
+    let type_id = type_id.ok_or_else(|| format!("Resource kind {} not found", kind.kind))?;
     merge_unowned(schema, type_id, object, &configuration)
-        .map_err(|reason| failed(format!("error applying patch: {reason}")))
+        .map_err(|reason| format!("error applying patch: {reason}"))
 }
 
 /// The patched object; `None` if a `test` operation failed.
-fn patch(object: &Object, result: &CelValue<'_>) -> Result<Option<Value>, MutationError> {
-    let failed = |reason: String| MutationError::Failed(reason);
-    let CelValue::List(list) = result else {
-        let reason = "type mismatch: JSONPatchType.expression should evaluate to array";
-        return Err(failed(reason.to_owned()));
-    };
-    let mut operations = Vec::new();
-    for element in list.iter() {
-        let element = element.map_err(|error| failed(error.to_string()))?;
-        operations.push(operation(&element).map_err(failed)?);
-    }
-    let document = Value::Object(object.clone());
-    match json_patch::apply(&document, &Value::Array(operations)) {
+fn apply_json_patch(object: &Object, operations: &Value) -> Result<Option<Value>, String> {
+    match json_patch::apply(&Value::Object(object.clone()), operations) {
         Ok(changed) => Ok(Some(changed)),
         Err(error) if error.is_failed_test() => Ok(None),
-        Err(error) => Err(failed(format!("JSON Patch: {error}"))),
+        Err(error) => Err(format!("JSON Patch: {error}")),
     }
 }
 

@@ -79,9 +79,7 @@ async fn run_policy(
         let namespace = request.namespace_object().await?;
         for param in &params {
             let facts = Inputs::new(request, versioned, namespace.as_deref(), param.as_ref());
-            let results = facts
-                .settle_async(async || evaluate(policy, &facts, &request.registry.slices).await)
-                .await;
+            let results = facts.compute(request, policy, evaluate).await;
             for (index, decision) in results.decisions.into_iter().enumerate() {
                 if let Decision::Denied { message, reason } = decision {
                     act(policy, binding, request, index, message, reason, denials);
@@ -155,7 +153,7 @@ fn act(
                 policy.name, binding.name
             )),
             Action::Audit => {
-                let actions: Vec<&str> = binding.actions.iter().map(|run_policy| run_policy.name()).collect();
+                let actions: Vec<&str> = binding.actions.iter().map(|action| action.name()).collect();
                 let failure = json!([{
                     "message": message_text, "policy": policy.name, "binding": binding.name,
                     "expressionIndex": index, "validationActions": actions,

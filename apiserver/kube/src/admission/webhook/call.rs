@@ -41,7 +41,10 @@ pub(super) async fn match_hook(
     }
     // A webhook's conditions have no parameters, variables or namespace object.
     let facts = Inputs::new(request, &versioned, None, None);
-    match facts.settle(|| hook.conditions.hold(&facts, &[])).await {
+    match facts
+        .compute(request, &hook.conditions, |conditions, facts| conditions.hold(facts, &[]))
+        .await
+    {
         Ok(true) => Ok(Some(versioned)),
         Ok(false) => Ok(None),
         Err(reason) => {

@@ -12,6 +12,7 @@ use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
 use super::review::Patch;
 use crate::admission::extension::attributes::{Attributes, Objects, VersionedObjects};
+use crate::admission::extension::changes::ChangeError;
 use crate::admission::extension::reinvocation::Rounds;
 
 /// Calls every matching webhook. Returns whether the object changed. `object` is `None` for a
@@ -65,10 +66,10 @@ async fn invoke(
 ) -> Result<Option<Object>, ApiError> {
     // Boxed because the call's future is large.
     let result = Box::pin(call(hook, Kind::Mutating, request, versioned)).await;
-    let patched = result.and_then(|verdict| match verdict.patch {
-        Some(patch) => patched(hook, request, versioned, &patch, position),
-        None => Ok(None),
-    });
+    let patched = match result.map(|verdict| verdict.patch) {
+        Ok(Some(patch)) => patched(hook, request, versioned, &patch, position).await,
+        other => other.map(|_| None),
+    };
     match patched {
         Ok(changed) => Ok(changed),
         Err(CallError::Rejected(error)) => Err(error),
@@ -82,7 +83,7 @@ async fn invoke(
     }
 }
 
-fn patched(
+async fn patched(
     hook: &Hook,
     request: &Attributes<'_>,
     versioned: &VersionedObjects,
@@ -117,14 +118,15 @@ fn patched(
             format!("unsupported patch type {}", quoted(&patch.kind)),
         ));
     }
-    let document = Value::Object(object.clone());
-    let changed = json_patch::apply(&document, &operations).map_err(|error| match error {
-        json_patch::JsonPatchError::Decode(reason) => undecodable(reason),
-        other => internal(&other.to_string()),
+    let patching =
+        request.patched(&versioned.entry, object, &operations, |_, object, operations| {
+            json_patch::apply(&Value::Object(object.clone()), operations).map(Some)
+        });
+    let changed = patching.await.map_err(|error| match error {
+        ChangeError::Patch(json_patch::JsonPatchError::Decode(reason)) => undecodable(reason),
+        ChangeError::Patch(other) => internal(&other.to_string()),
+        ChangeError::Decode(reason) => internal(&reason),
     })?;
-    let changed = request
-        .read_changed(&versioned.entry, object, changed)
-        .map_err(|reason| internal(&reason))?;
     let note = json!({
         "configuration": hook.configuration, "webhook": hook.name, "patch": operations,
         "patchType": patch.kind,
@@ -133,5 +135,5 @@ fn patched(
     request
         .notes
         .annotate_request(format!("patch.webhook.admission.k8s.io/{position}"), note.to_string());
-    Ok((changed != *object).then_some(changed))
+    Ok(changed)
 }
