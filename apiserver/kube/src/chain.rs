@@ -32,7 +32,7 @@ use super::metrics::{Labels, Running};
 use super::registry::context::Warnings;
 use super::response::{AUDIT_ID, HttpResponse};
 use super::server::Kube;
-use super::{aggregation, authn, authz, deadline, dispatch, metrics, proxy, response, shutdown};
+use super::{aggregation, authn, authz, deadline, dispatch, metrics, proxy, response, shutdown, websocket};
 
 /// A request's head, parsed path and query, and the state that the chain collects for it.
 pub struct RequestContext {
@@ -193,7 +193,13 @@ where
         return Ok(Reply::Now(Box::pin(proxying).await));
     }
     if !is_write(&call.info) {
-        return dispatch::dispatch(kube, call, user, Bytes::new()).await.map(Reply::Now);
+        let response = dispatch::dispatch(kube, call, user, Bytes::new()).await?;
+        let is_watch = call.info.verb == "watch" && response.status().is_success();
+        if is_watch && mainstay_net::websocket::is_requested(headers) {
+            let (encoding, events) = (call.representation(Offer::Watch)?.encoding, response.into_body());
+            return websocket::stream_events(&call.head, connection, encoding, events).map(Reply::Now);
+        }
+        return Ok(Reply::Now(response));
     }
     let body = read_body(body).await?;
     let write = WriteInFlight::begin(kube.clone())?;

@@ -41,4 +41,5 @@ mod stop;
 mod subresources;
 mod support;
 mod versions;
+mod watch_websocket;
 mod webhooks;

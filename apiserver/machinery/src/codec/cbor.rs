@@ -141,6 +141,12 @@ pub fn parse(bytes: &[u8]) -> Result<Node<'_>, DecodeError> {
     }
 }
 
+/// The length of the first document of a sequence; `None` if it is incomplete.
+pub fn first_length(sequence: &[u8]) -> Option<usize> {
+    let mut decoder = Decoder::new(sequence);
+    decoder.skip().ok().map(|()| decoder.position())
+}
+
 fn cbor_error(error: impl std::fmt::Display) -> DecodeError {
     DecodeError::new(format!("cbor: {error}"))
 }
