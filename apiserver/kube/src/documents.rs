@@ -13,7 +13,7 @@ use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 
 use super::chain::RequestContext;
-use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES};
+use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
 use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
 use super::health::{self, Check};
 use super::response::HttpResponse;
@@ -105,7 +105,7 @@ async fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, Api
         Some(name) => {
             open_api.build(name).await;
             custom.build(name).await;
-            (open_api.document(name).or_else(|| custom.document(name)), accepted(call, &[]))
+            (open_api.document(name).or_else(|| custom.document(name)), accepted(call, &protobuf::CONTENT_TYPES))
         }
         None => (None, None),
     };
@@ -115,10 +115,25 @@ async fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, Api
         (Some(document), Some(content_type)) => {
             let name = path.trim_start_matches("openapi/v3/");
             let hash = open_api.hash(name).or_else(|| custom.hash(name));
-            let response = with_etag(call, document, content_type);
+            let response = match content_type {
+                JSON => with_etag(call, document, JSON),
+                _ => with_etag(call, &as_protobuf(kube, document).await?, protobuf::CONTENT_TYPES[1]),
+            };
             Ok(cache_by_hash(call, name, hash, response))
         }
     }
+}
+
+/// An OpenAPI v3 document in protobuf. Few clients request that, so it is not cached.
+async fn as_protobuf(kube: &Kube, document: &Document) -> Result<Document, ApiError> {
+    let json = document.bytes.clone();
+    let encode = move || {
+        let tree = mainstay_json::parser::parse_value(&json).map_err(|error| error.to_string())?;
+        let document = Document::new(protobuf::encode(&tree).into());
+        document.compressed();
+        Ok::<_, String>(document)
+    };
+    kube.registry.slices.offload(encode).await.map_err(ApiError::internal)
 }
 
 const JSON: &str = "application/json";

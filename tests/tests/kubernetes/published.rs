@@ -7,6 +7,7 @@ use serde_json::json;
 
 use crate::custom_resources::{media_types, operations};
 use crate::definitions::{define, version};
+use crate::support::Server;
 
 const JSON: &str = "application/json";
 const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
@@ -90,4 +91,19 @@ fn built_in_types_have_enums_and_defaults() {
         [&port["protocol"]["default"], &port["containerPort"]["default"]],
         [&json!("TCP"), &json!(0)]
     );
+}
+
+#[test]
+fn openapi_v3_is_served_in_protobuf() {
+    const MEDIA_TYPE: &str = "application/com.github.proto-openapi.spec.v3.v1.0+protobuf";
+    let server = Server::start(&[]);
+    let mut client = server.api.connect();
+    for accept in [MEDIA_TYPE, &MEDIA_TYPE.replace("v3.", "v3@")] {
+        let response =
+            client.ask("GET", "/openapi/v3/apis/apps/v1", &format!("Accept: {accept}\r\n"), None);
+        assert_eq!(response.header("content-type").as_deref(), Some(MEDIA_TYPE));
+        assert!(response.body.starts_with(b"\x0a\x053.0.0"));
+        let name = b"\x0a\x1dio.k8s.api.apps.v1.Deployment\x12";
+        assert!(response.body.windows(name.len()).any(|part| part == name));
+    }
 }

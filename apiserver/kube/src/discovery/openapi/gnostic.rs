@@ -1,5 +1,7 @@
-//! Encodes OpenAPI v2 as gnostic protobuf (`openapi.v2.Document`), which older kubectl versions and
-//! schema-aware clients request.
+//! Encodes OpenAPI as gnostic protobuf. This file has the encoder and the messages of v2
+//! (`openapi.v2.Document`), which older kubectl versions and schema-aware clients request.
+
+pub(crate) mod v3;
 
 use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::wire::{put_bytes, put_double, put_varint};
@@ -36,12 +38,21 @@ enum Kind {
     Anys,
     Texts,
     One(&'static Message),
-    Many(&'static Message),
     /// Names and messages; the second numbers are those of messages around each.
     Map(&'static [u32], &'static Message),
     Parameters,
     Requirement,
-    SchemaOrFlag,
+    /// A flag in field 2, or else this kind in field 1.
+    FlagOr(&'static Kind),
+    /// A reference in field 2, or else this message in field 1.
+    ReferenceOr(&'static Message),
+    List(&'static Kind),
+    /// Names and values.
+    Entries(&'static Kind),
+    /// A number, a flag or a text, in field 1, 2 or 3.
+    Scalar,
+    /// Responses by status code, with the default one in a field of its own.
+    Responses(&'static Kind),
 }
 
 static DOCUMENT: Message = Message {
@@ -141,6 +152,8 @@ static PATH_PARAMETER: Message = Message {
     extensions: 22,
 };
 
+static ONE_SCHEMA: Kind = Kind::One(&SCHEMA);
+
 static SCHEMA: Message = Message {
     members: &[
         ("$ref", &[1], Kind::Text),
@@ -162,10 +175,10 @@ static SCHEMA: Message = Message {
         ("minProperties", &[18], Kind::Integer),
         ("required", &[19], Kind::Texts),
         ("enum", &[20], Kind::Anys),
-        ("additionalProperties", &[21], Kind::SchemaOrFlag),
+        ("additionalProperties", &[21], Kind::FlagOr(&ONE_SCHEMA)),
         ("type", &[22, 1], Kind::Text),
         ("items", &[23, 1], Kind::One(&SCHEMA)),
-        ("allOf", &[24], Kind::Many(&SCHEMA)),
+        ("allOf", &[24], Kind::List(&ONE_SCHEMA)),
         ("properties", &[25, 1], Kind::Map(&[], &SCHEMA)),
     ],
     extensions: 31,
@@ -179,10 +192,7 @@ fn put_message(message: &Message, value: &Value, out: &mut Vec<u8>) {
     }
     let Some(members) = value.as_object().filter(|_| message.extensions != 0) else { return };
     for (name, value) in members.iter().filter(|(name, _)| name.starts_with("x-")) {
-        put_inside(&[message.extensions], out, |out| {
-            put_bytes(out, NAME, name.as_bytes());
-            put_member(&Kind::Any, VALUE, value, out);
-        });
+        put_entry(&Kind::Any, message.extensions, name, value, out);
     }
 }
 
@@ -221,9 +231,7 @@ fn put_member(kind: &Kind, number: u32, value: &Value, out: &mut Vec<u8>) {
         Kind::Anys => list().for_each(|one| put_member(&Kind::Any, number, one, out)),
         Kind::Texts => list().for_each(|text| put_member(&Kind::Text, number, text, out)),
         Kind::One(message) => put_inside(&[number], out, |out| put_message(message, value, out)),
-        Kind::Many(message) => list().for_each(|one| {
-            put_inside(&[number], out, |out| put_message(message, one, out));
-        }),
+        Kind::List(kind) => list().for_each(|one| put_member(kind, number, one, out)),
         Kind::Map(around, message) => {
             for (name, value) in value.as_object().into_iter().flatten() {
                 put_inside(&[number], out, |out| {
@@ -236,11 +244,43 @@ fn put_member(kind: &Kind, number: u32, value: &Value, out: &mut Vec<u8>) {
         }
         Kind::Parameters => list().for_each(|one| put_parameter(number, one, out)),
         Kind::Requirement => list().for_each(|one| put_requirement(number, one, out)),
-        Kind::SchemaOrFlag => put_inside(&[number], out, |out| match value {
+        Kind::FlagOr(kind) => put_inside(&[number], out, |out| match value {
             Value::Bool(allowed) => put_varint(out, 2, (*allowed).into()),
-            schema => put_inside(&[1], out, |out| put_message(&SCHEMA, schema, out)),
+            other => put_member(kind, 1, other, out),
+        }),
+        Kind::ReferenceOr(message) => put_inside(&[number], out, |out| match value.get("$ref") {
+            Some(reference) => {
+                put_inside(&[2], out, |out| put_member(&Kind::Text, 1, reference, out))
+            }
+            None => put_member(&Kind::One(message), 1, value, out),
+        }),
+        Kind::Entries(kind) => {
+            for (name, value) in value.as_object().into_iter().flatten() {
+                put_entry(kind, number, name, value, out);
+            }
+        }
+        Kind::Scalar => put_inside(&[number], out, |out| match value {
+            Value::Number(_) => put_member(&Kind::Double, 1, value, out),
+            Value::Bool(_) => put_member(&Kind::Flag, 2, value, out),
+            Value::String(_) => put_member(&Kind::Text, 3, value, out),
+            _ => {}
+        }),
+        Kind::Responses(kind) => put_inside(&[number], out, |out| {
+            for (code, response) in value.as_object().into_iter().flatten() {
+                match code.as_str() {
+                    "default" => put_member(kind, 1, response, out),
+                    code => put_entry(kind, 2, code, response, out),
+                }
+            }
         }),
     }
+}
+
+fn put_entry(kind: &Kind, number: u32, name: &str, value: &Value, out: &mut Vec<u8>) {
+    put_inside(&[number], out, |out| {
+        put_bytes(out, NAME, name.as_bytes());
+        put_member(kind, VALUE, value, out);
+    });
 }
 
 /// The message type of a parameter depends on its location.

@@ -18,6 +18,7 @@ use std::sync::{LazyLock, OnceLock};
 use bytes::Bytes;
 pub use custom::CustomOpenApi;
 pub use gnostic::CONTENT_TYPES as SWAGGER_PROTOBUF_TYPES;
+pub(crate) use gnostic::v3 as protobuf;
 use mainstay_json::{Map, Value, json};
 use mainstay_machinery::schema::{Resource, Schema};
 pub use v2::Form;
