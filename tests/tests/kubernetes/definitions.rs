@@ -3,8 +3,9 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use mainstay_tests::etcdctl;
 use mainstay_tests::kube::TestServer;
-use mainstay_tests::kubernetes::Api;
+use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
@@ -122,7 +123,6 @@ fn expensive_objects_do_not_stall_other_clients() {
     }
 }
 
-
 /// Creates an object by apply while another client measures how long the server takes to respond.
 pub(crate) fn assert_no_stall(api: &Api, path: &str, object: &Value) -> Value {
     thread::scope(|scope| {
@@ -185,4 +185,99 @@ fn malformed_patches_are_client_errors() {
         let reply = api.send("PATCH", path, [content_type, "application/json"], &body);
         assert_eq!(reply.status, expected, "{body}: {}", reply.message());
     }
+}
+
+/// A field of a CRD's condition; null if it has no such condition.
+fn condition(definition: &Value, kind: &str, field: &str) -> Value {
+    let mut conditions = definition["status"]["conditions"].as_array().into_iter().flatten();
+    conditions.find(|one| one["type"] == kind).map_or(Value::Null, |one| one[field].clone())
+}
+
+#[test]
+fn a_terminating_definition_reports_its_progress() {
+    let directory = Directory::new();
+    let (_server, api) = start(&directory);
+    define(&api, &[version("v1", true, &json!({"type": "string"}))]);
+    let path = format!("{DEFINITIONS}/things.example.com");
+    assert_eq!(api.post(THINGS, &thing("a", &json!("x"))).status, 201);
+    let finalizers = |list: Value| json!({"metadata": {"finalizers": list}});
+    for path in [&path, &format!("{THINGS}/a")] {
+        assert_eq!(api.merge(path, &finalizers(json!(["example.com/a"]))).status, 200);
+    }
+    let wait_for = |reason: &str| {
+        api.until(
+            |reply| condition(&reply.body, "Terminating", "reason") == reason,
+            |api| api.get(&path),
+        )
+    };
+    api.delete(&path);
+    wait_for("InstanceDeletionInProgress");
+    assert_eq!(api.merge(&format!("{THINGS}/a"), &finalizers(Value::Null)).status, 200);
+    let ended = wait_for("InstanceDeletionCompleted").body;
+    assert_eq!(ended["metadata"]["finalizers"], json!(["example.com/a"]));
+}
+
+#[test]
+fn deleting_a_definition_of_a_built_in_resource_deletes_none_of_its_objects() {
+    let directory = Directory::new();
+    let (_server, api) = start(&directory);
+    let only = version("v1", true, &json!({"type": "string"}));
+    define(&api, std::slice::from_ref(&only));
+    let name = "customresourcedefinitions.apiextensions.k8s.io";
+    let overlapping = json!({
+        "metadata": {"name": name, "annotations": {"api-approved.kubernetes.io": "unapproved"}},
+        "spec": {"group": "apiextensions.k8s.io", "scope": "Cluster", "versions": [only],
+            "names": {"plural": "customresourcedefinitions", "kind": "CustomResourceDefinition"}},
+    });
+    assert_eq!(api.post(DEFINITIONS, &overlapping).status, 201);
+    let path = format!("{DEFINITIONS}/{name}");
+    api.until(
+        |reply| condition(&reply.body, "Established", "status") == "True",
+        |api| api.get(&path),
+    );
+    api.delete(&path);
+    api.until(|reply| reply.status == 404, |api| api.get(&path));
+    let other = api.get(&format!("{DEFINITIONS}/things.example.com"));
+    assert!(
+        other.status == 200 && other.body["metadata"]["deletionTimestamp"].is_null(),
+        "{}",
+        other.body
+    );
+}
+
+#[test]
+fn a_stored_definition_reports_why_it_is_not_structural() {
+    if !etcdctl::is_present() {
+        return etcdctl::skipped("a CRD that is not structural");
+    }
+    let directory = Directory::new();
+    let (server, api) = start(&directory);
+    let stored = json!({
+        "kind": "CustomResourceDefinition", "apiVersion": "apiextensions.k8s.io/v1beta1",
+        "metadata": {"name": "things.example.com", "uid": "1", "generation": 1, "creationTimestamp": "2019-01-01T00:00:00Z"},
+        "spec": {"group": "example.com", "scope": "Cluster", "preserveUnknownFields": true,
+            "version": "v1", "versions": [{"name": "v1", "served": true, "storage": true}],
+            "validation": {"openAPIV3Schema": {"description": "no type"}},
+            "conversion": {"strategy": "None"},
+            "names": {"plural": "things", "singular": "thing", "kind": "Thing", "listKind": "ThingList"}},
+        "status": {"storedVersions": ["v1"]},
+    });
+    let key = "/registry/apiextensions.k8s.io/customresourcedefinitions/things.example.com";
+    etcdctl::Etcdctl::new(&server.etcd).ok(&["put", key, &stored.to_string()]);
+    let path = format!("{DEFINITIONS}/things.example.com");
+    let wait_for = |message: Value| {
+        let has_it = |reply: &Reply| {
+            reply.status == 200
+                && condition(&reply.body, "NonStructuralSchema", "message") == message
+        };
+        api.until(has_it, |api| api.get(&path));
+    };
+    let preserves = "spec.preserveUnknownFields: Invalid value: true: must be false";
+    let untyped = "spec.versions[0].schema.openAPIV3Schema.type: Required value: must not be empty at the root";
+    wait_for(format!("[{preserves}, {untyped}]").into());
+    let versions = [version("v1", true, &json!({"type": "string"}))];
+    assert_eq!(api.merge(&path, &json!({"spec": {"versions": versions}})).status, 200);
+    wait_for(preserves.into());
+    assert_eq!(api.merge(&path, &json!({"spec": {"preserveUnknownFields": false}})).status, 200);
+    wait_for(Value::Null);
 }

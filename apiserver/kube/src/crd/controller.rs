@@ -14,6 +14,7 @@ use mainstay_machinery::{object, value};
 use mainstay_net::log;
 use mainstay_net::log::LogLevel;
 
+use super::conditions::{self, NonStructural, condition};
 use super::definition::{is_true, storage_row};
 use super::{CLEANUP_FINALIZER, approval, names};
 use crate::registry::catalog::Entry;
@@ -34,18 +35,25 @@ pub(super) struct CrdController {
     outlines: BTreeMap<String, Object>,
     /// The names of CRDs with pending work.
     open: BTreeSet<String>,
+    /// The pending changes of `NonStructuralSchema` conditions, by name.
+    non_structural: BTreeMap<String, NonStructural>,
 }
 
 impl CrdController {
     pub(super) fn new(registry: &Rc<Registry>, entry: &Rc<Entry>) -> CrdController {
         let (registry, entry) = (registry.clone(), entry.clone());
-        CrdController { registry, entry, outlines: BTreeMap::new(), open: BTreeSet::new() }
+        let (outlines, open, non_structural) = Default::default();
+        CrdController { registry, entry, outlines, open, non_structural }
     }
 
     /// Records the current state of a CRD.
     pub(super) fn set(&mut self, name: &str, definition: Object) {
+        match NonStructural::of(&definition) {
+            Some(change) => self.non_structural.insert(name.to_owned(), change),
+            None => self.non_structural.remove(name),
+        };
         let outline = outline(definition);
-        match is_reconciled(&outline) {
+        match is_reconciled(&outline) && !self.non_structural.contains_key(name) {
             true => self.open.remove(name),
             false => self.open.insert(name.to_owned()),
         };
@@ -54,6 +62,7 @@ impl CrdController {
 
     pub(super) fn remove(&mut self, name: &str) {
         self.outlines.remove(name);
+        self.non_structural.remove(name);
         self.open.remove(name);
     }
 
@@ -89,7 +98,10 @@ impl CrdController {
             })
             .map(|(_, one)| one)
             .collect();
-        let status = names::status(outline, &others, &now.seconds());
+        let mut status = names::status(outline, &others, &now.seconds());
+        if let Some(change) = self.non_structural.get(name) {
+            change.apply(&mut status, &now.seconds());
+        }
         if object::map(outline, "status") == Some(&status) {
             return Ok(());
         }
@@ -144,24 +156,37 @@ impl CrdController {
     /// is complete.
     async fn clean_up(&self, name: &str, now: Now) -> Result<bool, ApiError> {
         let outline = &self.outlines[name];
-        let mut finalizers = object::finalizers(outline);
-        if !finalizers.iter().any(|own| own == CLEANUP_FINALIZER) {
+        if !object::finalizers(outline).iter().any(|own| own == CLEANUP_FINALIZER) {
             return Ok(true);
         }
-        finalizers.retain(|own| own != CLEANUP_FINALIZER);
+        let mut status = object::map(outline, "status").cloned().unwrap_or_default();
+        let begun = condition(
+            "Terminating",
+            true,
+            "InstanceDeletionInProgress",
+            "CustomResource deletion is in progress",
+        );
+        conditions::set(&mut status, begun, &now.seconds());
+        // A webhook that refuses the condition must not prevent the deletion.
+        if object::map(outline, "status") != Some(&status)
+            && let Err(error) = self.save_status(outline, &status, now).await
+        {
+            tracing::warn!(name, %error, "cannot update the status of a CustomResourceDefinition");
+        }
         let target = self.target(name, "");
         let Some((mut current, stored)) = self.registry.find(&target).await? else {
             return Ok(true);
         };
-        if !is_same_version(&current, outline) {
+        if object::uid(&current) != object::uid(outline) {
             return Ok(false);
         }
-        // The storage version needs no conversion, and has objects even if no version is served.
-        if let Some(row) = storage_row(&current)
-            && !delete_objects(&self.registry, Rc::new(Entry::of_custom(row)), now).await?
-        {
+        let Some((reason, message)) = self.delete_instances(&current, now).await? else {
             return Ok(false);
-        }
+        };
+        let ended = condition("Terminating", false, reason, message);
+        conditions::set(object::map_mut(&mut current, "status"), ended, &now.seconds());
+        let mut finalizers = object::finalizers(&current);
+        finalizers.retain(|own| own != CLEANUP_FINALIZER);
         let bytes = match finalizers.is_empty() {
             true => None,
             false => {
@@ -171,6 +196,28 @@ impl CrdController {
             }
         };
         Ok(self.registry.write_over(&target, &stored, bytes).await?.is_some())
+    }
+
+    /// Deletes the objects of a CRD. Returns the reason and message of its last `Terminating`
+    /// condition, or `None` if objects may remain.
+    async fn delete_instances(
+        &self,
+        definition: &Object,
+        now: Now,
+    ) -> Result<Option<(&'static str, &'static str)>, ApiError> {
+        // The storage version needs no conversion, and has objects even if no version is served.
+        let Some(row) = storage_row(definition) else {
+            return Ok(Some(("NeverEstablished", "resource was never established")));
+        };
+        let mut built_in = self.registry.catalog.entries().iter();
+        if built_in.any(|entry| entry.resource.storage_prefix == row.resource.storage_prefix) {
+            return Ok(Some((
+                "OverlappingBuiltInResource",
+                "instances overlap with built-in resources in storage",
+            )));
+        }
+        let is_empty = delete_objects(&self.registry, Rc::new(Entry::of_custom(row)), now).await?;
+        Ok(is_empty.then_some(("InstanceDeletionCompleted", "removed all instances")))
     }
 }
 

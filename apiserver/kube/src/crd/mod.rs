@@ -5,6 +5,7 @@
 mod approval;
 pub mod cel;
 pub mod columns;
+mod conditions;
 mod controller;
 pub mod conversion;
 mod decode;

@@ -7,6 +7,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 
+use super::conditions::{condition, set_condition};
 use super::str_field;
 
 /// Computes a CRD's accepted names and conditions, given the other CRDs of its group.
@@ -42,26 +43,6 @@ pub fn status(definition: &Object, others: &[&Object], now: &str) -> Object {
     status.insert("acceptedNames", Value::Object(accepted));
     status.insert("conditions", conditions.into());
     status
-}
-
-fn condition(kind: &str, holds: bool, reason: &str, message: &str) -> Value {
-    let status = if holds { "True" } else { "False" };
-    json!({"type": kind, "status": status, "reason": reason, "message": message})
-}
-
-/// Sets a condition, keeping its transition time if its status is unchanged.
-fn set_condition(conditions: &mut Vec<Value>, mut new: Value, now: &str) {
-    let position = conditions.iter().position(|old| old["type"] == new["type"]);
-    let old = position.map(|position| &conditions[position]);
-    let unchanged = old.is_some_and(|old| old["status"] == new["status"]);
-    new["lastTransitionTime"] = match old {
-        Some(old) if unchanged => old["lastTransitionTime"].clone(),
-        _ => now.into(),
-    };
-    match position {
-        Some(position) => conditions[position] = new,
-        None => conditions.push(new),
-    }
 }
 
 type Conflict = (&'static str, String);

@@ -74,8 +74,12 @@ pub(super) fn schema(schema: &FieldRef<'_>, has_status: bool, errors: &mut Error
 
 /// Whether a schema is structural. Only a CRD created through `v1beta1` can have one that is not.
 pub(crate) fn is_structural(schema: &Value) -> bool {
-    let schema = FieldRef::at("", schema);
-    keywords::check(&schema, &mut Errors::new()).is_none() && structural::check(&schema).is_empty()
+    structural_violations(&FieldRef::at("", schema)).is_ok_and(|violations| violations.is_empty())
+}
+
+/// Why a schema is not structural. The error is a keyword that no CRD may use.
+pub(super) fn structural_violations(schema: &FieldRef<'_>) -> Result<Errors, &'static str> {
+    keywords::check(schema, &mut Errors::new()).map_or_else(|| Ok(structural::check(schema)), Err)
 }
 
 fn root_with_status(schema: &FieldRef<'_>, errors: &mut Errors) {
