@@ -92,6 +92,10 @@ pub struct Connection {
 }
 
 impl Connection {
+    pub fn peer_address(&self) -> std::net::SocketAddr {
+        self.stream.get_ref().sock.peer_addr().expect("a connected socket")
+    }
+
     pub fn get(&mut self, path: &str) -> Response {
         self.ask("GET", path, "", None)
     }

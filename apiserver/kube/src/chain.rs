@@ -32,7 +32,10 @@ use super::metrics::{Labels, Running};
 use super::registry::context::Warnings;
 use super::response::{AUDIT_ID, HttpResponse};
 use super::server::Kube;
-use super::{aggregation, authn, authz, deadline, dispatch, metrics, proxy, response, shutdown, websocket};
+use super::{
+    aggregation, authn, authz, deadline, dispatch, metrics, proxy, response, shutdown, startup,
+    websocket,
+};
 
 /// A request's head, parsed path and query, and the state that the chain collects for it.
 pub struct RequestContext {
@@ -187,6 +190,9 @@ where
         let body = BoxedBody::new(body.map_err(Into::into));
         return Box::pin(proxy::serve(kube, call, connection, &user, body)).await.map(Reply::Now);
     }
+    if !startup::knows_all_resources(kube) {
+        Box::pin(startup::wait_for_resources(kube, &call.info)).await?;
+    }
     if let Some(remote) = kube.remote(&call.info) {
         let body = BoxedBody::new(body.map_err(Into::into));
         let proxying = aggregation::serve(kube, call, connection, &user, &remote, body);
@@ -196,8 +202,10 @@ where
         let response = dispatch::dispatch(kube, call, user, Bytes::new()).await?;
         let is_watch = call.info.verb == "watch" && response.status().is_success();
         if is_watch && mainstay_net::websocket::is_requested(headers) {
-            let (encoding, events) = (call.representation(Offer::Watch)?.encoding, response.into_body());
-            return websocket::stream_events(&call.head, connection, encoding, events).map(Reply::Now);
+            let (encoding, events) =
+                (call.representation(Offer::Watch)?.encoding, response.into_body());
+            return websocket::stream_events(&call.head, connection, encoding, events)
+                .map(Reply::Now);
         }
         return Ok(Reply::Now(response));
     }

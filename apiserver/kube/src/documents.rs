@@ -18,7 +18,7 @@ use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
 use super::health::{self, Check};
 use super::response::HttpResponse;
 use super::server::Kube;
-use super::{fairness, metrics, response};
+use super::{fairness, metrics, response, startup};
 
 pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.as_str();
@@ -105,7 +105,10 @@ async fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, Api
         Some(name) => {
             open_api.build(name).await;
             custom.build(name).await;
-            (open_api.document(name).or_else(|| custom.document(name)), accepted(call, &protobuf::CONTENT_TYPES))
+            (
+                open_api.document(name).or_else(|| custom.document(name)),
+                accepted(call, &protobuf::CONTENT_TYPES),
+            )
         }
         None => (None, None),
     };
@@ -117,7 +120,9 @@ async fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, Api
             let hash = open_api.hash(name).or_else(|| custom.hash(name));
             let response = match content_type {
                 JSON => with_etag(call, document, JSON),
-                _ => with_etag(call, &as_protobuf(kube, document).await?, protobuf::CONTENT_TYPES[1]),
+                _ => {
+                    with_etag(call, &as_protobuf(kube, document).await?, protobuf::CONTENT_TYPES[1])
+                }
             };
             Ok(cache_by_hash(call, name, hash, response))
         }
@@ -286,15 +291,15 @@ fn root(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
 }
 
 async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
-    if !kube.is_bootstrapped() {
-        let _in_time = kube.is_bootstrapped_within(HEALTH_BOOTSTRAP_WAIT).await;
-    }
+    let has_started = |kube: &Kube| kube.is_bootstrapped() && startup::is_synced(kube);
+    let bootstrapped =
+        has_started(kube) || startup::wait(kube, HEALTH_BOOTSTRAP_WAIT, has_started).await;
     let is_stalled =
         kube.registry.storage.disk_is_stalled() && !call.info.path.starts_with("/livez");
     let runs = |name| health::runs_check(&call.info.path, &call.query, name);
     let facts = health::Facts {
         stopping: kube.shutdown.is_announced(),
-        bootstrapped: kube.is_bootstrapped(),
+        bootstrapped,
         storage_works: !runs("etcd")
             || (!is_stalled && health::storage_works(&kube.registry).await),
     };

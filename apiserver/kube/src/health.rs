@@ -39,6 +39,34 @@ impl Check {
     }
 }
 
+/// The names under which kube-apiserver reports the steps of its startup. Probes and their `exclude`
+/// parameters refer to them. Here they pass together, when the bootstrap objects exist and the
+/// informers have synced.
+const STARTUP_CHECKS: [&str; 22] = [
+    "poststarthook/start-apiserver-admission-initializer",
+    "poststarthook/generic-apiserver-start-informers",
+    "poststarthook/priority-and-fairness-config-consumer",
+    "poststarthook/priority-and-fairness-config-producer",
+    "poststarthook/priority-and-fairness-filter",
+    "poststarthook/start-apiextensions-informers",
+    "poststarthook/start-apiextensions-controllers",
+    "poststarthook/crd-informer-synced",
+    "poststarthook/start-system-namespaces-controller",
+    "poststarthook/start-cluster-authentication-info-controller",
+    "poststarthook/start-service-ip-repair-controllers",
+    "poststarthook/rbac/bootstrap-roles",
+    "poststarthook/scheduling/bootstrap-system-priority-classes",
+    "poststarthook/bootstrap-controller",
+    "poststarthook/storage-readiness",
+    "poststarthook/start-kube-aggregator-informers",
+    "poststarthook/apiservice-registration-controller",
+    "poststarthook/apiservice-status-local-available-controller",
+    "poststarthook/apiservice-status-remote-available-controller",
+    "poststarthook/apiservice-openapi-controller",
+    "poststarthook/kube-apiserver-autoregistration",
+    "autoregister-completion",
+];
+
 /// The server's own state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Facts {
@@ -54,14 +82,15 @@ impl Facts {
             scope,
             problem: (!passes).then(|| format!("{name} failed")),
         };
-        let bootstrap = "poststarthook/start-system-namespaces-controller";
-        vec![
+        let mut checks = vec![
             check("ping", Scope::Everywhere, true),
             check("log", Scope::Everywhere, true),
             check("etcd", Scope::Everywhere, self.storage_works),
-            check(bootstrap, Scope::Everywhere, self.bootstrapped),
-            check("shutdown", Scope::ReadyOnly, !self.stopping),
-        ]
+            check("informer-sync", Scope::ReadyOnly, self.bootstrapped),
+        ];
+        checks.extend(STARTUP_CHECKS.map(|name| check(name, Scope::Everywhere, self.bootstrapped)));
+        checks.push(check("shutdown", Scope::ReadyOnly, !self.stopping));
+        checks
     }
 }
 

@@ -43,6 +43,7 @@ pub mod server;
 pub mod shape;
 mod shutdown;
 pub mod slices;
+mod startup;
 pub mod storage;
 pub mod watch;
 mod websocket;

@@ -48,3 +48,10 @@ pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
 /// How often an apply or PUT finds no object and then loses the race to create it. Each further time needs
 /// a deletion in between, unless it is a webhook that keeps responding with AlreadyExists.
 pub(crate) const CREATE_RACES: usize = 16;
+
+/// How long a request waits until a starting server knows its custom resources: as long as a write waits
+/// for the admission configuration.
+pub(crate) const STARTUP_WAIT: Duration = Duration::from_secs(10);
+
+/// The polling interval of waits during startup, which takes about 50 ms.
+pub(crate) const STARTUP_POLL: Duration = Duration::from_millis(1);

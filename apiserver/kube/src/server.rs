@@ -46,11 +46,9 @@ use super::{
     admission, authn, authz, bootstrap, chain, compaction, controllers, crd, detached,
     endpoint_reconciler,
 };
+use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
 use crate::random::Random;
-
-/// How long to wait for the bootstrap objects, and the polling interval. A start takes about 50 ms.
-const BOOTSTRAP_WAIT: Duration = Duration::from_secs(10);
-const BOOTSTRAP_POLL: Duration = Duration::from_millis(1);
+use crate::startup;
 
 /// The configuration of the Kubernetes API server.
 #[derive(Debug, Clone)]
@@ -229,6 +227,9 @@ impl Kube {
     /// [`start_background`](Self::start_background).
     pub fn start_informers(self: &Rc<Self>, first: bool) {
         let kube = self.clone();
+        kube.registry
+            .catalog
+            .set_syncing(kube.registry.catalog.entry(crd::GROUP, "v1", crd::PLURAL).is_some());
         spawn_local(async move { crd::informer::run(&kube.registry, &kube.shutdown, first).await });
         let kube = self.clone();
         spawn_local(async move { authz::sync::run(&kube.registry, &kube.shutdown).await });
@@ -349,9 +350,15 @@ impl Kube {
                 let _in_time = kube.wait_for_bootstrap().await;
                 // The first sync takes milliseconds. Let the tasks that wait for bootstrap run
                 // first.
-                timer::sleep(2 * BOOTSTRAP_POLL).await;
+                timer::sleep(2 * STARTUP_POLL).await;
                 let options = &kube.options.controllers;
-                let run = || controllers::manager::run(&kube.registry, options, &kube.shutdown);
+                let run = || async {
+                    // They must not overlook custom objects.
+                    while !startup::knows_all_resources(&kube) && !kube.shutdown.is_requested() {
+                        timer::sleep(STARTUP_POLL).await;
+                    }
+                    controllers::manager::run(&kube.registry, options, &kube.shutdown).await;
+                };
                 kube.while_leading(run).await;
             });
         }
@@ -369,17 +376,12 @@ impl Kube {
 
     /// Waits for the bootstrap objects or for shutdown. Returns false on timeout.
     pub async fn wait_for_bootstrap(&self) -> bool {
-        self.is_bootstrapped_within(BOOTSTRAP_WAIT).await
+        self.is_bootstrapped_within(STARTUP_WAIT).await
     }
 
     /// Like [`wait_for_bootstrap`](Self::wait_for_bootstrap), with the caller's timeout.
     pub async fn is_bootstrapped_within(&self, timeout: Duration) -> bool {
-        let done = async {
-            while !self.is_bootstrapped() && !self.shutdown.is_requested() {
-                timer::sleep(BOOTSTRAP_POLL).await;
-            }
-        };
-        timer::timeout(timeout, done).await.is_some()
+        startup::wait(self, timeout, Kube::is_bootstrapped).await || self.shutdown.is_requested()
     }
 
     pub fn is_bootstrapped(&self) -> bool {

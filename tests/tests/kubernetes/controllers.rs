@@ -164,6 +164,9 @@ fn token_secrets_and_aggregated_roles_are_reconciled() {
         "spec": {"token": output.stdout}});
     let response = kubectl.ok_with(&["create", "-f", "-", "-o", "json"], &review.to_string());
     assert!(response.contains("system:serviceaccount:default:robot"), "{response}");
+    let labelled =
+        kubectl.ok(&["get", "secrets", "-l", "kubernetes.io/legacy-token-last-used", "-o", "name"]);
+    assert_eq!(labelled.trim(), "secret/key");
     kubectl.ok(&["delete", "serviceaccount", "robot"]);
     kubectl.until(&["get", "secret", "key"], is_gone);
 

@@ -37,6 +37,7 @@ mod recorded;
 mod remote_faults;
 mod remote_storage;
 mod rules;
+mod startup;
 mod stop;
 mod subresources;
 mod support;

@@ -28,6 +28,10 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Runs the informer until shutdown.
 pub async fn run(kube: &Rc<Kube>) {
+    if objects::entry(&kube.registry, GROUP, PLURAL).is_err() {
+        // `--runtime-config` disables APIServices.
+        return kube.options.aggregated.publish(Vec::new());
+    }
     let files = TlsFiles::new(kube.options.aggregation.tls.clone());
     while !kube.shutdown.is_requested() {
         if let Err(error) = list_and_watch(kube, &files).await {

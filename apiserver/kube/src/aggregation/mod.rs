@@ -15,7 +15,7 @@ mod priorities;
 mod register;
 mod resolve;
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 pub use controller::run as run_controller;
@@ -79,6 +79,7 @@ pub type Remotes = Arc<Vec<Arc<Remote>>>;
 pub struct Table {
     generation: AtomicU64,
     remotes: Mutex<Remotes>,
+    is_synced: AtomicBool,
 }
 
 impl Table {
@@ -97,6 +98,12 @@ impl Table {
             *published = Arc::new(remotes);
             self.generation.fetch_add(1, Ordering::Release);
         }
+        self.is_synced.store(true, Ordering::Release);
+    }
+
+    /// Whether the APIServices have been read.
+    pub(crate) fn is_synced(&self) -> bool {
+        self.is_synced.load(Ordering::Acquire)
     }
 }
 

@@ -9,14 +9,19 @@ use mainstay_gate::jwt::{LEEWAY_SECONDS, Untimely, check_times};
 use mainstay_gate::{account_of, names};
 use mainstay_json::Value;
 use mainstay_machinery::clock::{Now, parse_time};
-use mainstay_machinery::object;
+use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::value;
 
 use super::bearer::{Authenticated, TokenResult, secret_text};
 use super::{Authentication, User};
 use crate::registry::{Registry, Target};
+use crate::storage::Stored;
 
 /// The label that marks a Secret-based token as invalid.
 const INVALID_SINCE: &str = "kubernetes.io/legacy-token-invalid-since";
+
+/// The label with the day on which a Secret-based token was last used.
+const LAST_USED: &str = "kubernetes.io/legacy-token-last-used";
 
 /// The kinds that a token can be bound to: claim and resource.
 pub(super) const KINDS: [(&str, &str); 3] =
@@ -67,7 +72,7 @@ pub(super) async fn user_of_token(
         ));
     }
     match verified.claims.is_legacy {
-        true => verified.check_secret(registry, token).await?,
+        true => verified.check_secret(registry, token, now).await?,
         false => verified.check_bound(registry, now).await?,
     }
     Ok(Some(Authenticated { user: verified.user.clone(), audiences: fitting }))
@@ -162,7 +167,7 @@ impl Verified {
     }
 
     /// Checks a legacy token, which is valid as long as its Secret exists.
-    async fn check_secret(&self, registry: &Registry, token: &str) -> Result<(), String> {
+    async fn check_secret(&self, registry: &Registry, token: &str, now: Now) -> Result<(), String> {
         let claim = |name: &str| {
             let value = self.claims.content.get(format!("kubernetes.io/serviceaccount/{name}"));
             value.and_then(Value::as_str).unwrap_or("")
@@ -188,9 +193,8 @@ impl Verified {
             Some(target) => registry.find(target).await.ok().flatten(),
             None => None,
         };
-        let secret = found.map(|(secret, _)| secret);
-        let secret = secret.filter(|secret| !object::is_being_deleted(secret));
-        let secret = secret.ok_or("Token has been invalidated")?;
+        let found = found.filter(|(secret, _)| !object::is_being_deleted(secret));
+        let (target, (secret, stored)) = target.zip(found).ok_or("Token has been invalidated")?;
         let copy = secret_text(&secret, "token");
         if verify_slices_are_equal(copy.as_bytes(), token.as_bytes()).is_err() {
             return Err("Token does not match server's copy".to_owned());
@@ -206,6 +210,7 @@ impl Verified {
                 account.uid
             ));
         }
+        Box::pin(record_use(registry, &target, &secret, &stored, now)).await;
         let labels = object::labels(&secret);
         if labels.is_some_and(|labels| !object::text(labels, INVALID_SINCE).is_empty()) {
             return Err(format!(
@@ -213,6 +218,32 @@ impl Verified {
             ));
         }
         Ok(())
+    }
+}
+
+/// Labels a token's Secret with today's date. kube-controller-manager invalidates generated tokens
+/// whose label is a year old.
+async fn record_use(
+    registry: &Registry,
+    target: &Target,
+    secret: &Object,
+    stored: &Stored,
+    now: Now,
+) {
+    const DAY_SECONDS: i64 = 24 * 60 * 60;
+    let date =
+        |seconds| now.seconds_after(seconds).split('T').next().unwrap_or_default().to_owned();
+    let last = object::labels(secret).map_or("", |labels| object::text(labels, LAST_USED));
+    // Another server's clock may be ahead.
+    if last == date(0) || last == date(DAY_SECONDS) {
+        return;
+    }
+    let mut secret = secret.clone();
+    object::map_mut(object::metadata_mut(&mut secret), "labels").insert(LAST_USED, date(0).into());
+    let bytes = value::encode(&target.entry.to_stored(secret));
+    // After a conflict or a failure, the next request tries again.
+    if let Err(error) = registry.write_over(target, stored, Some(bytes)).await {
+        tracing::warn!(key = target.key(), %error, "cannot record the use of a token");
     }
 }
 

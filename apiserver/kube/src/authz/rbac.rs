@@ -21,6 +21,8 @@ pub struct Policy(RefCell<State>);
 struct State {
     /// Incremented by every change.
     generation: u64,
+    /// The kinds that have been listed completely.
+    synced: BTreeSet<String>,
     /// By [`key`].
     roles: HashMap<String, Role>,
     /// The keys of the aggregated cluster roles.
@@ -127,6 +129,11 @@ impl Policy {
         }
     }
 
+    /// Whether both kinds of roles and of bindings have been listed.
+    pub(crate) fn is_synced(&self) -> bool {
+        self.0.borrow().synced.len() == super::sync::PLURALS.len()
+    }
+
     /// Removes a role or binding.
     pub fn remove(&self, kind: &str, namespace: &str, name: &str) {
         self.change().remove(&key(kind, namespace, name));
@@ -135,6 +142,7 @@ impl Policy {
     /// Removes all objects of a kind except those with these namespaces and names.
     pub fn retain(&self, kind: &str, known: &BTreeSet<(String, String)>) {
         let mut state = self.change();
+        state.synced.insert(kind.to_owned());
         let known: BTreeSet<String> =
             known.iter().map(|(namespace, name)| key(kind, namespace, name)).collect();
         let of_kind = format!("{kind}/");

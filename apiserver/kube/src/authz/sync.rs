@@ -8,7 +8,8 @@ use crate::informer::Event;
 use crate::registry::Registry;
 
 pub const GROUP: &str = "rbac.authorization.k8s.io";
-const PLURALS: [&str; 4] = ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
+pub(super) const PLURALS: [&str; 4] =
+    ["clusterroles", "clusterrolebindings", "roles", "rolebindings"];
 
 /// Watches all roles and bindings until shutdown.
 pub async fn run(registry: &Registry, shutdown: &Shutdown) {

@@ -74,7 +74,8 @@ impl Handler {
                 }
             }
             Event::Synced => {
-                std::mem::take(&mut self.unlisted).iter().for_each(|name| self.remove(name))
+                std::mem::take(&mut self.unlisted).iter().for_each(|name| self.remove(name));
+                self.registry.catalog.set_syncing(false);
             }
             Event::Changed(changes) => {
                 for Change { key, revision, value, .. } in changes {

@@ -330,6 +330,8 @@ pub struct Catalog {
 /// The custom resources.
 #[derive(Default)]
 struct Custom {
+    /// The informer has started and has not listed all definitions yet.
+    is_syncing: bool,
     /// By the definition's name.
     definitions: BTreeMap<String, Definition>,
     entries: ByPlural,
@@ -470,6 +472,15 @@ impl Catalog {
         let Some(known) = custom.definitions.remove(name) else { return };
         known.entries.iter().for_each(|entry| custom.entries.remove(entry));
         self.generation.set(self.generation.get() + 1);
+    }
+
+    pub(crate) fn set_syncing(&self, is_syncing: bool) {
+        self.custom.borrow_mut().is_syncing = is_syncing;
+    }
+
+    /// Whether a custom resource that is not found does not exist.
+    pub(crate) fn is_synced(&self) -> bool {
+        !self.custom.borrow().is_syncing
     }
 
     /// The names of all definitions.

@@ -24,6 +24,12 @@ const PLURALS: [&str; 6] = [
 
 /// Watches the configuration until shutdown.
 pub async fn run(registry: &Registry, shutdown: &Shutdown) {
+    // Requests must not wait for a resource that `--runtime-config` disables.
+    for plural in
+        PLURALS.iter().filter(|plural| registry.catalog.entry(GROUP, "v1", plural).is_none())
+    {
+        registry.extensions.set(plural, &[]);
+    }
     // By resource and name.
     let known = RefCell::<BTreeMap<String, BTreeMap<String, Object>>>::default();
     informer::run(registry, shutdown, GROUP, &PLURALS, |entry, change| {

@@ -1,0 +1,80 @@
+//! What a server responds while it starts.
+
+use std::net::TcpStream;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use mainstay_tests::kubernetes::Api;
+use serde_json::{Value, json};
+
+use crate::custom_resources::DEFINITIONS;
+use crate::definitions::version;
+use crate::support::Server;
+
+#[test]
+fn custom_resources_are_never_missing_after_a_restart() {
+    let server = Server::start(&["--cores=1"]);
+    let api = Api::new(server.directory.path());
+    // More than one page of the informer's list.
+    const COUNT: usize = 510;
+    let mut client = server.api.connect();
+    for number in 0..COUNT {
+        let group = format!("g{number:03}.example.com");
+        let spec = json!({
+            "group": group, "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
+            "versions": [version("v1", true, &json!({"type": "string"}))],
+        });
+        let definition: Value =
+            json!({"metadata": {"name": format!("things.{group}")}, "spec": spec});
+        client.create(DEFINITIONS, &definition);
+    }
+    let last = format!("/apis/g{:03}.example.com/v1/things", COUNT - 1);
+    api.until(|reply| reply.status == 200, |api| api.get(&last));
+
+    let Server { api: address, process, directory } = server;
+    let listening = client.peer_address();
+    drop(client);
+    process.stop();
+    thread::scope(|scope| {
+        let first = scope.spawn(|| {
+            let deadline = Instant::now() + Duration::from_secs(60);
+            while TcpStream::connect(listening).is_err() {
+                assert!(Instant::now() < deadline, "the server does not listen");
+                thread::sleep(Duration::from_millis(1));
+            }
+            address.connect().get(&last).status
+        });
+        let _server = Server::start_in(
+            directory,
+            &["--cores=1", &format!("--secure-port={}", listening.port())],
+        );
+        assert_ne!(first.join().unwrap(), 404);
+    });
+}
+
+#[test]
+fn health_checks_have_the_names_of_kube_apiserver() {
+    let server = Server::start(&[]);
+    let api = Api::new(server.directory.path());
+    api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
+    let mut client = server.api.connect();
+    assert_eq!(client.get("/readyz/informer-sync").text(), "ok");
+    let report = client.get("/livez?verbose&exclude=poststarthook/rbac/bootstrap-roles").text();
+    for line in [
+        "[+]poststarthook/crd-informer-synced ok",
+        "[+]poststarthook/rbac/bootstrap-roles excluded: ok",
+    ] {
+        assert!(report.lines().any(|own| own == line), "{report}");
+    }
+}
+
+#[test]
+fn nothing_waits_for_a_disabled_resource() {
+    let groups = ["admissionregistration", "apiextensions", "apiregistration"];
+    let disabled = groups.map(|group| format!("{group}.k8s.io/v1=false")).join(",");
+    let server = Server::start(&[&format!("--runtime-config={disabled}")]);
+    let api = Api::new(server.directory.path());
+    api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
+    assert_eq!(api.get("/apis").status, 200);
+    assert_eq!(api.post("/api/v1/namespaces", &json!({"metadata": {"name": "a"}})).status, 201);
+}
