@@ -176,6 +176,10 @@ const _: () = assert!(SENDS_AT_ONCE <= SOCKETS_AT_ONCE);
 /// system call.
 pub const BATCHED_BYTES: usize = 8 << 10;
 
+/// Accepted connections that may wait for another core. A core that is this far behind is stalled,
+/// and gets no more until it has caught up.
+pub(crate) const HANDED_OVER_CONNECTIONS: usize = 64;
+
 /// Bytes of entries sent to a member and not yet acknowledged as durable. A small entry counts as
 /// one log block.
 pub const PEER_WINDOW_BYTES: usize = 32 << 20;

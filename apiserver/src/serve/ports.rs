@@ -77,7 +77,9 @@ impl Endpoint {
                 })
             }
         };
-        listener.map_err(|error| PortError::new(self.address.clone(), error))
+        listener
+            .map(Listener::balanced)
+            .map_err(|error| PortError::new(self.address.clone(), error))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Starts one executor per core and runs the server on each.
 
+use std::cell::Cell;
 use std::future::Future;
 use std::path::PathBuf;
 use std::sync::mpsc;
@@ -17,6 +18,15 @@ use super::{affinity, recycling, scheduler};
 pub use crate::compat::runtime_executor::*;
 use crate::durability::Classes;
 use crate::snapshot::policy::Pace;
+
+thread_local! {
+    static POSITION: Cell<Option<(usize, usize)>> = const { Cell::new(None) };
+}
+
+/// The index of the calling core and the number of cores; `None` on any other thread.
+pub(super) fn position() -> Option<(usize, usize)> {
+    POSITION.get()
+}
 
 /// Options for starting a store.
 #[derive(Debug, Clone, Default)]
@@ -248,7 +258,8 @@ where
 {
     let backend = io_backend::current();
     let (sender, results) = mpsc::channel();
-    let mut threads = Vec::with_capacity(setups.len());
+    let cores = setups.len();
+    let mut threads = Vec::with_capacity(cores);
     for (core, setup) in setups.into_iter().enumerate() {
         let (body, sender, cpu) = (body.clone(), sender.clone(), cpus.cpu_of(core));
         let failed =
@@ -258,6 +269,7 @@ where
             let _guard = AbortOnPanic;
             // The CPU may have left the process's cpuset. The core then runs unpinned.
             let _pinned = cpu.map(affinity::pin);
+            POSITION.set(Some((core, cores)));
             recycling::begin_on_this_thread();
             let result = scheduler::run(backend, Some(core), move || body(core, setup));
             let _ = sender.send(result.unwrap_or_else(|error| Err(failed(error))));

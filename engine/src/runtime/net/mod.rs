@@ -1,8 +1,10 @@
 //! Per-core TCP and Unix domain sockets.
 //!
-//! `ports` checks whether a TCP port is in use, `unix` manages socket files, `readiness` tracks
-//! which sockets are ready, and `batches` transfers on many at once through a `ring`.
+//! `ports` checks whether a TCP port is in use, `unix` manages socket files, `balancer` spreads
+//! connections over the cores, `readiness` tracks which sockets are ready, and `batches` transfers
+//! on many at once through a `ring`.
 
+mod balancer;
 mod batches;
 mod listeners;
 mod ports;
@@ -23,6 +25,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use balancer::{Balancer, Counted, Share};
 use futures_util::io::{AsyncRead, AsyncWrite};
 pub use ports::check_free;
 use readiness::{Direction, Watched};
@@ -30,7 +33,7 @@ pub use resolver::look_up;
 use socket2::{Domain, Protocol, Socket, Type};
 pub use unix::{UnixSocket, check_free as check_path_free};
 
-use super::timer;
+use super::{executor, timer};
 
 /// Length of the accept queue.
 const BACKLOG: i32 = 1024;
@@ -41,7 +44,9 @@ pub struct Listener {
     /// Removes the socket file when the last core drops it. `None` for TCP.
     unix: Option<Arc<UnixSocket>>,
     /// Lets this process's other cores listen on the TCP port. `None` for a Unix socket.
-    _port: Option<Arc<ports::OwnPort>>,
+    port: Option<Arc<ports::OwnPort>>,
+    /// See [`balanced`](Listener::balanced).
+    share: Option<Share<Socket>>,
 }
 
 impl Listener {
@@ -49,19 +54,45 @@ impl Listener {
     /// distributes connections. Fails if another process listens there.
     pub fn tcp(address: SocketAddr) -> io::Result<Listener> {
         let (socket, port) = ports::listen(address, BACKLOG)?;
-        Ok(Listener { socket: Watched::new(socket)?, unix: None, _port: Some(port) })
+        Ok(Listener { socket: Watched::new(socket)?, unix: None, port: Some(port), share: None })
     }
 
     /// Accepts from a Unix socket that all cores share.
     pub fn unix(socket: &Arc<UnixSocket>) -> io::Result<Listener> {
         let unix = Some(socket.clone());
-        Ok(Listener { socket: Watched::new(socket.duplicate()?)?, unix, _port: None })
+        Ok(Listener { socket: Watched::new(socket.duplicate()?)?, unix, port: None, share: None })
+    }
+
+    /// Spreads the connections of this address evenly over all cores, which must all accept from a
+    /// balanced listener on it. A core that does not listen yet gets its share when it does.
+    #[must_use]
+    pub fn balanced(self) -> Listener {
+        let of_unix = || self.unix.as_ref().map(|unix| &unix.balancer);
+        let balancer = self.port.as_ref().map(|port| &port.balancer).or_else(of_unix);
+        let position = executor::position().filter(|&(_, cores)| cores > 1);
+        let share = balancer.zip(position).map(|(balancer, (core, cores))| {
+            balancer.get_or_init(|| Balancer::new(cores)).join(core)
+        });
+        Listener { share, ..self }
     }
 
     /// Accepts the next connection. Only one task may wait at a time.
     pub async fn accept(&self) -> io::Result<Stream> {
-        let next = poll_fn(|context| self.socket.attempt(Direction::Read, context, Socket::accept));
-        Stream::new(next.await?.0, self.unix.is_some())
+        let (socket, _counted) = poll_fn(|context| self.poll_accept(context)).await?;
+        Ok(Stream { _counted, ..Stream::new(socket, self.unix.is_some())? })
+    }
+
+    fn poll_accept(&self, context: &Context<'_>) -> Poll<io::Result<(Socket, Option<Counted>)>> {
+        let accept = || self.socket.attempt(Direction::Read, context, Socket::accept);
+        let Some(share) = &self.share else { return accept().map_ok(|(socket, _)| (socket, None)) };
+        let mut next = share.take(context.waker());
+        // This ends when the other cores have as many connections, or full queues.
+        loop {
+            if let Some((socket, counted)) = next {
+                return Poll::Ready(Ok((socket, Some(counted))));
+            }
+            next = share.assign(ready!(accept())?.0);
+        }
     }
 }
 
@@ -69,6 +100,7 @@ impl Listener {
 pub struct Stream {
     socket: Watched,
     batching: Batching,
+    _counted: Option<Counted>,
 }
 
 /// Enables batching of a [`Stream`]'s small writes with those of other connections.
@@ -89,7 +121,7 @@ impl Stream {
             // Nagle's algorithm would delay small responses.
             socket.set_tcp_nodelay(true)?;
         }
-        Ok(Stream { socket: Watched::new(socket)?, batching: Batching::default() })
+        Ok(Stream { socket: Watched::new(socket)?, batching: Batching::default(), _counted: None })
     }
 
     async fn connect_to(address: SocketAddr) -> io::Result<Stream> {

@@ -2,14 +2,17 @@
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
 use socket2::{Domain, Protocol, Socket, Type};
 
-use super::listeners;
+use super::{Balancer, listeners};
 
 /// An address that this process listens on, for as long as a listener holds it.
-pub(super) struct OwnPort(SocketAddr);
+pub(super) struct OwnPort {
+    address: SocketAddr,
+    pub(super) balancer: OnceLock<Arc<Balancer<Socket>>>,
+}
 
 /// Listens on `address` together with this process's other listeners.
 ///
@@ -20,10 +23,14 @@ pub(super) fn listen(address: SocketAddr, backlog: i32) -> io::Result<(Socket, A
     let mut own_ports = OWN_PORTS.lock().unwrap_or_else(PoisonError::into_inner);
     own_ports.retain(|port| port.strong_count() > 0);
     let own: Vec<Arc<OwnPort>> = own_ports.iter().filter_map(Weak::upgrade).collect();
-    let socket = bind(address, own.iter().any(|port| overlap(port.0, address)))?;
+    let socket = bind(address, own.iter().any(|port| overlap(port.address, address)))?;
     socket.listen(backlog)?;
     socket.set_reuse_port(true)?;
-    let port = Arc::new(OwnPort(socket.local_addr()?.as_socket().expect("an internet address")));
+    let address = socket.local_addr()?.as_socket().expect("an internet address");
+    if let Some(port) = own.into_iter().find(|port| port.address == address) {
+        return Ok((socket, port));
+    }
+    let port = Arc::new(OwnPort { address, balancer: OnceLock::new() });
     own_ports.push(Arc::downgrade(&port));
     Ok((socket, port))
 }

@@ -3,12 +3,13 @@
 use std::fs::{self, File, Permissions, TryLockError};
 use std::os::unix::fs::{FileTypeExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use std::{io, thread};
 
 use socket2::{Domain, SockAddr, Socket, Type};
 
-use super::BACKLOG;
+use super::{BACKLOG, Balancer};
 
 /// Upper bound on the time between bind and listen.
 const BIND_GRACE: Duration = Duration::from_millis(50);
@@ -22,6 +23,7 @@ pub struct UnixSocket {
     socket: Socket,
     path: PathBuf,
     identity: (u64, u64),
+    pub(super) balancer: OnceLock<Arc<Balancer<Socket>>>,
 }
 
 impl UnixSocket {
@@ -44,7 +46,7 @@ impl UnixSocket {
         fs::set_permissions(path, Permissions::from_mode(mode))?;
         let identity = identity(path)?;
         socket.listen(BACKLOG)?;
-        Ok(UnixSocket { socket, path: path.to_owned(), identity })
+        Ok(UnixSocket { socket, path: path.to_owned(), identity, balancer: OnceLock::new() })
     }
 
     pub(super) fn duplicate(&self) -> io::Result<Socket> {
