@@ -6,6 +6,7 @@ use crate::durations::{DurationCounts, Durations};
 use crate::limits;
 use crate::mvcc::Usage;
 use crate::record::Revision;
+use crate::watch::{PrefixFilter, SharedFilter, Summary};
 
 /// Counters of one store. Everything else travels in messages.
 #[derive(Debug)]
@@ -43,10 +44,23 @@ pub struct Shared {
     log_times: Durations,
     /// Bytes of batches handed to the log.
     logged_bytes: AtomicU64,
-    /// By core: whether it wants to be woken for a committed batch.
-    interested: Vec<AtomicBool>,
+    /// By core: the committed batches that it must be woken for.
+    interests: Vec<Interest>,
+    /// Core 0 can take no further batch before a write of the log completes.
+    log_is_full: AtomicBool,
     /// By core: statistics for status pages, refreshed lazily.
     facts: Vec<CoreFacts>,
+}
+
+/// What one core waits for. Aligned so that cores do not share cache lines.
+#[derive(Debug, Default)]
+#[repr(align(128))]
+struct Interest {
+    /// It holds requests that wait for a commit.
+    has_requests: AtomicBool,
+    /// A response that waits for a commit was sent to it without a wake-up.
+    has_unread_response: AtomicBool,
+    watched: SharedFilter,
 }
 
 /// What one core contributes to the store's status.
@@ -89,7 +103,8 @@ impl Shared {
             is_clustered: AtomicBool::new(false),
             log_times: Durations::new(),
             logged_bytes: AtomicU64::new(0),
-            interested: (0..cores).map(|_| AtomicBool::new(false)).collect(),
+            interests: (0..cores).map(|_| Interest::default()).collect(),
+            log_is_full: AtomicBool::new(false),
             facts: (0..cores).map(|_| CoreFacts::default()).collect(),
         }
     }
@@ -278,15 +293,50 @@ impl Shared {
         self.disk_is_full() || (quota > 0 && self.live_bytes() >= quota)
     }
 
-    /// Sets whether `core` waits for commits. Sequentially consistent with
+    /// Sets whether requests of `core` wait for commits. Sequentially consistent with
     /// [`set_committed`](Shared::set_committed), so a core that sets it and then reads the
     /// committed revision misses no commit.
     pub fn set_interested(&self, core: usize, interested: bool) {
-        self.interested[core].store(interested, Ordering::SeqCst);
+        self.interests[core].has_requests.store(interested, Ordering::SeqCst);
     }
 
+    /// Whether requests or watchers of `core` wait for commits.
     pub fn is_interested(&self, core: usize) -> bool {
-        self.interested[core].load(Ordering::SeqCst)
+        let interest = &self.interests[core];
+        interest.has_requests.load(Ordering::SeqCst) || !interest.watched.is_empty()
+    }
+
+    /// Publishes what the watchers of `core` match. The core must then read its queued commits.
+    pub(crate) fn set_watched(&self, core: usize, prefixes: &PrefixFilter) {
+        self.interests[core].watched.store(prefixes);
+    }
+
+    /// Leaves the wake-up of `core`, to which a response has just been sent, to the next commit.
+    /// Returns false if the response is already visible, so that the caller must wake the core.
+    pub(crate) fn defer_wake_up(&self, core: usize, visible_at: Revision) -> bool {
+        self.interests[core].has_unread_response.store(true, Ordering::SeqCst);
+        visible_at > self.committed_revision()
+    }
+
+    /// Whether `core` must be woken for a committed batch. If so, the caller must wake it.
+    pub(crate) fn take_wake_up(&self, core: usize, batch: &Summary) -> bool {
+        let Interest { has_requests, has_unread_response, watched } = &self.interests[core];
+        (has_unread_response.load(Ordering::SeqCst)
+            && has_unread_response.swap(false, Ordering::SeqCst))
+            || has_requests.load(Ordering::SeqCst)
+            || batch.compacts
+            || watched.intersects(&batch.prefixes)
+    }
+
+    /// Whether core 0 waits for a write of the log, after which it reads its messages. Effects then
+    /// need not wake it.
+    pub(crate) fn log_is_full(&self) -> bool {
+        self.log_is_full.load(Ordering::SeqCst)
+    }
+
+    /// Returns the previous value.
+    pub(crate) fn set_log_is_full(&self, is_full: bool) -> bool {
+        self.log_is_full.swap(is_full, Ordering::SeqCst)
     }
 
     /// A batch of so many bytes became durable after `us` microseconds.
@@ -305,5 +355,48 @@ impl Shared {
 
     pub fn facts(&self) -> &[CoreFacts] {
         &self.facts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effect::{Batch, Change, Effect, Item};
+    use crate::record::Record;
+    use crate::request::{KeyRange, WatchRequest};
+    use crate::watch::WatchHub;
+
+    fn put(key: &str) -> Summary {
+        let record = Record::new(key.as_bytes(), b"", 2, 2, 1, 0);
+        let effect = Effect { revision: 2, changes: vec![Change { record, previous: None }] };
+        let items = vec![Item::Effect(effect)];
+        Summary::of(&Batch { index: 1, term: 1, revision_before: 1, revision_after: 2, items })
+    }
+
+    #[test]
+    fn only_cores_with_a_matching_watcher_are_woken() {
+        let (shared, mut hub) = (Shared::new(3, 1, 0, 0), WatchHub::new(1, 0));
+        let range = KeyRange::prefix(b"/registry/pods/");
+        let request = WatchRequest {
+            range,
+            start_revision: 0,
+            previous: false,
+            no_put: false,
+            no_delete: false,
+        };
+        hub.subscribe(&request, 1).unwrap();
+        shared.set_watched(1, hub.prefixes());
+        let woken = |key| [1, 2].map(|core| shared.take_wake_up(core, &put(key)));
+        assert_eq!(woken("/registry/pods/default/web"), [true, false]);
+        assert_eq!(woken("/registry/leases/default/node"), [false, false]);
+        assert!(shared.is_interested(1) && !shared.is_interested(2));
+    }
+
+    #[test]
+    fn a_deferred_wake_up_happens_once_at_the_next_commit() {
+        let shared = Shared::new(2, 1, 0, 0);
+        assert!(shared.defer_wake_up(1, 2));
+        assert!(shared.take_wake_up(1, &put("key")) && !shared.take_wake_up(1, &put("key")));
+        assert!(!shared.defer_wake_up(1, 1), "revision 1 is committed");
     }
 }

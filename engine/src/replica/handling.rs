@@ -4,6 +4,7 @@ use super::collect::Collecting;
 use super::{Outbox, Output, Replica, Ticket};
 use crate::error::StoreError;
 use crate::message::{Message, Response};
+use crate::watch::Summary;
 
 impl Replica {
     pub(super) fn handle(&mut self, from: usize, message: Message, now_ms: u64, out: &mut Output) {
@@ -28,7 +29,7 @@ impl Replica {
             Message::StepDown { reign } => self.step_down(reign, out),
             Message::Confirmed { number, result } => self.confirmed(number, result, out),
             Message::Replace(replacement) => self.replace(*replacement, out),
-            Message::Committed(batch) => self.committed(&batch, out),
+            Message::Committed(batch) => self.committed(&batch, &Summary::of(&batch), out),
             Message::ReadSlice { .. } | Message::Count { .. } => {
                 self.send(from, self.read_shard(&message), out);
             }

@@ -70,7 +70,7 @@ use crate::sequencer::Committed;
 use crate::shard::{self, Shard};
 use crate::shared::Shared;
 use crate::snapshot::Part;
-use crate::watch::{WatchHub, WatcherId};
+use crate::watch::{Summary, WatchHub, WatcherId};
 
 /// Keys checked for eviction per batch, plus two per change, so that eviction keeps up with writes.
 const EVICTIONS_MIN: usize = 64;
@@ -120,6 +120,8 @@ pub struct Replica {
     interested: bool,
     /// Set since the last call of [`take_interest_rose`](Replica::take_interest_rose).
     interest_rose: bool,
+    /// On core 0: the summary of the newest committed batch.
+    summary: Option<Arc<Summary>>,
 }
 
 impl Replica {
@@ -168,6 +170,7 @@ impl Replica {
             stepping_down: None,
             interested: false,
             interest_rose: false,
+            summary: None,
         }
     }
 
@@ -189,13 +192,14 @@ impl Replica {
         committed: Revision,
     ) -> Result<WatcherId, StoreError> {
         let watcher = self.hub.subscribe(request, committed)?;
-        self.update_interest();
+        self.shared.set_watched(self.core, self.hub.prefixes());
+        self.interest_rose = true;
         Ok(watcher)
     }
 
     pub fn unsubscribe(&mut self, watcher: WatcherId) {
         self.hub.unsubscribe(watcher);
-        self.update_interest();
+        self.shared.set_watched(self.core, self.hub.prefixes());
     }
 
     pub fn shard(&self) -> &Shard {
@@ -250,6 +254,37 @@ impl Replica {
     pub fn receive(&mut self, from: usize, message: Message, now_ms: u64, out: &mut Output) {
         self.handle(from, message, now_ms, out);
         self.resume(now_ms, out);
+    }
+
+    /// Handles [`Message::Committed`] with the summary that core 0 has computed.
+    pub(crate) fn receive_committed(
+        &mut self,
+        batch: &SharedBatch,
+        summary: &Summary,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
+        self.committed(batch, summary, out);
+        self.resume(now_ms, out);
+    }
+
+    /// The index of the newest batch applied here.
+    pub(crate) fn applied_index(&self) -> u64 {
+        self.applied_index
+    }
+
+    /// The summary of a batch in [`Output::commits`].
+    pub(crate) fn summary_of(&self, batch: &SharedBatch) -> Arc<Summary> {
+        match &self.summary {
+            Some(newest) if batch.index == self.applied_index => Arc::clone(newest),
+            _ => Arc::new(Summary::of(batch)),
+        }
+    }
+
+    /// Whether a single node can take no further batch before a write of its log completes.
+    pub(crate) fn log_is_full(&self, in_flight_max: usize) -> bool {
+        let member = self.member.as_ref().expect("only core 0 has the log");
+        !member.is_clustered() && !member.sequencer.may_append(in_flight_max)
     }
 
     /// Handles a bounded number of this core's messages to itself.
@@ -331,9 +366,13 @@ impl Replica {
             let batch = committed.batch;
             self.shared.set_committed(batch.revision_after, batch.index, batch.term);
             out.commits.push(Arc::clone(&batch));
-            self.committed(&batch, out);
+            let summary = Arc::new(Summary::of(&batch));
+            self.committed(&batch, &summary, out);
             let member = self.member.as_mut().expect("checked");
-            member.apply_controls(&batch, &self.shared, now_ms);
+            if summary.has_controls {
+                member.apply_controls(&batch, &self.shared, now_ms);
+            }
+            self.summary = Some(summary);
             for ticket in committed.tickets {
                 let mut mail = Outbox { own: &mut self.own, out };
                 member.ticket_committed(ticket, &self.shared, &mut mail);
@@ -403,9 +442,7 @@ impl Replica {
     }
 
     fn update_interest(&mut self) {
-        let interested = !self.pending_responses.is_empty()
-            || !self.unknown_lease.is_empty()
-            || !self.hub.is_empty();
+        let interested = !self.pending_responses.is_empty() || !self.unknown_lease.is_empty();
         if interested != self.interested {
             self.interested = interested;
             self.interest_rose |= interested;
@@ -414,22 +451,22 @@ impl Replica {
     }
 
     /// The next committed batch.
-    fn committed(&mut self, batch: &SharedBatch, out: &mut Output) {
+    fn committed(&mut self, batch: &SharedBatch, summary: &Summary, out: &mut Output) {
         assert!(batch.index == self.applied_index + 1, "batches come in order, without gaps");
         self.applied_index = batch.index;
-        for item in &batch.items {
+        for item in if summary.has_controls { &batch.items[..] } else { &[] } {
             if let Item::Control(control) = item {
                 self.apply(control, out);
             }
         }
         self.shard.settle(batch.revision_after);
-        out.watchers.extend(self.hub.publish(Arc::clone(batch)));
+        out.watchers.extend(self.hub.publish_summarized(Arc::clone(batch), summary));
         self.dropping.extend(self.hub.take_gone());
         out.work |= !self.dropping.is_empty();
         // Versions as recent as the ring's oldest batch stay in memory, since the ring holds the
         // same records anyway.
-        let changes: usize = batch.effects().map(|effect| effect.changes.len()).sum();
-        let all = self.shard.evict(self.hub.ring_begins_after(), EVICTIONS_MIN + 2 * changes);
+        let max_keys = EVICTIONS_MIN + 2 * summary.changes;
+        let all = self.shard.evict(self.hub.ring_begins_after(), max_keys);
         // The deletion of very many keys leaves the ring in one piece.
         out.work |= !all;
         self.release_committed(out);

@@ -4,10 +4,11 @@
 //! full the sender queues messages locally, in order, so nothing blocks or is dropped. The limit on
 //! uncommitted data bounds those queues (see [`limits`]).
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering, fence};
+use std::task::{Poll, Waker};
 
 use futures_util::task::AtomicWaker;
 use rtrb::{Consumer, Producer, PushError, RingBuffer};
@@ -24,7 +25,7 @@ struct WakeFlag {
 
 impl WakeFlag {
     fn ring(&self) {
-        // Pairs with the fence in `Mesh::sleep`: either the receiver sees the pushed message, or
+        // Pairs with the fence in `Mesh::announce_sleep`: either the receiver sees the pushed message, or
         // this sees that it sleeps.
         fence(Ordering::SeqCst);
         if self.asleep.load(Ordering::Relaxed) && self.asleep.swap(false, Ordering::AcqRel) {
@@ -40,6 +41,8 @@ pub(super) struct Mesh<T> {
     /// Indexed by origin; `None` for this core.
     receivers: RefCell<Vec<Option<Consumer<T>>>>,
     own_flag: Arc<WakeFlag>,
+    /// Whether any sender has overflow messages.
+    is_overflowing: Cell<bool>,
 }
 
 struct Sender<T> {
@@ -58,6 +61,7 @@ pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
             senders: Vec::with_capacity(cores),
             receivers: RefCell::new((0..cores).map(|_| None).collect()),
             own_flag: Arc::clone(&wake_flags[core]),
+            is_overflowing: Cell::new(false),
         })
         .collect();
     for from in 0..cores {
@@ -113,6 +117,7 @@ impl<T> Mesh<T> {
         let sender = self.senders[to].as_ref().expect("a core has no ring to itself");
         if !sender.push(message) {
             // This core must flush the overflow, and the receiver must drain the ring.
+            self.is_overflowing.set(true);
             self.own_flag.ring();
             sender.wake_flag.ring();
         }
@@ -134,66 +139,80 @@ impl<T> Mesh<T> {
         sender.ring.borrow().slots() < limits::RING_SLOTS / 2
     }
 
-    /// Retries overflow messages. Returns whether any remain.
-    pub(super) fn flush(&self) -> bool {
-        let mut waiting = false;
+    /// Retries overflow messages.
+    pub(super) fn flush(&self) {
+        if !self.is_overflowing.take() {
+            return;
+        }
         for sender in self.senders.iter().flatten() {
             if !sender.overflow.borrow().is_empty() {
-                waiting |= sender.flush();
+                if sender.flush() {
+                    self.is_overflowing.set(true);
+                }
                 sender.wake_flag.ring();
             }
         }
-        waiting
     }
 
-    /// Receives up to `max` messages from each ring and returns the total.
-    pub(super) fn receive(&self, max: usize, mut take: impl FnMut(usize, T)) -> usize {
-        let mut count = 0;
-        let cores = self.senders.len();
-        for from in 0..cores {
-            for _ in 0..max {
-                // Borrow per message, because `take` may use the mesh.
-                let message = match &mut self.receivers.borrow_mut()[from] {
-                    Some(ring) => ring.pop().ok(),
-                    None => None,
-                };
-                let Some(message) = message else { break };
-                take(from, message);
-                count += 1;
-            }
-        }
-        count
+    /// A bit for each core whose ring to this one holds messages.
+    pub(super) fn origins(&self) -> u64 {
+        const _: () = assert!(limits::CORES <= u64::BITS as usize);
+        let receivers = self.receivers.borrow();
+        let has_messages =
+            |ring: &Option<Consumer<T>>| ring.as_ref().is_some_and(|ring| !ring.is_empty());
+        receivers.iter().rev().fold(0, |bits, ring| bits << 1 | u64::from(has_messages(ring)))
     }
 
-    fn has_work(&self) -> bool {
-        let overflows = |sender: &Sender<T>| !sender.overflow.borrow().is_empty();
-        self.receivers.borrow().iter().flatten().any(|ring| !ring.is_empty())
-            || self.senders.iter().flatten().any(overflows)
+    /// Takes the oldest message from core `from`.
+    pub(super) fn pop(&self, from: usize) -> Option<T> {
+        self.receivers.borrow_mut()[from].as_mut()?.pop().ok()
     }
 
-    /// Waits until there may be messages to receive or overflow to flush.
+    /// Asks senders to wake `waker`. Returns false if there is work already.
+    fn announce_sleep(&self, waker: &Waker) -> bool {
+        self.own_flag.waker.register(waker);
+        self.own_flag.asleep.store(true, Ordering::Relaxed);
+        fence(Ordering::SeqCst);
+        self.origins() == 0 && !self.is_overflowing.get()
+    }
+
+    /// Waits until there may be messages to receive or overflow to flush. Yields at least once.
     pub(super) async fn sleep(&self) {
+        let mut has_waited = false;
         std::future::poll_fn(|context| {
-            self.own_flag.waker.register(context.waker());
-            self.own_flag.asleep.store(true, Ordering::Relaxed);
-            fence(Ordering::SeqCst);
-            if self.has_work() {
+            if std::mem::replace(&mut has_waited, true) {
+                // Acquires the messages of the sender that cleared the flag.
+                self.own_flag.asleep.swap(false, Ordering::AcqRel);
+                return Poll::Ready(());
+            }
+            if !self.announce_sleep(context.waker()) {
                 self.own_flag.asleep.store(false, Ordering::Relaxed);
-                return std::task::Poll::Ready(());
+                context.waker().wake_by_ref();
             }
-            if self.own_flag.asleep.load(Ordering::Relaxed) {
-                std::task::Poll::Pending
-            } else {
-                std::task::Poll::Ready(())
-            }
+            Poll::Pending
         })
         .await;
     }
 }
 
+/// The positions of the bits that are set, ascending.
+pub(super) fn cores_in(mut bits: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let core = (bits != 0).then(|| bits.trailing_zeros() as usize);
+        bits &= bits.wrapping_sub(1);
+        core
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn receive(mesh: &Mesh<usize>, mut take: impl FnMut(usize, usize)) {
+        for from in cores_in(mesh.origins()) {
+            std::iter::from_fn(|| mesh.pop(from)).for_each(|message| take(from, message));
+        }
+    }
 
     #[test]
     fn messages_arrive_in_order_even_beyond_a_full_ring() {
@@ -204,33 +223,30 @@ mod tests {
         }
         let mut received = Vec::new();
         loop {
-            let waiting = meshes[0].flush();
-            meshes[1].receive(usize::MAX, |from, message| {
+            meshes[0].flush();
+            receive(&meshes[1], |from, message| {
                 assert_eq!(from, 0);
                 received.push(message);
             });
-            if !waiting {
+            if !meshes[0].is_overflowing.get() {
                 break;
             }
         }
-        meshes[1].receive(usize::MAX, |_, message| received.push(message));
+        receive(&meshes[1], |_, message| received.push(message));
         assert_eq!(received, (0..count).collect::<Vec<_>>());
     }
 
     #[test]
     fn a_core_with_an_overflow_does_not_sleep() {
         let meshes = mesh::<usize>(2);
-        let sleeps = |mesh: &Mesh<usize>| {
-            let mut context = std::task::Context::from_waker(std::task::Waker::noop());
-            std::pin::pin!(mesh.sleep()).as_mut().poll(&mut context).is_pending()
-        };
+        let sleeps = |mesh: &Mesh<usize>| mesh.announce_sleep(Waker::noop());
         assert!(sleeps(&meshes[0]));
         for message in 0..=limits::RING_SLOTS {
             meshes[0].send_quietly(1, message);
         }
         assert!(!sleeps(&meshes[0]), "one message found no room");
-        meshes[1].receive(usize::MAX, |_, _| ());
-        assert!(!meshes[0].flush());
+        receive(&meshes[1], |_, _| ());
+        meshes[0].flush();
         assert!(sleeps(&meshes[0]));
     }
 
@@ -246,7 +262,7 @@ mod tests {
                 let mut next = 0;
                 while next < ROUNDS {
                     right.sleep().await;
-                    right.receive(usize::MAX, |_, message| {
+                    receive(&right, |_, message| {
                         assert_eq!(message, next);
                         next += 1;
                         right.send_quietly(0, message);
@@ -262,7 +278,7 @@ mod tests {
                 let mut replied = false;
                 while !replied {
                     left.sleep().await;
-                    left.receive(usize::MAX, |_, message| {
+                    receive(&left, |_, message| {
                         assert_eq!(message, round);
                         replied = true;
                     });

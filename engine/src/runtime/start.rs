@@ -11,7 +11,7 @@ use bytes::Bytes;
 use mainstay_raft::Membership;
 
 use super::cluster_config::{ClusterConfig, Removed};
-use super::core::CoreState;
+use super::core::{CoreState, Envelope};
 use super::disk::{
     self, DataDirectory, HistoryReader, IdentityFile, LogWriter, Partial, SnapshotFile,
     SnapshotFolder,
@@ -29,7 +29,7 @@ use crate::cluster::bootstrap::BootstrapError;
 use crate::cluster::{IDENTITY_DOCUMENT, MEMBER_PREFIX};
 use crate::log;
 use crate::log::replay::{Commitment, Reached};
-use crate::message::{Message, Request};
+use crate::message::Request;
 use crate::record::Revision;
 use crate::replica::{Member, Replica};
 use crate::restored::{Rest, State};
@@ -47,7 +47,7 @@ pub(super) struct CoreSetup {
     shard: Shard,
     /// The recovered position. Other cores may already be ahead when this one starts.
     reached: Reached,
-    mesh: Mesh<Message>,
+    mesh: Mesh<Envelope>,
     replicas: Replicas,
     history: HistoryReader,
     shared: Arc<Shared>,
@@ -322,7 +322,7 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         core.drive(|replica, out| replica.pump(1, out));
     }
     // Wait for the skip, so that a client that saw a lost revision gets `Compacted`.
-    while core.drive(|replica, _| replica.hub().revision()) < setup.resume_revision {
+    while core.published_revision() < setup.resume_revision {
         timer::sleep(Duration::from_millis(1)).await;
     }
     let identity = match setup.identity {

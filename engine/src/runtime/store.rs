@@ -263,7 +263,7 @@ impl Store {
     /// The newest revision delivered to this core's watchers. It can briefly lag
     /// [`revision`](Store::revision).
     pub fn published_revision(&self) -> Revision {
-        self.core().drive(|replica, _| replica.hub().revision())
+        self.core().published_revision()
     }
 
     /// The current status. Counts from other cores may be half a second old.

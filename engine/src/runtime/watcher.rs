@@ -116,6 +116,7 @@ impl Watcher {
         if self.from_log.is_some() {
             return None;
         }
+        self.core.receive_commits();
         self.core.with_hub(|hub| hub.synced_revision(self.id))
     }
 }

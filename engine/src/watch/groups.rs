@@ -3,6 +3,7 @@
 use bytes::Bytes;
 
 use super::intervals::Intervals;
+use super::prefix_filter::{PrefixFilter, RangeFilter};
 use crate::hash_index::HashIndex;
 use crate::placement;
 use crate::request::KeyRange;
@@ -14,6 +15,7 @@ pub(super) struct Groups {
     /// All groups by their range; single keys by the key's own hash.
     by_range: HashIndex,
     intervals: Intervals,
+    prefixes: RangeFilter,
 }
 
 #[derive(Debug)]
@@ -34,6 +36,7 @@ impl Groups {
         }
         let group = self.groups.insert(Group { range: own(range), first: None, noted: None });
         self.by_range.insert(hash, group);
+        self.prefixes.insert(range);
         if !matches!(range, KeyRange::Single(_)) {
             self.intervals.insert(&self.groups.get(group).range, group);
         }
@@ -45,9 +48,14 @@ impl Groups {
         let removed = self.groups.remove(group);
         assert!(removed.first.is_none());
         self.by_range.remove(hash_of(&removed.range), group);
+        self.prefixes.remove(&removed.range);
         if !matches!(removed.range, KeyRange::Single(_)) {
             self.intervals.remove(&removed.range, group);
         }
+    }
+
+    pub(super) fn prefixes(&self) -> &PrefixFilter {
+        self.prefixes.filter()
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (u32, &Group)> {

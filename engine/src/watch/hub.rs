@@ -5,6 +5,7 @@ use std::sync::Arc;
 use super::cursor::{Cursor, Touched};
 use super::groups::Groups;
 use super::ring::{Ring, revised_from};
+use super::{PrefixFilter, Summary};
 use crate::effect::{Change, Control, Deleted, Deletion, Item, Revised, SharedBatch};
 use crate::error::StoreError;
 use crate::limits::WATCH_RING_BYTES;
@@ -208,6 +209,21 @@ impl WatchHub {
     /// Publishes the next committed batch and returns the synced watchers that now have events.
     /// Only matching watchers are visited.
     pub fn publish(&mut self, batch: SharedBatch) -> Vec<WatcherId> {
+        let summary = Summary::of(&batch);
+        self.publish_summarized(batch, &summary)
+    }
+
+    /// The directories in which this core's watchers match keys.
+    pub(crate) fn prefixes(&self) -> &PrefixFilter {
+        self.groups.prefixes()
+    }
+
+    /// Like [`publish`](Self::publish), for a batch whose summary is known.
+    pub(crate) fn publish_summarized(
+        &mut self,
+        batch: SharedBatch,
+        summary: &Summary,
+    ) -> Vec<WatcherId> {
         assert!(
             batch.revision_before == self.head,
             "the batch that follows revision {} was published after {}",
@@ -215,7 +231,8 @@ impl WatchHub {
             self.head,
         );
         let mut notes = Vec::new();
-        for item in &batch.items {
+        let is_relevant = summary.compacts || summary.prefixes.intersects(self.prefixes());
+        for item in if is_relevant { &batch.items[..] } else { &[] } {
             match item {
                 Item::Effect(effect) => {
                     effect.changes.iter().for_each(|change| self.note(change, &mut notes));
@@ -228,7 +245,7 @@ impl WatchHub {
             }
         }
         self.head = batch.revision_after;
-        let gone = self.ring.push(batch);
+        let gone = self.ring.push(batch, summary.bytes);
         self.gone.extend(gone);
         self.extend_cursors(&notes)
     }

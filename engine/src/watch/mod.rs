@@ -5,8 +5,12 @@ mod cursor;
 mod groups;
 mod hub;
 mod intervals;
+mod prefix_filter;
 mod ring;
+mod summary;
 #[cfg(test)]
 mod tests;
 
 pub use hub::{FromLog, Step, WatchHub, WatcherId};
+pub(crate) use prefix_filter::{PrefixFilter, SharedFilter};
+pub(crate) use summary::Summary;

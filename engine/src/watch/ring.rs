@@ -8,8 +8,8 @@ use crate::record::{Record, Revision};
 
 #[derive(Debug)]
 pub(super) struct Ring {
-    /// Batches that hold effects, in revision order without a gap.
-    batches: VecDeque<SharedBatch>,
+    /// Batches that hold effects, in revision order without a gap, each with its size.
+    batches: VecDeque<(SharedBatch, usize)>,
     bytes: usize,
     max_bytes: usize,
 }
@@ -21,18 +21,20 @@ impl Ring {
 
     /// Adds a batch and evicts the oldest until the bound holds, always keeping the newest. Returns
     /// evicted deletions, which are slow to drop.
-    pub(super) fn push(&mut self, batch: SharedBatch) -> Vec<Arc<Deleted>> {
+    pub(super) fn push(&mut self, batch: SharedBatch, bytes: usize) -> Vec<Arc<Deleted>> {
         let mut gone = Vec::new();
         if batch.revision_before == batch.revision_after {
             return gone;
         }
-        self.bytes += bytes_of(&batch);
-        self.batches.push_back(batch);
+        self.bytes += bytes;
+        self.batches.push_back((batch, bytes));
         while self.bytes > self.max_bytes && self.batches.len() > 1 {
-            let Some(batch) = self.batches.pop_front() else { break };
-            // Recomputing the size also prefetches the cold records, which the drop would otherwise
-            // load one by one.
-            self.bytes -= bytes_of(&batch);
+            let Some((batch, bytes)) = self.batches.pop_front() else { break };
+            self.bytes -= bytes;
+            if Arc::strong_count(&batch) == 1 {
+                // The records are cold, and the drop would load them one by one.
+                records_of(&batch).for_each(Record::prefetch);
+            }
             gone.extend(deleted(&batch).cloned());
         }
         gone
@@ -42,27 +44,27 @@ impl Ring {
     pub(super) fn clear(&mut self) -> Vec<Arc<Deleted>> {
         self.bytes = 0;
         let batches = std::mem::take(&mut self.batches);
-        batches.iter().flat_map(|batch| deleted(batch).cloned()).collect()
+        batches.iter().flat_map(|(batch, _)| deleted(batch).cloned()).collect()
     }
 
     /// The revision before the oldest batch, if there is one.
     pub(super) fn begins_after(&self) -> Option<Revision> {
-        self.batches.front().map(|batch| batch.revision_before)
+        self.batches.front().map(|(batch, _)| batch.revision_before)
     }
 
     /// Whether every revision from this one on is here, up to the newest.
     pub(super) fn reaches_back_to(&self, revision: Revision) -> bool {
-        self.batches.front().is_some_and(|batch| batch.revision_before < revision)
+        self.batches.front().is_some_and(|(batch, _)| batch.revision_before < revision)
     }
 
     /// The effects from a revision on, in order.
     pub(super) fn revised_from(&self, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
         let first = match self.batches.back() {
             // Most watchers need only the newest batch.
-            Some(newest) if newest.revision_before < revision => self.batches.len() - 1,
-            _ => self.batches.partition_point(|batch| batch.revision_after < revision),
+            Some((newest, _)) if newest.revision_before < revision => self.batches.len() - 1,
+            _ => self.batches.partition_point(|(batch, _)| batch.revision_after < revision),
         };
-        self.batches.range(first..).flat_map(move |batch| revised_from(batch, revision))
+        self.batches.range(first..).flat_map(move |(batch, _)| revised_from(batch, revision))
     }
 }
 
@@ -87,11 +89,15 @@ fn deleted(batch: &Batch) -> Option<&Arc<Deleted>> {
     }
 }
 
-fn bytes_of(batch: &Batch) -> usize {
+/// The new and previous versions of a batch's effects.
+fn records_of(batch: &Batch) -> impl Iterator<Item = &Record> {
     let changes = batch.effects().flat_map(|effect| &effect.changes);
-    let records = changes.flat_map(|change| [Some(&change.record), change.previous.as_ref()]);
+    changes.flat_map(|change| std::iter::once(&change.record).chain(&change.previous))
+}
+
+pub(super) fn bytes_of(batch: &Batch) -> usize {
     let deleted = deleted(batch).map_or(0, |deleted| deleted.bytes());
-    size_of::<Batch>() + deleted + records.flatten().map(bytes_of_record).sum::<usize>()
+    size_of::<Batch>() + deleted + records_of(batch).map(bytes_of_record).sum::<usize>()
 }
 
 /// A record's approximate size in memory or on the wire.

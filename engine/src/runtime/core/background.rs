@@ -1,0 +1,93 @@
+//! The tasks that do a replica's deferred and periodic work, a slice at a time.
+
+use std::rc::Rc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use super::CoreState;
+use crate::replica::{Heavy, Member};
+use crate::runtime::thread::on_a_thread;
+use crate::runtime::timer::{monotonic_ms, sleep};
+use crate::runtime::wal::WalHandle;
+use crate::runtime::yield_now;
+
+/// Lease expiry check interval, as in etcd.
+const TICK: Duration = Duration::from_millis(500);
+
+impl CoreState {
+    pub(super) async fn resume_work(self: Rc<Self>) {
+        loop {
+            self.resume.lowered().await;
+            loop {
+                yield_now().await;
+                self.drive(|replica, out| replica.resume(monotonic_ms(), out));
+                if !self.resume.lower() {
+                    break;
+                }
+            }
+        }
+    }
+
+    pub(super) async fn work(self: Rc<Self>) {
+        loop {
+            self.work.lowered().await;
+            while self.drive(|replica, out| replica.work_slice(monotonic_ms(), out)) {
+                yield_now().await;
+            }
+        }
+    }
+
+    pub(super) async fn evaluate(self: Rc<Self>, heavy: Heavy) {
+        let stager = self.wal.as_ref().and_then(WalHandle::stager);
+        let done = on_a_thread(move || {
+            let mut done = heavy.run();
+            if let (Some(payload), Some(stager)) = (done.payload(), stager) {
+                payload.staged = stager.stage(&payload.data);
+            }
+            done
+        });
+        let done = done.await;
+        self.drive(|replica, out| replica.evaluated(done, monotonic_ms(), out));
+    }
+
+    pub(super) async fn compact(self: Rc<Self>) {
+        loop {
+            self.compact.lowered().await;
+            while self.drive(|replica, out| replica.compact_slice(monotonic_ms(), out)) {
+                yield_now().await;
+            }
+        }
+    }
+
+    /// Frees the snapshot chunks whose records have partly been overwritten or deleted.
+    pub(super) async fn relocate(self: Rc<Self>) {
+        loop {
+            self.relocate.lowered().await;
+            while !self.drive(|replica, _| replica.relocate_slice()) {
+                yield_now().await;
+            }
+        }
+    }
+
+    pub(super) async fn tick(self: Rc<Self>) {
+        loop {
+            sleep(TICK).await;
+            self.drive(|replica, out| replica.tick(monotonic_ms(), out));
+            self.refresh_facts();
+            self.check_space();
+            self.relocate.raise();
+            // Drain commit messages, which arrive without a wake-up when this core has no waiter.
+            self.mesh.wake_self();
+        }
+    }
+
+    /// Publishes this core's status counters.
+    pub(in crate::runtime) fn refresh_facts(&self) {
+        let mut replica = self.replica.borrow_mut();
+        let facts = &self.shared.facts()[self.number];
+        facts.note(replica.shard().mvcc().usage());
+        facts.watchers.store(replica.hub().len() as u64, Ordering::Relaxed);
+        let leases = replica.member().map_or(0, Member::lease_count);
+        facts.leases.store(leases as u64, Ordering::Relaxed);
+    }
+}

@@ -1,0 +1,179 @@
+//! Messages between cores, and when they wake their receiver.
+//!
+//! A wake-up costs more than a small request, so a core is woken only if it can act on a message,
+//! and at most once per round of the sender's scheduler:
+//!
+//! * A committed batch wakes the cores that have a request waiting or a watcher that may match.
+//! * A response that waits for a commit leaves the wake-up to that commit.
+//! * While the log is full, neither that nor an effect wakes core 0: the next completed write does.
+//!
+//! Every core also reads its rings at each tick.
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{Ordering, fence};
+
+use super::CoreState;
+use crate::effect::SharedBatch;
+use crate::limits::RING_SLOTS;
+use crate::message::Message;
+use crate::record::Revision;
+use crate::replica::Replica;
+use crate::runtime::mesh::cores_in;
+use crate::runtime::timer::monotonic_ms;
+use crate::watch::Summary;
+
+/// Messages received from one ring before yielding to other tasks.
+const MESSAGES_AT_ONCE: usize = 128;
+
+/// Messages handled under one lock of the replica, during which other cores cannot read its shard.
+const MESSAGES_PER_STEP: usize = 16;
+
+/// What travels through the rings.
+pub(in crate::runtime) enum Envelope {
+    Message(Message),
+    /// [`Message::Committed`], with the summary that all cores share.
+    Committed(SharedBatch, Arc<Summary>),
+}
+
+impl CoreState {
+    /// Sends a committed batch to all other cores.
+    pub(super) fn broadcast(&self, batch: &SharedBatch) {
+        let others = 1..self.shared.cores();
+        if others.is_empty() {
+            return;
+        }
+        let summary = self.replica.borrow().summary_of(batch);
+        for core in others.clone() {
+            let envelope = Envelope::Committed(Arc::clone(batch), Arc::clone(&summary));
+            self.mesh.send_quietly(core, envelope);
+        }
+        // A core publishes a new interest and then reads its ring: either it finds the batch, or
+        // this finds the interest.
+        fence(Ordering::SeqCst);
+        for core in others {
+            if self.shared.take_wake_up(core, &summary) || self.mesh.is_crowded(core) {
+                self.wake_soon(core);
+            }
+        }
+    }
+
+    /// Sends a message of the replica, or queues it if this core can serve it.
+    pub(super) fn route(&self, core: usize, message: Message) {
+        if Replica::is_shard_read(&message) {
+            self.shard_reads.borrow_mut().push_back((core, message));
+            self.has_shard_reads.raise();
+        } else {
+            self.send(core, message);
+        }
+    }
+
+    pub(super) fn send(&self, core: usize, message: Message) {
+        let is_effect = matches!(message, Message::Effect { .. });
+        let visible_at = match &message {
+            Message::Evaluated { due, .. } => due.visible_at,
+            _ => 0,
+        };
+        self.mesh.send_quietly(core, Envelope::Message(message));
+        let can_wait = if core != 0 {
+            visible_at > 0 && self.shared.defer_wake_up(core, visible_at)
+        } else if is_effect || visible_at > self.shared.committed_revision() {
+            // Pairs with the fence of `wake_self` in `drive_log`.
+            fence(Ordering::SeqCst);
+            self.shared.log_is_full()
+        } else {
+            false
+        };
+        if !can_wait || self.mesh.is_crowded(core) {
+            self.wake_soon(core);
+        }
+    }
+
+    /// Wakes `core` once the tasks that are runnable now have sent their messages too.
+    fn wake_soon(&self, core: usize) {
+        self.cores_to_wake.set(self.cores_to_wake.get() | 1 << core);
+        self.has_cores_to_wake.raise();
+    }
+
+    pub(super) async fn wake_cores(self: Rc<Self>) {
+        loop {
+            self.has_cores_to_wake.lowered().await;
+            cores_in(self.cores_to_wake.take()).for_each(|core| self.mesh.wake(core));
+        }
+    }
+
+    pub(super) async fn exchange_messages(self: Rc<Self>) {
+        loop {
+            self.receive_messages();
+            self.mesh.flush();
+            self.mesh.sleep().await;
+        }
+    }
+
+    /// Handles a bounded number of messages from each core.
+    pub(super) fn receive_messages(self: &Rc<Self>) {
+        let origins = self.mesh.origins();
+        if origins != 0 {
+            let now_ms = monotonic_ms();
+            cores_in(origins).for_each(|from| self.receive_from(from, MESSAGES_AT_ONCE, now_ms));
+        }
+    }
+
+    /// Applies the committed batches that this core was not woken for.
+    pub(in crate::runtime) fn receive_commits(self: &Rc<Self>) {
+        if self.replica.borrow().applied_index() < self.shared.committed_index() {
+            self.receive_from(0, RING_SLOTS, monotonic_ms());
+        }
+    }
+
+    /// The newest revision that this core's watchers can have reached.
+    pub(in crate::runtime) fn published_revision(self: &Rc<Self>) -> Revision {
+        self.receive_commits();
+        self.with_hub(|hub| hub.revision())
+    }
+
+    fn receive_from(self: &Rc<Self>, from: usize, max: usize, now_ms: u64) {
+        let mut left = max;
+        let mut is_empty = false;
+        while left > 0 && !is_empty {
+            let mut steps_down = false;
+            self.drive(|replica, out| {
+                for _ in 0..left.min(MESSAGES_PER_STEP) {
+                    let sent = out.messages.len();
+                    match self.mesh.pop(from) {
+                        Some(Envelope::Message(message)) => {
+                            steps_down |= matches!(message, Message::StepDown { .. });
+                            replica.receive(from, message, now_ms, out);
+                        }
+                        Some(Envelope::Committed(batch, summary)) => {
+                            replica.receive_committed(&batch, &summary, now_ms, out);
+                        }
+                        None => return is_empty = true,
+                    }
+                    left -= 1;
+                    let mut messages = out.messages[sent..].iter();
+                    if out.resume || !messages.all(|(_, message)| may_follow_commits(message)) {
+                        return;
+                    }
+                }
+            });
+            if steps_down {
+                self.wake_others();
+            }
+        }
+        if !is_empty {
+            self.mesh.wake_self();
+        }
+    }
+
+    /// Responses that this core has sent may wait for a commit that never comes.
+    fn wake_others(&self) {
+        let others = (0..self.shared.cores()).filter(|&core| core != self.number);
+        others.for_each(|core| self.wake_soon(core));
+    }
+}
+
+/// Whether the commits of a later step may overtake `message`, as they do in a shared output.
+fn may_follow_commits(message: &Message) -> bool {
+    matches!(message, Message::Evaluated { .. } | Message::Effect { .. })
+}

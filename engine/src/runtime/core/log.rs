@@ -1,0 +1,120 @@
+//! Core 0's tasks: they pass batches to the WAL, report its progress and drive Raft.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use super::CoreState;
+use crate::replica::{Output, Replica};
+use crate::runtime::timer::{monotonic_ms, sleep};
+use crate::runtime::wal::{DEPTH, WalHandle};
+use crate::runtime::{poller, yield_now};
+
+impl CoreState {
+    /// Runs a step that may fill the log's pipeline or make room in it, and publishes the result.
+    fn drive_log(self: &Rc<Self>, wal: &WalHandle, act: impl FnOnce(&mut Replica, &mut Output)) {
+        let was_full = self.drive(|replica, out| {
+            act(replica, out);
+            self.shared.set_log_is_full(replica.log_is_full(wal.depth()))
+        });
+        if was_full && !self.shared.log_is_full() && self.shared.cores() > 1 {
+            // Effects may have arrived without a wake-up.
+            self.mesh.wake_self();
+        }
+    }
+
+    /// Packs pending effects into batches. Yields once first so that runnable requests join the
+    /// batch.
+    pub(super) async fn pump_batches(self: Rc<Self>) {
+        let wal = self.wal.as_ref().expect("started on core 0");
+        loop {
+            self.pump.lowered().await;
+            yield_now().await;
+            poller::gather(wal.gathering_us(), || self.shared.taken_revision()).await;
+            self.drive_log(wal, |replica, out| replica.pump(wal.depth(), out));
+        }
+    }
+
+    pub(super) async fn track_durable_writes(self: Rc<Self>) {
+        let wal = self.wal.as_ref().expect("started on core 0");
+        loop {
+            let durable = wal.durable().await;
+            // Effects that were sent while the log was full belong in the next batch.
+            self.receive_messages();
+            self.drive_log(wal, |replica, out| {
+                replica.written(durable, monotonic_ms(), out);
+                match wal.gathering_us() {
+                    0 => replica.pump(wal.depth(), out),
+                    _ => out.pump = true,
+                }
+            });
+        }
+    }
+
+    pub(super) async fn track_submitted_writes(self: Rc<Self>) {
+        let wal = self.wal.as_ref().expect("started on core 0");
+        loop {
+            let begun = wal.begun().await;
+            self.receive_messages();
+            self.drive_log(wal, |replica, out| replica.submitted(begun, monotonic_ms(), out));
+        }
+    }
+
+    /// Ticks Raft for all elapsed time, including time when the process was not scheduled.
+    pub(super) async fn tick_raft(self: Rc<Self>) {
+        const TICKS_MAX: u64 = 100;
+        let interval_ms = (self.heartbeat.get().as_millis() as u64).max(1);
+        let mut ticked_ms = monotonic_ms();
+        loop {
+            sleep(self.heartbeat.get()).await;
+            let now_ms = monotonic_ms();
+            let ticks = (now_ms - ticked_ms) / interval_ms;
+            ticked_ms += ticks * interval_ms;
+            if self.shared.is_clustered() {
+                for _ in 0..ticks.min(TICKS_MAX) {
+                    self.drive(|replica, out| replica.raft_tick(now_ms, out));
+                }
+            }
+        }
+    }
+
+    /// Updates the disk-full flag, which makes the store reject requests that add data.
+    pub(super) fn check_space(self: &Rc<Self>) {
+        let Some(wal) = &self.wal else { return };
+        let full = wal.is_out_of_space();
+        match (self.shared.set_disk_is_full(full), full) {
+            (false, true) => tracing::warn!(
+                "there is no space for the log to grow: requests that add to the store \
+                 are refused until there is. Free space, delete keys, or compact"
+            ),
+            (true, false) => tracing::info!("there is space for the log again"),
+            _ => {}
+        }
+    }
+
+    /// Transfers leadership before shutdown, to avoid an election timeout.
+    pub(in crate::runtime) async fn hand_over(self: &Rc<Self>) {
+        const TIMEOUT: Duration = Duration::from_secs(1);
+        const PAUSE: Duration = Duration::from_millis(5);
+        if self.wal.is_none() || !self.shared.is_clustered() || !self.shared.is_leader() {
+            return;
+        }
+        self.drive(|replica, out| replica.hand_over(monotonic_ms(), out));
+        let begun_ms = monotonic_ms();
+        while self.shared.is_leader() && monotonic_ms() - begun_ms < TIMEOUT.as_millis() as u64 {
+            sleep(PAUSE).await;
+        }
+    }
+
+    /// Flushes pending entries and closes the WAL.
+    pub(in crate::runtime) async fn close(self: &Rc<Self>) {
+        if let Some(wal) = &self.wal {
+            self.drive(|replica, out| {
+                replica.stop(out);
+                replica.pump(DEPTH, out);
+            });
+            self.stop_snapshots();
+            self.snapshots_stopped.lowered().await;
+            wal.close().await;
+        }
+    }
+}

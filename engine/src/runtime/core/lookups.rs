@@ -1,0 +1,71 @@
+//! Looks up versions that have left memory in the WAL.
+
+use std::rc::Rc;
+
+use super::CoreState;
+use crate::error::StoreError;
+use crate::limits::{LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
+use crate::mvcc::Lookup;
+use crate::record::Record;
+use crate::runtime::disk::HistoryError;
+use crate::runtime::spawn_local;
+use crate::runtime::timer::monotonic_ms;
+
+impl CoreState {
+    /// Looks up old versions in the WAL. Several batches run concurrently, so one that waits for a
+    /// key index rebuild does not block the others.
+    pub(super) async fn serve_lookups(self: Rc<Self>) {
+        loop {
+            let batch = match self.lookup_batches.get() < LOOKUP_BUNCHES {
+                true => self.next_lookups(),
+                false => Vec::new(),
+            };
+            if batch.is_empty() {
+                self.look_up.lowered().await;
+                continue;
+            }
+            self.lookup_batches.set(self.lookup_batches.get() + 1);
+            spawn_local(Rc::clone(&self).serve_lookup_batch(batch));
+        }
+    }
+
+    async fn serve_lookup_batch(self: Rc<Self>, batch: Vec<(u64, Vec<Lookup>)>) {
+        let all = batch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
+        match self.history.look_up(all).await {
+            Ok(found) => {
+                let mut found = found.into_iter();
+                for (id, lookups) in batch {
+                    self.complete_lookup(id, Ok(found.by_ref().take(lookups.len()).collect()));
+                }
+            }
+            Err(error) if batch.len() == 1 => self.complete_lookup(batch[0].0, Err(error)),
+            // Retry separately, so that only the reader that hit the error fails.
+            Err(_) => {
+                for (id, lookups) in batch {
+                    let found = self.history.look_up(lookups).await;
+                    self.complete_lookup(id, found);
+                }
+            }
+        }
+        self.lookup_batches.set(self.lookup_batches.get() - 1);
+        self.look_up.raise();
+    }
+
+    fn complete_lookup(self: &Rc<Self>, id: u64, found: Result<Vec<Option<Record>>, HistoryError>) {
+        let found = found.map_err(|error| StoreError::HistoryUnreadable(error.to_string()));
+        self.drive(|replica, out| replica.history_found(id, found, monotonic_ms(), out));
+    }
+
+    /// Takes the next batch of queued lookups.
+    fn next_lookups(&self) -> Vec<(u64, Vec<Lookup>)> {
+        let mut waiting = self.lookups.borrow_mut();
+        let (mut batch, mut count) = (Vec::new(), 0);
+        while count < LOOKUPS_AT_ONCE
+            && let Some((id, lookups)) = waiting.pop_front()
+        {
+            count += lookups.len();
+            batch.push((id, lookups));
+        }
+        batch
+    }
+}

@@ -1,0 +1,73 @@
+//! Submits requests to the replica and hands their responses to the tasks that wait.
+
+use std::future::poll_fn;
+use std::rc::Rc;
+use std::task::{Poll, Waker};
+
+use bytes::Bytes;
+
+use super::CoreState;
+use crate::message::{Outcome, Request, Response, Token};
+use crate::runtime::timer::monotonic_ms;
+
+/// A pending request, or one whose response has not been collected.
+#[derive(Default)]
+pub(super) struct Slot {
+    outcome: Option<Outcome>,
+    waker: Option<Waker>,
+}
+
+impl CoreState {
+    /// Submits a request to the replica and waits for the response.
+    pub(in crate::runtime) async fn submit(self: &Rc<Self>, request: Request) -> Outcome {
+        let token = self.next_token.get();
+        self.next_token.set(token + 1);
+        self.slots.borrow_mut().insert(token, Slot::default());
+        let _forget = ForgetSlot { core: self, token };
+        self.drive(|replica, out| replica.request(token, request, monotonic_ms(), out));
+        poll_fn(|context| {
+            let mut slots = self.slots.borrow_mut();
+            let slot = slots.get_mut(&token).expect("forgotten only when this is done");
+            match slot.outcome.take() {
+                Some(outcome) => Poll::Ready(outcome),
+                None => {
+                    slot.waker = Some(context.waker().clone());
+                    Poll::Pending
+                }
+            }
+        })
+        .await
+    }
+
+    /// Reads the document that an API server stored under `name`.
+    pub(in crate::runtime) async fn document(self: &Rc<Self>, name: Bytes) -> Option<Bytes> {
+        match self.submit(Request::Document { name }).await {
+            Ok(Response::Document(content)) => content,
+            other => unreachable!("not a document: {other:?}"),
+        }
+    }
+
+    pub(super) fn complete(&self, token: Token, outcome: Outcome) {
+        // A cancelled request has no slot.
+        if let Some(slot) = self.slots.borrow_mut().get_mut(&token) {
+            slot.outcome = Some(outcome);
+            if let Some(waker) = slot.waker.take() {
+                waker.wake();
+            }
+        }
+    }
+}
+
+struct ForgetSlot<'a> {
+    core: &'a CoreState,
+    token: Token,
+}
+
+impl Drop for ForgetSlot<'_> {
+    fn drop(&mut self) {
+        let slot = self.core.slots.borrow_mut().remove(&self.token);
+        if slot.is_some_and(|slot| slot.waker.is_some()) {
+            self.core.replica.borrow_mut().forget(self.token);
+        }
+    }
+}

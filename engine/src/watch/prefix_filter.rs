@@ -1,0 +1,190 @@
+//! A Bloom filter over the leading directories of keys, such as `/registry/` and `/registry/pods/`.
+//!
+//! A batch has one for its keys and a core has one for its watchers. If they do not intersect, no
+//! watcher of that core matches the batch, so the core need not be woken or look at the keys.
+
+use std::collections::HashMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use crate::placement;
+use crate::request::KeyRange;
+
+/// 1,024 bits: the watchers of a hundred resources match a tenth of the other directories.
+const WORDS: usize = 16;
+const BITS: usize = WORDS * u64::BITS as usize;
+
+/// Directory levels of a key that count. The second names a Kubernetes resource or API group; the
+/// third, a namespace, would fill the filter.
+const LEVELS: usize = 2;
+
+/// Only directories within this many bytes count, which bounds the work per key.
+const DIRECTORY_BYTES: usize = 96;
+
+/// The bit of every key, for ranges that lie within no directory.
+const ROOT: usize = 0;
+
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct PrefixFilter([u64; WORDS]);
+
+impl PrefixFilter {
+    pub(super) const EVERYTHING: PrefixFilter = PrefixFilter([u64::MAX; WORDS]);
+
+    pub(super) fn of_keys<'a>(keys: impl Iterator<Item = &'a [u8]>) -> PrefixFilter {
+        let mut filter = PrefixFilter::default();
+        let mut previous: [&[u8]; LEVELS] = Default::default();
+        for key in keys {
+            filter.set(ROOT, true);
+            for (directory, previous) in directories(key).zip(&mut previous) {
+                if directory != *previous {
+                    filter.set(bit_of(directory), true);
+                    *previous = directory;
+                }
+            }
+        }
+        filter
+    }
+
+    fn set(&mut self, bit: usize, value: bool) {
+        let (word, mask) = (&mut self.0[bit / 64], 1 << (bit % 64));
+        *word = if value { *word | mask } else { *word & !mask };
+    }
+
+    pub(super) fn intersects(&self, other: &PrefixFilter) -> bool {
+        self.0.iter().zip(&other.0).any(|(left, right)| left & right != 0)
+    }
+}
+
+/// The filter of a changing set of ranges.
+#[derive(Debug, Default)]
+pub(super) struct RangeFilter {
+    filter: PrefixFilter,
+    /// The number of ranges behind each bit that is set.
+    counts: HashMap<usize, u32>,
+}
+
+impl RangeFilter {
+    pub(super) fn filter(&self) -> &PrefixFilter {
+        &self.filter
+    }
+
+    pub(super) fn insert(&mut self, range: &KeyRange) {
+        let bit = bit_of_range(range);
+        *self.counts.entry(bit).or_default() += 1;
+        self.filter.set(bit, true);
+    }
+
+    /// Removes a range that was inserted.
+    pub(super) fn remove(&mut self, range: &KeyRange) {
+        let bit = bit_of_range(range);
+        let count = self.counts.get_mut(&bit).expect("the range was inserted");
+        *count -= 1;
+        self.filter.set(bit, *count > 0);
+    }
+}
+
+/// A filter that one core writes and others read. The callers order the accesses with fences.
+#[derive(Debug, Default)]
+pub(crate) struct SharedFilter([AtomicU64; WORDS]);
+
+impl SharedFilter {
+    pub(crate) fn store(&self, filter: &PrefixFilter) {
+        for (shared, &word) in self.0.iter().zip(&filter.0) {
+            // An unchanged word stays in the readers' caches.
+            if shared.load(Ordering::Relaxed) != word {
+                shared.store(word, Ordering::Relaxed);
+            }
+        }
+    }
+
+    pub(crate) fn intersects(&self, other: &PrefixFilter) -> bool {
+        let mut words = self.0.iter().zip(&other.0);
+        words.any(|(shared, &word)| word != 0 && shared.load(Ordering::Relaxed) & word != 0)
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        !self.intersects(&PrefixFilter::EVERYTHING)
+    }
+}
+
+/// The prefixes of `key` that end in a slash, shortest first. A leading slash does not count.
+fn directories(key: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let ends = (1..key.len().min(DIRECTORY_BYTES)).filter(move |&end| key[end] == b'/');
+    ends.take(LEVELS).map(move |end| &key[..=end])
+}
+
+fn bit_of(directory: &[u8]) -> usize {
+    1 + placement::hash(directory) as usize % (BITS - 1)
+}
+
+/// The bit of the deepest directory that holds all keys of `range`.
+fn bit_of_range(range: &KeyRange) -> usize {
+    let holds_range = |directory: &&[u8]| match range {
+        KeyRange::Single(_) => true,
+        KeyRange::Interval { end, .. } => {
+            let name = &directory[..directory.len() - 1];
+            // '0' follows '/', so this is the end of the whole directory.
+            end.starts_with(directory) || end.strip_prefix(name) == Some(b"0")
+        }
+        KeyRange::From(_) => false,
+    };
+    directories(range.start()).filter(holds_range).last().map_or(ROOT, bit_of)
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn may_match(ranges: &RangeFilter, key: &[u8]) -> bool {
+        ranges.filter().intersects(&PrefixFilter::of_keys([key].into_iter()))
+    }
+
+    #[test]
+    fn other_resources_do_not_match() {
+        let mut ranges = RangeFilter::default();
+        let watched = ["/registry/pods/", "/registry/pods/default/", "/registry/roles/"];
+        let watched = watched.map(|prefix| KeyRange::prefix(prefix.as_bytes()));
+        watched.iter().for_each(|range| ranges.insert(range));
+        assert!(!may_match(&ranges, b"/registry/leases/kube-node-lease/node-1"));
+        assert!(!may_match(&ranges, b"key"));
+        ranges.remove(&watched[0]);
+        assert!(may_match(&ranges, b"/registry/pods/default/web"));
+        ranges.remove(&watched[1]);
+        assert!(!may_match(&ranges, b"/registry/pods/default/web"));
+        assert!(may_match(&ranges, b"/registry/roles/default/view"));
+    }
+
+    fn key() -> impl Strategy<Value = Bytes> {
+        vec(prop::sample::select(&b"/.0a"[..]), 0..7).prop_map(Bytes::from)
+    }
+
+    fn range() -> impl Strategy<Value = KeyRange> {
+        prop_oneof![
+            key().prop_map(KeyRange::Single),
+            key().prop_map(KeyRange::From),
+            key().prop_map(|prefix| KeyRange::prefix(&prefix)),
+            (key(), key()).prop_map(|(start, end)| KeyRange::Interval { start, end }),
+        ]
+    }
+
+    proptest! {
+        #[test]
+        fn a_key_in_a_range_always_matches(range in range(), tails in vec(key(), 1..30)) {
+            let mut ranges = RangeFilter::default();
+            ranges.insert(&range);
+            let shared = SharedFilter::default();
+            shared.store(ranges.filter());
+            for tail in &tails {
+                for length in 0..=range.start().len() {
+                    let key = [&range.start()[..length], tail].concat();
+                    let keys = PrefixFilter::of_keys([&tails[0][..], &key].into_iter());
+                    let matches = ranges.filter().intersects(&keys) && shared.intersects(&keys);
+                    prop_assert!(matches || !range.contains(&key), "{key:?}");
+                }
+            }
+        }
+    }
+}
