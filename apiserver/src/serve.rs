@@ -38,7 +38,6 @@ use mainstay_machinery::gates::Gates;
 use mainstay_machinery::schema::{RuntimeConfig, Schema};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
-use mainstay_net::log::LogLevel;
 use mainstay_net::peers::PeerNetworkError;
 use mainstay_net::pki::{Pki, PkiError};
 use mainstay_net::tls::{Acceptor, TlsError};
@@ -163,7 +162,7 @@ fn run(
     let backups = flags.backup.schedule(&flags.data_dir);
     backups.iter().try_for_each(Schedule::prepare).map_err(ServeError::BackupDirectory)?;
     for (name, reason) in flags.etcd.without_effect.reasons() {
-        log::write(LogLevel::Warn, format_args!("--{name} has no effect: {reason}"));
+        tracing::warn!("--{name} has no effect: {reason}");
     }
     warn_about_plaintext_listeners(flags);
     if kubernetes.is_some() && !flags.access.default_listener.0 {
@@ -263,13 +262,10 @@ fn warn_about_plaintext_listeners(flags: &StoreFlags) {
     let open: Vec<String> =
         clients(flags).filter(|url| !url.tls).map(ListenUrl::to_string).collect();
     if flags.tls.asks_for_certificates() && !open.is_empty() {
-        log::write(
-            LogLevel::Warn,
-            format_args!(
-                "--client-cert-auth, --trusted-ca-file and their like have no effect on {}: anyone \
+        tracing::warn!(
+            "--client-cert-auth, --trusted-ca-file and their like have no effect on {}: anyone \
                  who reaches it may read and write everything; use https:// or unixs:// URLs",
-                open.join(", "),
-            ),
+            open.join(", ")
         );
     }
 }
@@ -287,7 +283,7 @@ fn warn_about_exposed_objects(flags: &StoreFlags) {
 
 fn log_notices(flags: &StoreFlags) {
     for notice in flags.notices.iter().collect::<std::collections::BTreeSet<_>>() {
-        log::write(LogLevel::Warn, format_args!("{notice}"));
+        tracing::warn!("{notice}");
     }
 }
 
@@ -296,8 +292,7 @@ fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
     let (gates, unknown) =
         Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
     for name in unknown {
-        let what = format_args!("--feature-gates: {name} changes nothing here");
-        log::write(LogLevel::Warn, what);
+        tracing::warn!("--feature-gates: {name} changes nothing here");
     }
     gates.choose();
     Schema::choose(RuntimeConfig::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
@@ -316,7 +311,7 @@ fn kube_port(flags: &ServeFlags, pki: Option<&Pki>) -> Result<KubePort, ServeErr
         None => reachable(address),
     };
     for (name, reason) in flags.kubernetes.without_effect.reasons() {
-        log::write(LogLevel::Warn, format_args!("--{name} has no effect: {reason}"));
+        tracing::warn!("--{name} has no effect: {reason}");
     }
     if !flags.kubernetes.allow_privileged {
         refuse_privileged();
@@ -369,20 +364,20 @@ fn controllers(
     let selected = Selected::read(&flags.controllers)
         .map_err(|reason| ServeError::Controllers(format!("--controllers: {reason}")))?;
     for name in names::unavailable(&flags.controllers) {
-        log::write(
-            LogLevel::Warn,
-            format_args!("--controllers: {name} is not part of this server"),
-        );
+        tracing::warn!("--controllers: {name} is not part of this server");
     }
     let (root, signer) = (credentials::root(flags, pki)?, credentials::signer(flags, pki)?);
     if root.is_none() && selected.has(Controller::RootCertificate) {
-        let text = "kube-root-ca.crt is not published: the CA of --tls-cert-file is unknown; set --root-ca-file";
-        log::write(LogLevel::Warn, format_args!("{text}"));
+        tracing::warn!(
+            "kube-root-ca.crt is not published: the CA of --tls-cert-file is unknown; set \
+             --root-ca-file"
+        );
     }
     if signer.is_none() && selected.has(Controller::CertificateSigning) {
-        let text = "certificate requests are not signed here: the cluster has an external CA; set \
-                    --cluster-signing-cert-file and --cluster-signing-key-file";
-        log::write(LogLevel::Warn, format_args!("{text}"));
+        tracing::warn!(
+            "certificate requests are not signed here: the cluster has an external CA; set \
+                    --cluster-signing-cert-file and --cluster-signing-key-file"
+        );
     }
     Ok(ControllerOptions {
         selected,
@@ -509,11 +504,8 @@ async fn open(core: Core, config: CoreConfig) {
 /// full disk, for example), the server starts anyway.
 async fn wait_for_bootstrap(kube: &Kube) {
     if !kube.wait_for_bootstrap().await {
-        log::write(
-            LogLevel::Warn,
-            format_args!(
-                "the system objects have not been created yet; /livez and /readyz fail until they are"
-            ),
+        tracing::warn!(
+            "the system objects have not been created yet; /livez and /readyz fail until they are"
         );
     }
 }

@@ -13,7 +13,6 @@ use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, timer};
-use mainstay_net::log::{self, LogLevel};
 use time::format_description::BorrowedFormatItem;
 use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
@@ -59,10 +58,7 @@ impl Schedule {
                 Err(_) if shutdown.is_requested() => return,
                 Err(error) => {
                     let directory = self.directory.display();
-                    log::write(
-                        LogLevel::Error,
-                        format_args!("backup to {directory} failed: {error}"),
-                    );
+                    tracing::error!(%error, "backup to {directory} failed");
                     self.interval.min(limits::BACKUP_RETRY)
                 }
             };
@@ -98,7 +94,7 @@ impl Schedule {
         })
         .await?;
         let path = path.display();
-        log::write(LogLevel::Info, format_args!("backup of revision {revision} written to {path}"));
+        tracing::info!("backup of revision {revision} written to {path}");
         Ok(())
     }
 

@@ -6,8 +6,6 @@
 use std::rc::Rc;
 
 use mainstay_net::grpc::Status;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 use mainstay_proto::maintenance::{
     AlarmAction, AlarmMember, AlarmRequest, AlarmResponse, AlarmType, DefragmentRequest,
     DefragmentResponse, DowngradeAction, DowngradeInfo, DowngradeRequest, DowngradeResponse,
@@ -89,10 +87,7 @@ pub(super) async fn defragment(
     _request: DefragmentRequest,
 ) -> Result<DefragmentResponse, Status> {
     metrics::server().defragments.add(1);
-    log::write(
-        LogLevel::Info,
-        format_args!("Defragment: there is nothing to defragment, compaction frees all by itself"),
-    );
+    tracing::info!("Defragment: there is nothing to defragment, compaction frees all by itself");
     Ok(DefragmentResponse { header: None })
 }
 

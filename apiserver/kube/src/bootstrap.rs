@@ -14,8 +14,6 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::authn::User;
 use super::authz::reconcile::Step;
@@ -53,10 +51,7 @@ pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown
                 options.bootstrapped.store(true, Ordering::Release);
                 return;
             }
-            Err(error) => log::write(
-                LogLevel::Warn,
-                format_args!("cannot create the bootstrap objects, retrying: {error}"),
-            ),
+            Err(error) => tracing::warn!(%error, "cannot create the bootstrap objects, retrying"),
         }
         if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
             return;

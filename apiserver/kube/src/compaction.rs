@@ -8,8 +8,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::storage::keys::COMPACT_REVISION_KEY;
 use super::storage::{Storage, StorageError, Write, Written};
@@ -26,7 +24,7 @@ pub async fn run(storage: &dyn Storage, shutdown: &Shutdown, interval: Duration)
         match round(storage, last_version, revision).await {
             Ok(next) => (last_version, revision) = next,
             Err(error) => {
-                log::write(LogLevel::Warn, format_args!("history was not compacted: {error}"));
+                tracing::warn!(%error, "history was not compacted");
             }
         }
     }

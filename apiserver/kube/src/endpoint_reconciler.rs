@@ -13,8 +13,6 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::bootstrap::{create_in, server_context};
 use super::registry::{Registry, Target, storage_error};
@@ -68,9 +66,7 @@ pub(super) async fn run(registry: &Registry, address: SocketAddr, shutdown: &Shu
     let mut observer = LeaseObserver::default();
     while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
         if let Err(error) = announce(registry, address, &mut observer).await {
-            let message =
-                format_args!("the endpoints of the service kubernetes are not up to date: {error}");
-            log::write(LogLevel::Warn, message);
+            tracing::warn!(%error, "the endpoints of the service kubernetes are not up to date");
         }
     }
     let _in_time =

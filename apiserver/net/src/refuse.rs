@@ -15,8 +15,6 @@ use super::http::{self, Protocol};
 use super::http2::{driver, too_many_connections};
 use super::limits;
 use super::rt::ReadBuffer;
-use crate::log;
-use crate::log::LogLevel;
 
 /// Counts the connections of one listener across all cores.
 #[derive(Debug)]
@@ -67,13 +65,10 @@ impl ConnectionLimiter {
         };
         if is_due && swap(()).is_ok() {
             let (open, most) = (self.open.load(Ordering::Relaxed), self.most);
-            log::write(
-                LogLevel::Warn,
-                format_args!(
-                    "no room for more clients: {open} connections are open (--max-connections is \
+            tracing::warn!(
+                "no room for more clients: {open} connections are open (--max-connections is \
                      {most}), or all that clients may make this process hold is in use \
-                     (--max-held-bytes); {refused} refused so far",
-                ),
+                     (--max-held-bytes); {refused} refused so far"
             );
         }
     }

@@ -7,8 +7,6 @@ use mainstay_engine::cluster::{Initial, MemberInfo, MemberUpdate};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{ClusterConfig, Opened, timer};
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 use mainstay_net::peers::{PeerTlsOptions, network};
 
 use super::{ServeError, client_urls, ports};
@@ -78,10 +76,7 @@ pub(super) async fn publish(
 }
 
 fn log_publish_failure(error: &StoreError) {
-    log::write(
-        LogLevel::Warn,
-        format_args!("this member's client URLs are not published yet: {error}"),
-    );
+    tracing::warn!(%error, "this member's client URLs are not published yet");
 }
 
 /// Waits until there is a leader and this member is published, or until the timeout.
@@ -98,12 +93,9 @@ pub(super) async fn wait_until_ready(store: &Store, shutdown: &Shutdown) {
         }
     };
     if timer::timeout(READY_TIMEOUT, known).await.is_none() {
-        log::write(
-            LogLevel::Warn,
-            format_args!(
-                "there is no leader yet: too few members can be reached. Requests wait for one, and \
+        tracing::warn!(
+            "there is no leader yet: too few members can be reached. Requests wait for one, and \
                  serializable reads are answered"
-            ),
         );
     }
 }

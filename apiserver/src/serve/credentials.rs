@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
-use mainstay_net::log;
 use mainstay_net::pki::bundle::{self, Expiry};
 use mainstay_net::pki::signing::Signer;
 use mainstay_net::pki::{self, Pki};
@@ -15,7 +14,7 @@ use time::OffsetDateTime;
 
 use super::{ServeError, all_urls, reachable};
 use crate::cli::certificates::parse_name;
-use crate::cli::{ListenUrl, LogLevel, ServeFlags, StoreFlags};
+use crate::cli::{ListenUrl, ServeFlags, StoreFlags};
 use crate::host;
 
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
@@ -23,10 +22,6 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// Checks between two warnings about the same certificate: one day.
 const CHECKS_PER_WARNING: u64 = 24;
-
-fn warn(text: std::fmt::Arguments<'_>) {
-    log::write(LogLevel::Warn, text);
-}
 
 /// Fills in the flags that depend on the machine: the advertised address and `--cert-dir`.
 pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
@@ -38,10 +33,10 @@ pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
         flags.advertise_address =
             host::default_address(range.is_some_and(|one| one.network.is_ipv6()));
         if flags.advertise_address.is_none() {
-            warn(format_args!(
+            tracing::warn!(
                 "this machine has no default route, so pods cannot reach the Kubernetes API; set \
                  --advertise-address"
-            ));
+            );
         }
     }
     let own = flags.certificates.clone();
@@ -54,9 +49,9 @@ pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
         let (certificate, key) = (directory.join("apiserver.crt"), directory.join("apiserver.key"));
         if !certificate.exists() && !key.exists() {
             if own.generate_ca {
-                warn(format_args!(
+                tracing::warn!(
                     "--cert-dir has no apiserver.crt; serving the certificate in the data directory"
-                ));
+                );
                 return Ok(flags);
             }
             let request = request(&flags.store, Some(&flags));
@@ -64,7 +59,7 @@ pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
         }
         (flags.tls_cert_file, flags.tls_private_key_file) = (Some(certificate), Some(key));
     } else if flags.tls_cert_file.is_some() && !own.tls_san.is_empty() {
-        warn(format_args!("--tls-san has no effect: --tls-cert-file is set"));
+        tracing::warn!("--tls-san has no effect: --tls-cert-file is set");
     }
     if !own.generate_ca && flags.tls_cert_file.is_none() {
         let message = "--generate-ca=false requires --tls-cert-file or --cert-dir";
@@ -231,14 +226,14 @@ pub(super) async fn maintain(generated: Option<Arc<pki::Request>>, mut files: Ve
             };
             let expiries = Expiry::of(&std::fs::read(file).unwrap_or_default());
             for expiry in expiries.iter().filter(|expiry| expiry.warn_from <= now) {
-                warn(format_args!("{}; {remedy}", expiry.describe(file, now)));
+                tracing::warn!("{}; {remedy}", expiry.describe(file, now));
             }
         }
         timer::sleep(CHECK_INTERVAL).await;
         if let Some(request) = &generated
             && let Err(error) = pki::prepare(request, OffsetDateTime::now_utc())
         {
-            log::write(LogLevel::Error, format_args!("certificates can't be renewed: {error}"));
+            tracing::error!(%error, "certificates can't be renewed");
         }
     }
 }

@@ -6,8 +6,6 @@ use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 
-use mainstay_net::log::{self, LogLevel};
-
 pub(super) const READY: &str = "READY=1";
 
 /// Sends `state` to the service manager, if there is one.
@@ -16,7 +14,7 @@ pub(super) fn notify(state: &str) {
         return;
     };
     if let Err(error) = send(&socket, state) {
-        log::write(LogLevel::Warn, format_args!("cannot send {state} to NOTIFY_SOCKET: {error}"));
+        tracing::warn!("cannot send {state} to NOTIFY_SOCKET: {error}");
     }
 }
 

@@ -8,9 +8,8 @@ use std::time::Duration;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{Core, timer};
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::log::LogLevel;
+use mainstay_net::pki;
 use mainstay_net::pki::{PkiError, Shared};
-use mainstay_net::{log, pki};
 use time::OffsetDateTime;
 
 use super::ports::{self, EtcdPort, KubePort};
@@ -143,7 +142,7 @@ impl Plan {
             }
             Ok(_) => {}
             Err(error) => {
-                log::write(LogLevel::Warn, format_args!("the authority is not shared: {error}"));
+                tracing::warn!(%error, "the authority is not shared");
             }
         }
         let mut last_error = None;
@@ -151,7 +150,7 @@ impl Plan {
             let error =
                 exchange_rotation(&store, &data_dir).await.err().map(|error| error.to_string());
             if let Some(error) = error.as_ref().filter(|_| error != last_error) {
-                log::write(LogLevel::Warn, format_args!("cannot follow CA rotations: {error}"));
+                tracing::warn!(%error, "cannot follow CA rotations");
             }
             last_error = error;
             if timer::timeout(ROTATION_INTERVAL, shutdown.requested()).await.is_some() {
@@ -168,8 +167,7 @@ async fn exchange_rotation(store: &Store, data_dir: &Path) -> Result<(), PkiErro
     let Some(own) = Shared::read(data_dir)? else { return Ok(()) };
     if all.supersedes(&own) {
         all.write(data_dir)?;
-        let text = "the cluster's CA has changed; restart this member to complete the step";
-        log::write(LogLevel::Warn, format_args!("{text}"));
+        tracing::warn!("the cluster's CA has changed; restart this member to complete the step");
     } else if own.supersedes(&all) {
         let _retried = store.swap_document(AUTHORITY, document, own.encode().into()).await;
     }
@@ -177,14 +175,11 @@ async fn exchange_rotation(store: &Store, data_dir: &Path) -> Result<(), PkiErro
 }
 
 fn warn_about_different_authority(data_dir: &Path) {
-    log::write(
-        LogLevel::Warn,
-        format_args!(
-            "{}/pki has another certificate authority, or service account key, than the other members: \
+    tracing::warn!(
+        "{}/pki has another certificate authority, or service account key, than the other members: \
              clients of one can't talk to the other. Move it away and start again, to have the \
              cluster's",
-            data_dir.display(),
-        ),
+        data_dir.display()
     );
 }
 
@@ -212,10 +207,9 @@ async fn agree(
             match store.swap_document(AUTHORITY, document, content).await {
                 // Either this proposal or another member's won, and becomes readable shortly.
                 Ok(()) | Err(StoreError::DocumentChanged) => {}
-                Err(error) => log::write(
-                    LogLevel::Warn,
-                    format_args!("the certificate authority is not agreed on yet: {error}"),
-                ),
+                Err(error) => {
+                    tracing::warn!(%error, "the certificate authority is not agreed on yet")
+                }
             }
         }
         if timer::timeout(pause, shutdown.requested()).await.is_some() {

@@ -17,8 +17,7 @@ use mainstay_machinery::schema::Schema;
 use mainstay_net::client::TlsFiles;
 use mainstay_net::client::{Calls, Route, TlsOptions, TlsPaths};
 use mainstay_net::listen_url::ListenAddress;
-use mainstay_net::log::LogLevel;
-use mainstay_net::{Bounds, Server, held, listener, log, open_files, pki};
+use mainstay_net::{Bounds, Server, held, listener, open_files, pki};
 use time::OffsetDateTime;
 
 use super::ports::{self, Endpoint, KubePort};
@@ -164,7 +163,7 @@ async fn storage(
     // Informers start from a known revision, so wait for one.
     while let Err(error) = storage.newest_revision(b"").await {
         if post.number == 0 {
-            log::write(LogLevel::Warn, format_args!("etcd does not answer yet: {error}"));
+            tracing::warn!(%error, "etcd does not answer yet");
         }
         if post.shutdown.is_requested() {
             return None;

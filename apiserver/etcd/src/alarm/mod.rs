@@ -14,8 +14,6 @@ use bytes::Bytes;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 use mainstay_proto::maintenance::{AlarmMember, AlarmType};
 use prost::Message;
 pub use quota::Quota;
@@ -163,14 +161,11 @@ impl Alarms {
         if !new {
             return;
         }
-        log::write(
-            LogLevel::Error,
-            format_args!(
-                "--quota-backend-bytes: {} bytes are in use, and no more than {} may be. Writes \
+        tracing::error!(
+            "--quota-backend-bytes: {} bytes are in use, and no more than {} may be. Writes \
                  are refused until keys are deleted; deletions and compactions go on",
-                status.live_bytes,
-                self.quota.bytes(),
-            ),
+            status.live_bytes,
+            self.quota.bytes()
         );
         self.edit_or_log(store, |set| set.raise(alarm, true)).await;
     }
@@ -186,10 +181,7 @@ impl Alarms {
             return;
         }
         if self.change(store, |state| state.set.lower_automatic()) {
-            log::write(
-                LogLevel::Warn,
-                format_args!("{used} bytes are in use: writes are accepted again"),
-            );
+            tracing::warn!("{used} bytes are in use: writes are accepted again");
             self.edit_or_log(store, AlarmSet::lower_automatic).await;
         }
     }
@@ -253,14 +245,14 @@ impl Alarms {
     /// An alarm that cannot be persisted still applies until the member stops.
     async fn edit_or_log<R>(&self, store: &Store, edit: impl Fn(&mut AlarmSet) -> R) {
         if let Err(error) = self.edit(store, edit).await {
-            log::write(LogLevel::Warn, format_args!("failed to persist an alarm: {error}"));
+            tracing::warn!(%error, "failed to persist an alarm");
         }
     }
 }
 
 fn decode(content: Option<Bytes>) -> AlarmSet {
     AlarmSet::decode(content.unwrap_or_default()).unwrap_or_else(|error| {
-        log::write(LogLevel::Error, format_args!("the alarms can't be read: {error}"));
+        tracing::error!(%error, "the alarms can't be read");
         AlarmSet::default()
     })
 }

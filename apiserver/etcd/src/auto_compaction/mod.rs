@@ -8,8 +8,6 @@ mod policy;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 pub use policy::{Mode, Retention};
 
 use crate::metrics;
@@ -33,18 +31,12 @@ pub async fn run(retention: Retention, store: &Store, shutdown: &Shutdown) {
             Ok(_) | Err(StoreError::Compacted { .. }) => {
                 policy.compacted(revision, timer::monotonic_ms());
                 metrics::server().auto_compactions.add(1);
-                log::write(
-                    LogLevel::Info,
-                    format_args!("compacted history up to revision {revision} ({retention})"),
-                );
+                tracing::info!("compacted history up to revision {revision} ({retention})");
             }
-            Err(error) => log::write(
-                LogLevel::Warn,
-                format_args!(
-                    "history up to revision {revision} is not compacted: {error}; the next try is \
+            Err(error) => tracing::warn!(
+                "history up to revision {revision} is not compacted: {error}; the next try is \
                      in {:?}",
-                    policy.interval(),
-                ),
+                policy.interval()
             ),
         }
     }

@@ -4,7 +4,6 @@ use std::path::Path;
 
 use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object, into_object};
-use mainstay_net::log::{self, LogLevel};
 
 use super::plugins::{Enabled, Plugin};
 use crate::config_file::{self, Shape};
@@ -128,8 +127,7 @@ impl Configurations {
                 in_file(format!("plugins[{index}].name: there is no admission plugin {name:?}"))
             })?;
             if !enabled.has(plugin) {
-                let text = format_args!("ignoring the configuration of {name}, which is disabled");
-                log::write(LogLevel::Warn, text);
+                tracing::warn!("ignoring the configuration of {name}, which is disabled");
                 continue;
             }
             let content = match (&entry["configuration"], entry["path"].as_str().unwrap_or("")) {

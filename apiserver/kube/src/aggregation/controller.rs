@@ -13,8 +13,6 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client::TlsFiles;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::register::{self, Registered, Step};
 use super::{GROUP, PLURAL, availability, informer, objects};
@@ -36,7 +34,7 @@ pub async fn run(kube: &Rc<Kube>) {
     let mut registered = Registered::default();
     while !kube.shutdown.is_requested() {
         if let Err(error) = work(kube, &files, &mut registered).await {
-            log::write(LogLevel::Warn, format_args!("APIServices, will retry: {error}"));
+            tracing::warn!(%error, "APIServices, will retry");
         }
         if timer::timeout(RECHECK_INTERVAL, kube.shutdown.requested()).await.is_some() {
             return;

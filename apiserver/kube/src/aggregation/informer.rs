@@ -13,8 +13,6 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client::{TlsFiles, TlsOptions};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::{GROUP, PLURAL, Remote, describe, objects};
 use crate::server::Kube;
@@ -35,7 +33,7 @@ pub async fn run(kube: &Rc<Kube>) {
     let files = TlsFiles::new(kube.options.aggregation.tls.clone());
     while !kube.shutdown.is_requested() {
         if let Err(error) = list_and_watch(kube, &files).await {
-            log::write(LogLevel::Warn, format_args!("APIService watch failed, relisting: {error}"));
+            tracing::warn!(%error, "APIService watch failed, relisting");
         }
         if timer::timeout(RETRY_AFTER, kube.shutdown.requested()).await.is_some() {
             return;
@@ -62,12 +60,9 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
             if remote.is_available && (is_time || remote.described.is_none()) {
                 match describe::fetch_description(kube, remote).await {
                     Ok(described) => remote.described = Some(Arc::new(described)),
-                    Err(error) => log::write(
-                        LogLevel::Warn,
-                        format_args!(
-                            "failed to fetch the discovery document of {}: {error}",
-                            remote.name
-                        ),
+                    Err(error) => tracing::warn!(
+                        "failed to fetch the discovery document of {}: {error}",
+                        remote.name
                     ),
                 }
             }

@@ -12,7 +12,6 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::log::{self, LogLevel};
 
 use super::addresses::{self, Allocation, ServiceName};
 use super::node_ports::{self, StoredBitmap};
@@ -38,11 +37,10 @@ pub(crate) async fn run(registry: &Registry, shutdown: &Shutdown) {
             Ok(found) if *found == Unused::default() => REPAIR_INTERVAL,
             Ok(_) => REPAIR_GRACE,
             Err(error) => {
-                let level = if is_failing { LogLevel::Debug } else { LogLevel::Warn };
-                log::write(
-                    level,
-                    format_args!("cannot check Service allocations, retrying: {error}"),
-                );
+                match is_failing {
+                    true => tracing::debug!(%error, "cannot check Service allocations yet"),
+                    false => tracing::warn!(%error, "cannot check Service allocations, retrying"),
+                }
                 REPAIR_BACKOFF
             }
         };
@@ -77,9 +75,9 @@ pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unus
 
     for (address, services) in users {
         if services.len() > 1 {
-            warn(format_args!(
+            tracing::warn!(
                 "the cluster IP {address} is used by several Services; recreate all but one of {services:?}"
-            ));
+            );
         }
         let holder = allocations.remove(&address).and_then(|allocation| allocation.service);
         if !holder.is_some_and(|holder| services.contains(&holder)) {
@@ -93,7 +91,7 @@ pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unus
         } else if store(registry, addresses::write(registry, address, Some(allocation), None))
             .await?
         {
-            warn(format_args!("freed the cluster IP {address}, which no Service used"));
+            tracing::warn!("freed the cluster IP {address}, which no Service used");
         }
     }
     unused.ports = repair_ports(registry, bitmap, &ports, &suspects.ports).await?;
@@ -113,9 +111,9 @@ async fn restore_address(
         && store(registry, addresses::write(registry, address, current, Some(service))).await?
     {
         let (namespace, name) = service;
-        warn(format_args!(
+        tracing::warn!(
             "restored the allocation of the cluster IP {address} to the Service {namespace}/{name}"
-        ));
+        );
     }
     Ok(())
 }
@@ -146,9 +144,9 @@ async fn repair_ports(
         freed.iter().for_each(|port| current.bitmap.set(*port, false));
         let Some(write) = current.into_write() else { return Ok(unused) };
         if store(registry, write).await? {
-            warn(format_args!(
+            tracing::warn!(
                 "repaired node port allocations: restored {restored:?}, freed {freed:?}"
-            ));
+            );
             return Ok(&unused - &freed);
         }
     }
@@ -158,8 +156,4 @@ async fn repair_ports(
 async fn store(registry: &Registry, write: SideWrite) -> Result<bool, ApiError> {
     let written = registry.storage.write(write.to_write()).await.map_err(storage_error)?;
     Ok(matches!(written, Written::Done(_)))
-}
-
-fn warn(message: std::fmt::Arguments<'_>) {
-    log::write(LogLevel::Warn, message);
 }

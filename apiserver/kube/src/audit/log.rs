@@ -13,8 +13,6 @@ use std::time::{Duration, SystemTime};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use mainstay_engine::runtime::timer;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
@@ -137,7 +135,7 @@ fn write_all(receiver: &Receiver<Message>, file: &mut LogFile, lost: &AtomicU64)
             lost.fetch_add(messages.len() as u64, Ordering::Relaxed);
             if !complained {
                 let path = file.settings.path.display();
-                log::write(LogLevel::Error, format_args!("--audit-log-path: {path}: {error}"));
+                tracing::error!("--audit-log-path: {path}: {error}");
             }
         }
         complained = result.is_err();
@@ -257,7 +255,7 @@ impl LogFile {
             for path in plain {
                 if let Err(error) = compress(&path) {
                     let path = path.display();
-                    log::write(LogLevel::Warn, format_args!("cannot compress {path}: {error}"));
+                    tracing::warn!("cannot compress {path}: {error}");
                 }
             }
         };

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use mainstay_machinery::request::path::RequestInfo;
-use mainstay_net::log::{self, LogLevel};
 use serde::Deserialize;
 
 use crate::authn::User;
@@ -135,7 +134,7 @@ impl Policy {
     fn parse(content: impl AsRef<[u8]>) -> Result<Policy, String> {
         let (document, problems) = config_file::parse_leniently(content.as_ref(), SHAPE)?;
         for problem in problems {
-            log::write(LogLevel::Warn, format_args!("audit policy: ignoring {problem}"));
+            tracing::warn!("audit policy: ignoring {problem}");
         }
         let rules = document["rules"].as_array().into_iter().flatten();
         if let Some((index, _)) = rules.enumerate().find(|(_, rule)| rule["level"].is_null()) {

@@ -13,8 +13,6 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use mainstay_engine::runtime::timer;
 use mainstay_net::client::Client;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::waiting::{Settings, Waiter, Waiting};
 use super::written::{Mode, Written};
@@ -163,7 +161,7 @@ impl Webhook {
         for attempt in 1..=tries {
             match self.server.send(client, body).await {
                 Ok(()) => return true,
-                Err(reason) => log::write(LogLevel::Warn, format_args!("audit events: {reason}")),
+                Err(reason) => tracing::warn!("audit events: {reason}"),
             }
             if attempt < tries {
                 timer::sleep(pause).await;

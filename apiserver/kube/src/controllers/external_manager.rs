@@ -6,7 +6,6 @@
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
-use mainstay_net::log::{self, LogLevel};
 
 use super::event::WatchEvent;
 use super::leader_election::held_for_ms;
@@ -26,11 +25,8 @@ pub(super) fn notice(manager: &ControllerManager, event: &WatchEvent<'_>) {
     let (now_ms, held_ms) = (timer::monotonic_ms(), held_for_ms(&lease));
     if held_ms > 0 && manager.elsewhere_until_ms.get() <= now_ms {
         let holder = object::text_at(&lease, &["spec", "holderIdentity"]);
-        log::write(
-            LogLevel::Info,
-            format_args!(
-                "built-in controllers paused: {holder} holds the kube-controller-manager lease"
-            ),
+        tracing::info!(
+            "built-in controllers paused: {holder} holds the kube-controller-manager lease"
         );
     }
     manager.elsewhere_until_ms.set(now_ms + held_ms);

@@ -14,8 +14,6 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::limits::CONTROLLER_TASKS;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::event::WatchEvent;
 use super::garbage::graph::Graph;
@@ -79,10 +77,7 @@ pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown:
             unpaused: RefCell::new(Queue::new(CONTROLLER_TASKS)),
         });
         if let Err(error) = manager.list_and_watch(shutdown).await {
-            log::write(
-                LogLevel::Warn,
-                format_args!("controllers are relisting after an error: {error}"),
-            );
+            tracing::warn!(%error, "controllers are relisting after an error");
         }
         if timer::timeout(RETRY_AFTER, shutdown.requested()).await.is_some() {
             return;
@@ -252,8 +247,10 @@ impl ControllerManager {
                 let is_first = queue.failed(task, now_ms);
                 // Only the first failure is logged at info level, and conflicts never are.
                 let is_news = is_first && error.status().reason != "Conflict";
-                let level = if is_news { LogLevel::Info } else { LogLevel::Debug };
-                log::write(level, format_args!("{text}"));
+                match is_news {
+                    true => tracing::info!("{text}"),
+                    false => tracing::debug!("{text}"),
+                }
             }
         }
     }

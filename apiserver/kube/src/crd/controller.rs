@@ -11,8 +11,6 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::conditions::{self, NonStructural, condition};
 use super::definition::{is_true, storage_row};
@@ -77,10 +75,7 @@ impl CrdController {
                 false => self.accept_names(&name, now).await.map(|()| true),
             };
             if let Err(error) = &done {
-                let text = format_args!(
-                    "reconciling CustomResourceDefinition {name} failed, will retry: {error}"
-                );
-                log::write(LogLevel::Warn, text);
+                tracing::warn!(%error, %name, "cannot reconcile a CustomResourceDefinition");
             }
             busy |= !matches!(done, Ok(true));
         }

@@ -8,8 +8,6 @@ use std::time::Duration;
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::controller::CrdController;
 use super::{GROUP, PLURAL};
@@ -101,10 +99,7 @@ impl Handler {
             }
             Err(error) => {
                 self.remove(&name);
-                let text = format_args!(
-                    "cannot decode CustomResourceDefinition {name}, not serving it: {error}"
-                );
-                log::write(LogLevel::Warn, text);
+                tracing::warn!(%error, %name, "not serving an unreadable CustomResourceDefinition");
             }
         }
     }

@@ -5,8 +5,6 @@ use std::time::Duration;
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 /// How often a file is reread. It is small and in the page cache.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -33,17 +31,11 @@ pub async fn run(
         }
         match applied {
             Ok(()) => {
-                log::write(
-                    LogLevel::Info,
-                    format_args!("{}: configuration reloaded", path.display()),
-                );
+                tracing::info!("{}: configuration reloaded", path.display());
             }
-            Err(reason) => log::write(
-                LogLevel::Error,
-                format_args!(
-                    "{}: configuration reload failed, keeping the previous one: {reason}",
-                    path.display()
-                ),
+            Err(reason) => tracing::error!(
+                "{}: configuration reload failed, keeping the previous one: {reason}",
+                path.display()
             ),
         }
     }

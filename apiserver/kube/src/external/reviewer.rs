@@ -11,8 +11,6 @@ use mainstay_engine::runtime::timer;
 use mainstay_gate::kubeconfig::Endpoint;
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Client, Failure, Route, TlsOptions};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 /// The attempts and the initial backoff, as in kube-apiserver.
 const TRIES: usize = 5;
@@ -82,10 +80,10 @@ impl Reviewer {
         let was_failing = self.is_failing.swap(response.is_err(), Ordering::Relaxed);
         match &response {
             Err(reason) if !was_failing => {
-                log::write(LogLevel::Error, format_args!("a webhook does not answer: {reason}"));
+                tracing::error!("a webhook does not answer: {reason}");
             }
             Ok(_) if was_failing => {
-                log::write(LogLevel::Info, format_args!("{} answers again", self.url));
+                tracing::info!("{} answers again", self.url);
             }
             _ => {}
         }

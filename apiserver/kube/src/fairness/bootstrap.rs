@@ -15,8 +15,6 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 use mainstay_resources::flow_control_defaults::{Named, is_mandatory, levels, schemas};
 
 use super::Configured;
@@ -85,10 +83,7 @@ pub async fn keep(registry: &Registry, shutdown: &Shutdown) {
             failed => failed,
         };
         if let Err(error) = result {
-            log::write(
-                LogLevel::Warn,
-                format_args!("cannot maintain the default flow control objects: {error}"),
-            );
+            tracing::warn!(%error, "cannot maintain the default flow control objects");
         }
     }
 }

@@ -14,8 +14,6 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 use serde::de::DeserializeOwned;
 
 use super::{Configured, Fairness};
@@ -49,10 +47,7 @@ pub async fn run(
             while let Err(error) =
                 sync(registry, fairness, [&levels, &schemas], updates_status).await
             {
-                log::write(
-                    LogLevel::Warn,
-                    format_args!("cannot apply the flow control objects, retrying: {error}"),
-                );
+                tracing::warn!(%error, "cannot apply the flow control objects, retrying");
                 timer::sleep(RETRY_AFTER).await;
             }
         }
@@ -84,10 +79,7 @@ fn configured<T: DeserializeOwned>(objects: &[Object]) -> Vec<Configured<T>> {
             Ok(spec) => Some(Configured { name, uid: object::uid(object).to_owned(), spec }),
             Err(error) => {
                 let kind = object::text(object, "kind");
-                log::write(
-                    LogLevel::Warn,
-                    format_args!("{kind} {name} has no effect, its spec can't be used: {error}"),
-                );
+                tracing::warn!(%error, "{kind} {name} has no effect, its spec can't be used");
                 None
             }
         }

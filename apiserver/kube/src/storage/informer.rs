@@ -5,7 +5,6 @@ use std::rc::Rc;
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::limits::LIST_CHUNK_RECORDS;
-use mainstay_net::log::{self, LogLevel};
 
 use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
 use crate::limits::RELIST_BACKOFF;
@@ -65,10 +64,7 @@ impl Informer {
 
     /// Logs an error and relists after a pause. Callers use it when they cannot process an event.
     pub(crate) fn relist(&mut self, error: &dyn Display) {
-        log::write(
-            LogLevel::Warn,
-            format_args!("relisting {} after an error: {error}", self.prefix),
-        );
+        tracing::warn!("relisting {} after an error: {error}", self.prefix);
         self.state = State::Starting(Box::pin(timer::sleep(RELIST_BACKOFF)));
     }
 

@@ -6,7 +6,6 @@ use rustls::{ClientConfig, ServerConfig};
 
 use super::{PeerNetworkError, PeerTlsOptions};
 use crate::client::tls::system_bundle;
-use crate::log::{self, LogLevel};
 use crate::tls::{
     AnyCertificate, Files, Material, Reloading, Rules, TlsError, client_config, server_config,
 };
@@ -55,8 +54,9 @@ impl Encryption {
         };
         if options.trusted_ca.is_none() {
             files.client_authorities.clear();
-            let text = "without --peer-trusted-ca-file, anyone who reaches the peer URLs can act as a member";
-            log::write(LogLevel::Warn, format_args!("{text}"));
+            tracing::warn!(
+                "without --peer-trusted-ca-file, anyone who reaches the peer URLs can act as a member"
+            );
         }
         // As in etcd, a trusted CA implies that client certificates are required.
         let rules = Rules {

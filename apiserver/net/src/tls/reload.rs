@@ -15,8 +15,6 @@ use rustls::ServerConfig;
 use super::config::{Material, Rules, server_config};
 use super::named::Named;
 use super::{TlsError, limits};
-use crate::log;
-use crate::log::LogLevel;
 
 /// The paths of a listener's [`Material`].
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -215,10 +213,7 @@ impl<C> Reloading<C> {
                         state.config = config;
                         state.logged_error = None;
                         let listener = self.listener;
-                        log::write(
-                            LogLevel::Info,
-                            format_args!("{listener}: new certificates taken"),
-                        );
+                        tracing::info!("{listener}: new certificates taken");
                     }
                     Err(error) => self.log_failure(state, &error),
                 }
@@ -237,14 +232,11 @@ impl<C> Reloading<C> {
         let logged_error = error.to_string();
         if state.logged_error.as_ref() != Some(&logged_error) {
             let paths: Vec<_> = self.files.all().map(|path| path.display().to_string()).collect();
-            log::write(
-                LogLevel::Error,
-                format_args!(
-                    "{}: the certificates that were served so far stay, as the new ones can't be \
+            tracing::error!(
+                "{}: the certificates that were served so far stay, as the new ones can't be \
                      used: {logged_error} (of {})",
-                    self.listener,
-                    paths.join(", "),
-                ),
+                self.listener,
+                paths.join(", ")
             );
             state.logged_error = Some(logged_error);
         }

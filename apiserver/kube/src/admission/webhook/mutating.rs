@@ -5,8 +5,6 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::json as json_patch;
 use mainstay_machinery::status::{ApiError, quoted};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
@@ -74,7 +72,7 @@ async fn invoke(
         Ok(changed) => Ok(changed),
         Err(CallError::Rejected(error)) => Err(error),
         Err(CallError::Failed(reason)) if hook.fails_open => {
-            log::write(LogLevel::Warn, format_args!("{reason}; failing open"));
+            tracing::warn!("{reason}; failing open");
             let key = format!("failed-open.mutation.webhook.admission.k8s.io/{position}");
             request.notes.annotate(key, hook.name.as_str());
             Ok(None)

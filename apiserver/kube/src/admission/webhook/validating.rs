@@ -2,8 +2,6 @@
 
 use futures_util::future::join_all;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
@@ -38,7 +36,7 @@ async fn invoke(
         Ok(_) => Ok(()),
         Err(CallError::Rejected(error)) => Err(error),
         Err(CallError::Failed(reason)) if hook.fails_open => {
-            log::write(LogLevel::Warn, format_args!("{reason}; failing open"));
+            tracing::warn!("{reason}; failing open");
             let key =
                 format!("failed-open.validating.webhook.admission.k8s.io/round_0_index_{index}");
             request.notes.annotate(key, hook.name.as_str());

@@ -8,8 +8,6 @@ use futures_util::future::join_all;
 use mainstay_encryption::config::{EncryptionConfiguration, Plan};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, timer};
-use mainstay_net::log;
-use mainstay_net::log::LogLevel;
 
 use super::{Encryption, kms};
 use crate::config_file::{self, Shape};
@@ -76,7 +74,7 @@ async fn probe_all(plan: &Plan, random: &Random) -> bool {
     let probes_running = plan.services.iter().map(|service| async move {
         let result = kms::probe(service, random).await;
         if let Err(error) = &result {
-            log::write(LogLevel::Warn, format_args!("{error}"));
+            tracing::warn!("{error}");
         }
         result.is_ok()
     });
@@ -103,20 +101,14 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
                         reported.clear();
                         encryption.replace(plan);
                         let path = path.display();
-                        log::write(
-                            LogLevel::Info,
-                            format_args!("{path}: encryption configuration reloaded"),
-                        );
+                        tracing::info!("{path}: encryption configuration reloaded");
                     } else {
                         replace_at_ms = now_ms + UNHEALTHY_INTERVAL_MS;
                     }
                 }
                 Ok(_) => reported.clear(),
                 Err(reason) if reason != reported => {
-                    log::write(
-                        LogLevel::Error,
-                        format_args!("{reason}; reload failed, keeping the previous configuration"),
-                    );
+                    tracing::error!("{reason}; reload failed, keeping the previous configuration");
                     reported = reason;
                 }
                 Err(_) => {}

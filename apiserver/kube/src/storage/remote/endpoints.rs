@@ -12,7 +12,6 @@ use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::limits::REMOTE_TIMEOUT;
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
-use mainstay_net::log::{self, LogLevel};
 use mainstay_proto::ResponseHeader;
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use prost::Message;
@@ -87,7 +86,7 @@ impl Endpoints {
     fn report(&self, member: &Member, status: &Status) {
         if is_transient(status) && self.members.len() > 1 && member.is_healthy.replace(false) {
             let (url, reason) = (member.local.url(), &status.message);
-            log::write(LogLevel::Warn, format_args!("avoiding the etcd member {url}: {reason}"));
+            tracing::warn!("avoiding the etcd member {url}: {reason}");
         }
     }
 
@@ -139,7 +138,7 @@ async fn probe(endpoints: Weak<Endpoints>, index: usize) {
             _ if member.is_healthy.replace(true) => {}
             _ => {
                 let url = member.local.url();
-                log::write(LogLevel::Info, format_args!("the etcd member {url} is healthy again"));
+                tracing::info!("the etcd member {url} is healthy again");
             }
         }
     }
