@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod access;
+mod alarms;
 mod auth;
 mod auth_methods;
 mod auth_streams;
@@ -15,10 +16,13 @@ mod http1;
 mod listeners;
 mod locks;
 mod log;
-mod operation;
+mod maintenance;
+mod metrics;
 mod protocol;
 mod python;
+mod range_streams;
 mod recorded;
+mod support;
 mod tls;
 mod watch_progress;
 mod watch_scale;

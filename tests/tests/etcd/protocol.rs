@@ -511,3 +511,21 @@ fn health_is_served() {
         assert!(stopped.join().expect("no panic").success());
     });
 }
+
+#[test]
+fn a_request_may_be_compressed_with_gzip() {
+    let (_directory, server) = start();
+    let request = PutRequest { key: "k".into(), value: "packed".into(), ..PutRequest::default() };
+    let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    std::io::Write::write_all(&mut packed, &prost::Message::encode_to_vec(&request)).unwrap();
+    let packed = packed.finish().unwrap();
+    let body = [&[1][..], &(packed.len() as u32).to_be_bytes(), &packed].concat();
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        let headers = [GRPC, &[("grpc-encoding", "gzip")]].concat();
+        assert_eq!(client.raw(PUT, &headers, body.into()).await.failure(), None);
+        let request = RangeRequest { key: "k".into(), ..RangeRequest::default() };
+        let found: RangeResponse = client.unary(RANGE, &request).await.unwrap();
+        assert_eq!(found.kvs[0].value, "packed");
+    });
+}

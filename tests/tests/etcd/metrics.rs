@@ -1,0 +1,81 @@
+//! What /metrics reports, and where it is served.
+
+use std::time::{Duration, Instant};
+
+use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::http::get;
+use mainstay_tests::process::{Directory, Mainstay};
+
+use crate::support::{put, status};
+
+/// The database size in the metric and in the status equals the total size of the files.
+#[test]
+fn the_size_on_disk_counts_everything_that_is_there() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    let on_disk = || -> u64 {
+        let files = ["wal", "snap"].map(|folder| directory.path().join("member").join(folder));
+        let files = files.iter().flat_map(|folder| folder.read_dir().expect("a folder").flatten());
+        files.filter_map(|file| file.metadata().ok()).map(|file| file.len()).sum()
+    };
+    let reported = || -> u64 {
+        let page = get(&server.etcd, "/metrics").body;
+        let line = |line: &&str| line.starts_with("etcd_mvcc_db_total_size_in_bytes ");
+        let line = page.lines().find(line).expect("the metric").to_owned();
+        line.rsplit(' ').next().and_then(|number| number.parse().ok()).expect("a number")
+    };
+    block_on(async { put(&Client::connect(&server.etcd).await, "k", 100).await }).expect("a put");
+    // A file that looks like a snapshot from an earlier run.
+    std::fs::write(directory.path().join("member/snap/unknown"), [0; 12_345]).expect("written");
+    // Spare segments are preallocated in the background.
+    let begun = Instant::now();
+    while reported() != on_disk() {
+        assert!(begun.elapsed() < Duration::from_secs(20), "{} and not {}", reported(), on_disk());
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    assert!(reported() > 12_345);
+    let size = block_on(async { status(&Client::connect(&server.etcd).await).await.db_size });
+    assert!(size > 12_345, "{size}");
+}
+
+/// A check that has never run is not reported as failed.
+#[test]
+fn health_check_metrics_appear_after_the_first_check() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    let reported = || {
+        let page = get(&server.etcd, "/metrics").body;
+        let is_check = |line: &&str| line.starts_with("etcd_server_healthcheck{");
+        page.lines().filter(is_check).map(str::to_owned).collect::<Vec<_>>()
+    };
+    assert_eq!(reported(), [""; 0]);
+    assert_eq!(get(&server.etcd, "/livez").status, 200);
+    assert_eq!(
+        reported(),
+        ["etcd_server_healthcheck{name=\"serializable_read\",type=\"livez\"} 1"]
+    );
+}
+
+#[test]
+fn metrics_have_a_port_of_their_own() {
+    let port = {
+        let socket = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
+        socket.local_addr().expect("bound").port()
+    };
+    let address = format!("127.0.0.1:{port}");
+    let directory = Directory::new();
+    let flag = format!("--listen-metrics-urls=http://{address}");
+    let _server = Mainstay::store(directory.path(), &["--cores=2", &flag]);
+    for (path, code, text) in [
+        ("/health", 200, "\"true\""),
+        ("/metrics", 200, "etcd_server_has_leader 1"),
+        ("/v3/kv/range", 404, "404"),
+        // Not served here, because it reveals key names.
+        ("/usage", 404, "404"),
+        ("/livez", 200, "ok"),
+    ] {
+        let response = get(&address, path);
+        assert_eq!(response.status, code, "{path}");
+        assert!(response.body.contains(text), "{path}: {}", response.body);
+    }
+}
