@@ -7,7 +7,7 @@ use mainstay_engine::cluster::{Initial, MemberInfo, MemberUpdate};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{ClusterConfig, Opened, timer};
 use mainstay_engine::{Store, StoreError};
-use mainstay_net::peers::{PeerTlsOptions, network};
+use mainstay_net::peers::{PeerTlsOptions, network, network_without_address_check};
 
 use super::{ServeError, client_urls, ports};
 use crate::cli::StoreFlags;
@@ -39,7 +39,11 @@ pub(super) fn cluster_config(
     let listeners = flags.cluster.peer_listeners().map_err(ServeError::Cluster)?;
     let listeners = ports::reserve(&listeners)?;
     let tls = PeerTlsOptions::of_flags(&flags.cluster.peer_tls, flags.tls.policy());
-    let network = network(&listeners, &tls).map_err(ServeError::PeerNetwork)?;
+    let network = match flags.cluster.peer_tls.peer_skip_client_san_verification {
+        true => network_without_address_check(&listeners, &tls),
+        false => network(&listeners, &tls),
+    };
+    let network = network.map_err(ServeError::PeerNetwork)?;
     Ok(Some(ClusterConfig { options, network, metrics: mainstay_etcd::metrics::server().peers() }))
 }
 

@@ -33,13 +33,17 @@ impl Encryption {
                 false => Ok(None),
             };
         };
-        // As in etcd, members without a CA verify the peers that they dial against the system's
-        // roots, and accept any client. Flags that restrict clients need a CA of the cluster's own.
-        let restricts =
-            options.client_cert_auth || options.revoked.is_some() || !options.allowed.is_empty();
-        let system = || system_bundle().filter(|_| !restricts);
-        let authority =
-            options.trusted_ca.clone().or_else(system).ok_or(PeerNetworkError::NoAuthority)?;
+        // As in etcd, members without a CA use the system's roots, and require a certificate from
+        // others only if a flag asks for that. A trusted CA implies it.
+        let client_required = options.trusted_ca.is_some()
+            || options.client_cert_auth
+            || options.revoked.is_some()
+            || !options.allowed.is_empty();
+        let authority = options
+            .trusted_ca
+            .clone()
+            .or_else(system_bundle)
+            .ok_or(PeerNetworkError::NoAuthority)?;
         let mut files = Files {
             certificate: certificate.clone(),
             key: key.clone(),
@@ -52,16 +56,19 @@ impl Encryption {
             key: options.client_key.clone().unwrap_or(key.clone()),
             ..files.clone()
         };
-        if options.trusted_ca.is_none() {
+        if !client_required {
             files.client_authorities.clear();
             tracing::warn!(
                 "without --peer-trusted-ca-file, anyone who reaches the peer URLs can act as a member"
             );
+        } else if options.trusted_ca.is_none() {
+            tracing::warn!(
+                "without --peer-trusted-ca-file, every CA of the system can admit members"
+            );
         }
-        // As in etcd, a trusted CA implies that client certificates are required.
         let rules = Rules {
             policy: options.policy.clone(),
-            client_required: options.trusted_ca.is_some(),
+            client_required,
             allowed: options.allowed.clone(),
             without_http2: false,
         };

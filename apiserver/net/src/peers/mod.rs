@@ -1,7 +1,9 @@
 //! The TCP and TLS transport between members, which the engine uses through a trait.
 //!
-//! [`network`] builds it from the flags; `encryption` holds the TLS configurations.
+//! [`network`] builds it from the flags; `encryption` holds the TLS configurations, and
+//! `address_check` compares a member's certificate with its address.
 
+mod address_check;
 mod encryption;
 pub mod flags;
 #[cfg(test)]
@@ -89,6 +91,22 @@ pub fn network(
     listen: &[ListenUrl],
     options: &PeerTlsOptions,
 ) -> Result<Arc<dyn PeerNetwork>, PeerNetworkError> {
+    build(listen, options, true)
+}
+
+/// Like [`network`], but a member may connect from an address that its certificate does not name.
+pub fn network_without_address_check(
+    listen: &[ListenUrl],
+    options: &PeerTlsOptions,
+) -> Result<Arc<dyn PeerNetwork>, PeerNetworkError> {
+    build(listen, options, false)
+}
+
+fn build(
+    listen: &[ListenUrl],
+    options: &PeerTlsOptions,
+    checks_addresses: bool,
+) -> Result<Arc<dyn PeerNetwork>, PeerNetworkError> {
     let encryption = Encryption::of(options)?;
     for url in listen {
         if url.tcp().is_none() {
@@ -98,12 +116,17 @@ pub fn network(
             return Err(PeerNetworkError::NoCertificate(url.clone()));
         }
     }
-    Ok(Arc::new(Network { listen: listen.to_vec(), encryption: encryption.map(Arc::new) }))
+    Ok(Arc::new(Network {
+        listen: listen.to_vec(),
+        encryption: encryption.map(Arc::new),
+        checks_addresses,
+    }))
 }
 
 struct Network {
     listen: Vec<ListenUrl>,
     encryption: Option<Arc<Encryption>>,
+    checks_addresses: bool,
 }
 
 impl PeerNetwork for Network {
@@ -137,7 +160,8 @@ impl PeerNetwork for Network {
                 io::Error::new(error.kind(), format!("can't listen for peers on {url}: {error}"))
             })?;
             let encryption = self.encryption.clone().filter(|_| url.tls);
-            Ok(Box::new(PeerPort { listener, encryption }) as Box<dyn PeerListener>)
+            Ok(Box::new(PeerPort { listener, encryption, checks_addresses: self.checks_addresses })
+                as Box<dyn PeerListener>)
         };
         self.listen.iter().map(listen).collect()
     }
@@ -146,19 +170,26 @@ impl PeerNetwork for Network {
 struct PeerPort {
     listener: Listener,
     encryption: Option<Arc<Encryption>>,
+    checks_addresses: bool,
 }
 
 impl PeerListener for PeerPort {
     fn accept(&self) -> LocalFuture<'_, io::Result<Incoming>> {
         Box::pin(async {
             let stream = self.listener.accept().await?;
-            let address = stream.peer_address().map_or_else(String::new, |peer| peer.to_string());
-            let encryption = self.encryption.clone();
+            let peer = stream.peer_address();
+            let address = peer.map_or_else(String::new, |peer| peer.to_string());
+            let (encryption, checks_addresses) = (self.encryption.clone(), self.checks_addresses);
             let stream = async move {
                 let Some(encryption) = encryption else {
                     return Ok(Box::new(stream) as BoxedStream);
                 };
                 let stream = tls::handshake(encryption.server(), stream).await?;
+                let leaf = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+                if let Some(leaf) = leaf.filter(|_| checks_addresses) {
+                    let peer = peer.ok_or(io::ErrorKind::NotConnected)?;
+                    address_check::check(leaf, peer.ip()).await?;
+                }
                 Ok(Box::new(stream) as BoxedStream)
             };
             Ok(Incoming { address, stream: Box::pin(stream) })

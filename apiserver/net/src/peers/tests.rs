@@ -210,11 +210,6 @@ fn flags_that_can_not_work_are_refused() {
         (free_url(true), PeerTlsOptions::default(), "--peer-auto-tls"),
         (
             free_url(true),
-            PeerTlsOptions { trusted_ca: None, client_cert_auth: true, ..good.clone() },
-            "--peer-trusted-ca-file",
-        ),
-        (
-            free_url(true),
             PeerTlsOptions { auto_tls: true, client_cert_auth: true, ..PeerTlsOptions::default() },
             "--peer-trusted-ca-file",
         ),

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::X509Certificate;
 
-/// Checks that `certificate` is valid for `host`, a DNS name or an IP address.
-pub(super) fn verify(certificate: &X509Certificate<'_>, host: &str) -> Result<(), String> {
+/// The DNS names and IP addresses among the subject alternative names.
+pub(crate) fn alternative_names(certificate: &X509Certificate<'_>) -> (Vec<String>, Vec<IpAddr>) {
     let (mut names, mut addresses) = (Vec::new(), Vec::new());
     let alternatives = certificate.subject_alternative_name().ok().flatten();
     for name in alternatives.iter().flat_map(|names| &names.value.general_names) {
@@ -16,6 +16,12 @@ pub(super) fn verify(certificate: &X509Certificate<'_>, host: &str) -> Result<()
             _ => {}
         }
     }
+    (names, addresses)
+}
+
+/// Checks that `certificate` is valid for `host`, a DNS name or an IP address.
+pub(super) fn verify(certificate: &X509Certificate<'_>, host: &str) -> Result<(), String> {
+    let (names, addresses) = alternative_names(certificate);
     let valid = match host.parse::<IpAddr>() {
         Ok(address) if addresses.contains(&address.to_canonical()) => return Ok(()),
         Ok(_) if addresses.is_empty() => {
@@ -31,6 +37,7 @@ pub(super) fn verify(certificate: &X509Certificate<'_>, host: &str) -> Result<()
         return Err(format!("x509: certificate is valid for {}, not {host}", valid.join(", ")));
     }
     let has_common_name = certificate.subject().iter_common_name().next().is_some();
+    let alternatives = certificate.subject_alternative_name().ok().flatten();
     Err(match has_common_name && alternatives.is_none() {
         true => "x509: certificate relies on legacy Common Name field, use SANs instead".into(),
         false => {

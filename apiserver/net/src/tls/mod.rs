@@ -32,9 +32,10 @@ pub use config::{
 use futures_rustls::TlsAcceptor;
 use futures_rustls::server::TlsStream;
 use futures_util::io::{AsyncRead, AsyncWrite};
+pub(crate) use host_name::alternative_names;
 use mainstay_engine::runtime::timer;
 pub use named::Named;
-pub use policy::{CipherName, TlsPolicy, Version};
+pub use policy::{CipherName, Curve, TlsPolicy, Version};
 pub use reload::{Files, Make, NamedFiles, Reloading};
 use rustls::ServerConfig;
 use rustls::pki_types::UnixTime;

@@ -1,9 +1,9 @@
-//! TLS versions and cipher suites, with the names that etcd and kube-apiserver use.
+//! TLS versions, cipher suites and curves, with the names that etcd and kube-apiserver use.
 
 use std::str::FromStr;
 
 use rustls::crypto::{CryptoProvider, aws_lc_rs, ring};
-use rustls::{CipherSuite, SupportedCipherSuite, SupportedProtocolVersion};
+use rustls::{CipherSuite, NamedGroup, SupportedCipherSuite, SupportedProtocolVersion};
 
 use super::TlsError;
 
@@ -119,6 +119,30 @@ fn faster(suite: SupportedCipherSuite) -> SupportedCipherSuite {
         CipherSuite::TLS13_AES_128_GCM_SHA256 => ring::cipher_suite::TLS13_AES_128_GCM_SHA256,
         CipherSuite::TLS13_AES_256_GCM_SHA384 => ring::cipher_suite::TLS13_AES_256_GCM_SHA384,
         _ => suite,
+    }
+}
+
+/// A key exchange group, parsed from its IANA number, which is also Go's `CurveID`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Curve(NamedGroup);
+
+impl FromStr for Curve {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Curve, String> {
+        let mut groups = aws_lc_rs::ALL_KX_GROUPS.iter().map(|group| group.name());
+        let numbers: Vec<String> =
+            groups.clone().map(|group| format!("{} ({group:?})", u16::from(group))).collect();
+        let found = groups.find(|group| text.trim().parse() == Ok(u16::from(*group)));
+        found.map(Curve).ok_or_else(|| format!("is not served; there are {}", numbers.join(", ")))
+    }
+}
+
+/// Allows only `curves` for key exchange, unless that is empty. As in Go, their order is ignored.
+pub(super) fn restrict_curves(provider: &mut CryptoProvider, curves: &[Curve]) {
+    if !curves.is_empty() {
+        provider.kx_groups = aws_lc_rs::ALL_KX_GROUPS.to_vec();
+        provider.kx_groups.retain(|group| curves.contains(&Curve(group.name())));
     }
 }
 

@@ -29,7 +29,7 @@ use balancer::{Balancer, Counted, Share};
 use futures_util::io::{AsyncRead, AsyncWrite};
 pub use ports::check_free;
 use readiness::{Direction, Watched};
-pub use resolver::look_up;
+pub use resolver::{look_up, look_up_name};
 use socket2::{Domain, Protocol, Socket, Type};
 pub use unix::{UnixSocket, check_free as check_path_free};
 

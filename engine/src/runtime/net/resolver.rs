@@ -4,6 +4,7 @@
 //! share no thread with other work, and concurrent lookups of one name share a single call.
 
 use std::collections::HashMap;
+use std::ffi::CStr;
 use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
@@ -88,6 +89,39 @@ pub async fn look_up(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
     let mut addresses = SYSTEM.look_up(host).await?;
     addresses.iter_mut().for_each(|address| address.set_port(port));
     Ok(addresses)
+}
+
+/// The name in an address's reverse DNS record or in the hosts file, if it has one.
+pub async fn look_up_name(address: IpAddr) -> Option<String> {
+    static POOL: LazyLock<Arc<Pool>> = LazyLock::new(|| Pool::new("dns-reverse", DNS_THREADS));
+    let (sender, receiver) = oneshot::channel();
+    POOL.submit(Box::new(move || {
+        // Callers time out, which bounds the lookups that are left to do.
+        if !sender.is_canceled() {
+            let _abandoned = sender.send(name_of(address));
+        }
+    }));
+    receiver.await.ok().flatten()
+}
+
+#[allow(unsafe_code)] // getnameinfo has no safe wrapper among the dependencies
+fn name_of(address: IpAddr) -> Option<String> {
+    let address = socket2::SockAddr::from(SocketAddr::new(address, 0));
+    let mut name = [0_u8; libc::NI_MAXHOST as usize];
+    // SAFETY: the address and the buffer are valid for the lengths given, and no service is requested.
+    let status = unsafe {
+        libc::getnameinfo(
+            address.as_ptr().cast(),
+            address.len(),
+            name.as_mut_ptr().cast(),
+            libc::NI_MAXHOST,
+            std::ptr::null_mut(),
+            0,
+            libc::NI_NAMEREQD,
+        )
+    };
+    let name = CStr::from_bytes_until_nul(&name).ok().filter(|_| status == 0)?;
+    name.to_str().ok().map(str::to_owned)
 }
 
 #[cfg(test)]

@@ -1,0 +1,94 @@
+//! etcd's check that a member connects from an address that its certificate names.
+
+use std::io;
+use std::net::IpAddr;
+
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
+use mainstay_engine::runtime::net::{look_up, look_up_name};
+use mainstay_engine::runtime::peers::LocalFuture;
+use rustls::pki_types::CertificateDer;
+use x509_parser::prelude::{FromDer, X509Certificate};
+
+use crate::tls::alternative_names;
+
+/// Accepts a verified certificate that has no names, or has `address`, or has a DNS name that
+/// resolves to it or matches its reverse DNS name.
+pub(super) async fn check(certificate: &CertificateDer<'_>, address: IpAddr) -> io::Result<()> {
+    let (_, parsed) = X509Certificate::from_der(certificate).map_err(io::Error::other)?;
+    let (names, addresses) = alternative_names(&parsed);
+    if addresses.contains(&address) || (names.is_empty() && addresses.is_empty()) {
+        return Ok(());
+    }
+    if !names.is_empty() && is_named(address, &names).await {
+        return Ok(());
+    }
+    let valid: Vec<String> = addresses.iter().map(IpAddr::to_string).chain(names).collect();
+    let message = format!(
+        "its certificate is valid for {}, not {address}; behind NAT or a proxy, set \
+         --peer-skip-client-san-verification",
+        valid.join(", ")
+    );
+    Err(io::Error::new(io::ErrorKind::PermissionDenied, message))
+}
+
+/// The lookups run concurrently, so that a name without a DNS server does not hold up the others.
+async fn is_named(address: IpAddr, names: &[String]) -> bool {
+    let lookups = FuturesUnordered::<LocalFuture<'_, bool>>::new();
+    for name in names.iter().filter(|name| !name.starts_with("*.")) {
+        lookups.push(Box::pin(async move {
+            let found = look_up(name, 0).await.unwrap_or_default();
+            found.iter().any(|one| one.ip().to_canonical() == address)
+        }));
+    }
+    lookups.push(Box::pin(async move {
+        let reverse = look_up_name(address).await;
+        reverse.is_some_and(|reverse| names.iter().any(|name| matches(name, &reverse)))
+    }));
+    lookups.any(std::future::ready).await
+}
+
+/// As in etcd, and unlike for a server's name, a wildcard stands for any number of labels.
+fn matches(pattern: &str, name: &str) -> bool {
+    let (pattern, name) = (pattern.to_ascii_lowercase(), name.to_ascii_lowercase());
+    let name = name.strip_suffix('.').unwrap_or(&name);
+    match pattern.strip_prefix('*').filter(|suffix| suffix.starts_with('.')) {
+        Some(suffix) => name.ends_with(suffix),
+        None => name == pattern,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_engine::runtime::run_standalone;
+
+    use super::*;
+
+    #[test]
+    fn a_wildcard_covers_a_domain() {
+        for (pattern, name, expected) in [
+            ("*.etcd.svc", "one.etcd.svc.", true),
+            ("*.svc", "one.Etcd.svc", true),
+            ("*.etcd.svc", "etcd.svc", false),
+            ("*.etcd.svc", "one.myetcd.svc", false),
+            ("One.svc", "one.svc.", true),
+            ("one.svc", "a.one.svc", false),
+        ] {
+            assert_eq!(matches(pattern, name), expected, "{pattern} {name}");
+        }
+    }
+
+    #[test]
+    fn a_certificate_with_names_must_name_the_address() {
+        let accepts = |names: &[&str]| {
+            let names: Vec<String> = names.iter().map(|name| (*name).to_owned()).collect();
+            let certificate = rcgen::generate_simple_self_signed(names).unwrap().cert.der().clone();
+            let test = move || async move { check(&certificate, [127, 0, 0, 1].into()).await };
+            run_standalone(test).unwrap().is_ok()
+        };
+        assert!(accepts(&[]) && accepts(&["127.0.0.2", "127.0.0.1"]));
+        assert!(accepts(&["127.0.0.2", "localhost"]));
+        assert!(!accepts(&["127.0.0.2"]) && !accepts(&["127.0.0.2", "*.peers.invalid"]));
+        let reverse = run_standalone(|| look_up_name([127, 0, 0, 1].into())).unwrap();
+        assert!(reverse.is_some(), "the hosts file names the loopback address");
+    }
+}
