@@ -162,6 +162,7 @@ where
     B: Body<Data = Bytes> + 'static,
     B::Error: Into<BoxError>,
 {
+    let deadline_ms = timer::monotonic_ms().saturating_add(limit.as_millis() as u64);
     let registry = &kube.registry;
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
     let mut user = kube.authentication.user(registry, connection, headers, path).await?;
@@ -211,7 +212,7 @@ where
     }
     let body = read_body(body).await?;
     let write = WriteInFlight::begin(kube.clone())?;
-    dispatch::begin_write(kube, call, user, body, write).await.map(Reply::Later)
+    dispatch::begin_write(kube, call, user, body, deadline_ms, write).await.map(Reply::Later)
 }
 
 /// Counts a write against [`WRITES_IN_FLIGHT`] until it is dropped.

@@ -74,6 +74,7 @@ pub(crate) async fn begin_write<G: 'static>(
     call: &Rc<RequestContext>,
     user: Rc<User>,
     body: Bytes,
+    deadline_ms: u64,
     guard: G,
 ) -> Result<LocalBoxFuture<'static, Result<HttpResponse, ApiError>>, ApiError> {
     let Some(target) = find_target(kube, call)? else {
@@ -88,7 +89,8 @@ pub(crate) async fn begin_write<G: 'static>(
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
     let (working, waiting) = detached::detach(async move {
         let _guard = guard;
-        route(ResourceRequest { kube: &kube, call: &call, target, user }, body).await
+        let request = ResourceRequest { kube: &kube, call: &call, target, user };
+        crate::storage::with_deadline(deadline_ms, std::pin::pin!(route(request, body))).await
     });
     spawn_local(working);
     Ok(Box::pin(waiting))

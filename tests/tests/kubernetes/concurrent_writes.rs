@@ -2,6 +2,7 @@
 
 use mainstay_tests::api::{ApiServer, Connection, Response};
 use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
 
 use crate::support::{APPLY, MERGE, Server, patch, until};
@@ -181,4 +182,43 @@ fn collections_and_dependents_of_several_pages_are_deleted() {
     );
     until("the owner is gone", || client.get(&owner).status == 404);
     assert_eq!(count(client.get(&secrets)), 0);
+}
+
+#[test]
+fn a_queued_write_is_given_up_at_its_deadline() {
+    let hook = Webhook::start(&["localhost"], |_, review| {
+        std::thread::sleep(std::time::Duration::from_millis(200));
+        let response = json!({"uid": review["request"]["uid"], "allowed": true});
+        Act::Answer(
+            json!({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}),
+        )
+    });
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let secret = format!("{DEFAULT}/secrets/shared");
+    client.create(&format!("{DEFAULT}/secrets"), &json!({"metadata": {"name": "shared"}}));
+    let webhook = json!({
+        "name": "slow.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["UPDATE"], "resources": ["secrets"]}],
+        "clientConfig": {"url": format!("https://localhost:{}", hook.port), "caBundle": base64(&hook.authority)},
+    });
+    let hooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
+    client.create(hooks, &json!({"metadata": {"name": "slow"}, "webhooks": [webhook]}));
+    let key = |name: String| json!({"stringData": {name: "v"}});
+    until("the webhook is called", || {
+        patch(&mut client, &format!("{secret}?dryRun=All"), MERGE, &key("probe".to_owned()));
+        !hook.asked().is_empty()
+    });
+
+    let codes = at_once(std::slice::from_ref(&server.api), |one, n| {
+        patch(one, &format!("{secret}?timeout=1s"), MERGE, &key(format!("k{n}")))
+    });
+    assert!(
+        codes.contains(&504) && codes.iter().all(|code| [200, 504].contains(code)),
+        "{codes:?}"
+    );
+    // This write queues behind all that are still waiting.
+    let last = patch(&mut client, &secret, MERGE, &key("last".to_owned())).json();
+    let written = last["data"].as_object().unwrap().len();
+    assert!(written < CLIENTS / 2, "{written} writes, of which one second has room for five");
 }

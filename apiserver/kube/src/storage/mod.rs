@@ -22,8 +22,8 @@ use bytes::Bytes;
 use mainstay_machinery::limits::LIST_CHUNK_RECORDS;
 
 pub use self::transaction::SideWrite;
-pub(crate) use self::write_queue::Attempts;
 pub use self::write_queue::WriteQueues;
+pub(crate) use self::write_queue::{Attempts, with_deadline};
 
 /// A boxed future that stays on one core.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;

@@ -4,8 +4,10 @@
 //! writers of one key would make n² attempts and the unlucky ones would starve. A key has a queue only
 //! from its first conflict until its writers are done, so an uncontended write pays one atomic load.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap};
 use std::future::poll_fn;
+use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
@@ -102,7 +104,7 @@ impl Ticket<'_> {
         loop {
             let turn = poll_fn(|context| self.poll_turn(context, timer::monotonic_ms()));
             if timer::timeout(WRITE_TURN, turn).await.is_some() {
-                return Ok(());
+                return check_deadline(deadline_ms);
             }
             check_deadline(deadline_ms)?;
         }
@@ -137,6 +139,32 @@ fn check_deadline(deadline_ms: u64) -> Result<(), ApiError> {
     Err(ApiError::timeout(message, 1))
 }
 
+thread_local! {
+    /// The deadline of the request that this core is polling. Attempts begin in the verbs, in quota
+    /// admission and in the allocators, so it is not passed through all of them.
+    static REQUEST_DEADLINE_MS: Cell<u64> = const { Cell::new(u64::MAX) };
+}
+
+/// Runs a request's `work`, in which no [`Attempts`] wait or retry beyond `deadline_ms`.
+pub(crate) fn with_deadline<F: Future>(
+    deadline_ms: u64,
+    mut work: Pin<&mut F>,
+) -> impl Future<Output = F::Output> {
+    /// Also restores the outer deadline after a panic.
+    struct Restore(u64);
+
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            REQUEST_DEADLINE_MS.set(self.0);
+        }
+    }
+
+    poll_fn(move |context| {
+        let _restore = Restore(REQUEST_DEADLINE_MS.replace(deadline_ms));
+        work.as_mut().poll(context)
+    })
+}
+
 /// Paces the attempts of one read-modify-write.
 pub(crate) struct Attempts<'a> {
     queues: Option<&'a WriteQueues>,
@@ -158,10 +186,11 @@ impl<'a> Attempts<'a> {
     /// Waits until the next attempt may read `key`. Every call after the first reports a conflict.
     ///
     /// # Errors
-    /// A 504 after [`WRITE_RETRY_MS`].
+    /// A 504 at the request's deadline, or after [`WRITE_RETRY_MS`] if that is earlier.
     pub(crate) async fn next(&mut self, key: impl FnOnce() -> String) -> Result<(), ApiError> {
         let (is_retry, now_ms) = (self.deadline_ms.is_some(), timer::monotonic_ms());
-        let deadline_ms = *self.deadline_ms.get_or_insert(now_ms + WRITE_RETRY_MS);
+        let latest_ms = || REQUEST_DEADLINE_MS.get().min(now_ms + WRITE_RETRY_MS);
+        let deadline_ms = *self.deadline_ms.get_or_insert_with(latest_ms);
         if is_retry {
             check_deadline(deadline_ms)?;
         }
@@ -179,6 +208,10 @@ impl<'a> Attempts<'a> {
 
 #[cfg(test)]
 mod tests {
+    use std::pin::pin;
+
+    use futures_util::FutureExt as _;
+
     use super::*;
 
     fn has_turn(ticket: &Ticket<'_>, now_ms: u64) -> bool {
@@ -201,6 +234,18 @@ mod tests {
         assert!(has_turn(&fourth, 0));
         drop(fourth);
         assert_eq!(queues.contended.load(Ordering::Relaxed), 0);
+    }
+
+    #[test]
+    fn retries_end_at_the_deadline_of_their_request() {
+        let retry = || async {
+            let mut attempts = Attempts::unqueued();
+            attempts.next(String::new).await.unwrap();
+            attempts.next(String::new).await
+        };
+        let late = with_deadline(0, pin!(retry())).now_or_never().unwrap();
+        assert_eq!(late.unwrap_err().code(), 504);
+        retry().now_or_never().unwrap().expect("other work has no such deadline");
     }
 
     #[test]
