@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-/// How long a write retries after conflicts: kube-apiserver's upper bound for one write.
+/// How long a write retries after conflicts, unless its request ends earlier: kube-apiserver's upper
+/// bound for one write.
 pub(crate) const WRITE_RETRY_MS: u64 = 34_000;
 
 /// How long one writer can hold up the others of a contended key. A longer attempt waits for a webhook,
@@ -20,6 +21,10 @@ pub(crate) const CONTROLLER_WORKERS: usize = 64;
 
 /// The pause before an informer relists after an error.
 pub(crate) const RELIST_BACKOFF: Duration = Duration::from_millis(500);
+
+/// How long the check of a service account token waits for a quorum before it trusts one member. A
+/// healthy cluster responds in milliseconds, and during an outage every request waits this long.
+pub(crate) const TOKEN_QUORUM_WAIT: Duration = Duration::from_millis(500);
 
 /// The interval of the allocation repair: kube-apiserver's.
 pub(crate) const REPAIR_INTERVAL: Duration = Duration::from_secs(180);

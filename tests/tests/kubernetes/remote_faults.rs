@@ -129,6 +129,8 @@ fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
     let server = frontend(&urls.join(","), &["--cores=1"]);
     let mut client = server.api.connect();
     client.create(MAPS, &json!({"metadata": {"name": "kept"}}));
+    let accounts = "/api/v1/namespaces/default/serviceaccounts";
+    client.create(accounts, &json!({"metadata": {"name": "pod"}}));
     // One watch per member, since each resource's etcd watch goes to the next one.
     let resources = ["limitranges", "podtemplates", "endpoints"]
         .map(|plural| format!("/api/v1/namespaces/kube-public/{plural}"));
@@ -149,11 +151,19 @@ fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
         assert_eq!(read_events(watch, 1)[0]["object"]["metadata"]["name"], "new", "{path}");
     }
 
+    let embedded = ApiServer::at(cluster.kubernetes(leader).unwrap(), cluster.data(leader));
+    let with_token = |mut client: Connection| {
+        let issued = client.create(&format!("{accounts}/pod/token"), &json!({"spec": {}}));
+        (issued["status"]["token"].as_str().unwrap().to_owned(), client)
+    };
+    let [remote, own] = [client, embedded.connect()].map(with_token);
     cluster.kill(followers[0]);
     cluster.kill(followers[1]);
-    let embedded = ApiServer::at(cluster.kubernetes(leader).unwrap(), cluster.data(leader));
-    for mut client in [client, embedded.connect()] {
+    for (token, mut client) in [remote, own] {
         until("the server has lost its quorum", || client.get("/readyz").status == 500);
+        let review = json!({"spec": {"token": token}});
+        let reviewed = client.create("/apis/authentication.k8s.io/v1/tokenreviews", &review);
+        assert_eq!(reviewed["status"]["authenticated"], true, "{reviewed}");
         for path in [MAPS.to_owned(), format!("{MAPS}/kept")] {
             let response = client.get(&format!("{path}?resourceVersion=0"));
             assert!(

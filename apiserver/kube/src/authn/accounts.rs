@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
+use mainstay_engine::runtime::timer;
 use mainstay_gate::issuer::Claims;
 use mainstay_gate::jwt::{LEEWAY_SECONDS, Untimely, check_times};
 use mainstay_gate::{account_of, names};
@@ -14,6 +15,7 @@ use mainstay_machinery::value;
 
 use super::bearer::{Authenticated, TokenResult, secret_text};
 use super::{Authentication, User};
+use crate::limits::TOKEN_QUORUM_WAIT;
 use crate::registry::{Registry, Target};
 use crate::storage::Stored;
 
@@ -150,8 +152,7 @@ impl Verified {
     ) -> Option<BoundObject> {
         let target = target(registry, plural, namespace, name)?;
         let key = target.key();
-        let (stored, _) = registry.storage.get(key.as_bytes()).await.ok()?;
-        let stored = stored?;
+        let stored = read(registry, &key).await?;
         let known = self.objects.borrow().get(&key).cloned();
         if let Some(known) = known.filter(|known| known.revision == stored.revision) {
             return Some(known);
@@ -190,9 +191,12 @@ impl Verified {
         }
         let target = target(registry, "secrets", namespace, secret_name);
         let found = match &target {
-            Some(target) => registry.find(target).await.ok().flatten(),
+            Some(target) => read(registry, &target.key()).await,
             None => None,
         };
+        let found = target.as_ref().zip(found).and_then(|(target, stored)| {
+            Some((registry.decode(&target.entry, &stored).ok()?, stored))
+        });
         let found = found.filter(|(secret, _)| !object::is_being_deleted(secret));
         let (target, (secret, stored)) = target.zip(found).ok_or("Token has been invalidated")?;
         let copy = secret_text(&secret, "token");
@@ -244,6 +248,15 @@ async fn record_use(
     // After a conflict or a failure, the next request tries again.
     if let Err(error) = registry.write_over(target, stored, Some(bytes)).await {
         tracing::warn!(key = target.key(), %error, "cannot record the use of a token");
+    }
+}
+
+/// Reads the current version of a key or, without a quorum, a member's own. kube-apiserver checks
+/// tokens against its caches, so pods can still read with `resourceVersion=0` during an outage.
+async fn read(registry: &Registry, key: &str) -> Option<Stored> {
+    match timer::timeout(TOKEN_QUORUM_WAIT, registry.storage.get(key.as_bytes())).await {
+        Some(Ok((stored, _))) => stored,
+        _ => registry.storage.get_recent(key.as_bytes()).await.ok()?.0,
     }
 }
 
