@@ -1,6 +1,10 @@
 //! Service allocations survive interruptions and are repaired.
 
+use std::process::{Command, Stdio};
+use std::time::Instant;
+
 use mainstay_tests::http;
+use mainstay_tests::process::{Directory, binary};
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
@@ -46,8 +50,41 @@ fn allocations_are_committed_with_their_service_and_repaired_at_startup() {
     assert_eq!(client.get(&format!("{SERVICES}/kubernetes")).status, 200);
     until("the bitmap is restored", || etcd(&server, "range", &keys[1])["kvs"].is_array());
     assert_eq!(client.get(&format!("{ADDRESSES}/{address}")).status, 200);
+    until("the repairs have their Events", || {
+        let events = client.get("/api/v1/namespaces/default/events").text();
+        events.contains("ClusterIPNotAllocated") && events.contains("PortNotAllocated")
+    });
     for second in [service("second", address, 0), service("second", "", 30_100)] {
         let response = client.post(SERVICES, &second);
         assert!(response.text().contains("already allocated"), "{}", response.text());
+    }
+}
+
+/// The kills are spread over the time that a whole first start takes on this machine.
+#[test]
+fn a_kill_during_the_first_start_leaves_a_directory_that_becomes_ready() {
+    const KILLS: u32 = 12;
+    // The program may have to be built first.
+    let program = binary();
+    let started = Instant::now();
+    let first = Server::start(&[]);
+    let duration = started.elapsed();
+    drop(first);
+    for kill in 1..=KILLS {
+        let directory = Directory::new();
+        let mut command = Command::new(program);
+        command.args(["serve", "--listen-client-urls=http://127.0.0.1:0", "--secure-port=0"]);
+        command.arg("--data-dir").arg(directory.path()).stdout(Stdio::null()).stderr(Stdio::null());
+        let mut child = command.spawn().unwrap();
+        std::thread::sleep(duration * kill / KILLS);
+        child.kill().unwrap();
+        child.wait().unwrap();
+
+        let server = Server::start_in(directory, &[]);
+        let mut client = server.api.connect();
+        for path in ["/readyz", &format!("{SERVICES}/kubernetes"), &format!("{ADDRESSES}/10.0.0.1")]
+        {
+            assert_eq!(client.get(path).status, 200, "{path} after kill {kill} of {KILLS}");
+        }
     }
 }

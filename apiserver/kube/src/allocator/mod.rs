@@ -5,6 +5,7 @@
 //! flags and from all ready `ServiceCIDR`s.
 
 mod addresses;
+mod findings;
 mod ip_families;
 mod node_ports;
 pub(crate) mod repair;

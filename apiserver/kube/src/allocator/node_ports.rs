@@ -35,6 +35,10 @@ impl PortRange {
         usize::from(self.last - self.first) + 1
     }
 
+    pub(super) fn contains(self, port: i64) -> bool {
+        self.offset(port).is_some()
+    }
+
     fn offset(self, port: i64) -> Option<usize> {
         let range = i64::from(self.first)..=i64::from(self.last);
         range.contains(&port).then(|| (port - i64::from(self.first)) as usize)

@@ -5,17 +5,19 @@
 //! server is interrupted. A missing allocation is restored at once. An unused one is freed when two
 //! rounds, [`REPAIR_GRACE`] apart, have found it.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
+use mainstay_resources::address_range::AddressRange;
 
-use super::addresses::{self, Allocation, ServiceName};
-use super::node_ports::{self, StoredBitmap};
-use super::scan;
+use super::addresses::{self, Allocation};
+use super::findings::{Finding, Service};
+use super::node_ports::{self, PortRange, StoredBitmap};
+use super::{other_ranges, scan};
 use crate::limits::{REPAIR_BACKOFF, REPAIR_GRACE, REPAIR_INTERVAL};
 use crate::registry::{Registry, storage_error};
 use crate::storage::{Attempts, SideWrite, Written};
@@ -64,23 +66,24 @@ pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unus
         }
     })
     .await?;
-    let (mut users, mut ports) = (HashMap::<IpAddr, Vec<ServiceName>>::new(), BTreeSet::new());
+    let mut users = HashMap::<IpAddr, Vec<Service>>::new();
+    let mut ports = BTreeMap::<i64, Vec<Service>>::new();
     scan(registry, "services/specs", |service, _| {
-        ports.extend(node_ports::ports_of(&service));
+        for port in node_ports::ports_of(&service) {
+            ports.entry(port).or_default().push(Service::of(&service));
+        }
         for address in addresses::of(&service) {
-            users.entry(address).or_default().push(addresses::name_of(&service));
+            users.entry(address).or_default().push(Service::of(&service));
         }
     })
     .await?;
+    // Read after the Services, so that a range is never missed that one of them was allocated from.
+    let mut ranges = other_ranges(registry, "").await?;
+    ranges.extend(registry.service_addresses.iter());
 
-    for (address, services) in users {
-        if services.len() > 1 {
-            tracing::warn!(
-                "the cluster IP {address} is used by several Services; recreate all but one of {services:?}"
-            );
-        }
+    for (&address, services) in &users {
         let holder = allocations.remove(&address).and_then(|allocation| allocation.service);
-        if !holder.is_some_and(|holder| services.contains(&holder)) {
+        if !services.iter().any(|service| Some(&service.name) == holder.as_ref()) {
             restore_address(registry, address, &services[0]).await?;
         }
     }
@@ -91,29 +94,57 @@ pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unus
         } else if store(registry, addresses::write(registry, address, Some(allocation), None))
             .await?
         {
-            tracing::warn!("freed the cluster IP {address}, which no Service used");
+            Finding::AddressLeaked(address).report(registry).await;
         }
     }
     unused.ports = repair_ports(registry, bitmap, &ports, &suspects.ports).await?;
+    for finding in conflicts(&users, &ranges, &ports, registry.choices.node_ports) {
+        finding.report(registry).await;
+    }
     Ok(unused)
+}
+
+/// What only recreating a Service can repair.
+fn conflicts<'a>(
+    addresses: &'a HashMap<IpAddr, Vec<Service>>,
+    ranges: &[AddressRange],
+    ports: &'a BTreeMap<i64, Vec<Service>>,
+    port_range: PortRange,
+) -> Vec<Finding<'a>> {
+    let mut found = Vec::new();
+    for (&address, services) in addresses {
+        if services.len() > 1 {
+            found.extend(services.iter().map(|service| Finding::AddressShared(service, address)));
+        }
+        if !ranges.iter().any(|range| range.contains(address)) {
+            found.push(Finding::AddressOutOfRange(&services[0], address));
+        }
+    }
+    for (&port, services) in ports {
+        if services.len() > 1 {
+            found.extend(services.iter().map(|service| Finding::PortShared(service, port)));
+        }
+        if !port_range.contains(port) {
+            found.push(Finding::PortOutOfRange(&services[0], port, port_range));
+        }
+    }
+    found
 }
 
 /// Allocates an address to a Service, unless either has changed since they were listed.
 async fn restore_address(
     registry: &Registry,
     address: IpAddr,
-    service: &ServiceName,
+    user: &Service,
 ) -> Result<(), ApiError> {
+    let service = &user.name;
     let current = addresses::find(registry, address).await?;
     let is_held = current.as_ref().is_some_and(|current| current.service.as_ref() == Some(service));
     if !is_held
         && addresses::is_used_by(registry, address, service).await?
         && store(registry, addresses::write(registry, address, current, Some(service))).await?
     {
-        let (namespace, name) = service;
-        tracing::warn!(
-            "restored the allocation of the cluster IP {address} to the Service {namespace}/{name}"
-        );
+        Finding::AddressNotAllocated(user, address).report(registry).await;
     }
     Ok(())
 }
@@ -122,12 +153,13 @@ async fn restore_address(
 async fn repair_ports(
     registry: &Registry,
     listed: StoredBitmap,
-    used: &BTreeSet<i64>,
+    used: &BTreeMap<i64, Vec<Service>>,
     suspects: &BTreeSet<i64>,
 ) -> Result<BTreeSet<i64>, ApiError> {
-    let unused: BTreeSet<i64> = listed.bitmap.ports().filter(|port| !used.contains(port)).collect();
+    let unused: BTreeSet<i64> =
+        listed.bitmap.ports().filter(|port| !used.contains_key(port)).collect();
     let missing: Vec<i64> =
-        used.iter().copied().filter(|port| listed.bitmap.is_free(*port)).collect();
+        used.keys().copied().filter(|port| listed.bitmap.is_free(*port)).collect();
     if missing.is_empty() && unused.is_disjoint(suspects) {
         return Ok(unused);
     }
@@ -144,9 +176,14 @@ async fn repair_ports(
         freed.iter().for_each(|port| current.bitmap.set(*port, false));
         let Some(write) = current.into_write() else { return Ok(unused) };
         if store(registry, write).await? {
-            tracing::warn!(
-                "repaired node port allocations: restored {restored:?}, freed {freed:?}"
-            );
+            // The Events take time, in which other writers need the bitmap.
+            drop(attempts);
+            for port in restored {
+                Finding::PortNotAllocated(&used[&port][0], port).report(registry).await;
+            }
+            if !freed.is_empty() {
+                tracing::warn!(ports = ?freed, "freed node ports that no Service used");
+            }
             return Ok(&unused - &freed);
         }
     }

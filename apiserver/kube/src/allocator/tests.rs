@@ -51,6 +51,35 @@ fn repair_restores_at_once_and_frees_in_the_second_round() {
     let (addresses, ports) = allocated(&world);
     assert_eq!(addresses, ["10.0.0.5", "10.0.0.7"]);
     assert_eq!(ports, [30_005]);
+    assert_eq!(events(&world), ["ClusterIPNotAllocated kept", "PortNotAllocated kept"]);
+}
+
+/// The reason and the object of each Event in the Services' namespace.
+fn events(world: &World) -> Vec<String> {
+    let mut found = Vec::new();
+    done(scan(&world.0, "events/ns", |event, _| {
+        let name = object::text_at(&event, &["involvedObject", "name"]);
+        found.push(format!("{} {name}", object::text(&event, "reason")));
+    }))
+    .unwrap();
+    found.sort();
+    found
+}
+
+#[test]
+fn services_that_share_an_address_or_a_port_get_one_event_each() {
+    let world = World::new();
+    for name in ["a", "b"] {
+        overwrite(&world, "/registry/ipaddresses/10.0.0.5", None);
+        overwrite(&world, KEY, None);
+        world.create("", "services", service(name, "10.0.0.5", 30_005)).unwrap();
+    }
+    for _round in 0..2 {
+        done(round(&world.0, &Unused::default())).unwrap();
+    }
+    let expected = ["ClusterIP", "Port"]
+        .map(|what| ["a", "b"].map(|name| format!("{what}AlreadyAllocated {name}")));
+    assert_eq!(events(&world), expected.concat());
 }
 
 #[test]

@@ -1,0 +1,145 @@
+//! What the repair finds, reported in the log and as Events with kube-apiserver's reasons and texts.
+
+use std::net::IpAddr;
+
+use mainstay_engine::runtime::timer;
+use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object::{self, Object, into_object};
+use mainstay_machinery::status::ApiError;
+use mainstay_resources::address_range::family_of;
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::PortRange;
+use super::addresses::{self, ServiceName};
+use crate::authn::User;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target};
+
+/// A Service as an Event refers to it.
+#[derive(Debug, Clone)]
+pub(super) struct Service {
+    pub(super) name: ServiceName,
+    uid: String,
+}
+
+impl Service {
+    pub(super) fn of(service: &Object) -> Service {
+        Service { name: addresses::name_of(service), uid: object::uid(service).to_owned() }
+    }
+
+    fn reference(&self) -> Value {
+        let (namespace, name) = (self.name.0.as_str(), self.name.1.as_str());
+        let uid = self.uid.as_str();
+        json!({"apiVersion": "v1", "kind": "Service", "namespace": namespace, "name": name, "uid": uid})
+    }
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Finding<'a> {
+    AddressNotAllocated(&'a Service, IpAddr),
+    AddressShared(&'a Service, IpAddr),
+    AddressOutOfRange(&'a Service, IpAddr),
+    AddressLeaked(IpAddr),
+    PortNotAllocated(&'a Service, i64),
+    PortShared(&'a Service, i64),
+    PortOutOfRange(&'a Service, i64, PortRange),
+}
+
+impl Finding<'_> {
+    /// The object concerned, the reason and the message.
+    fn describe(self) -> (Value, &'static str, String) {
+        let ip = |address| format!("Cluster IP [{}]: {address}", family_of(address));
+        let (service, reason, message) = match self {
+            Finding::AddressLeaked(address) => {
+                let reference = json!({
+                    "apiVersion": "networking.k8s.io/v1", "kind": "IPAddress", "name": address.to_string(),
+                });
+                let message = format!("IPAddress: {address} appears to have leaked: cleaning up");
+                return (reference, "IPAddressNotAllocated", message);
+            }
+            Finding::AddressNotAllocated(service, address) => {
+                (service, "ClusterIPNotAllocated", ip(address) + " is not allocated; repairing")
+            }
+            Finding::AddressShared(service, address) => (
+                service,
+                "ClusterIPAlreadyAllocated",
+                ip(address) + " was assigned to multiple services; please recreate service",
+            ),
+            Finding::AddressOutOfRange(service, address) => (
+                service,
+                "ClusterIPOutOfRange",
+                ip(address) + " is not within any configured Service CIDR; please recreate service",
+            ),
+            Finding::PortNotAllocated(service, port) => {
+                (service, "PortNotAllocated", format!("Port {port} is not allocated; repairing"))
+            }
+            Finding::PortShared(service, port) => (
+                service,
+                "PortAlreadyAllocated",
+                format!("Port {port} was assigned to multiple services; please recreate service"),
+            ),
+            Finding::PortOutOfRange(service, port, range) => (
+                service,
+                "PortOutOfRange",
+                format!(
+                    "Port {port} is not within the port range {range}; please recreate service"
+                ),
+            ),
+        };
+        (service.reference(), reason, message)
+    }
+
+    /// Logs the finding and records it as an Event. A repair does not depend on its Event.
+    pub(super) async fn report(self, registry: &Registry) {
+        let (reference, reason, message) = self.describe();
+        let text = |field: &str| reference[field].as_str().unwrap_or_default();
+        tracing::warn!(reason, namespace = text("namespace"), name = text("name"), "{message}");
+        match record(registry, &reference, reason, &message).await {
+            Err(error) if error.status().reason != "AlreadyExists" => {
+                tracing::debug!(%error, "cannot record an Event of the allocation repair");
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The Event's name depends only on the finding, so later rounds and other servers add no copies.
+async fn record(
+    registry: &Registry,
+    reference: &Value,
+    reason: &str,
+    message: &str,
+) -> Result<(), ApiError> {
+    let text = |field: &str| reference[field].as_str().unwrap_or_default();
+    let component = match reason.starts_with("Port") {
+        true => "portallocator-repair-controller",
+        false => "ipallocator-repair-controller",
+    };
+    let hash = xxh3_64(format!("{} {message}", text("uid")).as_bytes());
+    let name = format!("{}.{hash:016x}", text("name").replace(':', "-").trim_matches('-'));
+    let namespace = Some(text("namespace")).filter(|own| !own.is_empty()).unwrap_or("default");
+    let now = Now::new(timer::wall_clock());
+    let event = json!({
+        "apiVersion": "v1", "kind": "Event",
+        "metadata": {"name": name.as_str(), "namespace": namespace},
+        "involvedObject": reference.clone(), "type": "Warning", "reason": reason, "message": message,
+        "source": {"component": component}, "reportingComponent": component,
+        "firstTimestamp": now.seconds(), "lastTimestamp": now.seconds(), "count": 1,
+    });
+    let entry = registry.catalog.entry("", "v1", "events").ok_or_else(ApiError::no_such_path)?;
+    let target = Target {
+        entry: entry.clone(),
+        namespace: namespace.into(),
+        name: name.as_str().into(),
+        subresource: "".into(),
+    };
+    let context = WriteContext {
+        options: Default::default(),
+        field_manager: "kube-apiserver".to_owned(),
+        now,
+        warnings: Default::default(),
+        user: User::server().into(),
+    };
+    registry.create(&target, into_object(event), &context).await.map(drop)
+}
