@@ -17,7 +17,7 @@ tests:
         values: '0x70'
       - series: 'etcd_debugging_server_alarms{job="mainstay",instance="a",alarm_type="NOSPACE"}'
         values: '0x70'
-      - series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="mainstay",instance="a"}'
+      - series: 'mainstay_store_live_bytes{job="mainstay",instance="a"}'
         values: '50x70'
       - series: 'etcd_server_quota_backend_bytes{job="mainstay",instance="a"}'
         values: '100x70'
@@ -40,6 +40,10 @@ tests:
       - series: 'apiserver_request_duration_seconds_bucket{job="mainstay",instance="a",scope="resource",le="2"}'
         values: '0+60x70'
       - series: 'apiserver_request_duration_seconds_bucket{job="mainstay",instance="a",scope="resource",le="+Inf"}'
+        values: '0+60x70'
+      - series: 'mainstay_backup_interval_seconds{job="mainstay",instance="a"}'
+        values: '600x70'
+      - series: 'mainstay_backup_last_success_timestamp_seconds{job="mainstay",instance="a"}'
         values: '0+60x70'
       - series: 'process_open_fds{job="mainstay",instance="a"}'
         values: '10x70'
@@ -64,7 +68,7 @@ tests:
         values: '1x70'
       - series: 'etcd_debugging_server_alarms{job="mainstay",instance="a",alarm_type="NOSPACE"}'
         values: '0x70'
-      - series: 'etcd_mvcc_db_total_size_in_use_in_bytes{job="mainstay",instance="a"}'
+      - series: 'mainstay_store_live_bytes{job="mainstay",instance="a"}'
         values: '95x70'
       - series: 'etcd_server_quota_backend_bytes{job="mainstay",instance="a"}'
         values: '100x70'
@@ -88,6 +92,10 @@ tests:
         values: '0+60x70'
       - series: 'apiserver_request_duration_seconds_bucket{job="mainstay",instance="a",scope="resource",le="+Inf"}'
         values: '0+60x70'
+      - series: 'mainstay_backup_interval_seconds{job="mainstay",instance="a"}'
+        values: '600x70'
+      - series: 'mainstay_backup_last_success_timestamp_seconds{job="mainstay",instance="a"}'
+        values: '0x70'
       - series: 'process_open_fds{job="mainstay",instance="a"}'
         values: '95x70'
       - series: 'process_max_fds{job="mainstay",instance="a"}'
@@ -103,6 +111,7 @@ tests:
           - {labels: '{alertname="MainstayWritesRefused"}', value: 1}
           - {labels: '{alertname="MainstayQuotaNearlyReached"}', value: 1}
           - {labels: '{alertname="MainstayDiskFilling"}', value: 1}
+          - {labels: '{alertname="MainstayBackupOverdue"}', value: 1}
           - {labels: '{alertname="MainstaySlowDisk"}', value: 1}
           - {labels: '{alertname="MainstayCoreSaturated"}', value: 1}
           - {labels: '{alertname="MainstayRequestErrors"}', value: 1}

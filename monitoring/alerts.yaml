@@ -36,7 +36,7 @@ groups:
           summary: "{{ $labels.instance }} refuses writes: the disk is full, the quota is reached, or an alarm is active."
       - alert: MainstayQuotaNearlyReached
         expr: >
-          etcd_mvcc_db_total_size_in_use_in_bytes{job="mainstay"}
+          mainstay_store_live_bytes{job="mainstay"}
           / etcd_server_quota_backend_bytes{job="mainstay"} > 0.9
         for: 5m
         labels: {severity: warning}
@@ -48,6 +48,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} fills within four hours."
+      - alert: MainstayBackupOverdue
+        expr: >
+          time() - mainstay_backup_last_success_timestamp_seconds{job="mainstay"}
+          > 2 * mainstay_backup_interval_seconds{job="mainstay"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has missed a scheduled backup: its log has the reason."
       - alert: MainstaySlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="mainstay"}[5m])) > 0.5
         for: 10m

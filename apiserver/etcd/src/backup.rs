@@ -17,7 +17,7 @@ use time::format_description::BorrowedFormatItem;
 use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
 
-use super::{EtcdServerOptions, limits, snapshot_file};
+use super::{EtcdServerOptions, limits, metrics, snapshot_file};
 
 const TIME: &[BorrowedFormatItem<'_>] =
     format_description!("[year][month][day]T[hour][minute][second]Z");
@@ -46,6 +46,10 @@ impl Schedule {
     pub async fn run(&self, store: &Store, options: &EtcdServerOptions, shutdown: &Shutdown) {
         let (directory, cluster_id) = (self.directory.clone(), store.cluster_id());
         let existing = blocking(move || list(&directory, cluster_id)).await.unwrap_or_default();
+        if let Some(newest) = existing.last() {
+            record_success(*newest);
+        }
+        metrics::server().backup_interval_seconds.set(self.interval.as_secs());
         let mut wait = match existing.last() {
             Some(newest) => {
                 self.interval.saturating_sub((now() - *newest).try_into().unwrap_or_default())
@@ -59,6 +63,7 @@ impl Schedule {
                 Err(error) => {
                     let directory = self.directory.display();
                     tracing::error!(%error, "backup to {directory} failed");
+                    metrics::server().backup_failures.add(1);
                     self.interval.min(limits::BACKUP_RETRY)
                 }
             };
@@ -78,7 +83,8 @@ impl Schedule {
         let contents = snapshot_file::File::of(store, options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
         let (revision, cluster_id) = (contents.revision, store.cluster_id());
-        let path = self.directory.join(file_name(cluster_id, now()));
+        let time = now();
+        let path = self.directory.join(file_name(cluster_id, time));
         // One name per member, so that the next attempt replaces what a crash has left.
         let draft = self.directory.join(format!(".mainstay-{:016x}.part", store.member_id()));
         let written = write(contents, draft.clone(), shutdown).await;
@@ -93,6 +99,7 @@ impl Schedule {
             schedule.prune(cluster_id, &target)
         })
         .await?;
+        record_success(time);
         let path = path.display();
         tracing::info!("backup of revision {revision} written to {path}");
         Ok(())
@@ -130,6 +137,10 @@ async fn write(
         }
     }
     Err(io::ErrorKind::Interrupted.into())
+}
+
+fn record_success(time: OffsetDateTime) {
+    metrics::server().backup_seconds.set(time.unix_timestamp().try_into().unwrap_or(0));
 }
 
 fn now() -> OffsetDateTime {

@@ -22,8 +22,8 @@ fn is_installed(program: &str, what: &str) -> bool {
 }
 
 /// A server that has served a write at each API, and a watch.
-fn used_server() -> TestServer {
-    let api = TestServer::open(&[]);
+fn used_server(flags: &[&str]) -> TestServer {
+    let api = TestServer::open(flags);
     let maps = "/api/v1/namespaces/default/configmaps";
     let created = api.create(maps, json!({"metadata": {"name": "a"}}));
     api.delete(&format!("{maps}/a"));
@@ -37,7 +37,8 @@ fn used_server() -> TestServer {
 
 #[test]
 fn rules_and_dashboards_find_their_metrics() {
-    let api = used_server();
+    let backups = mainstay_tests::process::Directory::new();
+    let api = used_server(&[&format!("--backup-dir={}", backups.path().display())]);
     let page = api.get(api.admin(), "/metrics").text;
     let served: BTreeSet<_> =
         page.lines().filter_map(|line| line.split(['{', ' ']).next()).collect();
@@ -87,7 +88,7 @@ fn alert_rules_pass_their_tests() {
 
 #[test]
 fn the_status_page_is_authorized_like_the_metrics() {
-    let api = used_server();
+    let api = used_server(&[]);
     for view in ["", "?view=status", "?view=summary"] {
         let path = format!("/metrics{view}");
         let callers = [Caller::nobody(), api.user("a", &[]), api.user("b", &["system:monitoring"])];
@@ -102,7 +103,7 @@ fn the_status_page_shows_live_figures() {
     if !is_installed("chromium", "the status page") {
         return;
     }
-    let api = used_server();
+    let api = used_server(&[]);
     let output = Command::new("timeout")
         .args(["100", "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--dump-dom"])
         .args([

@@ -77,6 +77,7 @@ pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
     store(&mut page, status, disk_bytes);
     space(&mut page, disk_bytes);
     operation(&mut page, status);
+    backups(&mut page);
     log(&mut page, status);
     cluster(&mut page, status);
     peers::write(&mut page, status.member_id, &server().peer_counts());
@@ -115,7 +116,12 @@ fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {
         ),
         (
             "etcd_mvcc_db_total_size_in_use_in_bytes",
-            "Bytes of live keys and values.",
+            "Bytes that a defragmentation would not free, which is all of them.",
+            disk_bytes as f64,
+        ),
+        (
+            "mainstay_store_live_bytes",
+            "Bytes of live keys and values, which the quota limits.",
             status.live_bytes as f64,
         ),
         (
@@ -215,6 +221,23 @@ fn operation(page: &mut Encoder, status: &StoreStatus) {
         page.sample(&[("alarm_type", kind), ("server_id", &id)], value.get());
     }
     checks(page);
+}
+
+/// Scheduled backups, if there are any.
+fn backups(page: &mut Encoder) {
+    let server = server();
+    let interval = server.backup_interval_seconds.get();
+    if interval == 0 {
+        return;
+    }
+    page.gauge("mainstay_backup_interval_seconds", "The value of --backup-interval.", interval);
+    page.gauge(
+        "mainstay_backup_last_success_timestamp_seconds",
+        "The time of the newest scheduled backup; 0 if there is none.",
+        server.backup_seconds.get(),
+    );
+    let failures = server.backup_failures.get() as f64;
+    page.counter("mainstay_backup_failures_total", "Scheduled backups that failed.", failures);
 }
 
 /// Health checks by endpoint and name.
@@ -390,6 +413,8 @@ mod tests {
         let page = render(&status, 5 << 20);
         assert!(page.contains("\netcd_debugging_mvcc_current_revision 7\n"), "{page}");
         assert!(page.contains("\netcd_mvcc_db_total_size_in_bytes 5242880\n"), "{page}");
+        // Otherwise etcd's alert on fragmentation would fire.
+        assert!(page.contains("\netcd_mvcc_db_total_size_in_use_in_bytes 5242880\n"), "{page}");
         assert!(page.contains("\netcd_server_id{server_id=\"abc\"} 1\n"), "{page}");
         assert!(page.contains(
             "grpc_server_handled_total{grpc_code=\"OutOfRange\",grpc_method=\"Range\",\

@@ -79,6 +79,11 @@ pub struct ServerMetrics {
     pub auth_revision: Value,
     pub(super) no_space_alarms: Value,
     pub(super) corrupt_alarms: Value,
+    /// 0 without scheduled backups.
+    pub(crate) backup_interval_seconds: Value,
+    /// The Unix time of the newest scheduled backup; 0 if there is none.
+    pub(crate) backup_seconds: Value,
+    pub(crate) backup_failures: Counter,
     peers: OnceLock<Arc<PeerMetrics>>,
     data_dir: OnceLock<PathBuf>,
 }
@@ -97,6 +102,9 @@ static SERVER: ServerMetrics = ServerMetrics {
     auth_revision: Value(AtomicU64::new(0)),
     no_space_alarms: Value(AtomicU64::new(0)),
     corrupt_alarms: Value(AtomicU64::new(0)),
+    backup_interval_seconds: Value(AtomicU64::new(0)),
+    backup_seconds: Value(AtomicU64::new(0)),
+    backup_failures: Counter::new(),
     peers: OnceLock::new(),
     data_dir: OnceLock::new(),
 };

@@ -131,7 +131,7 @@ function showStore({ members = [], prefixes }) {
   })), external);
   const sizes = [
     ["Files of the store", "etcd_mvcc_db_total_size_in_bytes"],
-    ["Live keys and values", "etcd_mvcc_db_total_size_in_use_in_bytes"],
+    ["Live keys and values", "mainstay_store_live_bytes"],
     ["Free on the file system", "mainstay_disk_available_bytes"],
   ].filter(([, name]) => current(name) !== undefined)
     .map(([name, metric]) => ({ name, values: [bytes(current(metric))] }));
