@@ -10,6 +10,7 @@ pub(crate) mod certificates;
 mod client_access;
 mod cluster;
 mod etcd;
+mod extensions;
 mod help;
 mod io;
 mod kubelet;
@@ -38,6 +39,7 @@ use clap::{Args, CommandFactory, Parser, Subcommand};
 pub use client_access::ClientAccessFlags;
 pub use cluster::{ClusterFlags, ClusterState};
 pub use etcd::EtcdFlags;
+pub use extensions::{KubernetesExtensions, StoreExtensions};
 pub use io::IoFlags;
 pub use kubelet::KubeletFlags;
 pub use kubernetes::{KubernetesFlags, NamedCertificate};
@@ -124,18 +126,10 @@ pub enum Command {
 pub struct StoreFlags {
     // First, because it looks at --listen-client-urls, which parsing that field consumes.
     #[command(flatten)]
-    pub access: ClientAccessFlags,
+    pub etcd: EtcdFlags,
     /// Data directory; created if missing
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA_DIR)]
     pub data_dir: PathBuf,
-    /// Directory for the write-ahead log, such as one on a faster disk [default: member/wal in the
-    /// data directory]
-    #[arg(long, value_name = "DIR")]
-    pub wal_dir: Option<PathBuf>,
-    /// YAML file in etcd's format, with flag names as keys. It takes precedence over flags and
-    /// variables; see docs/configuration.md
-    #[arg(long, value_name = "FILE")]
-    pub config_file: Option<PathBuf>,
     /// Name of this member
     #[arg(long, default_value = "default")]
     pub name: String,
@@ -178,8 +172,6 @@ pub struct StoreFlags {
     /// mask and the cgroup quota allow, between 1 and 8
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub cores: usize,
-    #[command(flatten)]
-    pub io: IoFlags,
     /// Durability class by key prefix, such as
     /// '/registry/leases/=memory,/registry/events/=replicated'. Classes: fsync (the default),
     /// replicated (written to the OS, possibly not yet on disk) and memory. See docs/durability.md
@@ -190,21 +182,12 @@ pub struct StoreFlags {
     /// Minimum severity to log
     #[arg(long, value_name = "LEVEL", default_value = "info")]
     pub log_level: LogLevel,
-    #[command(flatten)]
-    pub log: LogFlags,
     /// Comma-separated Kubernetes feature gates; see docs/features.md. etcd's feature gates have no
     /// effect
     #[arg(long, value_name = "NAME=BOOL", value_delimiter = ',')]
     pub feature_gates: Vec<String>,
     #[command(flatten)]
     pub cluster: ClusterFlags,
-    #[command(flatten)]
-    pub backup: BackupFlags,
-    #[command(flatten)]
-    pub etcd: EtcdFlags,
-    /// Warnings about the configuration, which are logged at startup.
-    #[arg(skip)]
-    pub notices: Vec<String>,
 }
 
 /// The store's flags plus those of the Kubernetes API.
@@ -232,8 +215,6 @@ pub struct ServeFlags {
     /// PEM CA bundle for verifying Kubernetes client certificates, in addition to the generated CA
     #[arg(long, value_name = "FILE")]
     pub client_ca_file: Option<PathBuf>,
-    #[command(flatten)]
-    pub certificates: CertificateFlags,
     /// CIDR for Service cluster IPs: one range, or an IPv4 and an IPv6 range with the primary first
     #[arg(long, value_name = "CIDR", default_value = "10.0.0.0/24", value_delimiter = ',',
           value_parser = parse_range)]

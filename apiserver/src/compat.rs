@@ -1108,3 +1108,15 @@ impl crate::cli::ClusterFlags {
         self.is_clustered()
     }
 }
+
+/// A program that calls `kube::Kube::new` itself gets the store's metrics without asking for them.
+#[used]
+#[allow(unsafe_code)]
+// SAFETY: the section holds pointers to `extern "C"` functions, and this one only stores a pointer.
+#[unsafe(link_section = ".init_array")]
+static SET_STORE_PAGE: extern "C" fn() = {
+    extern "C" fn set() {
+        mainstay_kube::metrics::set_store_page(mainstay_etcd::metrics::render);
+    }
+    set
+};

@@ -9,7 +9,6 @@ mod plan;
 mod ports;
 mod remote;
 mod requests;
-mod wal_dir;
 
 use std::io::Write as _;
 use std::net::SocketAddr;
@@ -23,6 +22,7 @@ use std::thread;
 use std::time::Duration;
 
 use futures_util::future::{join, join_all};
+use mainstay_engine::runtime::disk::wal_dir;
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core, Opened, Options, Recovered, Settings, StartError};
@@ -61,8 +61,6 @@ pub enum ServeError {
     Tls(#[from] TlsError),
     #[error("data directory {data_dir}: {error}", data_dir = data_dir.display())]
     Store { data_dir: PathBuf, error: StartError },
-    #[error("--backup-dir: cannot write there: {0}")]
-    BackupDirectory(std::io::Error),
     #[error("--auto-compaction-retention: {0}")]
     Retention(String),
     #[error("--service-cluster-ip-range: {0}")]
@@ -147,7 +145,7 @@ fn run(
     let kubernetes = kubernetes.as_ref();
     open_files::raise_limit();
     held::set_budget(flags.bounds.held_bytes());
-    flags.io.select()?;
+    flags.extensions().io.select()?;
     let flags = &StoreFlags {
         listen_client_urls: ports::reserve(&flags.listen_client_urls)?,
         listen_client_http_urls: ports::reserve(&flags.listen_client_http_urls)?,
@@ -159,13 +157,16 @@ fn run(
     };
     flags.cluster.check().map_err(ServeError::Cluster)?;
     let retention = flags.etcd.retention().map_err(ServeError::Retention)?;
-    let backups = flags.backup.schedule(&flags.data_dir);
-    backups.iter().try_for_each(Schedule::prepare).map_err(ServeError::BackupDirectory)?;
+    let backups = flags.extensions().backup.schedule(&flags.data_dir);
+    backups
+        .iter()
+        .try_for_each(Schedule::prepare)
+        .map_err(|error| ServeError::Flag(format!("--backup-dir: cannot write there: {error}")))?;
     for (name, reason) in flags.etcd.without_effect.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
     }
     warn_about_plaintext_listeners(flags);
-    if kubernetes.is_some() && !flags.access.default_listener.0 {
+    if kubernetes.is_some() && !flags.extensions().access.default_listener.0 {
         warn_about_exposed_objects(flags);
     }
     let options = Options {
@@ -180,7 +181,7 @@ fn run(
         },
     };
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
-    if let Some(directory) = &flags.wal_dir {
+    if let Some(directory) = &flags.extensions().wal_dir {
         wal_dir::link(&flags.data_dir, directory).map_err(ServeError::Flag)?;
     }
     // Lock the data directory before touching the certificates, which may belong to a running
@@ -224,8 +225,8 @@ fn run(
 }
 
 fn start_log(flags: &StoreFlags) -> Result<(), ServeError> {
-    log::set_level(flags.log.level(flags.log_level));
-    log::init(flags.log.log_format, &flags.log.log_outputs)
+    log::set_level(flags.extensions().log.level(flags.log_level));
+    log::init(flags.extensions().log.log_format, &flags.extensions().log.log_outputs)
         .map_err(|error| ServeError::Flag(format!("--log-outputs: {error}")))
 }
 
@@ -282,7 +283,7 @@ fn warn_about_exposed_objects(flags: &StoreFlags) {
 }
 
 fn log_notices(flags: &StoreFlags) {
-    for notice in flags.notices.iter().collect::<std::collections::BTreeSet<_>>() {
+    for notice in flags.extensions().notices.iter().collect::<std::collections::BTreeSet<_>>() {
         tracing::warn!("{notice}");
     }
 }
@@ -462,7 +463,7 @@ async fn open(core: Core, config: CoreConfig) {
         let position = Endpoint::new(ListenAddress::Tcp(port.address), 0);
         let Some(listener) = listen(&core.shutdown, &config.banner, &position) else { return };
         let kube = Kube::new(core.store.clone(), core.shutdown.clone(), port.options);
-        kube.store_metrics.get_or_init(|| metrics::render);
+        mainstay_kube::metrics::set_store_page(metrics::render);
         if config.options.election.is_some() {
             kube.registry.admission.charges.expect_others();
         }

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clap::{Args, Subcommand, ValueEnum};
+use mainstay_machinery::codec::yaml;
 use mainstay_net::pki::bundle::Expiry;
 use mainstay_net::pki::kubeconfig::{self, Credential};
 use mainstay_net::pki::rotation::Step;
 use mainstay_net::pki::signing::Signer;
 use mainstay_net::pki::{PROXY_CLIENT, Shared};
-use serde_json::Value;
 use time::{Duration, OffsetDateTime};
 
 use crate::failure::Failure;
@@ -43,7 +43,7 @@ impl DataDir {
         let path = self.data_dir.join("admin.kubeconfig");
         let text = std::fs::read_to_string(&path).map_err(Failure::file("reading", &path))?;
         let parse = || {
-            let document: Value = serde_saphyr::from_str(&text).ok()?;
+            let document = yaml::parse_untyped(text.as_bytes()).ok()?;
             let cluster = &document["clusters"][0]["cluster"];
             let authority =
                 STANDARD.decode(cluster["certificate-authority-data"].as_str()?).ok()?;

@@ -23,6 +23,10 @@ pub(crate) struct Restore {
     /// Data directory to create; it must be absent or empty [default: NAME.etcd]
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
+    /// Directory for the log, as the server's --wal-dir; it must be absent or empty [default: in the
+    /// data directory]
+    #[arg(long, value_name = "DIR")]
+    wal_dir: Option<PathBuf>,
     /// Name of this member in --initial-cluster
     #[arg(long, value_name = "NAME", default_value = "default")]
     name: String,
@@ -74,6 +78,9 @@ impl Restore {
             }
             _ => None,
         };
+        if let Some(directory) = &self.wal_dir {
+            staging.relocate_wal(directory)?;
+        }
         staging.complete()?;
         import::report(&data_dir, &loaded);
         if let Some(identity) = identity {

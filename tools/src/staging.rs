@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use mainstay_bbolt::keys::{self, Keys};
 use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
+use mainstay_engine::runtime::disk::wal_dir;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
@@ -77,6 +78,24 @@ impl Staging {
         Ok(keys.files().count())
     }
 
+    /// Moves the finished log to `directory`, which must be absent or empty, and links to it.
+    pub(crate) fn relocate_wal(&self, directory: &Path) -> Result<(), Failure> {
+        let absolute =
+            |path: &Path| std::path::absolute(path).map_err(Failure::file("reading", path));
+        let (requested, member) = (absolute(directory)?, absolute(&self.target)?.join("member"));
+        if requested == member.join("wal") {
+            return Ok(());
+        }
+        if requested.starts_with(&member) || member.starts_with(&requested) {
+            let message = "--wal-dir must not contain the data directory or be in its `member`";
+            return Err(Failure::other(message));
+        }
+        let (built, aside) = (self.data().join("member/wal"), self.staging.join("wal"));
+        fs::rename(&built, &aside).map_err(Failure::file("moving", &built))?;
+        wal_dir::link(&self.data(), directory).map_err(Failure::Other)?;
+        copy_files(&aside, directory).map_err(Failure::file("writing", directory))
+    }
+
     /// Moves the content into place.
     pub(crate) fn complete(mut self) -> Result<(), Failure> {
         let data = self.data();
@@ -105,6 +124,21 @@ impl Drop for Staging {
             eprintln!("warning: cleaning up {}: {error}", self.target.display());
         }
     }
+}
+
+/// Copies and syncs all files of a directory, or none.
+fn copy_files(from: &Path, to: &Path) -> io::Result<()> {
+    let names = fs::read_dir(from)?.map(|entry| Ok(entry?.file_name()));
+    let names = names.collect::<io::Result<Vec<_>>>()?;
+    let copy = |name| {
+        fs::copy(from.join(name), to.join(name))?;
+        File::open(to.join(name))?.sync_all()
+    };
+    names.iter().try_for_each(copy).and_then(|()| File::open(to)?.sync_all()).inspect_err(|_| {
+        for name in &names {
+            let _absent = fs::remove_file(to.join(name));
+        }
+    })
 }
 
 fn write_key(directory: &Path, path: &Path, content: &str) -> io::Result<()> {

@@ -24,7 +24,8 @@ impl TokenFile {
     /// Parses the file. Errors never include its content.
     pub fn read(text: &str) -> Result<TokenFile, String> {
         let mut users = HashMap::new();
-        for record in records(text)? {
+        // Spreadsheets and Windows editors begin a file with a byte order mark.
+        for record in records(text.strip_prefix('\u{feff}').unwrap_or(text))? {
             let [token, name, uid, rest @ ..] = record.as_slice() else {
                 return Err(format!(
                     "it must have at least 3 columns (token, user name, user uid), found {}",
@@ -97,7 +98,8 @@ mod tests {
 
     #[test]
     fn tokens_have_users() {
-        let text = "t1,alice,u1\nt2,bob,u2,\"dev,ops\"\r\n\n\"t,3\",\"a \"\"b\"\"\",u3,one\n,x,y";
+        let text =
+            "\u{feff}t1,alice,u1\nt2,bob,u2,\"dev,ops\"\r\n\n\"t,3\",\"a \"\"b\"\"\",u3,one\n,x,y";
         let file = TokenFile::read(text).expect("good lines");
         let user = |token: &str| file.user(token).cloned().unwrap_or_default();
         assert_eq!(user("t1").name, "alice");

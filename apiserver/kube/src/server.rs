@@ -1,6 +1,6 @@
 //! The Kubernetes API server of one core: its parts, background tasks and request handler.
 
-use std::cell::{Cell, OnceCell, RefCell, RefMut};
+use std::cell::{Cell, RefCell, RefMut};
 use std::net::SocketAddr;
 use std::pin::pin;
 use std::rc::Rc;
@@ -14,7 +14,6 @@ use http::Request;
 use http_body::Body;
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::limits::AUDIT_FLUSH_TIMEOUT;
 use mainstay_machinery::request::path::RequestInfo;
@@ -103,8 +102,6 @@ pub struct Kube {
     pub options: KubeOptions,
     /// The embedded store, or `None` with an external etcd.
     pub store: Option<Store>,
-    /// Renders the metrics of `store` from its status and the size of its files in bytes.
-    pub store_metrics: OnceCell<fn(&StoreStatus, u64) -> String>,
     /// Leader election among the servers that share an external etcd.
     lead: Lead,
     /// Completes when this server has removed itself from the `kubernetes` endpoints.
@@ -171,7 +168,6 @@ impl Kube {
             remotes: RefCell::default(),
             options,
             store,
-            store_metrics: OnceCell::new(),
             lead: Lead::default(),
             deregistration: RefCell::default(),
             shutdown,

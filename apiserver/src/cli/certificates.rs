@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use clap::{ArgAction, Args};
+use mainstay_net::tls::Curve;
 
 /// Generated certificates, and the CA that the built-in controllers use.
 #[derive(Debug, Clone, Args)]
@@ -12,6 +13,10 @@ pub struct CertificateFlags {
     /// Comma-separated additional DNS names and IP addresses for the generated serving certificate
     #[arg(long, value_name = "NAMES", value_delimiter = ',', value_parser = parse_name)]
     pub tls_san: Vec<String>,
+    /// Comma-separated key exchange groups that the Kubernetes API allows, by their IANA numbers
+    /// [default: 23 (P-256), 24 (P-384), 29 (X25519) and 4588 (X25519MLKEM768)]
+    #[arg(long, value_name = "NUMBERS", value_delimiter = ',')]
+    pub tls_curve_preferences: Vec<Curve>,
     /// Directory with apiserver.crt and apiserver.key, which are served unless --tls-cert-file is
     /// set. With --generate-ca=false, a missing pair is created there
     #[arg(long, value_name = "DIR")]

@@ -8,8 +8,9 @@ use mainstay_etcd::alarm::Quota;
 use mainstay_etcd::auto_compaction::{Mode, Retention};
 use mainstay_net::listen_url::{ListenUrl, parse_url};
 
+use super::StoreExtensions;
 use super::without_effect::Kind::{Switch, Value};
-use super::without_effect::{Flag, Table, WithoutEffect};
+use super::without_effect::{Flag, Table};
 use crate::limits::TRANSACTION_OPERATIONS;
 
 /// etcd flags that have the same meaning here.
@@ -33,7 +34,7 @@ pub struct EtcdFlags {
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url)]
     pub listen_metrics_urls: Vec<ListenUrl>,
     #[command(flatten)]
-    pub without_effect: WithoutEffect<OfEtcd>,
+    pub without_effect: StoreExtensions,
 }
 
 impl EtcdFlags {
@@ -164,7 +165,7 @@ const WAS_EXPERIMENTAL: &[&str] = &[
 
 /// The table of etcd flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OfEtcd;
+pub(super) struct OfEtcd;
 
 impl Table for OfEtcd {
     const PEER: &'static str = "etcd";

@@ -8,8 +8,9 @@ use clap::{ArgAction, Args};
 use mainstay_duration as duration;
 use mainstay_kube::allocator::PortRange;
 
+use super::KubernetesExtensions;
 use super::without_effect::Kind::{Switch, Value};
-use super::without_effect::{Flag, Table, WithoutEffect};
+use super::without_effect::{Flag, Table};
 
 /// General settings of the Kubernetes API.
 #[derive(Debug, Clone, Args)]
@@ -46,7 +47,7 @@ pub struct KubernetesFlags {
     #[arg(long, value_name = "PREFIX", default_value = "/registry")]
     pub etcd_prefix: String,
     #[command(flatten)]
-    pub without_effect: WithoutEffect<OfKubernetes>,
+    pub without_effect: KubernetesExtensions,
 }
 
 /// A certificate for the given SNI names or, if none are given, for the names it contains.
@@ -136,7 +137,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("storage-backend", Value, "there is only one storage backend"),
     ("storage-initialization-timeout", Value, "it listens once the store is there"),
     ("storage-media-type", Value, "objects are written as JSON, and read in either form"),
-    ("tls-curve-preferences", Value, "all supported curves are offered, in a fixed order"),
     ("tracing-config-file", Value, "there is no tracing"),
     ("vmodule", Value, "one level applies to all modules; see --log-level"),
     ("watch-cache", Switch, STORE_IS_CACHE),
@@ -145,7 +145,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
 
 /// The table of kube-apiserver flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct OfKubernetes;
+pub(super) struct OfKubernetes;
 
 impl Table for OfKubernetes {
     const PEER: &'static str = "kube-apiserver";

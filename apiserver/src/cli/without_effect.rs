@@ -8,7 +8,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 
 /// Whether a flag is a boolean (`--pre-vote`, `--pre-vote=false`) or takes a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Kind {
+pub(super) enum Kind {
     Switch,
     Value,
 }
@@ -17,7 +17,7 @@ pub enum Kind {
 pub(super) type Flag = (&'static str, Kind, &'static str);
 
 /// The ignored flags of one upstream program.
-pub trait Table {
+pub(super) trait Table {
     /// The program's name.
     const PEER: &'static str;
     const FLAGS: &'static [Flag];
@@ -27,11 +27,11 @@ pub trait Table {
 
 /// The flags of a table that were set.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct WithoutEffect<T>(Vec<&'static str>, PhantomData<T>);
+pub(super) struct WithoutEffect<T>(Vec<&'static str>, PhantomData<T>);
 
 impl<T: Table> WithoutEffect<T> {
     /// The flags that were set, each with the reason why it has no effect.
-    pub fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
+    pub(super) fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
         let given = |(name, ..): &&Flag| self.0.contains(name);
         T::FLAGS.iter().filter(given).map(|(name, _, reason)| (*name, *reason))
     }

@@ -39,7 +39,7 @@ pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
             );
         }
     }
-    let own = flags.certificates.clone();
+    let own = flags.certificates().clone();
     if !own.generate_ca && flags.authentication.service_account_signing_key_file.is_none() {
         let message =
             "--service-account-signing-key-file and --service-account-issuer are required flags";
@@ -74,7 +74,7 @@ pub(super) fn needed(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Opt
     let has_all_files =
         tls.cert_file.is_some() && (tls.trusted_ca_file.is_some() || !tls.asks_for_certificates());
     let for_etcd = all_urls(flags).any(|url| url.tls) && !has_all_files;
-    let for_kubernetes = kubernetes.is_some_and(|flags| flags.certificates.generate_ca);
+    let for_kubernetes = kubernetes.is_some_and(|flags| flags.certificates().generate_ca);
     (for_etcd || for_kubernetes).then(|| request(flags, kubernetes))
 }
 
@@ -103,9 +103,9 @@ fn request(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> pki::Request 
         addresses.extend([flags.bind_address].into_iter().chain(flags.advertise_address));
         let external = flags.kubernetes.external_hostname.iter();
         names.extend(external.map(|name| without_port(name).to_owned()));
-        names.extend(flags.certificates.tls_san.iter().cloned());
+        names.extend(flags.certificates().tls_san.iter().cloned());
         let address = reachable(SocketAddr::new(flags.bind_address, flags.secure_port));
-        request.server_url = flags.certificates.generate_ca.then(|| format!("https://{address}"));
+        request.server_url = flags.certificates().generate_ca.then(|| format!("https://{address}"));
         // Go clients accept the serving certificate itself when its CA is unknown.
         request.server_authority = root_file(flags).or(flags.tls_cert_file.clone());
     }
@@ -124,7 +124,7 @@ pub(super) fn without_port(name: &str) -> &str {
 
 /// A file that holds exactly the CAs by which clients verify a supplied serving certificate.
 fn root_file(flags: &ServeFlags) -> Option<PathBuf> {
-    if let Some(file) = &flags.certificates.root_ca_file {
+    if let Some(file) = &flags.certificates().root_ca_file {
         return Some(file.clone());
     }
     let chain = std::fs::read(flags.tls_cert_file.as_ref()?).ok()?;
@@ -159,7 +159,7 @@ pub(super) fn root(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<Strin
 
 /// The signer for CertificateSigningRequests, or `None` if the cluster's CA key is not here.
 pub(super) fn signer(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<Signer>, ServeError> {
-    let own = &flags.certificates;
+    let own = flags.certificates();
     if let (Some(certificate), Some(key)) =
         (&own.cluster_signing_cert_file, &own.cluster_signing_key_file)
     {
@@ -199,8 +199,8 @@ pub(super) fn monitored(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> 
         files.extend([
             &flags.tls_cert_file,
             &flags.client_ca_file,
-            &flags.certificates.root_ca_file,
-            &flags.certificates.cluster_signing_cert_file,
+            &flags.certificates().root_ca_file,
+            &flags.certificates().cluster_signing_cert_file,
             &flags.kubelet.kubelet_client_certificate,
             &flags.aggregation.proxy_client_cert_file,
             &flags.authentication.front_proxy.requestheader_client_ca_file,

@@ -70,7 +70,7 @@ impl Plan {
         };
         let etcd = ports::etcd(&self.flags, pki.as_ref())?;
         let generates =
-            self.kubernetes.as_ref().is_some_and(|flags| flags.certificates.generate_ca);
+            self.kubernetes.as_ref().is_some_and(|flags| flags.certificates().generate_ca);
         let pki = pki.as_ref().filter(|_| generates);
         let kubernetes = self.kubernetes.as_ref().map(|flags| kube_port(flags, pki)).transpose()?;
         let banner = banner(&self.flags, kubernetes.as_ref(), pki.map(|pki| &*pki.kubeconfig));

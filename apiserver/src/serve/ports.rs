@@ -12,7 +12,7 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
 use mainstay_net::pki::Pki;
-use mainstay_net::tls::{Acceptor, DeferredConfig, Files, NamedFiles, Reloading, Rules};
+use mainstay_net::tls::{Acceptor, Files, NamedFiles, Reloading, Rules};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 
 use super::ServeError;
@@ -140,7 +140,7 @@ pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort
 }
 
 fn access_policy(flags: &StoreFlags, url: &ListenUrl) -> AccessPolicy {
-    let given = &flags.access;
+    let given = &flags.extensions().access;
     let is_default = given.default_listener.0 && flags.listen_client_urls.contains(url);
     let advertised = flags.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
     let mut policy = AccessPolicy::default();
@@ -201,12 +201,8 @@ pub(super) fn kubernetes_tls(
         without_http2: flags.kubernetes.disable_http2_serving,
         ..Rules::default()
     };
-    Ok(Acceptor::deferring(Reloading::made_by(
-        DeferredConfig::make,
-        "Kubernetes API",
-        files,
-        rules,
-    )?))
+    let curves = flags.certificates().tls_curve_preferences.clone();
+    Ok(Acceptor::deferring(Reloading::with_curves("Kubernetes API", files, rules, curves)?))
 }
 
 fn named_files(one: &NamedCertificate) -> NamedFiles {

@@ -56,7 +56,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
     log_notices(&serve.store);
     open_files::raise_limit();
     held::set_budget(serve.store.bounds.held_bytes());
-    serve.store.io.select()?;
+    serve.store.extensions().io.select()?;
     // There is no etcd listener for the generated certificate to name.
     serve.store.listen_client_urls.clear();
     let serve = credentials::complete(&serve)?;

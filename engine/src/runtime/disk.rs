@@ -82,6 +82,7 @@ mod state;
 mod stopped;
 #[cfg(test)]
 mod tests;
+pub mod wal_dir;
 mod worker;
 mod writer;
 

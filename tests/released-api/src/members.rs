@@ -6,6 +6,13 @@ macro_rules! fields {
 macro_rules! variants {
     ($type:path: $($name:ident)*) => { const _: () = { use $type as ReleasedEnum; use ReleasedEnum::{$($name),*}; }; };
 }
+/// Like `fields` and `variants`, and also fails if the type has gained a member.
+macro_rules! all_fields {
+    ($type:path: $($name:ident)*) => { const _: fn($type) = |value| { let $type { $($name: _),* } = value; }; };
+}
+macro_rules! all_variants {
+    ($type:path: $($name:ident)*) => { const _: fn($type) = |value| { use $type as ReleasedEnum; match value { $(ReleasedEnum::$name { .. })|* => {} } }; };
+}
 macro_rules! methods {
     ($type:ty: $($name:ident)*) => { const _: fn() = || { $(let _ = <$type>::$name;)* }; };
 }
@@ -52,14 +59,14 @@ variants!(mainstay_apiserver::cli::Command: Serve Store Apiserver);
 fields!(mainstay_apiserver::cli::EncryptionFlags: encryption_provider_config
     encryption_provider_config_automatic_reload);
 methods!(mainstay_apiserver::cli::EtcdFlags: retention quota);
-fields!(mainstay_apiserver::cli::EtcdFlags: auto_compaction_mode auto_compaction_retention
+all_fields!(mainstay_apiserver::cli::EtcdFlags: auto_compaction_mode auto_compaction_retention
     quota_backend_bytes max_txn_ops listen_metrics_urls without_effect);
 fields!(mainstay_apiserver::cli::FrontProxyFlags: requestheader_client_ca_file
     requestheader_allowed_names requestheader_username_headers requestheader_uid_headers
     requestheader_group_headers requestheader_extra_headers_prefix);
 fields!(mainstay_apiserver::cli::KubeletFlags: kubelet_client_certificate kubelet_client_key
     kubelet_certificate_authority kubelet_preferred_address_types kubelet_port kubelet_timeout);
-fields!(mainstay_apiserver::cli::KubernetesFlags: allow_privileged service_node_port_range event_ttl
+all_fields!(mainstay_apiserver::cli::KubernetesFlags: allow_privileged service_node_port_range event_ttl
     etcd_compaction_interval tls_sni_cert_key kubernetes_service_node_port external_hostname
     disable_http2_serving etcd_prefix without_effect);
 variants!(mainstay_apiserver::cli::ListenAddress: Tcp Unix);
@@ -79,12 +86,12 @@ fields!(mainstay_apiserver::cli::RequestFlags: enable_priority_and_fairness max_
     max_mutating_requests_inflight request_timeout min_request_timeout goaway_chance
     shutdown_delay_duration shutdown_send_retry_after cors_allowed_origins
     strict_transport_security_directives);
-fields!(mainstay_apiserver::cli::ServeFlags: store bind_address advertise_address secure_port
+all_fields!(mainstay_apiserver::cli::ServeFlags: store bind_address advertise_address secure_port
     tls_cert_file tls_private_key_file client_ca_file service_cluster_ip_range runtime_config
     kubernetes admission kubelet authentication authorization aggregation requests audit encryption
     controllers);
 fields!(mainstay_apiserver::cli::ServersOverride: group resource servers);
-fields!(mainstay_apiserver::cli::StoreFlags: data_dir name listen_client_urls advertise_client_urls
+all_fields!(mainstay_apiserver::cli::StoreFlags: data_dir name listen_client_urls advertise_client_urls
     listen_client_http_urls unix_socket_mode tls bounds watch_progress_notify_interval auth_token
     auth_token_ttl bcrypt_cost cores durability log_level feature_gates cluster etcd);
 methods!(mainstay_apiserver::cli::TlsFlags: asks_for_certificates allowed_names policy);
@@ -265,7 +272,7 @@ methods!(mainstay_apiserver::kube::codec::yaml::Document: strict_error);
 fields!(mainstay_apiserver::kube::codec::yaml::Document: node duplicates);
 fields!(mainstay_apiserver::kube::controllers::ControllerOptions: selected root_certificate signer
     authentication);
-fields!(mainstay_apiserver::kube::controllers::desk::Desk: registry options queue graph
+all_fields!(mainstay_apiserver::kube::controllers::desk::Desk: registry options queue graph
     empty_since_ms quotas elsewhere_until_ms);
 variants!(mainstay_apiserver::kube::controllers::desk::Next: Done Again);
 methods!(mainstay_apiserver::kube::controllers::garbage::graph::Graph: knows is_empty put remove
@@ -632,7 +639,7 @@ fields!(mainstay_apiserver::pki::pod_request::Leaf: not_before not_after);
 fields!(mainstay_apiserver::pki::signing::Asked: common_name organizations has_dns_names
     has_addresses has_emails has_uris);
 methods!(mainstay_apiserver::pki::signing::Signer: new sign);
-variants!(mainstay_apiserver::serve::ServeError: Port Pki Tls Store Retention ServiceRange Access
+all_variants!(mainstay_apiserver::serve::ServeError: Port Pki Tls Store Retention ServiceRange Access
     AuthToken Cluster PeerNetwork Admission FeatureGates RuntimeConfig Controllers Flag Door);
 variants!(mainstay_bbolt::Error: Read NoDatabase Page Content Unwritable MissingBucket);
 methods!(mainstay_bbolt::etcd::Auth: is_empty);

@@ -12,7 +12,7 @@ use mainstay_gate::discovery;
 use mainstay_gate::signer::Signer;
 use mainstay_tests::kube::{Caller, GOOD_YEAR, TestServer};
 use mainstay_tests::process::{Directory, Mainstay, binary};
-use mainstay_tests::tls::Authority;
+use mainstay_tests::tls::{self, Authority};
 use mainstay_tests::webhook::{Act, Webhook};
 use serde_json::{Value, json};
 
@@ -42,7 +42,10 @@ fn certificates_from_plain_openssl_commands_are_verified() {
     if ["openssl", "curl"].iter().any(|tool| Command::new(tool).arg("--help").output().is_err()) {
         return mainstay_tests::skip("certificates made by openssl", "needs openssl and curl");
     }
-    let api = TestServer::open(&[]);
+    let directory = Directory::new();
+    let tokens = directory.path().join("tokens.csv");
+    std::fs::write(&tokens, "secret,bob,1\n").unwrap();
+    let api = TestServer::open(&[&format!("--token-auth-file={}", tokens.display())]);
     let run = |script: &str| {
         let mut shell = Command::new("sh");
         let output = shell.args(["-c", script]).current_dir(api.directory.path()).output().unwrap();
@@ -50,31 +53,54 @@ fn certificates_from_plain_openssl_commands_are_verified() {
     };
     // The other CA has the same name as the server's.
     run("openssl x509 -in data/pki/ca.crt -signkey data/pki/admin.key -out other.crt
-         echo basicConstraints=CA:TRUE >marked; echo extendedKeyUsage=serverAuth >server");
+         echo basicConstraints=CA:TRUE >marked; echo extendedKeyUsage=serverAuth >server
+         echo extendedKeyUsage=clientAuth >client");
     // Otherwise curl itself refuses the weak key.
     let weak = "openssl_conf=a\n[a]\nssl_conf=b\n[b]\nsystem_default=c\n[c]\n\
                 CipherString=DEFAULT@SECLEVEL=0\n";
     std::fs::write(api.directory.path().join("weak.cnf"), weak).unwrap();
     let own = "-CA data/pki/ca.crt -CAkey data/pki/ca.key";
-    for (bits, signing, expected) in [
-        (2048, own.to_owned(), "200"),
-        (2048, format!("{own} -extfile marked"), "200"),
-        (2048, format!("{own} -extfile server"), "401"),
-        (2048, format!("{own} -days -1"), "401"),
-        (2048, "-CA other.crt -CAkey data/pki/admin.key".to_owned(), "401"),
-        (1024, own.to_owned(), "000"),
+    let token = "-H 'Authorization: Bearer secret'";
+    for (bits, signing, options, expected) in [
+        (2048, own.to_owned(), "", "200"),
+        (2048, format!("{own} -extfile marked"), "", "200"),
+        (2048, format!("{own} -extfile server"), "", "401"),
+        (2048, format!("{own} -days -1"), "", "401"),
+        (2048, "-CA other.crt -CAkey data/pki/admin.key".to_owned(), "", "401"),
+        (1024, own.to_owned(), "", "401"),
+        // webpki itself accepts a version 3 certificate with a weak key.
+        (1024, format!("{own} -extfile client"), "", "401"),
+        (1024, format!("{own} -extfile client"), "--tls-max 1.2", "401"),
+        // The token's user, who unlike the certificate's may not read Secrets.
+        (1024, format!("{own} -extfile client"), token, "403"),
     ] {
         let status = run(&format!(
             "rm -f user.crt
              openssl req -newkey rsa:{bits} -nodes -keyout user.key -subj /CN=a/O=system:masters |
                  openssl x509 -req -set_serial 5 {signing} -out user.crt &&
              OPENSSL_CONF=weak.cnf curl -qs --noproxy '*' -m20 -o/dev/null -w'%{{http_code}}' \
-                 --cacert data/pki/ca.crt --cert user.crt --key user.key https://{}/api",
+                 --cacert data/pki/ca.crt --cert user.crt --key user.key {options} \
+                 https://{}/api/v1/secrets",
             api.address()
         ));
-        assert_eq!(status, expected, "{bits} bits, {signing}");
+        assert_eq!(status, expected, "{bits} bits, {signing} {options}");
     }
     eventually("the weak key is logged", || api.server.stderr().contains("1024 bits is too weak"));
+}
+
+#[test]
+fn only_the_preferred_curves_are_negotiated() {
+    let api = TestServer::open(&["--tls-curve-preferences=25,24"]);
+    let trusted = api.read("pki/ca.crt");
+    for version in rustls::ALL_VERSIONS {
+        let mut stream = tls::connect(api.address(), &trusted, None, &[*version]).unwrap();
+        while stream.conn.is_handshaking() {
+            stream.conn.complete_io(&mut stream.sock).unwrap();
+        }
+        let group = stream.conn.negotiated_key_exchange_group().unwrap();
+        assert_eq!(group.name(), rustls::NamedGroup::secp384r1, "{version:?}");
+    }
+    assert!(api.server.stderr().contains("curves that are not served: 25"));
 }
 
 #[test]
@@ -139,8 +165,7 @@ fn outbound_calls_use_the_proxy_of_the_environment() {
     });
     let address = server.banner.lines().find_map(|line| line.split_once("https://")).unwrap().1;
     let trusted = std::fs::read_to_string(directory.path().join("pki/ca.crt")).unwrap();
-    let mut stream =
-        mainstay_tests::tls::connect(address, &trusted, None, rustls::ALL_VERSIONS).unwrap();
+    let mut stream = tls::connect(address, &trusted, None, rustls::ALL_VERSIONS).unwrap();
     let token = token(&signer(), "https://issuer.test");
     let request = format!("GET /apis HTTP/1.1\r\nhost: x\r\nauthorization: Bearer {token}\r\n\r\n");
     std::io::Write::write_all(&mut stream, request.as_bytes()).unwrap();

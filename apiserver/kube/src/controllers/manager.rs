@@ -59,8 +59,6 @@ pub struct ControllerManager {
     pub quotas: RefCell<BTreeSet<String>>,
     /// Until when an external kube-controller-manager holds its lease.
     pub elsewhere_until_ms: Cell<u64>,
-    /// Tasks that run even while such a lease is held.
-    pub unpaused: RefCell<Queue>,
 }
 
 /// Runs controllers until shutdown.
@@ -74,7 +72,6 @@ pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown:
             empty_since_ms: RefCell::default(),
             quotas: RefCell::default(),
             elsewhere_until_ms: Cell::new(0),
-            unpaused: RefCell::new(Queue::new(CONTROLLER_TASKS)),
         });
         if let Err(error) = manager.list_and_watch(shutdown).await {
             tracing::warn!(%error, "controllers are relisting after an error");
@@ -105,7 +102,7 @@ impl ControllerManager {
             // A kube-controller-manager signs only if it was given a key, which cannot be seen from
             // here. So it gets a head start, and what it leaves is signed here.
             if task.controller == Controller::CertificateSigning {
-                self.unpaused.borrow_mut().add(task.clone(), due_ms + SIGNING_HEAD_START_MS);
+                queue.unpaused().add(task.clone(), due_ms + SIGNING_HEAD_START_MS);
             }
             queue.add(task, due_ms);
         }
@@ -132,7 +129,7 @@ impl ControllerManager {
                 working.push(self.clone().work(task));
             }
             while working.len() < CONTROLLER_WORKERS {
-                let Some(task) = self.unpaused.borrow_mut().take(now_ms) else { break };
+                let Some(task) = self.queue.borrow_mut().unpaused().take(now_ms) else { break };
                 working.push(self.clone().work(task));
             }
             lost |= self.queue.borrow_mut().take_overflow();
@@ -140,7 +137,8 @@ impl ControllerManager {
                 return Ok(());
             }
             let paused_ms = self.queue.borrow().next_due_ms().map(|due_ms| due_ms.max(resume_ms));
-            let due_ms = paused_ms.into_iter().chain(self.unpaused.borrow().next_due_ms()).min();
+            let unpaused_ms = self.queue.borrow_mut().unpaused().next_due_ms();
+            let due_ms = paused_ms.into_iter().chain(unpaused_ms).min();
             let due_ms = due_ms.filter(|_| working.len() < CONTROLLER_WORKERS).unwrap_or(u64::MAX);
             let sleep = Duration::from_millis(due_ms.saturating_sub(now_ms).min(SLEEP_MAX_MS));
             let rest = Duration::from_millis(u64::saturating_sub(batch_at_ms, now_ms));
@@ -242,7 +240,7 @@ impl ControllerManager {
                 if task.controller == Controller::CertificateSigning
                     && now_ms < self.elsewhere_until_ms.get()
                 {
-                    self.unpaused.borrow_mut().add(task.clone(), now_ms + SIGNING_HEAD_START_MS);
+                    queue.unpaused().add(task.clone(), now_ms + SIGNING_HEAD_START_MS);
                 }
                 let is_first = queue.failed(task, now_ms);
                 // Only the first failure is logged at info level, and conflicts never are.

@@ -45,6 +45,7 @@ pub struct Queue {
     next_number: u64,
     limit: usize,
     overflowed: bool,
+    unpaused: Option<Box<Queue>>,
 }
 
 /// The maximum retry backoff.
@@ -56,6 +57,11 @@ impl Queue {
     /// A queue of at most so many tasks.
     pub fn new(limit: usize) -> Queue {
         Queue { limit, ..Queue::default() }
+    }
+
+    /// The queue of tasks that run even while an external kube-controller-manager pauses this one.
+    pub(super) fn unpaused(&mut self) -> &mut Queue {
+        self.unpaused.get_or_insert_with(|| Box::new(Queue::new(self.limit)))
     }
 
     /// Adds a task or moves it earlier. If the queue is full the task is dropped, which

@@ -3,6 +3,9 @@
 mod objects;
 mod requests;
 
+use std::sync::OnceLock;
+
+use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_net::metrics::endpoint::{self, View};
 use mainstay_net::metrics::{Encoder, MetricType, Prefixes, REGISTRY, process, summary};
 pub(crate) use requests::watch_events;
@@ -13,6 +16,14 @@ use crate::discovery::KUBERNETES_VERSION;
 use crate::response::HttpResponse;
 use crate::server::Kube;
 use crate::{aggregation, fairness};
+
+static STORE_PAGE: OnceLock<fn(&StoreStatus, u64) -> String> = OnceLock::new();
+
+/// Sets what renders the metrics of an embedded store from its status and its size on disk. They
+/// belong to the etcd API, which this crate does not depend on.
+pub fn set_store_page(render: fn(&StoreStatus, u64) -> String) {
+    STORE_PAGE.get_or_init(|| render);
+}
 
 /// Serves `/metrics`.
 pub(crate) async fn serve(kube: &Kube, call: &RequestContext) -> HttpResponse {
@@ -28,7 +39,7 @@ pub(crate) async fn serve(kube: &Kube, call: &RequestContext) -> HttpResponse {
 async fn page(kube: &Kube) -> String {
     let mut encoder = Encoder::default();
     // The store's part includes the metrics of the process.
-    let mut page = match kube.store.as_ref().zip(kube.store_metrics.get()) {
+    let mut page = match kube.store.as_ref().zip(STORE_PAGE.get()) {
         Some((store, render)) => render(&store.status(), store.disk_bytes().await),
         None => {
             process::encode(&mut encoder);

@@ -68,10 +68,14 @@ mod tests {
     #[test]
     fn a_kubeconfig_is_complete() {
         let text = render("https://127.0.0.1:6443", b"a", b"b", b"c");
-        let value: mainstay_json::Value = serde_saphyr::from_str(&text).expect("YAML");
-        assert_eq!(value["clusters"][0]["cluster"]["server"], "https://127.0.0.1:6443");
-        assert_eq!(value["clusters"][0]["cluster"]["certificate-authority-data"], "YQ==");
-        assert_eq!(value["users"][0]["user"]["client-key-data"], "Yw==");
-        assert_eq!(value["current-context"], value["contexts"][0]["name"]);
+        for line in [
+            "    server: https://127.0.0.1:6443",
+            "    certificate-authority-data: YQ==",
+            "    client-key-data: Yw==",
+            "- name: \"kubernetes-admin@mainstay\"",
+            "current-context: \"kubernetes-admin@mainstay\"",
+        ] {
+            assert!(text.lines().any(|own| own == line), "{line} is not in {text}");
+        }
     }
 }

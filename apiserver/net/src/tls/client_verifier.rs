@@ -53,6 +53,12 @@ impl ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<(), Refusal> {
+        // webpki does not look at the leaf's key, and a deferred handshake has not checked that the
+        // client holds a weak one.
+        if let Some(bits) = weak_key_bits(leaf) {
+            let error = CertificateError::BadSignature.into();
+            return Err(Refusal(error, ChainError::WeakKey(bits).to_string()));
+        }
         match self.webpki.verify_client_cert(leaf, intermediates, now) {
             Ok(_) => {}
             Err(error @ Error::InvalidCertificate(CertificateError::Revoked)) => {
@@ -85,6 +91,10 @@ impl ClientVerifier {
     }
 }
 
+fn weak_key_bits(leaf: &CertificateDer<'_>) -> Option<usize> {
+    signature::weak_key_bits(&X509Certificate::from_der(leaf).ok()?.1)
+}
+
 fn log_refusal(leaf: &CertificateDer<'_>, reason: &str) {
     let names = X509Certificate::from_der(leaf).ok();
     let names = names.map(|(_, leaf)| (leaf.subject().to_string(), leaf.issuer().to_string()));
@@ -110,12 +120,21 @@ pub(super) struct HandshakeVerifier {
     pub(super) mode: ClientAuth,
 }
 
-/// A weak key fails its signature check, which alone would not tell the operator why.
-fn log_bad_signature(leaf: &CertificateDer<'_>, error: &Error) {
-    let parsed = X509Certificate::from_der(leaf).ok();
-    match parsed.and_then(|(_, leaf)| signature::weak_key_bits(&leaf)) {
-        Some(bits) => log_refusal(leaf, &ChainError::WeakKey(bits).to_string()),
-        None => log_refusal(leaf, &error.to_string()),
+impl HandshakeVerifier {
+    /// Judges the check of a handshake's signature, which always fails for a weak key. A deferred
+    /// handshake then goes on, because [`ClientVerifier`] refuses that certificate afterwards.
+    fn judge_signature(
+        &self,
+        leaf: &CertificateDer<'_>,
+        checked: Result<HandshakeSignatureValid, Error>,
+    ) -> Result<HandshakeSignatureValid, Error> {
+        checked.or_else(|error| {
+            if self.mode == ClientAuth::Deferred && weak_key_bits(leaf).is_some() {
+                return Ok(HandshakeSignatureValid::assertion());
+            }
+            log_refusal(leaf, &error.to_string());
+            Err(error)
+        })
     }
 }
 
@@ -146,8 +165,8 @@ impl ClientCertVerifier for HandshakeVerifier {
         leaf: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        signature::verify_tls12(message, leaf, signed, &self.verifier.trust.algorithms)
-            .inspect_err(|error| log_bad_signature(leaf, error))
+        let algorithms = &self.verifier.trust.algorithms;
+        self.judge_signature(leaf, signature::verify_tls12(message, leaf, signed, algorithms))
     }
 
     fn verify_tls13_signature(
@@ -156,8 +175,8 @@ impl ClientCertVerifier for HandshakeVerifier {
         leaf: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        signature::verify_tls13(message, leaf, signed, &self.verifier.trust.algorithms)
-            .inspect_err(|error| log_bad_signature(leaf, error))
+        let algorithms = &self.verifier.trust.algorithms;
+        self.judge_signature(leaf, signature::verify_tls13(message, leaf, signed, algorithms))
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {

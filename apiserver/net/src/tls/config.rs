@@ -16,7 +16,7 @@ use super::allow::AllowedNames;
 use super::chain::TrustStore;
 use super::client_verifier::{ClientAuth, ClientVerifier, HandshakeVerifier};
 use super::named::{ByName, Named};
-use super::policy::TlsPolicy;
+use super::policy::{Curve, TlsPolicy, restrict_curves};
 use super::server_verifier::ServerVerifier;
 use super::signature::certified_key;
 use super::tickets::Tickets;
@@ -52,7 +52,7 @@ pub fn server_config(
     rules: &Rules,
 ) -> Result<Arc<rustls::ServerConfig>, TlsError> {
     let mode = if rules.client_required { ClientAuth::Required } else { ClientAuth::Optional };
-    config_with_verifier(material, rules, verifier(material, rules, mode)?)
+    config_with_verifier(material, rules, &[], verifier(material, rules, mode)?)
 }
 
 fn verifier(
@@ -78,9 +78,17 @@ pub struct DeferredConfig {
 impl DeferredConfig {
     /// Client certificates are optional, whatever `rules` says.
     pub fn make(material: &Material, rules: &Rules) -> Result<Arc<DeferredConfig>, TlsError> {
+        DeferredConfig::with_curves(material, rules, &[])
+    }
+
+    pub(super) fn with_curves(
+        material: &Material,
+        rules: &Rules,
+        curves: &[Curve],
+    ) -> Result<Arc<DeferredConfig>, TlsError> {
         let handshake = verifier(material, rules, ClientAuth::Deferred)?;
         let verifier = handshake.as_ref().map(|handshake| handshake.verifier.clone());
-        let config = config_with_verifier(material, rules, handshake)?;
+        let config = config_with_verifier(material, rules, curves, handshake)?;
         Ok(Arc::new(DeferredConfig { config, verifier }))
     }
 }
@@ -88,9 +96,12 @@ impl DeferredConfig {
 fn config_with_verifier(
     material: &Material,
     rules: &Rules,
+    curves: &[Curve],
     verifier: Option<HandshakeVerifier>,
 ) -> Result<Arc<rustls::ServerConfig>, TlsError> {
-    let provider = Arc::new(rules.policy.provider());
+    let mut provider = rules.policy.provider();
+    restrict_curves(&mut provider, curves);
+    let provider = Arc::new(provider);
     let builder = rustls::ServerConfig::builder_with_provider(provider.clone())
         .with_protocol_versions(&rules.policy.versions()?)?;
     let builder = match verifier {

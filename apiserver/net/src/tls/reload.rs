@@ -12,8 +12,9 @@ use std::time::{Duration, SystemTime};
 use mainstay_engine::runtime::timer;
 use rustls::ServerConfig;
 
-use super::config::{Material, Rules, server_config};
+use super::config::{DeferredConfig, Material, Rules, server_config};
 use super::named::Named;
+use super::policy::Curve;
 use super::{TlsError, limits};
 
 /// The paths of a listener's [`Material`].
@@ -111,6 +112,23 @@ fn changed(file: &fs::Metadata) -> Option<SystemTime> {
 /// Builds a configuration from the files' content.
 pub type Make<C> = fn(&Material, &Rules) -> Result<Arc<C>, TlsError>;
 
+type MakeWithCurves<C> = fn(&Material, &Rules, &[Curve]) -> Result<Arc<C>, TlsError>;
+
+#[derive(Debug)]
+enum Builder<C> {
+    AllCurves(Make<C>),
+    Curves(MakeWithCurves<C>, Vec<Curve>),
+}
+
+impl<C> Builder<C> {
+    fn build(&self, material: &Material, rules: &Rules) -> Result<Arc<C>, TlsError> {
+        match self {
+            Builder::AllCurves(make) => make(material, rules),
+            Builder::Curves(make, curves) => make(material, rules, curves),
+        }
+    }
+}
+
 /// A TLS configuration that follows its files.
 #[derive(Debug)]
 pub struct Reloading<C = ServerConfig> {
@@ -118,7 +136,7 @@ pub struct Reloading<C = ServerConfig> {
     listener: &'static str,
     files: Files,
     rules: Rules,
-    make: Make<C>,
+    builder: Builder<C>,
     state: Mutex<State<C>>,
 }
 
@@ -149,6 +167,23 @@ impl Reloading {
     }
 }
 
+impl Reloading<DeferredConfig> {
+    /// Loads a [`DeferredConfig`] whose key exchange uses only `curves`, unless that is empty.
+    pub fn with_curves(
+        listener: &'static str,
+        files: Files,
+        rules: Rules,
+        curves: Vec<Curve>,
+    ) -> Result<Arc<Reloading<DeferredConfig>>, TlsError> {
+        Reloading::load(
+            Builder::Curves(DeferredConfig::with_curves, curves),
+            listener,
+            files,
+            rules,
+        )
+    }
+}
+
 impl<C> Reloading<C> {
     /// Loads a configuration with `make`.
     pub fn made_by(
@@ -157,10 +192,19 @@ impl<C> Reloading<C> {
         files: Files,
         rules: Rules,
     ) -> Result<Arc<Reloading<C>>, TlsError> {
+        Reloading::load(Builder::AllCurves(make), listener, files, rules)
+    }
+
+    fn load(
+        builder: Builder<C>,
+        listener: &'static str,
+        files: Files,
+        rules: Rules,
+    ) -> Result<Arc<Reloading<C>>, TlsError> {
         let stamps: Vec<Stamp> = files.all().map(Stamp::of).collect();
         let material = files.read()?;
         let state = State {
-            config: make(&material, &rules)?,
+            config: builder.build(&material, &rules)?,
             material: Some(material),
             candidate: None,
             stamps,
@@ -168,7 +212,7 @@ impl<C> Reloading<C> {
             checked_at_ms: timer::monotonic_ms(),
             logged_error: None,
         };
-        Ok(Arc::new(Reloading { listener, files, rules, make, state: Mutex::new(state) }))
+        Ok(Arc::new(Reloading { listener, files, rules, builder, state: Mutex::new(state) }))
     }
 
     /// The configuration for a new handshake.
@@ -204,7 +248,7 @@ impl<C> Reloading<C> {
                 state.candidate = Some(material);
             }
             Ok(material) => {
-                let made = (self.make)(&material, &self.rules);
+                let made = self.builder.build(&material, &self.rules);
                 state.material = Some(material);
                 match made {
                     Ok(config) => {

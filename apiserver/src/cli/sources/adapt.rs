@@ -15,6 +15,9 @@ const ETCD_CLIENT: [&str; 5] =
 /// Parts of the names of Go's cipher suites that have no forward secrecy or no AEAD.
 const WEAK_CIPHERS: [&str; 3] = ["TLS_RSA_WITH_", "_CBC_SHA", "_RC4_"];
 
+/// P-521, the one key exchange group that Go has and this server lacks.
+const MISSING_CURVE: &str = "25";
+
 /// The flags that [`apply`] consumes. Those for reaching etcd let `mainstay serve` take the command
 /// lines of an etcd and its kube-apiserver together.
 pub(super) fn flags(role: Role) -> impl Iterator<Item = Arg> {
@@ -67,22 +70,12 @@ fn tls(settings: &mut Settings) {
         settings.notices.push(notice);
         settings.remove("tls-min-version");
     }
-    let suites = settings.elements("cipher-suites").into_iter().map(|name| name.trim().to_owned());
-    let is_weak = |name: &String| {
+    narrow(settings, "cipher-suites", "cipher suites", |name| {
         name.starts_with("TLS_")
             && WEAK_CIPHERS.iter().any(|part| name.contains(part))
             && name.parse::<CipherName>().is_err()
-    };
-    let (weak, others): (Vec<String>, Vec<String>) = suites.partition(is_weak);
-    // With nothing left, clap reports the first name. An empty list would allow all suites.
-    if !others.is_empty() {
-        settings.replace("cipher-suites", others.join(","));
-        if !weak.is_empty() {
-            settings
-                .notices
-                .push(format!("cipher suites that are not served: {}", weak.join(", ")));
-        }
-    }
+    });
+    narrow(settings, "tls-curve-preferences", "curves", |number| number == MISSING_CURVE);
     for (auto, certificate) in [("auto-tls", "cert-file"), ("peer-auto-tls", "peer-cert-file")] {
         if settings.has(certificate) {
             if settings.text(auto) == Some("true") {
@@ -91,6 +84,19 @@ fn tls(settings: &mut Settings) {
             if matches!(settings.text(auto), Some("true" | "false")) {
                 settings.remove(auto);
             }
+        }
+    }
+}
+
+/// Drops the elements of an allowlist that are not served.
+fn narrow(settings: &mut Settings, flag: &str, what: &str, is_missing: fn(&str) -> bool) {
+    let elements = settings.elements(flag).into_iter().map(|name| name.trim().to_owned());
+    let (missing, others): (Vec<String>, Vec<String>) = elements.partition(|one| is_missing(one));
+    // With nothing left, clap reports the first element. An empty list would allow everything.
+    if !others.is_empty() {
+        settings.replace(flag, others.join(","));
+        if !missing.is_empty() {
+            settings.notices.push(format!("{what} that are not served: {}", missing.join(", ")));
         }
     }
 }

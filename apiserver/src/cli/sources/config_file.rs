@@ -4,6 +4,7 @@ use std::io::Read as _;
 use std::path::Path;
 
 use clap::{Arg, Command};
+use mainstay_machinery::codec::yaml;
 use serde_json::Value;
 
 use super::settings::{self, Settings, Source};
@@ -60,22 +61,22 @@ fn is_critical(name: &str) -> bool {
 }
 
 pub(super) fn read(path: &Path, command: &Command, role: Role) -> Result<Settings, String> {
-    let mut text = String::new();
+    let mut content = Vec::new();
     let file = std::fs::File::open(path);
-    let read = file.and_then(|file| file.take(CONFIG_FILE_BYTES + 1).read_to_string(&mut text));
+    let read = file.and_then(|file| file.take(CONFIG_FILE_BYTES + 1).read_to_end(&mut content));
     let parsed = match read {
         Ok(length) if length as u64 > CONFIG_FILE_BYTES => {
             Err(format!("the file is larger than {CONFIG_FILE_BYTES} bytes"))
         }
-        Ok(_) => parse(&text, command, role),
+        Ok(_) => parse(&content, command, role),
         Err(error) => Err(error.to_string()),
     };
     parsed.map_err(|reason| format!("--config-file {}: {reason}", path.display()))
 }
 
-fn parse(text: &str, command: &Command, role: Role) -> Result<Settings, String> {
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    let document = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+fn parse(content: &[u8], command: &Command, role: Role) -> Result<Settings, String> {
+    let (document, repeated) = yaml::parse_patch(content).map_err(|error| error.to_string())?;
+    let document = serde_json::to_value(document).map_err(|error| error.to_string())?;
     let mut entries = Vec::new();
     match document {
         Value::Null => {}
@@ -96,6 +97,9 @@ fn parse(text: &str, command: &Command, role: Role) -> Result<Settings, String> 
         _ => return Err("the file must be a mapping of flag names to values".to_owned()),
     }
     let mut settings = Settings::default();
+    settings
+        .notices
+        .extend(repeated.map(|keys| format!("--config-file: the last value counts: {keys}")));
     for (key, value) in entries.into_iter().filter(|(_, value)| !is_unset(value)) {
         let name = RENAMED.iter().find(|(own, _)| *own == key).map_or(&*key, |(_, name)| name);
         match settings::find(command, name).filter(|_| name != "config-file") {
@@ -125,6 +129,10 @@ fn is_unset(value: &Value) -> bool {
 /// The flag values that a YAML value stands for.
 fn texts(flag: &Arg, value: &Value) -> Result<Vec<String>, String> {
     let is_duration = flag.get_value_names().is_some_and(|names| names == ["DURATION"]);
+    // YAML reads 0660 as octal and 660 as decimal, and the spelling is lost.
+    if flag.get_long() == Some("unix-socket-mode") && value.is_number() {
+        return Err("must be in quotes, as in \"0660\"".to_owned());
+    }
     let scalar = |value: &Value| match value {
         Value::String(text) => Ok(text.clone()),
         // etcd's file format gives durations as nanoseconds.

@@ -103,18 +103,19 @@ pub(super) fn parse(
     let matches = command.no_binary_name(true).try_get_matches_from(settings.to_arguments())?;
     let notices = settings.notices;
     let command = match role {
-        Role::Store => Command::Store(Box::new(StoreFlags {
-            notices,
-            ..StoreFlags::from_arg_matches(&matches)?
-        })),
+        Role::Store => {
+            let mut flags = Box::new(StoreFlags::from_arg_matches(&matches)?);
+            flags.extensions_mut().notices = notices;
+            Command::Store(flags)
+        }
         Role::Serve => {
             let mut flags = Box::new(ServeFlags::from_arg_matches(&matches)?);
-            flags.store.notices = notices;
+            flags.store.extensions_mut().notices = notices;
             Command::Serve(flags)
         }
         Role::Apiserver => {
             let mut flags = Box::new(ApiserverFlags::from_arg_matches(&matches)?);
-            flags.serve.store.notices = notices;
+            flags.serve.store.extensions_mut().notices = notices;
             Command::Apiserver(flags)
         }
     };

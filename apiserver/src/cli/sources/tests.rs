@@ -94,7 +94,7 @@ fn variables_yield_to_flags_and_unknown_ones_are_reported() {
     assert_eq!((&*flags.name, &*flags.data_dir), ("flag", Path::new("d")));
     assert!(!flags.cluster.pre_vote);
     assert_eq!(
-        flags.notices,
+        flags.extensions().notices,
         ["ETCD_NAME is overridden by --name", "unrecognized environment variable ETCD_NAEM"]
     );
 }
@@ -117,6 +117,7 @@ fn the_configuration_file_has_etcds_format_and_wins() {
         ("data-dir: a", "etcd --data-dir b", "contradicts"),
         ("name: [a, b]", "etcd", "single value"),
         ("- a", "etcd", "mapping"),
+        ("unix-socket-mode: 0660", "etcd", "in quotes"),
     ] {
         let error = with_file("bad", yaml, line).unwrap_err();
         assert!(error.contains(expected), "{yaml}: {error}");
@@ -127,7 +128,7 @@ fn the_configuration_file_has_etcds_format_and_wins() {
 fn the_name_kube_apiserver_brings_its_defaults() {
     let flags = kubernetes("/bin/kube-apiserver --etcd-servers=127.0.0.1:2379");
     assert!(flags.bind_address.is_unspecified() && !flags.kubernetes.allow_privileged);
-    assert!(!flags.certificates.generate_ca);
+    assert!(!flags.certificates().generate_ca);
     assert_eq!(flags.controllers, ["-*"]);
     assert_eq!(flags.authentication.anonymous_auth, Some(false));
 }

@@ -25,7 +25,9 @@ const OF_KUBE_APISERVER: [(&str, &str, &str); 1] = [(
 pub(super) fn flags(role: Role) -> impl Iterator<Item = Arg> {
     let kubernetes = OF_KUBE_APISERVER.into_iter().filter(move |_| role != Role::Store);
     OF_ETCD.into_iter().chain(kubernetes).map(|(name, off, reason)| {
-        let check = move |text: &str| if text == off { Ok(()) } else { Err(reason) };
+        // YAML reads an unquoted `off` as false.
+        let check =
+            move |text: &str| if text == off || text == "false" { Ok(()) } else { Err(reason) };
         Arg::new(name).long(name).hide(true).value_parser(check)
     })
 }

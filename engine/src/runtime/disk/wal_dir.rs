@@ -9,7 +9,7 @@ use std::os::unix::fs::{DirBuilderExt as _, symlink};
 use std::path::Path;
 
 /// Makes `DATA_DIR/member/wal` a link to `wal_dir`, or checks that it is one. Never moves data.
-pub(super) fn link(data_dir: &Path, wal_dir: &Path) -> Result<(), String> {
+pub fn link(data_dir: &Path, wal_dir: &Path) -> Result<(), String> {
     try_link(data_dir, wal_dir).map_err(|error| format!("--wal-dir {}: {error}", wal_dir.display()))
 }
 
