@@ -88,6 +88,39 @@ fn restore_fills_links_and_mount_points_and_refuses_what_is_not_safe() {
 }
 
 #[test]
+fn restore_puts_the_log_into_the_wal_dir() {
+    let directory = Directory::new();
+    let [data, file, restored, wal, other] =
+        paths(&directory, ["data", "b.db", "new", "wal", "other"]);
+    let server = Mainstay::store(&data, &[]);
+    put(&server.etcd, "a", "1");
+    tool(&["backup", "--endpoints", &server.etcd, text(&file)]);
+    tool(&["restore", text(&file), "--data-dir", text(&restored), "--wal-dir", text(&wal)]);
+    assert_eq!(fs::read_link(restored.join("member/wal")).unwrap(), wal.canonicalize().unwrap());
+    let error =
+        refused(&["restore", text(&file), "--data-dir", text(&other), "--wal-dir", text(&wal)]);
+    assert!(error.contains("not empty") && !other.exists(), "{error}");
+    let server = Mainstay::store(&restored, &["--wal-dir", text(&wal)]);
+    assert_eq!(get(&server.etcd, "a").as_deref(), Some("1"));
+}
+
+#[test]
+fn the_last_member_of_three_is_backed_up_without_a_quorum() {
+    let _exclusive = mainstay_tests::cluster::scenario::one_at_a_time();
+    let directory = Directory::new();
+    let [file, restored] = paths(&directory, ["b.db", "new"]);
+    let mut cluster = crate::support::start(3);
+    put(cluster.client(0), "a", "1");
+    assert_eq!(get(cluster.client(0), "a").as_deref(), Some("1"));
+    cluster.kill(1);
+    cluster.kill(2);
+    wait_for("it has no leader", || cluster.status(0).is_some_and(|status| status.leader == 0));
+    tool(&["backup", "--endpoints", cluster.client(0), text(&file)]);
+    tool(&["restore", text(&file), "--data-dir", text(&restored)]);
+    assert_eq!(get(&Mainstay::store(&restored, &[]).etcd, "a").as_deref(), Some("1"));
+}
+
+#[test]
 fn scheduled_backups_are_pruned_and_restore_with_their_keys() {
     let directory = Directory::new();
     let [data, backups, restored, etcd] = paths(&directory, ["data", "backups", "new", "etcd"]);
@@ -102,6 +135,19 @@ fn scheduled_backups_are_pruned_and_restore_with_their_keys() {
     let written = || server.stderr().matches("backup of revision").count();
     let before = written();
     wait_for("three more backups", || written() >= before + 3);
+    let metric = |name: &str| -> u64 {
+        let page = mainstay_tests::http::get(&server.etcd, "/metrics").body;
+        page.lines().find_map(|line| line.strip_prefix(name)).unwrap().trim().parse().unwrap()
+    };
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
+    assert!(metric("mainstay_backup_last_success_timestamp_seconds").abs_diff(now) < 60);
+    assert_eq!(metric("mainstay_backup_failures_total"), 0);
+    let unmounted = directory.path().join("unmounted");
+    fs::rename(&backups, &unmounted).unwrap();
+    wait_for("a failure is counted", || metric("mainstay_backup_failures_total") > 0);
+    fs::rename(&unmounted, &backups).unwrap();
+    let before = written();
+    wait_for("backups resume", || written() > before);
     assert!(server.stop().success());
 
     let mut kept = files(&backups);

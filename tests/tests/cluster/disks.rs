@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use mainstay_proto::maintenance::{AlarmRequest, AlarmResponse, AlarmType};
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::scenario::{announce, one_at_a_time};
 use mainstay_tests::cluster::{Cluster, Kind, Options, SmallDisk};
 use mainstay_tests::etcdctl::Etcdctl;
@@ -26,7 +27,11 @@ fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
         return;
     }
     let data_of = Some((0, disk.path().join("data")));
-    let mut cluster = Cluster::start(Options { data_of, ..Options::three(Kind::Mainstay) });
+    let options = Options { data_of, kubernetes: true, ..Options::three(Kind::Mainstay) };
+    let mut cluster = Cluster::start(options);
+    // The certificates are read now, and the handshake precedes the stall.
+    let mut kubernetes = ApiServer::at(cluster.kubernetes(0).unwrap(), cluster.data(0)).connect();
+    wait_for("Kubernetes is ready", || kubernetes.get("/readyz").status == 200);
     Etcdctl::new(cluster.client(cluster.leader())).ok(&["move-leader", &id(&cluster, 0)]);
     wait_for("it leads", || cluster.leader() == 0);
     put(cluster.client(1), "a", "before");
@@ -51,11 +56,14 @@ fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
     });
     assert!(http::get(cluster.client(0), "/health").body.contains("DISK STALLED"));
     assert_eq!(http::get(cluster.client(0), "/livez").status, 200);
+    assert!(kubernetes.get("/readyz").text().contains("[-]etcd failed"));
+    assert_eq!(kubernetes.get("/livez/ping").status, 200);
     assert!(cluster.log(0).contains("slow disk"), "{}", cluster.log(0));
     let revision = put(cluster.client(2), "a", "during");
 
     drop(frozen);
     cluster.wait_member_healthy(0);
+    wait_for("Kubernetes is ready again", || kubernetes.get("/readyz").status == 200);
     cluster.assert_replicas_equal(revision);
 }
 

@@ -2,12 +2,14 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod allocations;
 mod backup;
 mod bootstrap;
 mod disks;
 mod faults;
 mod members;
 mod operation;
+mod peer_tls;
 mod recovery;
 mod runbook;
 mod support;

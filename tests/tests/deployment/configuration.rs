@@ -5,9 +5,7 @@ use std::os::unix::net::UnixDatagram;
 use std::time::Duration;
 
 use mainstay_tests::cluster::free_port;
-use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::http;
-use mainstay_tests::kubectl::Kubectl;
 use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
 use serde_json::Value;
 
@@ -74,33 +72,57 @@ fn a_wildcard_listens_on_both_families() {
 }
 
 #[test]
-fn an_external_etcd_may_be_a_unix_socket_and_have_another_prefix() {
-    if !has_kubectl("--etcd-prefix") {
+fn less_usual_flags_of_etcd_start_a_store() {
+    let directory = Directory::new();
+    let flags = "--wal-dir=wal --cors=* --host-whitelist=* --self-signed-cert-validity=10 \
+        --max-txn-ops=32768 -snapshot-count=10000 \
+        --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_128_GCM_SHA256";
+    let server = start(binary(), directory.path(), &format!("{STORE} {flags}"));
+    assert_eq!(http::get(&server.etcd, "/health").status, 200);
+    assert!(server.stderr().contains("not served: TLS_RSA_WITH_AES_128_GCM_SHA256"));
+}
+
+#[test]
+fn no_empty_store_starts_beside_the_default_directory_of_etcd() {
+    let directory = Directory::new();
+    std::fs::create_dir_all(directory.path().join("one.etcd/member")).unwrap();
+    let mut store = command("timeout".as_ref(), directory.path(), "20");
+    let output = store.arg(binary()).args(STORE.split(' ')).arg("--name=one").output().unwrap();
+    assert!(text(&output.stderr).contains("import --from one.etcd"), "{output:?}");
+    assert!(!directory.path().join("mainstay-data").exists());
+}
+
+/// Runs in a network namespace whose default route leads nowhere.
+#[test]
+fn the_address_of_the_machine_is_advertised_and_listened_on() {
+    const WHAT: &str = "the advertised address";
+    if !has_kubectl(WHAT) {
         return;
     }
-    if !etcdctl::is_present() {
-        return etcdctl::skipped("--etcd-prefix");
+    if !command("unshare".as_ref(), "/".as_ref(), "--net true")
+        .status()
+        .is_ok_and(|end| end.success())
+    {
+        return mainstay_tests::skip(WHAT, "cannot make a network namespace");
     }
-    let directory = Directory::new();
-    let path = directory.path();
-    let store = start(binary(), path, &format!("{STORE},unix://etcd.sock --data-dir=store"));
-    let encryption = "{kind: EncryptionConfiguration, apiVersion: apiserver.config.k8s.io/v1, resources: \
-        [{resources: [secrets], providers: [{aesgcm: {keys: [{name: a, secret: MDEyMzQ1Njc4OWFiY2RlZg==}]}}]}]}";
-    std::fs::write(path.join("encryption.yaml"), encryption).unwrap();
-    let flags = "apiserver --data-dir=api --secure-port=0 --etcd-servers=unix://etcd.sock \
-                 --etcd-prefix=tenants/a/ --encryption-provider-config=encryption.yaml";
-    let _server = start(binary(), path, flags);
-    let kubectl = Kubectl::new(&path.join("api"));
-    kubectl.ok(&["create", "namespace", "n"]);
-    kubectl.ok(&["-n", "n", "create", "secret", "generic", "s", "--from-literal=k=v"]);
-    assert_eq!(kubectl.json(&["get", "secrets", "-n", "n"])["items"][0]["data"]["k"], "dg==");
-    // The controller learns of the namespace from a watch.
-    super::wait_for("the default account", || {
-        kubectl.run_with(&["-n", "n", "get", "sa", "default"], "").success
-    });
-    let etcdctl = Etcdctl::new(store.etcd.split(',').next().unwrap());
-    let keys = etcdctl.ok(&["get", "--prefix", "--keys-only", "/"]);
-    assert!(keys.contains("/tenants/a/secrets/n/s\n") && !keys.contains("/registry"), "{keys}");
+    let script = r#"ip link set lo up; ip link add near type veth peer name far
+        ip address add 10.200.0.1/24 dev near; ip link set near up; ip link set far up
+        ip route add default via 10.200.0.254
+        "$0" serve "$1" | { grep -m1 -q 'ready to serve'; touch ready; cat >/dev/null; } &
+        until [ -e ready ]; do sleep 0.1; done
+        kubectl --kubeconfig mainstay-data/admin.kubeconfig --server https://10.200.0.1:6443 \
+            get --raw /apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes"#;
+    for flag in ["--bind-address=0.0.0.0", "--advertise-address=10.200.0.1"] {
+        let directory = Directory::new();
+        let line = "60 unshare --net --pid --kill-child sh -ec";
+        let mut shell = command("timeout".as_ref(), directory.path(), line);
+        let output =
+            shell.arg(script).arg(binary()).arg(flag).env("NO_PROXY", "*").output().unwrap();
+        assert!(
+            text(&output.stdout).contains(r#""addresses":["10.200.0.1"]"#),
+            "{flag}: {output:?}"
+        );
+    }
 }
 
 #[test]

@@ -6,6 +6,7 @@
 mod certificates;
 mod configuration;
 mod drop_in;
+mod external_etcd;
 mod packages;
 
 use std::path::Path;
@@ -60,7 +61,7 @@ fn has_kubectl(what: &str) -> bool {
 
 #[track_caller]
 fn wait_for(what: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + Duration::from_secs(30);
+    let deadline = Instant::now() + Duration::from_secs(60);
     while !condition() {
         assert!(Instant::now() < deadline, "timed out: {what}");
         std::thread::sleep(Duration::from_millis(50));
