@@ -6,7 +6,7 @@ use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, names, object};
 
 use super::field_ref::{Errors, FieldRef};
-use super::{addresses, common, compute, networking, scheduling, selectors, storage};
+use super::{addresses, common, compute, networking, scheduling, selectors};
 
 const MAX_PRIORITY: i64 = 1_000_000_000;
 const SYSTEM: &str = "system-";
@@ -19,7 +19,7 @@ pub fn new_node(node: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(node, "spec");
     scheduling::taints(&spec.child("taints").with_path("metadata.taints"), &mut errors);
-    storage::node_resources(&FieldRef::of(node, "status"), &mut errors);
+    compute::node_resources(&FieldRef::of(node, "status"), &mut errors);
     node_extras(node, &mut errors);
     let swap = FieldRef::of(node, "status").descend(&["nodeInfo", "swap", "capacity"]);
     if swap.is_set() {
@@ -50,7 +50,7 @@ pub fn new_node(node: &Object) -> Errors {
 /// Validates an update of a Node.
 pub fn node_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
-    storage::node_resources(&FieldRef::of(new, "status"), &mut errors);
+    compute::node_resources(&FieldRef::of(new, "status"), &mut errors);
     node_extras(new, &mut errors);
     let addresses = FieldRef::of(new, "status").child("addresses").items();
     for (index, address) in addresses.iter().enumerate() {

@@ -254,6 +254,16 @@ fn claim_names(field: &FieldRef<'_>, known: &[&str], errors: &mut Errors) {
     }
 }
 
+/// Validates the capacity and allocatable resources of a Node.
+pub fn node_resources(status: &FieldRef<'_>, errors: &mut Errors) {
+    for field in ["capacity", "allocatable"] {
+        for (name, amount) in status.child(field).entries() {
+            let field_ref = amount.with_path(format!("{}.{field}.{name}", status.path()));
+            self::amount(name, &field_ref, errors);
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;

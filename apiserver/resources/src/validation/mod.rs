@@ -37,6 +37,8 @@ pub mod sources;
 pub mod stateful;
 pub mod statuses;
 pub mod storage;
+#[cfg(test)]
+pub(crate) mod testing;
 pub mod volumes;
 pub mod windows;
 pub mod workloads;

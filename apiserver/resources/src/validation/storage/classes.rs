@@ -1,0 +1,119 @@
+//! Validation of StorageClasses and VolumeAttributesClasses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use mainstay_machinery::names;
+use mainstay_machinery::object::Object;
+
+use crate::validation::common;
+use crate::validation::field_ref::{Errors, FieldRef};
+
+const MAX_PARAMETERS: usize = 512;
+
+const MAX_PARAMETER_BYTES: usize = 256 * 1024;
+
+pub fn class(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    provisioner(&FieldRef::of(object, "provisioner"), &mut errors);
+    parameters(&FieldRef::of(object, "parameters"), &mut errors);
+    let policy = FieldRef::of(object, "reclaimPolicy");
+    if !policy.is_empty() {
+        common::listed(&policy, &["Delete", "Retain"], &mut errors);
+    }
+    let mode = FieldRef::of(object, "volumeBindingMode");
+    common::required_value(&mode, &mut errors);
+    common::one_of_if_set(&mode, &["Immediate", "WaitForFirstConsumer"], &mut errors);
+    topologies(&FieldRef::of(object, "allowedTopologies"), &mut errors);
+    errors
+}
+
+pub fn attributes_class(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    provisioner(&FieldRef::of(object, "driverName"), &mut errors);
+    let field = FieldRef::of(object, "parameters");
+    parameters(&field, &mut errors);
+    if field.is_empty() {
+        errors.push(field.required("must contain at least one key/value pair"));
+    }
+    errors
+}
+
+fn provisioner(field: &FieldRef<'_>, errors: &mut Errors) {
+    common::required(field, errors);
+    if !field.is_empty() {
+        let name = field.text().to_lowercase();
+        let detail = names::qualified_name(&name);
+        errors.extend(detail.into_iter().map(|detail| field.invalid_as(name.as_str(), detail)));
+    }
+}
+
+fn parameters(field: &FieldRef<'_>, errors: &mut Errors) {
+    if field.len() > MAX_PARAMETERS {
+        errors.push(field.too_long(MAX_PARAMETERS));
+        return;
+    }
+    let entries = field.entries();
+    for _ in entries.iter().filter(|(key, _)| key.is_empty()) {
+        errors.push(field.invalid_as("", "field can not be empty."));
+    }
+    let bytes: usize = entries.iter().map(|(key, value)| key.len() + value.text().len()).sum();
+    if bytes > MAX_PARAMETER_BYTES {
+        errors.push(field.too_long(MAX_PARAMETER_BYTES));
+    }
+}
+
+fn topologies(list: &FieldRef<'_>, errors: &mut Errors) {
+    let mut seen: Vec<BTreeMap<&str, BTreeSet<&str>>> = vec![BTreeMap::new(); list.len()];
+    for term in list.items() {
+        topology(&term, errors);
+        let requirements = term.child("matchLabelExpressions");
+        let own: BTreeMap<&str, BTreeSet<&str>> = requirements
+            .items()
+            .iter()
+            .map(|one| (one.child("key").text(), one.child("values").texts().into_iter().collect()))
+            .collect();
+        // kube-apiserver reports an empty term as a duplicate once per term.
+        for _ in seen.iter().filter(|other| **other == own) {
+            errors.push(requirements.duplicate_of(""));
+        }
+        seen.push(own);
+    }
+}
+
+fn topology(term: &FieldRef<'_>, errors: &mut Errors) {
+    let mut keys: Vec<&str> = Vec::new();
+    for requirement in term.child("matchLabelExpressions").items() {
+        let (values, key) = (requirement.child("values"), requirement.child("key"));
+        common::required(&values, errors);
+        let texts = values.texts();
+        for (index, value) in values.items().iter().enumerate() {
+            if texts[..index].contains(&value.text()) {
+                errors.push(value.duplicate());
+            }
+        }
+        common::named(&key, names::qualified_name, errors);
+        if keys.contains(&key.text()) {
+            errors.push(key.duplicate());
+        }
+        keys.push(key.text());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+
+    use super::*;
+    use crate::validation::testing::fields;
+
+    #[test]
+    fn classes_are_checked() {
+        let empty_key =
+            json!({"provisioner": "p", "volumeBindingMode": "Immediate", "parameters": {"": "x"}});
+        assert_eq!(fields(class, empty_key), ["parameters"]);
+        assert_eq!(
+            fields(class, json!({"volumeBindingMode": "X"})),
+            ["provisioner", "volumeBindingMode"]
+        );
+    }
+}
