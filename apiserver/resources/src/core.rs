@@ -73,7 +73,6 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             defaults: |object| default_pod_template(object::map_mut(object, "template")),
             prepare_create: |object| disabled::drop_from_template(object, &["template"]),
             prepare_update: |new, _| disabled::drop_from_template(new, &["template"]),
-            create_on_update: true,
             generation: true,
             returns_deleted: true,
             ..base

@@ -5,10 +5,10 @@ mod candidates;
 mod devices;
 mod migration;
 pub mod older_devices;
-mod pod_certificates;
+pub(crate) mod pod_certificates;
 pub mod pod_request;
 mod scheduling;
-mod trust;
+pub(crate) mod trust;
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};

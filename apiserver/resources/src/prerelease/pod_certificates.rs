@@ -39,18 +39,23 @@ pub(super) fn request(object: &Object) -> Errors {
         }
     }
     let seconds = spec.child("maxExpirationSeconds");
-    let domain = signer.text().split('/').next().unwrap_or("");
-    let is_own = domain == "kubernetes.io" || domain.ends_with(".kubernetes.io");
-    let most = if is_own { MAX_OWN_SECONDS } else { MAX_SECONDS };
-    if !(MIN_SECONDS..=most).contains(&seconds.number_or_zero()) {
-        let detail = format!("must be in the range [{MIN_SECONDS}, {most}]");
+    let (least, most) = lifetime_seconds(spec.child("signerName").text());
+    if !(least..=most).contains(&seconds.number_or_zero()) {
+        let detail = format!("must be in the range [{least}, {most}]");
         errors.push(seconds.invalid(detail));
     }
     key(&spec, &mut errors);
     errors
 }
 
-fn user_annotations(field: &FieldRef<'_>, errors: &mut Errors) {
+/// The bounds of the maximum lifetime that a pod may request from a signer.
+pub(crate) fn lifetime_seconds(signer: &str) -> (i64, i64) {
+    let domain = signer.split('/').next().unwrap_or("");
+    let is_own = domain == "kubernetes.io" || domain.ends_with(".kubernetes.io");
+    (MIN_SECONDS, if is_own { MAX_OWN_SECONDS } else { MAX_SECONDS })
+}
+
+pub(crate) fn user_annotations(field: &FieldRef<'_>, errors: &mut Errors) {
     for (key, _) in field.entries() {
         let detail = names::qualified_name(&key.to_lowercase());
         errors.extend(detail.into_iter().map(|detail| field.invalid_as(key, detail)));

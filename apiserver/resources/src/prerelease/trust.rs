@@ -40,7 +40,7 @@ pub(super) fn bundle_change(new: &Object, old: &Object) -> Errors {
 }
 
 /// The name of a bundle with a signer starts with the signer's name.
-fn name_errors(name: &str, signer: &str) -> Vec<String> {
+pub(crate) fn name_errors(name: &str, signer: &str) -> Vec<String> {
     if signer.is_empty() {
         return match name.contains(':') {
             true => {

@@ -45,7 +45,7 @@ struct Column {
 
 #[derive(Debug)]
 enum Description {
-    Text(&'static str),
+    Text(String),
     /// The field's OpenAPI description, with the suffix `without` removed.
     Field {
         type_name: String,
@@ -202,7 +202,9 @@ fn parse_column(line: &'static str) -> Result<Column, String> {
 }
 
 fn parse_description(text: &'static str) -> Result<Description, String> {
-    let Some(path) = text.strip_prefix('@') else { return Ok(Description::Text(text)) };
+    let Some(path) = text.strip_prefix('@') else {
+        return Ok(Description::Text(text.replace("\\n", "\n")));
+    };
     let (path, without) = path.split_once(" without ").unwrap_or((path, ""));
     let (owner, field) = path.rsplit_once('.').ok_or_else(|| format!("{path:?} is no field"))?;
     let type_name = match owner {

@@ -74,27 +74,27 @@ pub fn client_config(client: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-/// Validates the URL of a webhook.
 fn webhook_url(field: &FieldRef<'_>, errors: &mut Errors) {
-    let (text, fragment) = field.text().split_once('#').unwrap_or((field.text(), ""));
-    let (text, query) = text.split_once('?').unwrap_or((text, ""));
-    let (scheme, rest) = text.split_once("://").unwrap_or(("", text));
-    let authority = if scheme.is_empty() { "" } else { rest.split('/').next().unwrap_or("") };
-    let (user, host) = authority.rsplit_once('@').unwrap_or(("", authority));
-    if scheme != "https" {
+    let url = match super::url::parse(field.text()) {
+        Ok(url) => url,
+        Err(error) => {
+            return errors
+                .push(field.required(&format!("url must be a valid URL: {error}{URL_FORM}")));
+        }
+    };
+    if url.scheme != "https" {
         let detail = format!("'https' is the only allowed URL scheme{URL_FORM}");
-        errors.push(field.invalid_as(scheme, detail));
+        errors.push(field.invalid_as(url.scheme.as_str(), detail));
     }
-    if host.is_empty() {
+    if url.host.is_empty() {
         errors.push(field.invalid_as("", format!("host must be specified{URL_FORM}")));
     }
-    for (part, detail) in [
-        (user, "user information is not permitted in the URL"),
-        (fragment, "fragments are not permitted in the URL"),
-        (query, "query parameters are not permitted in the URL"),
-    ] {
+    errors.extend(
+        url.user.map(|user| field.invalid_as(user, "user information is not permitted in the URL")),
+    );
+    for (part, what) in [(url.fragment, "fragments"), (url.query, "query parameters")] {
         if !part.is_empty() {
-            errors.push(field.invalid_as(part, detail));
+            errors.push(field.invalid_as(part, format!("{what} are not permitted in the URL")));
         }
     }
 }

@@ -77,6 +77,9 @@ pub fn agree_with_fields(field_ref: &FieldRef<'_>, spec: &FieldRef<'_>, errors: 
             agree(profile, &field, "seccomp", errors);
         }
     }
+    if spec.descend(&["os", "name"]).text() == "windows" {
+        return;
+    }
     for container in all_containers(spec) {
         let key = format!("{APP_ARMOR}{}", container.child("name").text());
         let Some(profile) = annotation(&key) else { continue };

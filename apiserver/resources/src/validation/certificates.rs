@@ -41,6 +41,9 @@ const USAGES: [&str; 23] = [
 ];
 const LEGACY_SIGNER: &str = "kubernetes.io/legacy-unknown";
 const MIN_SECONDS: i64 = 600;
+const MAX_SIGNER_DOMAIN_BYTES: usize = 253;
+/// A domain, a slash, and a path of a namespace, a dot and a name.
+const MAX_SIGNER_BYTES: usize = MAX_SIGNER_DOMAIN_BYTES + 1 + 63 + 1 + 253;
 
 /// Validates a new CertificateSigningRequest.
 pub fn request(object: &Object) -> Errors {
@@ -75,7 +78,7 @@ pub fn request(object: &Object) -> Errors {
     errors
 }
 
-fn pem_blocks(pem: &[u8]) -> impl Iterator<Item = Pem> {
+pub(crate) fn pem_blocks(pem: &[u8]) -> impl Iterator<Item = Pem> {
     // The reader repeats some errors forever, so the first one ends the input.
     Pem::iter_from_buffer(pem).map_while(Result::ok)
 }
@@ -140,12 +143,18 @@ pub fn signer_name(field: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(field.invalid(detail));
         return;
     };
+    if domain.len() > MAX_SIGNER_DOMAIN_BYTES {
+        errors.push(field.too_long(MAX_SIGNER_DOMAIN_BYTES));
+    }
     labels_of(domain, names::dns_label, field, errors);
     if !domain.contains('.') {
         let detail = "should be a domain with at least two segments separated by dots";
         errors.push(field.invalid_as(domain, detail));
     }
     labels_of(path, names::dns_subdomain, field, errors);
+    if text.len() > MAX_SIGNER_BYTES {
+        errors.push(field.too_long(MAX_SIGNER_BYTES));
+    }
 }
 
 /// Reports the first invalid label.

@@ -18,13 +18,14 @@ const SYSTEM_CLASSES: [(&str, i64); 2] =
 pub fn new_node(node: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(node, "spec");
+    node_annotations(node, &mut errors);
     scheduling::taints(&spec.child("taints").with_path("metadata.taints"), &mut errors);
     compute::node_resources(&FieldRef::of(node, "status"), &mut errors);
-    node_extras(node, &mut errors);
     let swap = FieldRef::of(node, "status").descend(&["nodeInfo", "swap", "capacity"]);
     if swap.is_set() {
         common::positive(&swap.with_path("metadata.nodeSwapStatus.capacity"), &mut errors);
     }
+    declared_features(node, &mut errors);
     let ranges = spec.child("podCIDRs");
     for range in ranges.items() {
         addresses::lenient_range(&range, &mut errors);
@@ -50,8 +51,9 @@ pub fn new_node(node: &Object) -> Errors {
 /// Validates an update of a Node.
 pub fn node_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
+    node_annotations(new, &mut errors);
     compute::node_resources(&FieldRef::of(new, "status"), &mut errors);
-    node_extras(new, &mut errors);
+    declared_features(new, &mut errors);
     let addresses = FieldRef::of(new, "status").child("addresses").items();
     for (index, address) in addresses.iter().enumerate() {
         if addresses[..index].iter().any(|other| other.value() == address.value()) {
@@ -75,6 +77,7 @@ pub fn node_change(new: &Object, old: &Object) -> Errors {
         let detail = "node updates may not change providerID except from \"\" to valid";
         errors.push(provider.forbidden(detail));
     }
+    super::node_legacy::configuration(new, &mut errors);
     scheduling::taints(&now.child("taints").with_path("metadata.taints"), &mut errors);
     let external = now.child("externalID");
     if external.text() != before.child("externalID").text() {
@@ -85,17 +88,30 @@ pub fn node_change(new: &Object, old: &Object) -> Errors {
 
 /// Validates the finalizers of a Namespace.
 pub fn namespace(namespace: &Object) -> Errors {
-    const OWN: [&str; 3] = ["kubernetes", "orphan", "foregroundDeletion"];
     let mut errors = Errors::new();
     let list = FieldRef::of(namespace, "spec").child("finalizers");
     for finalizer in list.items().iter().map(|one| one.with_path(list.path())) {
-        common::named(&finalizer, names::qualified_name, &mut errors);
-        if !finalizer.text().contains('/') && !OWN.contains(&finalizer.text()) {
-            let detail = "name is neither a standard finalizer name nor is it fully qualified";
-            errors.push(finalizer.invalid_text(detail));
-        }
+        namespace_finalizer(&finalizer, &mut errors);
     }
     errors
+}
+
+/// Validates an update through `/finalize`.
+pub(super) fn finalized_namespace(namespace: &Object) -> Errors {
+    let mut errors = Errors::new();
+    for finalizer in FieldRef::of(namespace, "spec").child("finalizers").items() {
+        namespace_finalizer(&finalizer, &mut errors);
+    }
+    errors
+}
+
+fn namespace_finalizer(finalizer: &FieldRef<'_>, errors: &mut Errors) {
+    const OWN: [&str; 3] = ["kubernetes", "orphan", "foregroundDeletion"];
+    common::named(finalizer, names::qualified_name, errors);
+    if !finalizer.text().contains('/') && !OWN.contains(&finalizer.text()) {
+        let detail = "name is neither a standard finalizer name nor is it fully qualified";
+        errors.push(finalizer.invalid_text(detail));
+    }
 }
 
 pub fn runtime_class(class: &Object) -> Errors {
@@ -210,11 +226,15 @@ fn lease_strategy(field: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-/// Validates the legacy taints annotation and the declared features of a Node.
-fn node_extras(node: &Object, errors: &mut Errors) {
+/// Validates the legacy annotations of a Node.
+fn node_annotations(node: &Object, errors: &mut Errors) {
     const TAINTS: &str = "scheduler.alpha.kubernetes.io/taints";
     let annotations = FieldRef::of(node, "metadata").child("annotations");
     super::annotations::embedded_list(&annotations, TAINTS, scheduling::taints, errors);
+    super::node_legacy::avoided_pods(&annotations, errors);
+}
+
+fn declared_features(node: &Object, errors: &mut Errors) {
     let status = FieldRef::of(node, "status");
 
     let features = status.child("declaredFeatures").items();

@@ -244,6 +244,7 @@ fn claim_names(field: &FieldRef<'_>, known: &[&str], errors: &mut Errors) {
         if !known.contains(&name) {
             let mut known = known.to_vec();
             known.sort_unstable();
+            known.dedup();
             let which = match known.is_empty() {
                 true => " which is empty".to_owned(),
                 false => format!(": {}", known.join(", ")),

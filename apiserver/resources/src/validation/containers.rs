@@ -11,6 +11,7 @@ use super::{common, compute, environment, security};
 pub const PROTOCOLS: [&str; 3] = ["SCTP", "TCP", "UDP"];
 const RULES_WITHOUT_POLICY: &str = "must specify restartPolicy when restart rules are used";
 const FORBIDDEN_FOR_INIT: &str = "may not be set for init containers without restartPolicy=Always";
+const LINUX_SIGNALS: &str = "ABRT ALRM BUS CHLD CLD CONT FPE HUP ILL INT IO IOT KILL PIPE POLL PROF PWR QUIT RTMAX RTMIN SEGV STKFLT STOP SYS TERM TRAP TSTP TTIN TTOU URG USR1 USR2 VTALRM WINCH XCPU XFSZ";
 const MAX_RESTART_RULES: usize = 20;
 const MAX_EXIT_CODES: usize = 255;
 
@@ -341,6 +342,38 @@ fn sleep(field: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
     }
 }
 
+/// Validates the stop signals of a pod's containers, which depend on its operating system.
+pub(super) fn stop_signals(spec: &FieldRef<'_>, errors: &mut Errors) {
+    let lists =
+        ["containers", "initContainers"].iter().filter_map(|list| spec.value()[*list].as_array());
+    if lists.flatten().all(|container| container["lifecycle"]["stopSignal"].is_null()) {
+        return;
+    }
+    let os = spec.child("os");
+    let mut supported: Vec<String> = match os.child("name").text() {
+        "windows" => vec!["SIGKILL".to_owned(), "SIGTERM".to_owned()],
+        _ => LINUX_SIGNALS
+            .split(' ')
+            .map(|name| format!("SIG{name}"))
+            .chain((1..=15).map(|offset| format!("SIGRTMIN+{offset}")))
+            .chain((1..=14).map(|offset| format!("SIGRTMAX-{offset}")))
+            .collect(),
+    };
+    supported.sort_unstable();
+    let supported: Vec<&str> = supported.iter().map(String::as_str).collect();
+    for container in
+        ["containers", "initContainers"].iter().flat_map(|list| spec.child(list).items())
+    {
+        let signal = container.descend(&["lifecycle", "stopSignal"]);
+        if signal.is_set() && !os.is_set() {
+            errors
+                .push(signal.forbidden("may not be set for containers with empty `spec.os.name`"));
+        } else {
+            common::one_of_if_set(&signal, &supported, errors);
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;
@@ -395,6 +428,21 @@ mod tests {
             (json!([with(json!({"restartPolicy": "X"}))]), &["c[0].restartPolicy"]),
         ] {
             assert_eq!(fields(list.clone()), expected, "{list}");
+        }
+    }
+
+    #[test]
+    fn stop_signals_depend_on_the_operating_system() {
+        for (os, signal, is_valid) in [
+            (json!({"name": "linux"}), "SIGRTMIN+3", true),
+            (json!({"name": "linux"}), "SIGNONE", false),
+            (json!({"name": "windows"}), "SIGUSR1", false),
+            (json!(null), "SIGTERM", false),
+        ] {
+            let spec = json!({"os": os, "containers": [{"lifecycle": {"stopSignal": signal}}]});
+            let mut errors = Errors::new();
+            stop_signals(&FieldRef::at("spec", &spec), &mut errors);
+            assert_eq!(errors.is_empty(), is_valid, "{spec}");
         }
     }
 }

@@ -98,7 +98,10 @@ pub fn env_from(field: &FieldRef<'_>, errors: &mut Errors) {
             let reference = bundle.child(name);
             if reference.is_set() {
                 count += 1;
-                common::required_name(&reference.child("name"), names::dns_subdomain, errors);
+                // kube-apiserver validates this name as a prefix.
+                let rule: names::NameRule =
+                    |name| names::dns_subdomain(&names::masked_trailing_dash(name));
+                common::required_name(&reference.child("name"), rule, errors);
             }
         }
         if count == 0 {

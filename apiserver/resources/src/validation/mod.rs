@@ -23,9 +23,11 @@ pub mod flowcontrol;
 pub mod job_status;
 mod mandatory_flows;
 pub mod networking;
+mod node_legacy;
 mod pod_status;
 pub mod pod_update;
 pub mod pods;
+mod projections;
 pub mod quotas;
 pub mod ratchet;
 pub mod rbac;
@@ -39,6 +41,7 @@ pub mod statuses;
 pub mod storage;
 #[cfg(test)]
 pub(crate) mod testing;
+mod url;
 pub mod volumes;
 pub mod windows;
 pub mod workloads;
@@ -250,6 +253,9 @@ fn attach_status(group: &str, plural: &str, strategy: &mut Strategy) {
                 "resize" => pod_update::resize(new, old),
                 _ => Errors::new(),
             };
+        }
+        ("", "namespaces") => {
+            strategy.validate_subresource = |_, new, _| cluster::finalized_namespace(new)
         }
         ("batch", "jobs") => strategy.validate_status_update = job_status::change,
         ("apps", "statefulsets") => strategy.name_rule = names::dns_label,

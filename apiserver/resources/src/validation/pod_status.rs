@@ -35,9 +35,12 @@ pub(super) fn update(new: &Object, old: &Object) -> Errors {
     claims(&status.child("resourceClaimStatuses"), &spec, &mut errors);
     extended_claim(&status.child("extendedResourceClaimStatus"), &spec, &mut errors);
     ip_addresses(&status, &old_status, &mut errors);
+    for container in CONTAINER_LISTS.iter().flat_map(|(statuses, _)| status.child(statuses).items())
+    {
+        user(&container.descend(&["user", "linux"]), &spec, &mut errors);
+    }
     for (statuses, containers) in CONTAINER_LISTS {
         for container in status.child(statuses).items() {
-            user(&container.descend(&["user", "linux"]), &spec, &mut errors);
             resource_health(&container, &spec.child(containers), &mut errors);
         }
     }

@@ -113,6 +113,8 @@ fn tolerations(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
             return;
         }
     }
+    // kube-apiserver validates them a second time.
+    super::scheduling::tolerations(now, errors);
 }
 
 /// Scheduling gates may only be removed.

@@ -36,7 +36,7 @@ pub fn template(field: &FieldRef<'_>, errors: &mut Errors) {
     selectors::annotations(&own, errors);
     let spec = field.child("spec");
     annotations::pod(&own, &spec, errors);
-    spec_rules(&spec, Owner::Template, errors);
+    spec_rules(&spec, Owner::Template, false, errors);
     annotations::agree_with_fields(&own, &spec, errors);
     if !spec.child("ephemeralContainers").is_empty() {
         let detail = "ephemeral containers not allowed in pod template";
@@ -62,12 +62,10 @@ pub fn pod(pod: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(pod, "spec");
     annotations::pod(&FieldRef::of(pod, "metadata").child("annotations"), &spec, &mut errors);
-    spec_rules(&spec, Owner::Pod(mainstay_machinery::object::name(pod)), &mut errors);
     let is_mirror =
         FieldRef::of(pod, "metadata").descend(&["annotations", annotations::MIRROR]).is_set();
-    if is_mirror && !spec.child("resourceClaims").is_empty() {
-        errors.push(spec.with_path("[]").forbidden("static pods do not support resource claims"));
-    }
+    spec_rules(&spec, Owner::Pod(mainstay_machinery::object::name(pod)), is_mirror, &mut errors);
+
     if spec.child("serviceAccountName").is_empty() {
         for source in spec
             .child("volumes")
@@ -113,18 +111,27 @@ pub fn new_pod(pod: &Object) -> Errors {
     errors
 }
 
-fn spec_rules(spec: &FieldRef<'_>, owner: Owner<'_>, errors: &mut Errors) {
+fn spec_rules(spec: &FieldRef<'_>, owner: Owner<'_>, is_mirror: bool, errors: &mut Errors) {
     common::required_value(&spec.child("terminationGracePeriodSeconds"), errors);
     let name = match owner {
         Owner::Pod(name) => name,
         Owner::Template => "",
     };
     let volumes = Volumes::check(&spec.child("volumes"), name, errors);
-    claim_rules(&spec.child("resourceClaims"), errors);
     let claims = spec.child("resourceClaims").items();
+    match is_mirror {
+        true => errors.extend(claims.iter().map(|claim| {
+            claim.with_path("[]").forbidden("static pods do not support resource claims")
+        })),
+        false => claim_rules(&spec.child("resourceClaims"), errors),
+    }
     let pod = Pod {
         volumes,
-        claims: claims.iter().map(|claim| claim.child("name").text()).collect(),
+        claims: claims
+            .iter()
+            .map(|claim| claim.child("name").text())
+            .filter(|name| !name.is_empty())
+            .collect(),
         grace_seconds: spec.child("terminationGracePeriodSeconds").number(),
         restart_policy: spec.child("restartPolicy").text(),
         host_users: !spec.child("hostUsers").is_false(),
@@ -133,6 +140,7 @@ fn spec_rules(spec: &FieldRef<'_>, owner: Owner<'_>, errors: &mut Errors) {
     containers::containers(&list, &pod, errors);
     containers::init_containers(&spec.child("initContainers"), &list, &pod, errors);
     containers::ephemeral_containers(&spec.child("ephemeralContainers"), spec, &pod, errors);
+    containers::stop_signals(spec, errors);
     pod_level_resources(spec, &pod.claims, errors);
     host_network(spec, owner, errors);
     common::one_of(&spec.child("restartPolicy"), &RESTART_POLICIES, errors);
@@ -183,6 +191,13 @@ fn remaining_fields(spec: &FieldRef<'_>, errors: &mut Errors) {
     } else if system.is_set() {
         windows::system(spec, name.text(), errors);
     }
+    if spec.child("schedulingGroup").is_set() {
+        let name = spec.descend(&["schedulingGroup", "podGroupName"]);
+        match name.is_set() {
+            true => common::named(&name, names::dns_subdomain, errors),
+            false => errors.push(name.invalid("must specify one of: `podGroupName`")),
+        }
+    }
     variables_from_files(spec, errors);
 }
 
@@ -195,7 +210,7 @@ fn variables_from_files(spec: &FieldRef<'_>, errors: &mut Errors) {
             if !variable.descend(&["valueFrom", "fileKeyRef"]).is_set() {
                 continue;
             }
-            match volumes.iter().find(|own| own.child("name").text() == name.text()) {
+            match volumes.iter().rfind(|own| own.child("name").text() == name.text()) {
                 None => errors.push(name.not_found()),
                 Some(volume) if !volume.child("emptyDir").is_set() => {
                     errors.push(name.invalid("referenced volume must be of type emptyDir"));

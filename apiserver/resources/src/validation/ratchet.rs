@@ -6,11 +6,19 @@
 use super::field_ref::Errors;
 use mainstay_machinery::status::FieldError;
 
-/// The rules that were tightened, as a part of the field path and a part of the message.
-const TIGHTENED: [(&str, &str); 18] = [
+/// Rules that were tightened, as a part of the field path and a part of the message.
+type Rule = (&'static str, &'static str);
+
+/// An update may keep a value that breaks one of these rules.
+const PER_VALUE: [Rule; 4] = [
     ("", "must not have leading 0s"),
     ("", "an IPv4-mapped IPv6 address"),
     ("", "must not have bits set beyond the prefix length"),
+    ("spec.timeZone", "unknown time zone"),
+];
+
+/// These rules do not apply to an object that already breaks them.
+const PER_OBJECT: [Rule; 14] = [
     ("hugepages-", "is not positive integer multiple of"),
     (".values[", "a valid label must be"),
     (".values[", "must be no more than 63"),
@@ -20,7 +28,6 @@ const TIGHTENED: [(&str, &str); 18] = [
     ("resizePolicy", "for non-sidecar initContainers"),
     ("volumeDevices", "when `hostUsers` is false"),
     ("spec.schedule", "cannot use TZ or CRON_TZ"),
-    ("spec.timeZone", "unknown time zone"),
     ("secretName", "a lowercase RFC 1123 subdomain"),
     ("dataSource", "a lowercase RFC 1123 subdomain"),
     ("webhooks", "Duplicate value"),
@@ -28,23 +35,30 @@ const TIGHTENED: [(&str, &str); 18] = [
     ("[batch.kubernetes.io/", "Required value"),
 ];
 
-fn is_tightened(error: &FieldError) -> bool {
-    let message = error.message();
-    TIGHTENED.iter().any(|(field, text)| error.field.contains(field) && message.contains(text))
+/// What the stored object must break, too, for an error to be waived.
+#[derive(PartialEq)]
+enum Exemption {
+    SameMessage(String),
+    SameRule(&'static Rule),
 }
 
-/// Removes the errors of tightened rules that the stored object has, too, for the same value.
+fn exemption(error: &FieldError) -> Option<Exemption> {
+    let message = error.message();
+    let matches = |(field, text): &&Rule| error.field.contains(field) && message.contains(text);
+    if PER_VALUE.iter().any(|rule| matches(&rule)) {
+        return Some(Exemption::SameMessage(message));
+    }
+    PER_OBJECT.iter().find(matches).map(Exemption::SameRule)
+}
+
+/// Removes the errors of tightened rules that the stored object breaks, too.
 /// `errors_of_stored` validates the stored object, and is called only if there is such an error.
 pub fn ratchet(errors: &mut Errors, errors_of_stored: impl FnOnce() -> Errors) {
-    if !errors.iter().any(is_tightened) {
+    if errors.iter().all(|error| exemption(error).is_none()) {
         return;
     }
-    let stored: Vec<String> = errors_of_stored()
-        .iter()
-        .filter(|one| is_tightened(one))
-        .map(FieldError::message)
-        .collect();
-    errors.retain(|error| !(is_tightened(error) && stored.contains(&error.message())));
+    let stored: Vec<Exemption> = errors_of_stored().iter().filter_map(exemption).collect();
+    errors.retain(|error| exemption(error).is_none_or(|one| !stored.contains(&one)));
 }
 
 #[cfg(test)]
@@ -71,6 +85,21 @@ mod tests {
             let mut found = errors(new);
             ratchet(&mut found, || errors(old));
             assert_eq!(found.len(), expected, "{old} to {new}");
+        }
+    }
+
+    #[test]
+    fn some_rules_are_waived_for_the_whole_object() {
+        let errors = |value: &str| {
+            let expression = json!({"key": "a", "operator": "In", "values": [value]});
+            policy(&into_object(
+                json!({"spec": {"podSelector": {"matchExpressions": [expression]}}}),
+            ))
+        };
+        for (old, expected) in [("-b", 0), ("b", 1)] {
+            let mut found = errors("-a");
+            ratchet(&mut found, || errors(old));
+            assert_eq!(found.len(), expected, "{old}");
         }
     }
 }

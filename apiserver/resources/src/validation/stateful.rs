@@ -9,7 +9,7 @@ use super::{annotations, common, pods, selectors, storage, workloads};
 
 pub fn new_stateful_set(object: &Object) -> Errors {
     let mut errors = Errors::new();
-    spec_rules(&FieldRef::of(object, "spec"), true, &mut errors);
+    spec_rules(&FieldRef::of(object, "spec"), Scope::New, &mut errors);
     errors
 }
 
@@ -26,7 +26,15 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     ];
     let mut errors = Errors::new();
     let spec = FieldRef::of(new, "spec");
-    spec_rules(&spec, false, &mut errors);
+    spec_rules(&spec, Scope::Update, &mut errors);
+    if !errors.is_empty() {
+        let mut stored = Errors::new();
+        spec_rules(&FieldRef::of(old, "spec"), Scope::Update, &mut stored);
+        if !stored.is_empty() {
+            errors.clear();
+            spec_rules(&spec, Scope::UpdateOfInvalid, &mut errors);
+        }
+    }
     if !super::same_except(new, old, &MUTABLE_FIELDS) {
         let detail = "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden";
         errors.push(spec.forbidden(detail));
@@ -34,7 +42,16 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-fn spec_rules(spec: &FieldRef<'_>, is_new: bool, errors: &mut Errors) {
+#[derive(Clone, Copy, PartialEq)]
+enum Scope {
+    New,
+    Update,
+    /// The stored spec predates the validation of pod templates, so the template is exempt.
+    UpdateOfInvalid,
+}
+
+fn spec_rules(spec: &FieldRef<'_>, scope: Scope, errors: &mut Errors) {
+    let is_new = scope == Scope::New;
     let policy = spec.child("podManagementPolicy");
     match policy.text() {
         "" => errors.push(policy.required("")),
@@ -64,7 +81,9 @@ fn spec_rules(spec: &FieldRef<'_>, is_new: bool, errors: &mut Errors) {
         let checked = effective_template(spec);
         let field_ref = FieldRef::at(spec.child("template").path(), &checked);
         workloads::matching_labels(&selector, &field_ref, errors);
-        pods::template(&field_ref, errors);
+        if scope != Scope::UpdateOfInvalid {
+            pods::template(&field_ref, errors);
+        }
         metadata_again(&field_ref, errors);
     }
     pods::restarted(&spec.child("template").child("spec"), "StatefulSet", errors);

@@ -41,10 +41,6 @@ const SOURCES: [&str; 29] = [
 ];
 /// Sources that the error about a second source spells differently.
 const OTHER_NAMES: [(&str, &str); 2] = [("cephfs", "cephFS"), ("downwardAPI", "downwarAPI")];
-const MAX_TOKEN_SECONDS: i64 = 1 << 32;
-const MIN_TOKEN_SECONDS: i64 = 600;
-const KEY_TYPES: [&str; 6] =
-    ["RSA3072", "RSA4096", "ECDSAP256", "ECDSAP384", "ECDSAP521", "ED25519"];
 
 /// The valid volumes by name, and whether each can be a block device.
 #[derive(Debug, Default)]
@@ -86,7 +82,7 @@ impl Volumes {
     /// Validates the `volumeMounts` of a container.
     pub fn mounts(&self, container: &FieldRef<'_>, errors: &mut Errors) {
         let list = container.child("volumeMounts");
-        let devices = container.child("volumeDevices").items();
+        let devices = last_of_each_name(&container.child("volumeDevices"));
         let mut seen: Vec<&str> = Vec::new();
         for mount in list.items() {
             let (name, path) = (mount.child("name"), mount.child("mountPath"));
@@ -113,7 +109,7 @@ impl Volumes {
 
     /// Validates the `volumeDevices` of a container.
     pub fn devices(&self, container: &FieldRef<'_>, errors: &mut Errors) {
-        let mounts = container.child("volumeMounts").items();
+        let mounts = last_of_each_name(&container.child("volumeMounts"));
         let (mut names, mut paths): (Vec<&str>, Vec<&str>) = (Vec::new(), Vec::new());
         for device in container.child("volumeDevices").items() {
             let (name, path) = (device.child("name"), device.child("devicePath"));
@@ -150,6 +146,13 @@ impl Volumes {
             }
         }
     }
+}
+
+/// Mounts and devices are compared by volume, and kube-apiserver considers only a volume's last one.
+fn last_of_each_name<'a>(list: &FieldRef<'a>) -> Vec<FieldRef<'a>> {
+    let by_name: BTreeMap<&str, FieldRef<'a>> =
+        list.items().into_iter().map(|item| (item.child("name").text(), item)).collect();
+    by_name.into_values().collect()
 }
 
 fn sub_paths(mount: &FieldRef<'_>, list: &FieldRef<'_>, errors: &mut Errors) {
@@ -216,24 +219,23 @@ fn source(volume: &FieldRef<'_>, pod: &str, errors: &mut Errors) {
             continue;
         }
         count += 1;
+        let portal = field.child("targetPortal").text();
+        let name = volume.child("name");
+        let is_long = kind == "iscsi"
+            && field.child("initiatorName").is_set()
+            && sources::is_long_portal(name.text(), portal);
+        let long_portal = is_long.then(|| name.invalid_text(sources::LONG_PORTAL));
         if count > 1 {
             let name = OTHER_NAMES.iter().find(|(own, _)| *own == kind).map_or(kind, |(_, o)| o);
             let detail = "may not specify more than 1 volume type";
             errors.push(volume.child(name).forbidden(detail));
+            errors.extend(long_portal);
             continue;
         }
         sources::source(kind, &field, sources::Owner::Pod, errors);
         kind_rules(kind, &field, pod, errors);
-        let portal = field.child("targetPortal").text();
-        let name = volume.child("name");
-        if kind == "iscsi"
-            && field.child("initiatorName").is_set()
-            && sources::is_long_portal(name.text(), portal)
-        {
-            errors.push(name.invalid_text(sources::LONG_PORTAL));
-        }
-        if kind == "ephemeral" && !pod.is_empty() && !volume.child("name").is_empty() {
-            let name = volume.child("name");
+        errors.extend(long_portal);
+        if kind == "ephemeral" && !pod.is_empty() && !name.is_empty() {
             let claim = format!("{pod}-{}", name.text());
             let detail = names::dns_subdomain(&claim).into_iter();
             errors.extend(
@@ -260,7 +262,7 @@ fn kind_rules(kind: &str, field: &FieldRef<'_>, pod: &str, errors: &mut Errors) 
                 downward_file(&file.with_path(field.path()), errors);
             }
         }
-        "projected" => projected(field, errors),
+        "projected" => super::projections::projected(field, errors),
         "csi" => {
             storage::driver_name(&field.child("driver"), errors);
             let secret = field.child("nodePublishSecretRef");
@@ -293,14 +295,14 @@ fn kind_rules(kind: &str, field: &FieldRef<'_>, pod: &str, errors: &mut Errors) 
     }
 }
 
-fn key_to_path(item: &FieldRef<'_>, errors: &mut Errors) {
+pub(super) fn key_to_path(item: &FieldRef<'_>, errors: &mut Errors) {
     common::required(&item.child("key"), errors);
     common::required(&item.child("path"), errors);
     common::unreserved_path(&item.child("path"), errors);
     common::file_mode(&item.child("mode"), errors);
 }
 
-fn downward_file(file: &FieldRef<'_>, errors: &mut Errors) {
+pub(super) fn downward_file(file: &FieldRef<'_>, errors: &mut Errors) {
     common::required(&file.child("path"), errors);
     common::unreserved_path(&file.child("path"), errors);
     let (field, resource) = (file.child("fieldRef"), file.child("resourceFieldRef"));
@@ -316,122 +318,6 @@ fn downward_file(file: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(file.required("one of fieldRef and resourceFieldRef is required"));
     }
     common::file_mode(&file.child("mode"), errors);
-}
-
-fn projected(field: &FieldRef<'_>, errors: &mut Errors) {
-    common::file_mode(&field.child("defaultMode"), errors);
-    let mut paths: Vec<&str> = Vec::new();
-    for source in field.child("sources").items() {
-        let kinds = [
-            "secret",
-            "configMap",
-            "downwardAPI",
-            "serviceAccountToken",
-            "clusterTrustBundle",
-            "podCertificate",
-        ];
-        let set: Vec<&str> = kinds.into_iter().filter(|kind| source.child(kind).is_set()).collect();
-        for kind in &set {
-            projection(kind, &source.child(kind), field, &mut paths, errors);
-        }
-        if set.len() > 1 {
-            errors.push(source.forbidden("may not specify more than 1 volume type per source"));
-        }
-    }
-}
-
-/// Projected files must have distinct paths.
-fn claim_path<'a>(
-    path: &'a str,
-    formatted: &str,
-    field: &FieldRef<'_>,
-    paths: &mut Vec<&'a str>,
-    errors: &mut Errors,
-) {
-    if path.is_empty() {
-        return;
-    }
-    if paths.contains(&path) {
-        errors.push(field.invalid_as(formatted, "conflicting duplicate paths"));
-    } else {
-        paths.push(path);
-    }
-}
-
-fn projection<'a>(
-    kind: &str,
-    source: &FieldRef<'a>,
-    field: &FieldRef<'_>,
-    paths: &mut Vec<&'a str>,
-    errors: &mut Errors,
-) {
-    match kind {
-        "secret" | "configMap" => {
-            let name = source.child("name");
-            common::required(&name, errors);
-            for item in source.child("items").items() {
-                key_to_path(&item, errors);
-                claim_path(item.child("path").text(), name.text(), field, paths, errors);
-            }
-        }
-        "downwardAPI" => {
-            for file in source.child("items").items() {
-                downward_file(&file.with_path(source.path()), errors);
-                let path = file.child("path").text();
-                claim_path(path, path, field, paths, errors);
-            }
-        }
-        "serviceAccountToken" => {
-            let seconds = source.child("expirationSeconds");
-            if seconds.number_or_zero() < MIN_TOKEN_SECONDS {
-                let detail = "may not specify a duration less than 10 minutes";
-                errors.push(seconds.invalid_number(detail));
-            }
-            if seconds.number_or_zero() > MAX_TOKEN_SECONDS {
-                let detail = "may not specify a duration larger than 2^32 seconds";
-                errors.push(seconds.invalid_number(detail));
-            }
-            let path = source.child("path").with_path(format!("{}.path", field.path()));
-            common::required(&path, errors);
-            common::unreserved_path(&path, errors);
-        }
-        "clusterTrustBundle" => {
-            let path = source.child("path");
-            trust_bundle(source, errors);
-            claim_path(path.text(), path.text(), field, paths, errors);
-        }
-        _ => {
-            common::listed(&source.child("keyType"), &KEY_TYPES, errors);
-            let files = ["credentialBundlePath", "keyPath", "certificateChainPath"];
-            for file in files.map(|name| source.child(name)) {
-                common::unreserved_path(&file, errors);
-                claim_path(file.text(), file.text(), field, paths, errors);
-            }
-            if files.iter().all(|name| source.child(name).is_empty()) {
-                let detail = "specify at least one of credentialBundlePath, keyPath, and certificateChainPath";
-                errors.push(source.required(detail));
-            }
-        }
-    }
-}
-
-fn trust_bundle(source: &FieldRef<'_>, errors: &mut Errors) {
-    let (name, signer) = (source.child("name"), source.child("signerName"));
-    match (name.is_set(), signer.is_set()) {
-        (true, true) => {
-            errors.push(source.invalid("only one of name and signerName may be used"));
-        }
-        (true, false) if name.is_empty() => {
-            errors.push(name.required("must be a valid object name"));
-        }
-        (true, false) => {}
-        (false, true) => selectors::label_selector(&source.child("labelSelector"), errors),
-        (false, false) => {
-            errors.push(source.required("either name or signerName must be specified"));
-        }
-    }
-    common::required(&source.child("path"), errors);
-    common::unreserved_path(&source.child("path"), errors);
 }
 
 #[cfg(test)]

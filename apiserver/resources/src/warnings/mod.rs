@@ -1,11 +1,10 @@
 //! Warnings about valid objects on create and update, with kube-apiserver's texts.
 
+mod key_pairs;
 mod ports;
 mod templates;
 mod volumes;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::schema::quantity::Quantity;
@@ -20,6 +19,7 @@ const TOKENS: &str = "spec.serviceAccountTokenInSecrets is unset; if supported b
 const HISTORY: &str = "spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended";
 const TEMPLATE_GENERATION: [&str; 3] =
     ["metadata", "annotations", "deprecated.daemonset.template.generation"];
+const STATIC_SUFFIX: &str = ".static.k8s.io";
 const MOUNTABLE_SECRETS: &str = "kubernetes.io/enforce-mountable-secrets";
 const MANAGED_BY: &str = "endpointslice.kubernetes.io/managed-by";
 const ENDPOINT_CONTROLLERS: [&str; 3] = [
@@ -40,13 +40,18 @@ pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> 
             workload(row.plural.as_str(), object, old)
         }
         ("", "services") => service(&metadata, &spec),
-        ("", "secrets") => secret(object),
+        ("", "secrets") => key_pairs::of_secret(object).into_iter().collect(),
         ("", "serviceaccounts") => service_account(&metadata, old),
         ("", "endpoints") => endpoints(object),
         ("", "nodes") => node(&spec),
         ("", "persistentvolumes") => volumes::persistent(&metadata, &spec),
         ("", "persistentvolumeclaims") => volumes::claim(&metadata, &spec),
         ("", "resourcequotas") if old.is_none() => quota(&spec.child("hard")),
+        ("admissionregistration.k8s.io", _) if object::name(object).ends_with(STATIC_SUFFIX) => {
+            vec![format!(
+                "metadata.name: names ending with \"{STATIC_SUFFIX}\" are reserved for static manifest-based configurations and cannot be managed via the API"
+            )]
+        }
         ("discovery.k8s.io", "endpointslices") => endpoint_slice(object, old.is_none()),
         ("networking.k8s.io", "ingresses") if old.is_none() => ingress(&metadata, &spec),
         ("networking.k8s.io", "networkpolicies") => network_policy(&spec),
@@ -192,22 +197,6 @@ fn service(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
         warn("spec.trafficDistribution: \"PreferClose\" is deprecated; use \"PreferSameZone\"");
     }
     warnings
-}
-
-/// Warns if a TLS Secret does not hold a PEM certificate and key.
-fn secret(secret: &Object) -> Vec<String> {
-    if object::text(secret, "type") != "kubernetes.io/tls" {
-        return Vec::new();
-    }
-    let decoded =
-        |name: &str| STANDARD.decode(object::text_at(secret, &["data", name])).unwrap_or_default();
-    let has_pem = |bytes: &[u8]| bytes.windows(11).any(|window| window == b"-----BEGIN ");
-    let detail = match (has_pem(&decoded("tls.crt")), has_pem(&decoded("tls.key"))) {
-        (false, _) => "tls: failed to find any PEM data in certificate input",
-        (true, false) => "tls: failed to find any PEM data in key input",
-        (true, true) => return Vec::new(),
-    };
-    vec![detail.to_owned()]
 }
 
 fn service_account(metadata: &FieldRef<'_>, old: Option<&Object>) -> Vec<String> {
@@ -362,7 +351,10 @@ mod tests {
             ]
         );
         let tls = into_object(json!({"type": "kubernetes.io/tls", "data": {"tls.crt": "eA=="}}));
-        assert_eq!(secret(&tls), ["tls: failed to find any PEM data in certificate input"]);
+        assert_eq!(
+            key_pairs::of_secret(&tls).unwrap(),
+            "tls: failed to find any PEM data in certificate input"
+        );
     }
 
     #[test]

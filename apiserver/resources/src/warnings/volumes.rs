@@ -160,10 +160,22 @@ fn projected_files(source: &FieldRef<'_>) -> Vec<File> {
         return files(&source.child("downwardAPI").child("items"), "DownwardAPI");
     }
     let token = source.child("serviceAccountToken");
-    match token.is_set() {
-        true => vec![file(token.child("path").text(), "ServiceAccountToken")],
-        false => Vec::new(),
+    if token.is_set() {
+        return vec![file(token.child("path").text(), "ServiceAccountToken")];
     }
+    let bundle = source.child("clusterTrustBundle");
+    if bundle.is_set() {
+        let name = bundle.value()["name"].as_str().unwrap_or(bundle.child("signerName").text());
+        return vec![file(bundle.child("path").text(), &format!("ClusterTrustBundle {name:?}"))];
+    }
+    let certificate = source.child("podCertificate");
+    [
+        ("certificateChainPath", "chain"),
+        ("keyPath", "key"),
+        ("credentialBundlePath", "credential bundle"),
+    ]
+    .map(|(field, what)| file(certificate.child(field).text(), &format!("PodCertificate {what}")))
+    .into()
 }
 
 /// Describes the overlaps of `new` with `seen`, and adds `new` to `seen`.

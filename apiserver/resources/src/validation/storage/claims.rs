@@ -47,7 +47,7 @@ pub fn claim_spec(spec: &FieldRef<'_>, errors: &mut Errors) {
             errors.push(FieldError::invalid_raw(spec.path(), "{}", detail));
         }
     } else if source.is_set() && reference.is_set() {
-        let same = |name: &str| source.child(name).text() == reference.child(name).text();
+        let same = |name: &str| source.child(name).value() == reference.child(name).value();
         if !["name", "kind", "apiGroup"].into_iter().all(same) {
             let detail = "must match dataSourceRef";
             errors.push(FieldError::invalid_raw(spec.path(), "{}", detail));
