@@ -1,6 +1,7 @@
 //! Defaults and strategies of the smaller groups: admission registration, flow control, RBAC and
 //! others.
 
+use std::collections::HashSet;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use mainstay_json::{Value, json};
@@ -343,8 +344,8 @@ fn drop_deallocated_devices(new: &mut Object, old: &Object) {
     const RESULTS: [&str; 4] = ["status", "allocation", "devices", "results"];
     let id =
         |device: &Value| ["driver", "pool", "device", "shareID"].map(|field| device[field].clone());
-    let remaining: Vec<_> = object::list_at(new, &RESULTS).iter().map(id).collect();
-    let deallocated: Vec<_> = object::list_at(old, &RESULTS)
+    let remaining: HashSet<_> = object::list_at(new, &RESULTS).iter().map(id).collect();
+    let deallocated: HashSet<_> = object::list_at(old, &RESULTS)
         .iter()
         .map(id)
         .filter(|one| !remaining.contains(one))

@@ -1,5 +1,7 @@
 //! Defaults and update strategy of Services.
 
+use std::collections::{HashMap, HashSet};
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
@@ -88,7 +90,7 @@ fn is_external(spec: &Object) -> bool {
 }
 
 /// The node ports of the Service's ports, without the unset ones.
-fn node_ports(spec: &Object) -> Vec<i64> {
+fn node_ports(spec: &Object) -> HashSet<i64> {
     let numbers = object::list(spec, "ports").iter().filter_map(|port| port["nodePort"].as_i64());
     numbers.filter(|number| *number != 0).collect()
 }
@@ -124,12 +126,12 @@ fn keep_allocated_values(spec: &mut Object, before: &Object) {
     }
     if has_node_ports(before) && has_node_ports(spec) {
         let claimed = node_ports(spec);
+        let stored: HashMap<&str, Option<i64>> = object::list(before, "ports")
+            .iter()
+            .map(|one| (one["name"].as_str().unwrap_or(""), one["nodePort"].as_i64()))
+            .collect();
         for port in ports_mut(spec).filter(|port| object::integer_at(port, &["nodePort"]) == 0) {
-            let name = object::text(port, "name");
-            let stored = object::list(before, "ports")
-                .iter()
-                .find(|one| one["name"].as_str().unwrap_or("") == name);
-            let number = stored.and_then(|one| one["nodePort"].as_i64());
+            let number = stored.get(object::text(port, "name")).copied().flatten();
             if let Some(number) = number.filter(|number| !claimed.contains(number)) {
                 port.insert("nodePort", number.into());
             }
@@ -171,10 +173,7 @@ fn drop_type_dependent_fields(spec: &mut Object, before: &Object) {
         (is_external, &["externalTrafficPolicy"]),
     ];
     let stored = node_ports(before);
-    if has_node_ports(before)
-        && !has_node_ports(spec)
-        && node_ports(spec).iter().all(|number| stored.contains(number))
-    {
+    if has_node_ports(before) && !has_node_ports(spec) && node_ports(spec).is_subset(&stored) {
         ports_mut(spec).for_each(|port| drop(port.remove("nodePort")));
     }
     for (needs, fields) in DEPENDENT {

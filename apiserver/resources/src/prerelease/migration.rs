@@ -1,5 +1,7 @@
 //! Validation of StorageVersions (KEP-2339) and StorageVersionMigrations (KEP-4192).
 
+use std::collections::{HashMap, HashSet};
+
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
@@ -23,13 +25,12 @@ pub(super) fn version_status(new: &Object) -> Errors {
     let mut errors = Errors::new();
     let status = FieldRef::of(new, "status");
     let servers = status.child("storageVersions").items();
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for server in &servers {
         let id = server.child("apiServerID");
-        if seen.contains(&id.text()) {
+        if !seen.insert(id.text()) {
             errors.push(id.duplicate());
         }
-        seen.push(id.text());
         versions_of_server(server, &mut errors);
     }
     common_version(&status, &servers, &mut errors);
@@ -103,18 +104,19 @@ fn common_version(status: &FieldRef<'_>, servers: &[FieldRef<'_>], errors: &mut 
 
 fn conditions(status: &FieldRef<'_>, errors: &mut Errors) {
     let conditions = status.child("conditions").items();
-    let mut seen: Vec<&str> = Vec::new();
+    let mut first_of: HashMap<&str, usize> = HashMap::new();
     for (index, condition) in conditions.iter().enumerate() {
         // kube-apiserver omits the list's name from this path.
         let child = |name: &str| condition.child(name).with_path(format!("status[{index}].{name}"));
         let kind = child("type");
-        if let Some(first) = seen.iter().position(|one| *one == kind.text()) {
+        let first = *first_of.entry(kind.text()).or_insert(index);
+        if first != index {
             let detail = format!(
                 "the type of the condition is not unique, it also appears in conditions[{first}]"
             );
             errors.push(kind.invalid_text(detail));
         }
-        seen.push(kind.text());
+
         common::named(&kind, names::qualified_name, errors);
         common::named(&child("status"), names::qualified_name, errors);
         common::required(&child("reason"), errors);

@@ -2,6 +2,8 @@
 
 mod policies;
 
+use std::collections::HashSet;
+
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
@@ -26,15 +28,14 @@ const MAX_CONDITIONS: usize = 64;
 /// Validates a mutating or validating webhook configuration.
 pub fn webhooks(configuration: &Object) -> Errors {
     let mut errors = Errors::new();
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for hook in FieldRef::of(configuration, "webhooks").items() {
         webhook(&hook, &mut errors);
         review_versions(&hook.child("admissionReviewVersions"), &mut errors);
         let name = hook.child("name");
-        if !name.is_empty() && seen.contains(&name.text()) {
+        if !name.is_empty() && !seen.insert(name.text()) {
             errors.push(name.duplicate());
         }
-        seen.push(name.text());
     }
     errors
 }
@@ -146,12 +147,12 @@ fn review_versions(field: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(field.required("must specify one of v1, v1beta1"));
         return;
     }
-    for (index, version) in field.items().iter().enumerate() {
-        if versions[..index].contains(&version.text()) {
+    for (version, is_repeated) in common::with_repeats(field) {
+        if is_repeated {
             errors.push(version.invalid("duplicate version"));
             continue;
         }
-        common::named(version, names::dns_1035_label, errors);
+        common::named(&version, names::dns_1035_label, errors);
     }
     if !versions.iter().any(|version| REVIEW_VERSIONS.contains(version)) {
         errors.push(field.invalid("must include at least one of v1, v1beta1"));
@@ -186,7 +187,7 @@ fn operations_and_rule(rule: &FieldRef<'_>, errors: &mut Errors) {
 fn resources(field: &FieldRef<'_>, errors: &mut Errors) {
     common::required(field, errors);
     let texts = field.texts();
-    let (mut whole, mut parts): (Vec<&str>, Vec<&str>) = (Vec::new(), Vec::new());
+    let (mut whole, mut parts): (HashSet<&str>, HashSet<&str>) = Default::default();
     for item in field.items() {
         let text = item.text();
         common::required(&item, errors);
@@ -200,10 +201,10 @@ fn resources(field: &FieldRef<'_>, errors: &mut Errors) {
             }
         }
         if part == "*" {
-            whole.push(resource);
+            whole.insert(resource);
         }
         if resource == "*" {
-            parts.push(part);
+            parts.insert(part);
         }
     }
     if texts.len() > 1 && texts.contains(&"*/*") {
@@ -222,7 +223,7 @@ fn conditions(field: &FieldRef<'_>, language: &CelEnvironment, errors: &mut Erro
     if field.len() > MAX_CONDITIONS {
         errors.push(field.too_many(MAX_CONDITIONS));
     }
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for condition in field.items() {
         let (name, expression) = (condition.child("name"), condition.child("expression"));
         match expression.text().trim() {
@@ -233,10 +234,9 @@ fn conditions(field: &FieldRef<'_>, language: &CelEnvironment, errors: &mut Erro
             }
         }
         common::required_name(&name, names::qualified_name, errors);
-        if !name.is_empty() && seen.contains(&name.text()) {
+        if !name.is_empty() && !seen.insert(name.text()) {
             errors.push(name.duplicate());
         }
-        seen.push(name.text());
     }
 }
 

@@ -1,5 +1,7 @@
 //! Validation of Jobs and CronJobs.
 
+use std::collections::HashSet;
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
@@ -203,7 +205,7 @@ fn failure_policy(spec: &FieldRef<'_>, errors: &mut Errors) {
     }
     let per_index = spec.child("backoffLimitPerIndex").is_set();
     let lists = ["containers", "initContainers"];
-    let containers: Vec<&str> = lists
+    let containers: HashSet<&str> = lists
         .iter()
         .flat_map(|list| spec.descend(&["template", "spec", list]).items())
         .map(|container| container.child("name").text())
@@ -236,7 +238,7 @@ fn failure_policy(spec: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-fn exit_codes(codes: &FieldRef<'_>, containers: &[&str], errors: &mut Errors) {
+fn exit_codes(codes: &FieldRef<'_>, containers: &HashSet<&str>, errors: &mut Errors) {
     let operator = codes.child("operator");
     one_of_listed(&operator, &OPERATORS, errors);
     let container = codes.child("containerName");
@@ -251,11 +253,12 @@ fn exit_codes(codes: &FieldRef<'_>, containers: &[&str], errors: &mut Errors) {
         errors.push(values.too_many(MAX_EXIT_CODES));
     }
     let numbers: Vec<i64> = values.items().iter().map(FieldRef::number_or_zero).collect();
+    let mut seen = HashSet::new();
     for (index, value) in values.items().iter().enumerate() {
         if operator.text() == "In" && numbers[index] == 0 {
             errors.push(value.invalid("must not be 0 for the In operator"));
         }
-        if numbers[..index].contains(&numbers[index]) {
+        if !seen.insert(numbers[index]) {
             errors.push(value.duplicate());
         }
     }

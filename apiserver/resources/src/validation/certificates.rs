@@ -57,12 +57,7 @@ pub fn request(object: &Object) -> Errors {
     for usage in usages.items() {
         common::listed(&usage, &USAGES, &mut errors);
     }
-    let texts = usages.texts();
-    for (index, usage) in usages.items().iter().enumerate() {
-        if texts[..index].contains(&usage.text()) {
-            errors.push(usage.duplicate());
-        }
-    }
+    common::distinct(&usages, &mut errors);
     let signer = spec.child("signerName");
     if signer.text() == LEGACY_SIGNER {
         let detail = "the legacy signerName is not allowed via this API version";

@@ -1,6 +1,8 @@
 //! Validation of Nodes, Namespaces, RuntimeClasses, PriorityClasses, PodDisruptionBudgets and
 //! Leases.
 
+use std::collections::HashSet;
+
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, names, object};
@@ -55,8 +57,9 @@ pub fn node_change(new: &Object, old: &Object) -> Errors {
     compute::node_resources(&FieldRef::of(new, "status"), &mut errors);
     declared_features(new, &mut errors);
     let addresses = FieldRef::of(new, "status").child("addresses").items();
-    for (index, address) in addresses.iter().enumerate() {
-        if addresses[..index].iter().any(|other| other.value() == address.value()) {
+    let mut seen = HashSet::new();
+    for address in &addresses {
+        if !seen.insert(address.value()) {
             let formatted = go_format::text("core.NodeAddress", address.value());
             errors.push(FieldError::duplicate_raw(address.path(), &formatted, ""));
         }
@@ -123,15 +126,12 @@ pub fn runtime_class(class: &Object) -> Errors {
     selectors::labels(&class_scheduling.child("nodeSelector"), &mut errors);
     let list = class_scheduling.child("tolerations");
     scheduling::tolerations(&list, &mut errors);
-    let mut seen: Vec<Object> = Vec::new();
+    let mut seen = HashSet::new();
     for toleration in list.items() {
-        let mut own = toleration.map().cloned().unwrap_or_default();
-        own.remove("tolerationSeconds");
-        if seen.contains(&own) {
+        if !seen.insert(scheduling::toleration_identity(&toleration)) {
             let formatted = go_format::text("core.Toleration", toleration.value());
             errors.push(FieldError::duplicate_raw(toleration.path(), &formatted, ""));
         }
-        seen.push(own);
     }
     errors
 }

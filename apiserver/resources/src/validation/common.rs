@@ -1,6 +1,7 @@
 //! Validators of single values, shared by many resources.
 
 use std::cmp::Ordering;
+use std::collections::HashSet;
 
 use mainstay_json::Value;
 use mainstay_machinery::names;
@@ -96,6 +97,22 @@ pub fn named_if_set(field: &FieldRef<'_>, rule: NameRule, errors: &mut Errors) {
     if !field.is_empty() {
         named(field, rule, errors);
     }
+}
+
+/// The elements of a list of strings, each with whether an earlier one is equal.
+pub(crate) fn with_repeats<'a>(list: &FieldRef<'a>) -> Vec<(FieldRef<'a>, bool)> {
+    let mut seen = HashSet::new();
+    let marked = |item: FieldRef<'a>| {
+        let is_repeated = !seen.insert(item.text());
+        (item, is_repeated)
+    };
+    list.items().into_iter().map(marked).collect()
+}
+
+/// Requires the strings of a list to be distinct.
+pub(crate) fn distinct(list: &FieldRef<'_>, errors: &mut Errors) {
+    let repeated = with_repeats(list).into_iter().filter(|(_, is_repeated)| *is_repeated);
+    errors.extend(repeated.map(|(item, _)| item.duplicate()));
 }
 
 /// Requires a value to be unchanged.
@@ -341,5 +358,15 @@ mod tests {
         assert!(environment_name("a b").is_empty());
         assert_eq!(environment_name("a=b").len(), 1);
         assert_eq!(header_name("X Y").len(), 1);
+    }
+
+    #[test]
+    fn each_repetition_in_a_long_list_is_reported() {
+        let list: Value =
+            (0..100_000).chain([7, 7]).map(|number| Value::from(number.to_string())).collect();
+        let mut errors = Errors::new();
+        distinct(&FieldRef::at("a", &list), &mut errors);
+        let fields: Vec<&str> = errors.iter().map(|error| error.field.as_str()).collect();
+        assert_eq!(fields, ["a[100000]", "a[100001]"]);
     }
 }

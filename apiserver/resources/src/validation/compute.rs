@@ -1,6 +1,7 @@
 //! Validation of resource names and quantities in requests, limits and capacities.
 
 use std::cmp::Ordering;
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use mainstay_machinery::names;
 use mainstay_machinery::schema::quantity::Quantity;
@@ -177,9 +178,8 @@ fn requirements(
     for (name, requested) in requests.entries() {
         rule(name, &requested, errors);
         amount(name, &requested, errors);
-        let limit = limits.entries().into_iter().find(|(own, _)| *own == name);
-        match limit {
-            Some((_, limit)) => compare(name, &requests, &requested, &limit, errors),
+        match Some(limits.child(name)).filter(FieldRef::is_set) {
+            Some(limit) => compare(name, &requests, &requested, &limit, errors),
             None if !may_be_overcommitted(name) => {
                 let detail = "Limit must be set for non overcommitable resources";
                 errors.push(limits.required(detail));
@@ -217,37 +217,32 @@ fn compare(
 }
 
 fn claim_names(field: &FieldRef<'_>, known: &[&str], errors: &mut Errors) {
-    let mut seen: Vec<String> = Vec::new();
+    if field.is_empty() {
+        return;
+    }
+    let known: BTreeSet<&str> = known.iter().copied().collect();
+    // The requests of each claim so far. An empty one stands for the whole claim.
+    let mut seen: HashMap<&str, HashSet<&str>> = HashMap::new();
     for claim in field.items() {
         let name = claim.child("name").text();
         if name.is_empty() {
             errors.push(claim.required(""));
             continue;
         }
-        let request = claim.child("request");
-        if !seen.iter().any(|other| other == name) {
+        let (request, requests) = (claim.child("request"), seen.entry(name).or_default());
+        if !requests.contains("") {
             common::named_if_set(&request, names::dns_label, errors);
         }
-        let key = match request.text() {
-            "" => name.to_owned(),
-            request => format!("{name}/{request}"),
-        };
-        let covers = |other: &String| other.split_once('/').is_some_and(|(own, _)| own == name);
-        if seen.contains(&name.to_owned()) {
+        if requests.contains("") || (request.is_empty() && !requests.is_empty()) {
             errors.push(claim.duplicate_of(name));
-        } else if seen.contains(&key) {
-            errors.push(claim.duplicate_of(key.as_str()));
-        } else if request.is_empty() && seen.iter().any(covers) {
-            errors.push(claim.duplicate_of(name));
+        } else if requests.contains(request.text()) {
+            errors.push(claim.duplicate_of(format!("{name}/{}", request.text())));
         }
-        seen.push(key);
-        if !known.contains(&name) {
-            let mut known = known.to_vec();
-            known.sort_unstable();
-            known.dedup();
+        requests.insert(request.text());
+        if !known.contains(name) {
             let which = match known.is_empty() {
                 true => " which is empty".to_owned(),
-                false => format!(": {}", known.join(", ")),
+                false => format!(": {}", Vec::from_iter(known.iter().copied()).join(", ")),
             };
             let detail = format!("must be one of the names in pod.spec.resourceClaims{which}");
             errors.push(FieldError::not_found_because(claim.path(), name, &detail));

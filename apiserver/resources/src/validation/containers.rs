@@ -1,5 +1,7 @@
 //! Validation of containers.
 
+use std::collections::HashSet;
+
 use mainstay_json::Value;
 use mainstay_machinery::names;
 use mainstay_machinery::status::FieldError;
@@ -35,14 +37,13 @@ pub fn containers(field: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
         errors.push(field.required(""));
         return;
     }
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for container in field.items() {
         common_rules(&container, pod, errors);
         let name = container.child("name");
-        if seen.contains(&name.text()) {
+        if !seen.insert(name.text()) {
             errors.push(name.duplicate_of(name.text()));
         }
-        seen.push(name.text());
         lifecycle_and_probes(&container, pod, errors);
         restart_policy(&container, errors);
     }
@@ -55,7 +56,8 @@ pub fn init_containers(
     pod: &Pod<'_>,
     errors: &mut Errors,
 ) {
-    let mut seen: Vec<&str> = others.items().iter().map(|one| one.child("name").text()).collect();
+    let mut seen: HashSet<&str> =
+        others.items().iter().map(|one| one.child("name").text()).collect();
     for container in field_ref.items() {
         common_rules(&container, pod, errors);
         let policy = container.child("restartPolicy");
@@ -68,7 +70,7 @@ pub fn init_containers(
         if seen.contains(&name.text()) {
             errors.push(name.duplicate_of(name.text()));
         } else if !name.is_empty() {
-            seen.push(name.text());
+            seen.insert(name.text());
         }
         // kube-apiserver reports each init container's ports at index 0.
         host_ports(&[container.with_path(format!("{}[0]", field_ref.path()))], errors);
@@ -114,15 +116,14 @@ pub fn ephemeral_containers(
     let fixed = ["containers", "initContainers"];
     let others: Vec<FieldRef<'_>> =
         fixed.iter().flat_map(|field| spec.child(field).items()).collect();
-    let other_names: Vec<&str> = others.iter().map(|one| one.child("name").text()).collect();
+    let other_names: HashSet<&str> = others.iter().map(|one| one.child("name").text()).collect();
     let mut seen = other_names.clone();
     for container in field_ref.items() {
         common_rules(&container, pod, errors);
         let name = container.child("name");
-        if seen.contains(&name.text()) {
+        if !seen.insert(name.text()) {
             errors.push(name.duplicate_of(name.text()));
         }
-        seen.push(name.text());
         super::pods::trimmed_image(&container, errors);
         let target = container.child("targetContainerName");
         if !target.is_empty() && !other_names.contains(&target.text()) {
@@ -164,17 +165,16 @@ fn common_rules(container: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
 }
 
 fn ports(field: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for port in field.items() {
         let name = port.child("name");
         if !name.is_empty() {
             let before = errors.len();
             common::named(&name, common::port_name, errors);
             if errors.len() == before {
-                if seen.contains(&name.text()) {
+                if !seen.insert(name.text()) {
                     errors.push(name.duplicate());
                 }
-                seen.push(name.text());
             }
         }
         let number = port.child("containerPort");
@@ -191,7 +191,7 @@ fn ports(field: &FieldRef<'_>, errors: &mut Errors) {
 
 /// Host ports must be unique across containers.
 fn host_ports(containers: &[FieldRef<'_>], errors: &mut Errors) {
-    let mut seen: Vec<String> = Vec::new();
+    let mut seen: HashSet<String> = HashSet::new();
     for port in containers.iter().flat_map(|container| container.child("ports").items()) {
         let number = port.child("hostPort").number_or_zero();
         if number == 0 {
@@ -199,22 +199,19 @@ fn host_ports(containers: &[FieldRef<'_>], errors: &mut Errors) {
         }
         let address = port.child("hostIP").text();
         let key = format!("{}/{address}/{number}", port.child("protocol").text());
-        if seen.contains(&key) {
+        if let Some(key) = seen.replace(key) {
             errors.push(port.child("hostPort").duplicate_of(key));
-        } else {
-            seen.push(key);
         }
     }
 }
 
 fn resize_policy(field: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for policy in field.items() {
         let resource = policy.child("resourceName").text();
-        if seen.contains(&resource) {
+        if !seen.insert(resource) {
             errors.push(policy.duplicate_of(resource));
         }
-        seen.push(resource);
         let restart = policy.child("restartPolicy");
         common::one_of(
             &policy.child("resourceName").with_path(field.path()),

@@ -1,5 +1,7 @@
 //! Validation of Endpoints and EndpointSlices.
 
+use std::collections::HashSet;
+
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
@@ -82,14 +84,13 @@ fn ports(field: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(field.too_many(MAX_PORTS));
         return;
     }
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for port in field.items() {
         let name = port.child("name");
         common::named_if_set(&name, names::dns_label, errors);
-        if seen.contains(&name.text()) {
+        if !seen.insert(name.text()) {
             errors.push(name.duplicate_of(name.text()));
         }
-        seen.push(name.text());
         let protocol = port.child("protocol");
         common::required_value(&protocol, errors);
         common::one_of_if_set(&protocol, &containers::PROTOCOLS, errors);
@@ -163,12 +164,11 @@ fn hints(field_ref: &FieldRef<'_>, errors: &mut Errors) {
             errors.push(list.too_many(MAX_HINTS));
             return;
         }
-        let mut seen: Vec<&str> = Vec::new();
+        let mut seen: HashSet<&str> = HashSet::new();
         for name in list.items().iter().map(|hint| hint.child("name")) {
-            if seen.contains(&name.text()) {
+            if !seen.insert(name.text()) {
                 errors.push(name.duplicate_of(name.text()));
             }
-            seen.push(name.text());
             common::named(&name, rule, errors);
         }
     }

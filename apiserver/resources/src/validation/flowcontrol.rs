@@ -1,5 +1,7 @@
 //! Validation of FlowSchemas and PriorityLevelConfigurations.
 
+use std::collections::HashSet;
+
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{FieldError, quoted};
 use mainstay_machinery::{names, object};
@@ -274,13 +276,12 @@ fn entropy_bits(deck: i64, hand: i64) -> u32 {
 /// Validates the status of a FlowSchema or PriorityLevelConfiguration.
 pub(super) fn status(object: &Object) -> Errors {
     let mut errors = Errors::new();
-    let mut seen = Vec::new();
+    let mut seen = HashSet::new();
     for condition in FieldRef::of(object, "status").child("conditions").items() {
         let kind = condition.child("type");
-        if seen.contains(&kind.text()) {
+        if !seen.insert(kind.text()) {
             errors.push(kind.duplicate_of(kind.text()));
         }
-        seen.push(kind.text());
         common::required(&kind, &mut errors);
     }
     errors

@@ -1,5 +1,7 @@
 //! Validation of a Job's status: the consistency of its counts, times and conditions.
 
+use std::collections::HashSet;
+
 use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -71,7 +73,7 @@ fn refuse(status: &FieldRef<'_>, field: &str, detail: &str, errors: &mut Errors)
 }
 
 fn uncounted(status: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for list in ["succeeded", "failed"] {
         for uid in status.descend(&["uncountedTerminatedPods", list]).items() {
             if uid.is_empty() {
@@ -79,7 +81,7 @@ fn uncounted(status: &FieldRef<'_>, errors: &mut Errors) {
             } else if seen.contains(&uid.text()) {
                 errors.push(uid.duplicate());
             }
-            seen.push(uid.text());
+            seen.insert(uid.text());
         }
     }
 }

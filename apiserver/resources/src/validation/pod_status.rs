@@ -1,5 +1,7 @@
 //! Validation of updates to a Pod's status.
 
+use std::collections::HashSet;
+
 use mainstay_json::Value;
 
 use super::field_ref::{Errors, FieldRef};
@@ -133,17 +135,16 @@ fn transitions(
 }
 
 fn claims(list: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen = Vec::new();
+    let mut seen = HashSet::new();
     for claim in list.items() {
         let name = claim.child("name");
         if find(&spec.child("resourceClaims"), name.text()).is_none() {
             let detail = "must match the name of an entry in `spec.resourceClaims`";
             errors.push(name.invalid_text(detail));
         }
-        if seen.contains(&name.text()) {
+        if !seen.insert(name.text()) {
             errors.push(name.duplicate_of(name.text()));
         }
-        seen.push(name.text());
         let generated = claim.child("resourceClaimName");
         if generated.is_set() {
             common::named(&generated, names::dns_subdomain, errors);
@@ -159,7 +160,7 @@ fn extended_claim(claim: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors
     if mappings.is_empty() {
         errors.push(mappings.required("at least one request mapping is required"));
     }
-    let mut seen = Vec::new();
+    let mut seen = HashSet::new();
     for mapping in mappings.items() {
         let fields = ["containerName", "resourceName", "requestName"].map(|one| mapping.child(one));
         let [name, resource, request] = &fields;
@@ -180,10 +181,9 @@ fn extended_claim(claim: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors
         let request = request.with_path(format!("{}.requestName", claim.path()));
         common::named(&request, names::dns_label, errors);
         let key = fields.each_ref().map(FieldRef::text);
-        if seen.contains(&key) {
+        if !seen.insert(key) {
             errors.extend(fields.iter().map(|field| field.duplicate_of(field.text())));
         }
-        seen.push(key);
     }
     common::required_name(&claim.child("resourceClaimName"), names::dns_subdomain, errors);
 }
@@ -197,7 +197,7 @@ fn ip_addresses(status: &FieldRef<'_>, old: &FieldRef<'_>, errors: &mut Errors) 
             errors.push(first.invalid_text("must be equal to `hostIP`"));
         }
         // Addresses that are already stored may be in a legacy format.
-        let stored = elements(&old.value()[field]);
+        let stored: HashSet<&Value> = elements(&old.value()[field]).iter().collect();
         for item in items.iter().filter(|item| !stored.contains(item.value())) {
             addresses::lenient_address(&item.child("ip").with_path(item.path()), errors);
         }
@@ -253,7 +253,7 @@ fn resource_health(status: &FieldRef<'_>, containers: &FieldRef<'_>, errors: &mu
         if let Some(container) = container {
             is_requested(&resource.child("name"), &container["resources"], errors);
         }
-        let mut seen = Vec::new();
+        let mut seen = HashSet::new();
         for device in resource.child("resources").items() {
             common::listed(&device.child("health"), &["Healthy", "Unhealthy", "Unknown"], errors);
             let (message, id) = (device.child("message"), device.child("resourceID"));
@@ -262,10 +262,9 @@ fn resource_health(status: &FieldRef<'_>, containers: &FieldRef<'_>, errors: &mu
             } else if message.text().len() > MAX_HEALTH_MESSAGE_BYTES {
                 errors.push(message.too_long(MAX_HEALTH_MESSAGE_BYTES));
             }
-            if seen.contains(&id.text()) {
+            if !seen.insert(id.text()) {
                 errors.push(id.duplicate_of(id.text()));
             }
-            seen.push(id.text());
         }
     }
 }

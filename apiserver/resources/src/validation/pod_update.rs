@@ -1,11 +1,14 @@
 //! Validation of Pod updates, through the main resource and each subresource.
 
+use std::collections::{HashMap, HashSet};
+
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, object};
 
 use super::field_ref::{Errors, FieldRef};
+use super::scheduling::toleration_identity;
 use super::{annotations, common, pods};
 
 const MUTABLE_FIELDS: &str = "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
@@ -100,14 +103,9 @@ fn scheduling_change(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Err
 
 /// Tolerations may be added. Existing ones may change only `tolerationSeconds`.
 fn tolerations(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
-    let without_seconds = |toleration: &FieldRef<'_>| {
-        let mut own = toleration.map().cloned().unwrap_or_default();
-        own.remove("tolerationSeconds");
-        own
-    };
-    let all = now.items();
+    let all: HashSet<[&str; 4]> = now.items().iter().map(toleration_identity).collect();
     for old in before.items() {
-        if !all.iter().any(|toleration| without_seconds(toleration) == without_seconds(&old)) {
+        if !all.contains(&toleration_identity(&old)) {
             let detail = "existing toleration can not be modified except its tolerationSeconds";
             errors.push(now.forbidden(detail));
             return;
@@ -119,13 +117,11 @@ fn tolerations(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
 
 /// Scheduling gates may only be removed.
 fn gates(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
-    let names = |list: &FieldRef<'_>| -> Vec<String> {
-        list.items().iter().map(|gate| gate.child("name").text().to_owned()).collect()
-    };
-    let known = names(before);
+    let known: HashSet<&str> =
+        before.items().iter().map(|gate| gate.child("name").text()).collect();
     for gate in now.items() {
         let name = gate.child("name").text();
-        if !known.iter().any(|own| own == name) {
+        if !known.contains(name) {
             let detail =
                 format!("only deletion is allowed, but found new scheduling gate '{name}'");
             errors.push(gate.child("name").forbidden(detail));
@@ -180,10 +176,11 @@ pub fn ephemeral_change(new: &Object, old: &Object) -> Errors {
     let mut errors = pods::pod(new);
     annotation_change(new, old, &mut errors);
     let list = FieldRef::of(new, "spec").child("ephemeralContainers");
+    let by_name: HashMap<&str, FieldRef<'_>> =
+        list.items().into_iter().map(|now| (now.child("name").text(), now)).collect();
     for before in FieldRef::of(old, "spec").child("ephemeralContainers").items() {
         let name = before.child("name").text();
-        let found = list.items().into_iter().find(|now| now.child("name").text() == name);
-        match found {
+        match by_name.get(name) {
             None => {
                 let detail =
                     format!("existing ephemeral containers \"{name}\" may not be removed\n");

@@ -1,5 +1,7 @@
 //! Validation of Pods and pod templates.
 
+use std::collections::HashSet;
+
 use mainstay_json::Value;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
@@ -264,14 +266,14 @@ fn pod_level_resources(spec: &FieldRef<'_>, claims: &[&str], errors: &mut Errors
 }
 
 fn claim_rules(field_ref: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for claim in field_ref.items() {
         let name = claim.child("name");
         if seen.contains(&name.text()) && !name.is_empty() {
             errors.push(name.duplicate());
         } else {
             common::required_name(&name, names::dns_label, errors);
-            seen.push(name.text());
+            seen.insert(name.text());
         }
         let own =
             ["resourceClaimName", "resourceClaimTemplateName"].map(|field| claim.child(field));
@@ -354,15 +356,14 @@ fn dns(spec: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 fn gates(field: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for gate in field.items() {
         let name = gate.child("name").text();
         let detail = names::qualified_name(name);
         errors.extend(detail.into_iter().map(|detail| gate.invalid_as(name, detail)));
-        if seen.contains(&name) {
+        if !seen.insert(name) {
             errors.push(gate.duplicate_of(name));
         }
-        seen.push(name);
     }
 }
 

@@ -1,5 +1,7 @@
 //! Validation of projected volumes.
 
+use std::collections::HashSet;
+
 use super::certificates::signer_name;
 use super::field_ref::{Errors, FieldRef};
 use super::volumes::{downward_file, key_to_path};
@@ -13,7 +15,7 @@ const KEY_TYPES: [&str; 6] =
 
 pub(super) fn projected(field: &FieldRef<'_>, errors: &mut Errors) {
     common::file_mode(&field.child("defaultMode"), errors);
-    let mut paths: Vec<&str> = Vec::new();
+    let mut paths: HashSet<&str> = HashSet::new();
     for source in field.child("sources").items() {
         let kinds = [
             "secret",
@@ -38,16 +40,11 @@ fn claim_path<'a>(
     path: &'a str,
     formatted: &str,
     field: &FieldRef<'_>,
-    paths: &mut Vec<&'a str>,
+    paths: &mut HashSet<&'a str>,
     errors: &mut Errors,
 ) {
-    if path.is_empty() {
-        return;
-    }
-    if paths.contains(&path) {
+    if !path.is_empty() && !paths.insert(path) {
         errors.push(field.invalid_as(formatted, "conflicting duplicate paths"));
-    } else {
-        paths.push(path);
     }
 }
 
@@ -55,7 +52,7 @@ fn projection<'a>(
     kind: &str,
     source: &FieldRef<'a>,
     field: &FieldRef<'_>,
-    paths: &mut Vec<&'a str>,
+    paths: &mut HashSet<&'a str>,
     errors: &mut Errors,
 ) {
     match kind {

@@ -1,5 +1,7 @@
 //! Validation of LimitRanges and ResourceQuotas.
 
+use std::collections::HashSet;
+
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::FieldError;
@@ -167,7 +169,7 @@ pub fn quota_change(new: &Object, old: &Object) -> Errors {
 
 pub fn limit_range(object: &Object) -> Errors {
     let mut errors = Errors::new();
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for limit in FieldRef::of(object, "spec").child("limits").items() {
         let kind = limit.child("type");
         let before = errors.len();
@@ -177,10 +179,9 @@ pub fn limit_range(object: &Object) -> Errors {
             let detail = "must be a standard limit type or fully qualified";
             errors.push(kind.invalid_text(detail));
         }
-        if seen.contains(&kind.text()) {
+        if !seen.insert(kind.text()) {
             errors.push(kind.duplicate_of(kind.text()));
         }
-        seen.push(kind.text());
         one_limit(&limit, &mut errors);
     }
     errors
@@ -228,13 +229,7 @@ fn one_limit(limit: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 fn order_of_amounts(limit: &FieldRef<'_>, key: &str, kind: &str, errors: &mut Errors) {
-    let amount = |field: &str| {
-        let entries = limit.child(field).entries();
-        entries
-            .into_iter()
-            .find(|(name, _)| *name == key)
-            .and_then(|(_, one)| common::quantity(&one))
-    };
+    let amount = |field: &str| common::quantity(&limit.descend(&[field, key]));
     let defaulted = |field: &str| if kind == "Pod" { None } else { amount(field) };
     let (least, most) = (amount("min"), amount("max"));
     let (default_limit, request) = (defaulted("default"), defaulted("defaultRequest"));

@@ -3,6 +3,8 @@
 //! Kubernetes tightens some rules only for new values: a cluster that was upgraded or migrated can hold a Service
 //! with the address `010.0.0.1`, and its controllers must still be able to update that Service.
 
+use std::collections::HashSet;
+
 use super::field_ref::Errors;
 use mainstay_machinery::status::FieldError;
 
@@ -36,7 +38,7 @@ const PER_OBJECT: [Rule; 14] = [
 ];
 
 /// What the stored object must break, too, for an error to be waived.
-#[derive(PartialEq)]
+#[derive(PartialEq, Eq, Hash)]
 enum Exemption {
     SameMessage(String),
     SameRule(&'static Rule),
@@ -57,7 +59,7 @@ pub fn ratchet(errors: &mut Errors, errors_of_stored: impl FnOnce() -> Errors) {
     if errors.iter().all(|error| exemption(error).is_none()) {
         return;
     }
-    let stored: Vec<Exemption> = errors_of_stored().iter().filter_map(exemption).collect();
+    let stored: HashSet<Exemption> = errors_of_stored().iter().filter_map(exemption).collect();
     errors.retain(|error| exemption(error).is_none_or(|one| !stored.contains(&one)));
 }
 

@@ -1,5 +1,7 @@
 //! Validation of affinity, tolerations, taints and topology spread constraints.
 
+use std::collections::{HashMap, HashSet};
+
 use mainstay_machinery::names;
 use mainstay_machinery::status::{FieldError, quoted};
 
@@ -68,21 +70,21 @@ fn label_keys(term: &FieldRef<'_>, errors: &mut Errors) {
         }
     }
     let [matching, mismatching] = fields;
-    let mut used: Vec<&str> =
+    let positions: HashMap<&str, usize> = matching.texts().into_iter().zip(0..).collect();
+    let mismatched: HashSet<&str> = mismatching.texts().into_iter().collect();
+    let mut used: HashSet<&str> =
         selector.child("matchLabels").entries().into_iter().map(|(key, _)| key).collect();
     for expression in selector.child("matchExpressions").items() {
         let key = expression.child("key").text();
-        let index = matching.texts().iter().rposition(|own| *own == key);
-        if let Some(index) = index
-            && used.contains(&key)
+        if !used.insert(key)
+            && let Some(index) = positions.get(key)
         {
             let field = format!("{}[{index}]", term.path());
             let detail = "exists in both matchLabelKeys and labelSelector";
             errors.push(FieldError::invalid(field, key, detail));
         }
-        used.push(key);
     }
-    for key in matching.items().iter().filter(|key| mismatching.texts().contains(&key.text())) {
+    for key in matching.items().iter().filter(|key| mismatched.contains(key.text())) {
         errors.push(key.invalid_text("exists in both matchLabelKeys and mismatchLabelKeys"));
     }
 }
@@ -124,9 +126,14 @@ pub fn tolerations(field: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
+/// What distinguishes tolerations: everything but `tolerationSeconds`.
+pub(super) fn toleration_identity<'a>(toleration: &FieldRef<'a>) -> [&'a str; 4] {
+    ["key", "operator", "value", "effect"].map(|name| toleration.child(name).text())
+}
+
 /// Validates the `taints` of a Node.
 pub fn taints(field: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<(&str, &str)> = Vec::new();
+    let mut seen: HashSet<(&str, &str)> = HashSet::new();
     for taint in field.items() {
         common::named(&taint.child("key"), names::qualified_name, errors);
         let value = taint.child("value");
@@ -147,13 +154,17 @@ pub fn taints(field: &FieldRef<'_>, errors: &mut Errors) {
             let detail = "taints must be unique by key and effect pair";
             errors.push(FieldError::duplicate_raw(taint.path(), &formatted, detail));
         }
-        seen.push(pair);
+        seen.insert(pair);
     }
 }
 
 /// Validates the `topologySpreadConstraints` of a pod.
 pub fn spread(field_ref: &FieldRef<'_>, errors: &mut Errors) {
     let items = field_ref.items();
+    let pairs = items
+        .iter()
+        .map(|one| ["topologyKey", "whenUnsatisfiable"].map(|name| one.child(name).text()));
+    let last_of_pair: HashMap<[&str; 2], usize> = pairs.zip(0..).collect();
     for (index, constraint) in items.iter().enumerate() {
         let [key, action] = ["topologyKey", "whenUnsatisfiable"].map(|name| constraint.child(name));
         common::positive(&constraint.child("maxSkew"), errors);
@@ -161,11 +172,7 @@ pub fn spread(field_ref: &FieldRef<'_>, errors: &mut Errors) {
             errors.push(key.required("can not be empty"));
         }
         common::listed(&action, &["DoNotSchedule", "ScheduleAnyway"], errors);
-        let same = |other: &FieldRef<'_>| {
-            other.child("topologyKey").text() == key.text()
-                && other.child("whenUnsatisfiable").text() == action.text()
-        };
-        if items[index + 1..].iter().any(same) {
+        if last_of_pair[&[key.text(), action.text()]] != index {
             let field = format!("{}.{{topologyKey, whenUnsatisfiable}}", constraint.path());
             let formatted = format!("{{{}, {}}}", key.text(), action.text());
             errors.push(FieldError::duplicate(field, formatted));

@@ -1,5 +1,6 @@
 //! Validation of security contexts.
 
+use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::field_ref::{Errors, FieldRef};
@@ -97,7 +98,7 @@ fn is_sysctl(name: &str) -> bool {
 }
 
 fn sysctls(field: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for sysctl in field.items() {
         let name = sysctl.child("name");
         let text = name.text();
@@ -111,7 +112,7 @@ fn sysctls(field: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
         } else if seen.contains(&text) {
             errors.push(name.duplicate());
         }
-        seen.push(text);
+        seen.insert(text);
         let dotted = text.replace('/', ".");
         if spec.child("hostNetwork").is_true() && dotted.starts_with("net.") {
             errors.push(name.invalid_text("may not be specified when 'hostNetwork' is true"));

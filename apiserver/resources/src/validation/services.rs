@@ -1,5 +1,7 @@
 //! Validation of Services.
 
+use std::collections::HashSet;
+
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{FieldError, quoted};
 use mainstay_machinery::{names, object};
@@ -77,17 +79,16 @@ fn external_name(spec: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 fn port_rules(ports: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for port in ports.items() {
         let name = port.child("name");
         if ports.len() > 1 && name.is_empty() {
             errors.push(name.required(""));
         } else if !name.is_empty() {
             common::named(&name, names::dns_label, errors);
-            if seen.contains(&name.text()) {
+            if !seen.insert(name.text()) {
                 errors.push(name.duplicate());
             }
-            seen.push(name.text());
         }
         common::port_number(&port.child("port"), errors);
         common::one_of(&port.child("protocol"), &containers::PROTOCOLS, errors);
@@ -111,20 +112,16 @@ fn repeated_ports(ports: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
         }
     }
     let protocol = |port: &FieldRef<'_>| port.child("protocol").text().to_owned();
-    for (index, port) in items.iter().enumerate() {
-        let same = |other: &FieldRef<'_>| {
-            node_port(other) == node_port(port) && protocol(other) == protocol(port)
-        };
-        if node_port(port) != 0 && items[..index].iter().any(same) {
+    let mut seen = HashSet::new();
+    for port in &items {
+        if node_port(port) != 0 && !seen.insert((node_port(port), protocol(port))) {
             errors.push(port.child("nodePort").duplicate());
         }
     }
-    for (index, port) in items.iter().enumerate() {
+    seen.clear();
+    for port in &items {
         let number = port.child("port").number_or_zero();
-        let same = |other: &FieldRef<'_>| {
-            other.child("port").number_or_zero() == number && protocol(other) == protocol(port)
-        };
-        if items[..index].iter().any(same) {
+        if !seen.insert((number, protocol(port))) {
             let formatted = format!(
                 "{{\"Name\":\"\",\"Protocol\":{},\"AppProtocol\":null,\"Port\":{number},\"TargetPort\":0,\"NodePort\":0}}",
                 quoted(&protocol(port))
@@ -167,9 +164,9 @@ pub fn cluster_addresses(spec: &FieldRef<'_>, errors: &mut Errors) {
         _ => {}
     }
     let families = spec.child("ipFamilies");
-    for (index, family) in families.items().iter().enumerate() {
-        common::listed(family, &FAMILIES, errors);
-        if families.texts()[..index].contains(&family.text()) {
+    for (family, is_repeated) in common::with_repeats(&families) {
+        common::listed(&family, &FAMILIES, errors);
+        if is_repeated {
             errors.push(family.duplicate());
         }
     }

@@ -1,5 +1,7 @@
 //! Validation of StatefulSets.
 
+use std::collections::HashSet;
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
@@ -101,18 +103,17 @@ fn effective_template(spec: &FieldRef<'_>) -> Value {
     if claims.is_empty() {
         return template;
     }
-    let mut names: Vec<&str> = Vec::new();
-    for name in claims.iter().map(|claim| claim.descend(&["metadata", "name"]).text()) {
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    let mut volumes: Vec<Value> = names
+    let mut names = HashSet::new();
+    let mut volumes: Vec<Value> = claims
         .iter()
+        .map(|claim| claim.descend(&["metadata", "name"]).text())
+        .filter(|name| names.insert(*name))
         .map(|name| json!({"name": name, "persistentVolumeClaim": {"claimName": name}}))
         .collect();
     let own = object::list(pod, "volumes").iter();
-    volumes.extend(own.filter(|volume| !names.iter().any(|name| volume["name"] == *name)).cloned());
+    volumes.extend(
+        own.filter(|volume| !names.contains(volume["name"].as_str().unwrap_or(""))).cloned(),
+    );
     pod.insert("volumes", volumes.into());
     template
 }

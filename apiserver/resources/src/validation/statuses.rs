@@ -1,5 +1,7 @@
 //! Validation of status updates.
 
+use std::collections::HashSet;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use mainstay_machinery::object::Object;
@@ -130,13 +132,12 @@ fn workload(new: &Object, old: &Object, counts: &Counts) -> Errors {
 
 /// Validates a list of `metav1.Condition`.
 pub fn conditions(list: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for condition in list.items() {
         let kind = condition.child("type");
-        if seen.contains(&kind.text()) {
+        if !seen.insert(kind.text()) {
             errors.push(kind.duplicate_of(kind.text()));
         }
-        seen.push(kind.text());
         common::named(&kind, names::qualified_name, errors);
         common::listed(&condition.child("status"), &STATES, errors);
         let generation = condition.child("observedGeneration");
@@ -283,7 +284,7 @@ pub(crate) fn request_conditions(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let status = FieldRef::of(new, "status");
     let list = status.child("conditions");
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for condition in list.items() {
         let (kind, state) = (condition.child("type"), condition.child("status"));
         common::required(&kind, &mut errors);
@@ -299,10 +300,9 @@ pub(crate) fn request_conditions(new: &Object, old: &Object) -> Errors {
             let detail = "Approved and Denied conditions are mutually exclusive";
             errors.push(list.invalid_as(kind.text(), detail));
         }
-        if seen.contains(&kind.text()) {
+        if !seen.insert(kind.text()) {
             errors.push(kind.duplicate_of(kind.text()));
         }
-        seen.push(kind.text());
     }
     for kind in ["Approved", "Denied", "Failed"] {
         if count_conditions(new, kind) < count_conditions(old, kind) {

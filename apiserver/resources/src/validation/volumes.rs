@@ -1,6 +1,6 @@
 //! Validation of a pod's volumes, volume mounts and volume devices.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use mainstay_machinery::names;
 
@@ -50,7 +50,7 @@ impl Volumes {
     /// Validates `volumes`. `pod` is the pod's name, or empty.
     pub fn check(field: &FieldRef<'_>, pod: &str, errors: &mut Errors) -> Volumes {
         let mut volumes = Volumes::default();
-        let made: Vec<String> = field
+        let made: HashSet<String> = field
             .items()
             .iter()
             .filter(|volume| volume.child("ephemeral").is_set() && !pod.is_empty())
@@ -71,7 +71,7 @@ impl Volumes {
             }
             errors.append(&mut own);
             let claim = volume.descend(&["persistentVolumeClaim", "claimName"]);
-            if made.iter().any(|name| name == claim.text()) {
+            if made.contains(claim.text()) {
                 let detail = "must not reference a PVC that gets created for an ephemeral volume";
                 errors.push(claim.invalid_text(detail));
             }
@@ -82,8 +82,9 @@ impl Volumes {
     /// Validates the `volumeMounts` of a container.
     pub fn mounts(&self, container: &FieldRef<'_>, errors: &mut Errors) {
         let list = container.child("volumeMounts");
-        let devices = last_of_each_name(&container.child("volumeDevices"));
-        let mut seen: Vec<&str> = Vec::new();
+        let (device_names, device_paths) =
+            names_and_paths(&container.child("volumeDevices"), "devicePath");
+        let mut seen: HashSet<&str> = HashSet::new();
         for mount in list.items() {
             let (name, path) = (mount.child("name"), mount.child("mountPath"));
             common::required(&name, errors);
@@ -91,14 +92,13 @@ impl Volumes {
                 errors.push(name.not_found());
             }
             common::required(&path, errors);
-            if seen.contains(&path.text()) {
+            if !seen.insert(path.text()) {
                 errors.push(path.invalid_text("must be unique"));
             }
-            seen.push(path.text());
-            if devices.iter().any(|device| device.child("name").text() == name.text()) {
+            if device_names.contains(name.text()) {
                 errors.push(name.invalid_text("must not already exist in volumeDevices"));
             }
-            if devices.iter().any(|device| device.child("devicePath").text() == path.text()) {
+            if device_paths.contains(path.text()) {
                 let detail = "must not already exist as a path in volumeDevices";
                 errors.push(path.invalid_text(detail));
             }
@@ -109,8 +109,9 @@ impl Volumes {
 
     /// Validates the `volumeDevices` of a container.
     pub fn devices(&self, container: &FieldRef<'_>, errors: &mut Errors) {
-        let mounts = last_of_each_name(&container.child("volumeMounts"));
-        let (mut names, mut paths): (Vec<&str>, Vec<&str>) = (Vec::new(), Vec::new());
+        let (mount_names, mount_paths) =
+            names_and_paths(&container.child("volumeMounts"), "mountPath");
+        let (mut names, mut paths): (HashSet<&str>, HashSet<&str>) = Default::default();
         for device in container.child("volumeDevices").items() {
             let (name, path) = (device.child("name"), device.child("devicePath"));
             common::required(&name, errors);
@@ -132,27 +133,30 @@ impl Volumes {
             if path.text().split('/').any(|part| part == "..") {
                 errors.push(path.invalid_text("can not contain backsteps ('..')"));
             } else {
-                paths.push(path.text());
+                paths.insert(path.text());
             }
-            if mounts.iter().any(|mount| mount.child("name").text() == name.text()) {
+            if mount_names.contains(name.text()) {
                 errors.push(name.invalid_text("must not already exist in volumeMounts"));
             }
-            if mounts.iter().any(|mount| mount.child("mountPath").text() == path.text()) {
+            if mount_paths.contains(path.text()) {
                 let detail = "must not already exist as a path in volumeMounts";
                 errors.push(path.invalid_text(detail));
             }
             if !name.is_empty() {
-                names.push(name.text());
+                names.insert(name.text());
             }
         }
     }
 }
 
 /// Mounts and devices are compared by volume, and kube-apiserver considers only a volume's last one.
-fn last_of_each_name<'a>(list: &FieldRef<'a>) -> Vec<FieldRef<'a>> {
-    let by_name: BTreeMap<&str, FieldRef<'a>> =
-        list.items().into_iter().map(|item| (item.child("name").text(), item)).collect();
-    by_name.into_values().collect()
+fn names_and_paths<'a>(list: &FieldRef<'a>, path: &str) -> (HashSet<&'a str>, HashSet<&'a str>) {
+    let by_name: BTreeMap<&str, &str> = list
+        .items()
+        .iter()
+        .map(|item| (item.child("name").text(), item.child(path).text()))
+        .collect();
+    by_name.into_iter().unzip()
 }
 
 fn sub_paths(mount: &FieldRef<'_>, list: &FieldRef<'_>, errors: &mut Errors) {

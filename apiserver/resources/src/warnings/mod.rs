@@ -19,6 +19,9 @@ const TOKENS: &str = "spec.serviceAccountTokenInSecrets is unset; if supported b
 const HISTORY: &str = "spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended";
 const TEMPLATE_GENERATION: [&str; 3] =
     ["metadata", "annotations", "deprecated.daemonset.template.generation"];
+/// A port or path is compared with at most this many earlier ones. Each pair can be a warning, so the work and the
+/// result would otherwise grow with the square of the request's size.
+const COMPARED_ITEMS: usize = 64;
 const STATIC_SUFFIX: &str = ".static.k8s.io";
 const MOUNTABLE_SECRETS: &str = "kubernetes.io/enforce-mountable-secrets";
 const MANAGED_BY: &str = "endpointslice.kubernetes.io/managed-by";

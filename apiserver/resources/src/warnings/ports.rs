@@ -1,5 +1,7 @@
 //! Warnings about conflicting container ports.
 
+use std::collections::HashMap;
+
 use crate::validation::containers::all_containers;
 use crate::validation::field_ref::FieldRef;
 
@@ -8,7 +10,8 @@ pub(super) fn of_containers(spec: &FieldRef<'_>) -> Vec<String> {
     let ports: Vec<FieldRef<'_>> =
         containers.iter().flat_map(|container| container.child("ports").items()).collect();
     let mut warnings = Vec::new();
-    for (index, port) in ports.iter().enumerate() {
+    let mut by_number: HashMap<(i64, &str), Vec<&FieldRef<'_>>> = HashMap::new();
+    for port in &ports {
         if !port.child("hostIP").is_empty() && host_port(port) == 0 {
             warnings.push(format!(
                 "{}: hostIP set without hostPort: {}",
@@ -16,17 +19,22 @@ pub(super) fn of_containers(spec: &FieldRef<'_>) -> Vec<String> {
                 go_format(port)
             ));
         }
-        for other in ports[..index].iter().filter(|other| same_port(other, port)) {
+        let earlier = by_number
+            .entry((port.child("containerPort").number_or_zero(), port.child("protocol").text()))
+            .or_default();
+        for other in earlier.iter().take(super::COMPARED_ITEMS) {
             if let Some(detail) = clash(port, other) {
                 let (path, other) = (port.path(), other.path());
                 warnings.push(format!("{path}: {detail} port definition with {other}"));
             }
         }
+        earlier.push(port);
     }
-    for (index, port) in ports.iter().enumerate() {
+    let mut by_name = HashMap::new();
+    for port in &ports {
         let name = port.child("name").text();
-        let earlier = ports[..index].iter().find(|other| other.child("name").text() == name);
-        if let Some(earlier) = earlier.filter(|_| !name.is_empty()) {
+        let earlier = *by_name.entry(name).or_insert(port);
+        if !name.is_empty() && earlier.path() != port.path() {
             let (path, earlier) = (port.path(), earlier.path());
             warnings.push(format!(
                 "{path}: duplicate port name {name:?} with {earlier}, services and probes that select ports by name will use {earlier}"
@@ -38,11 +46,6 @@ pub(super) fn of_containers(spec: &FieldRef<'_>) -> Vec<String> {
 
 fn host_port(port: &FieldRef<'_>) -> i64 {
     port.child("hostPort").number_or_zero()
-}
-
-fn same_port(left: &FieldRef<'_>, right: &FieldRef<'_>) -> bool {
-    left.child("containerPort").number_or_zero() == right.child("containerPort").number_or_zero()
-        && left.child("protocol").text() == right.child("protocol").text()
 }
 
 fn clash(port: &FieldRef<'_>, other: &FieldRef<'_>) -> Option<&'static str> {

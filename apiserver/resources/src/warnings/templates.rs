@@ -1,5 +1,7 @@
 //! Warnings about Pods and pod templates.
 
+use std::collections::HashSet;
+
 use mainstay_machinery::names;
 use mainstay_machinery::schema::quantity::Quantity;
 
@@ -190,13 +192,13 @@ fn warn_of_no_selector(term: &FieldRef<'_>, warnings: &mut Vec<String>) {
 /// Warnings about duplicate host aliases, and duplicate or unnamed image pull secrets.
 fn warn_of_duplicates(spec: &FieldRef<'_>, warnings: &mut Vec<String>) {
     for (list, field) in [("hostAliases", "ip"), ("imagePullSecrets", "name")] {
-        let mut seen: Vec<&str> = Vec::new();
+        let mut seen: HashSet<&str> = HashSet::new();
         for field_ref in spec.child(list).items().iter().map(|item| item.child(field)) {
             if seen.contains(&field_ref.text()) {
                 let text = field_ref.text();
                 warnings.push(format!("{}: duplicate {field} {text:?}", field_ref.path()));
             }
-            seen.push(field_ref.text());
+            seen.insert(field_ref.text());
         }
     }
     for secret in spec.child("imagePullSecrets").items() {
@@ -269,11 +271,10 @@ pub(super) fn warn_of_fraction(amounts: &FieldRef<'_>, name: &str, warnings: &mu
 
 /// Warns about a redefined variable, unless its value refers to the previous one.
 fn warn_of_hidden_variables(variables: &FieldRef<'_>, warnings: &mut Vec<String>) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for variable in variables.items() {
         let (name, value) = (variable.child("name").text(), variable.child("value").text());
-        if !seen.contains(&name) {
-            seen.push(name);
+        if seen.insert(name) {
             continue;
         }
         let before = format!("$({name})");

@@ -182,7 +182,7 @@ fn projected_files(source: &FieldRef<'_>) -> Vec<File> {
 fn collisions(new: Vec<File>, seen: &mut Vec<File>) -> Vec<String> {
     let mut found = Vec::new();
     for file in new {
-        let others = seen.iter().filter(|other| other.overlaps(&file));
+        let others = seen.iter().take(super::COMPARED_ITEMS).filter(|other| other.overlaps(&file));
         found.extend(others.map(|other| format!("{} with {}", file.describe(), other.describe())));
         seen.push(file);
     }

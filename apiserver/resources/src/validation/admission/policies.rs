@@ -1,5 +1,7 @@
 //! Validation of admission policies and their bindings.
 
+use std::collections::HashSet;
+
 use mainstay_cel::is_reserved;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
@@ -53,13 +55,12 @@ fn match_resources(field_ref: &FieldRef<'_>, errors: &mut Errors) {
     }
     for list in ["resourceRules", "excludeResourceRules"] {
         for rule in field_ref.child(list).items() {
-            let mut seen: Vec<&str> = Vec::new();
+            let mut seen: HashSet<&str> = HashSet::new();
             for name in rule.child("resourceNames").items() {
                 common::named(&name, names::path_segment, errors);
-                if seen.contains(&name.text()) {
+                if !seen.insert(name.text()) {
                     errors.push(name.duplicate());
                 }
-                seen.push(name.text());
             }
             operations_and_rule(&rule, errors);
         }
@@ -180,7 +181,7 @@ fn audit_annotations(
         let detail = format!("must not have more than {MAX_ANNOTATIONS} auditAnnotations");
         errors.push(field.invalid(detail));
     }
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for annotation in field.items() {
         let (key, value) = (annotation.child("key"), annotation.child("valueExpression"));
         let full = format!("{}/{}", object::name(policy), key.text());
@@ -198,10 +199,9 @@ fn audit_annotations(
                 errors.extend(compiled.problem().map(|detail| value.invalid(detail)));
             }
         }
-        if seen.contains(&key.text()) {
+        if !seen.insert(key.text()) {
             errors.push(key.duplicate_of(key.text()));
         }
-        seen.push(key.text());
     }
 }
 
@@ -299,9 +299,9 @@ pub fn validating_binding(binding: &Object) -> Errors {
         errors.push(actions.required("at least one validation action is required"));
     }
     let texts = actions.texts();
-    for (index, action) in actions.items().iter().enumerate() {
-        common::listed(action, &ACTIONS, &mut errors);
-        if texts[..index].contains(&action.text()) {
+    for (action, is_repeated) in common::with_repeats(&actions) {
+        common::listed(&action, &ACTIONS, &mut errors);
+        if is_repeated {
             errors.push(action.duplicate());
         }
     }

@@ -1,5 +1,7 @@
 //! Validation of a ResourceClaim's status: its allocation, its consumers and the state of its devices.
 
+use std::collections::HashSet;
+
 use mainstay_json::{Value, json};
 
 use super::slices::{binding, pool_name};
@@ -28,7 +30,7 @@ pub fn claim_status(new: &Object, old: &Object) -> Errors {
     });
     unique_by(&consumers, "uid", &mut errors);
     devices(&status.child("devices"), &allocation, &mut errors);
-    let known = object::list_at(old, &["status", "reservedFor"]);
+    let known: HashSet<&Value> = object::list_at(old, &["status", "reservedFor"]).iter().collect();
     let has_new = consumers.items().iter().any(|consumer| !known.contains(consumer.value()));
     if !consumers.is_empty() && !allocation.is_set() {
         errors.push(consumers.forbidden("may not be specified when `allocated` is not set"));
@@ -52,7 +54,7 @@ pub fn claim_status(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-fn new_allocation(allocation: &FieldRef<'_>, requests: &[String], errors: &mut Errors) {
+fn new_allocation(allocation: &FieldRef<'_>, requests: &HashSet<String>, errors: &mut Errors) {
     let devices = allocation.child("devices");
     each(&devices.child("results"), MAX_REQUESTS, errors, |result, errors| {
         request_reference(&result.child("request"), requests, errors);
@@ -102,8 +104,8 @@ fn uid_error(text: &str) -> Option<String> {
 
 fn devices(list: &FieldRef<'_>, allocation: &FieldRef<'_>, errors: &mut Errors) {
     let results = allocation.descend(&["devices", "results"]).items();
-    let allocated: Vec<[&str; 4]> = results.iter().map(id_of).collect();
-    let mut seen = Vec::new();
+    let allocated: HashSet<[&str; 4]> = results.iter().map(id_of).collect();
+    let mut seen = HashSet::new();
     for device in list.items() {
         let id = id_of(&device);
         let described: Value =
@@ -122,10 +124,9 @@ fn devices(list: &FieldRef<'_>, allocation: &FieldRef<'_>, errors: &mut Errors) 
             json_object(&device.child("data"), errors);
         }
         network_data(&device.child("networkData"), errors);
-        if seen.contains(&id) {
+        if !seen.insert(id) {
             errors.push(device.duplicate_of(described));
         }
-        seen.push(id);
     }
 }
 

@@ -5,6 +5,8 @@ mod expressions;
 mod request_policy;
 mod slices;
 
+use std::collections::{HashMap, HashSet};
+
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
@@ -80,44 +82,42 @@ fn each(
 
 /// Requires `field` to be unique across the elements.
 fn unique_by(list: &FieldRef<'_>, field: &str, errors: &mut Errors) {
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for item in list.items() {
         let name = item.child(field).text();
-        if seen.contains(&name) {
+        if !seen.insert(name) {
             errors.push(item.duplicate_of(name));
         }
-        seen.push(name);
     }
 }
 
 /// The names that constraints and configurations can refer to: requests and subrequests.
-fn request_names(requests: &FieldRef<'_>) -> Vec<String> {
-    let mut names = Vec::new();
-    for request in requests.items() {
-        let name = request.child("name").text().to_owned();
-        // Of two requests with one name, which is an error of its own, the later one counts.
-        names.retain(|other: &String| other.split('/').next() != Some(&name));
-        for part in request.child("firstAvailable").items() {
-            names.push(format!("{name}/{}", part.child("name").text()));
-        }
-        names.push(name);
+fn request_names(requests: &FieldRef<'_>) -> HashSet<String> {
+    // Of two requests with one name, which is an error of its own, the later one counts.
+    let by_name: HashMap<&str, FieldRef<'_>> =
+        requests.items().into_iter().map(|one| (one.child("name").text(), one)).collect();
+    let mut names = HashSet::new();
+    for (name, request) in by_name {
+        let parts = request.child("firstAvailable").items();
+        names.extend(parts.iter().map(|part| format!("{name}/{}", part.child("name").text())));
+        names.insert(name.to_owned());
     }
     names
 }
 
-fn request_reference(reference: &FieldRef<'_>, known: &[String], errors: &mut Errors) {
+fn request_reference(reference: &FieldRef<'_>, known: &HashSet<String>, errors: &mut Errors) {
     let parts: Vec<&str> = reference.text().split('/').collect();
     for part in parts.iter().filter(|_| parts.len() <= 2) {
         errors.extend(
             names::dns_label(part).into_iter().map(|detail| reference.invalid_as(*part, detail)),
         );
     }
-    if parts.len() > 2 || !known.iter().any(|name| name == reference.text()) {
+    if parts.len() > 2 || !known.contains(reference.text()) {
         errors.push(reference.invalid_text(NO_REQUEST));
     }
 }
 
-fn request_references(list: &FieldRef<'_>, known: &[String], errors: &mut Errors) {
+fn request_references(list: &FieldRef<'_>, known: &HashSet<String>, errors: &mut Errors) {
     each(list, MAX_REQUESTS, errors, |reference, errors| {
         request_reference(reference, known, errors)
     });
@@ -126,11 +126,8 @@ fn request_references(list: &FieldRef<'_>, known: &[String], errors: &mut Errors
 
 /// Requires distinct strings, unless the list has more than `limit` and is refused for that.
 fn unique_items(list: &FieldRef<'_>, limit: usize, errors: &mut Errors) {
-    let texts = list.texts();
-    for (index, item) in list.items().iter().enumerate().filter(|_| texts.len() <= limit) {
-        if texts[..index].contains(&item.text()) {
-            errors.push(item.duplicate());
-        }
+    if list.len() <= limit {
+        common::distinct(list, errors);
     }
 }
 

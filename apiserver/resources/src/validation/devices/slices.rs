@@ -1,5 +1,7 @@
 //! Validation of ResourceSlices.
 
+use std::collections::HashSet;
+
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
@@ -245,13 +247,13 @@ pub(super) fn binding(device: &FieldRef<'_>, errors: &mut Errors) {
             common::named(name, names::qualified_name, errors);
         });
     }
+    let required: HashSet<&str> = conditions.texts().into_iter().collect();
     for list in [&conditions, &failures] {
-        let texts = list.texts();
-        for (index, item) in list.items().iter().enumerate() {
-            if texts[..index].contains(&item.text()) {
+        for (item, is_repeated) in common::with_repeats(list) {
+            if is_repeated {
                 errors.push(item.duplicate());
             }
-            if list.path() == failures.path() && conditions.texts().contains(&item.text()) {
+            if list.path() == failures.path() && required.contains(item.text()) {
                 let detail = "bindingFailureConditions must not overlap with bindingConditions";
                 errors.push(item.invalid(detail));
             }

@@ -1,6 +1,6 @@
 //! Validation of StorageClasses and VolumeAttributesClasses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
@@ -63,7 +63,7 @@ fn parameters(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 fn topologies(list: &FieldRef<'_>, errors: &mut Errors) {
-    let mut seen: Vec<BTreeMap<&str, BTreeSet<&str>>> = vec![BTreeMap::new(); list.len()];
+    let mut seen = BTreeSet::from([BTreeMap::new()]);
     for term in list.items() {
         topology(&term, errors);
         let requirements = term.child("matchLabelExpressions");
@@ -72,30 +72,23 @@ fn topologies(list: &FieldRef<'_>, errors: &mut Errors) {
             .iter()
             .map(|one| (one.child("key").text(), one.child("values").texts().into_iter().collect()))
             .collect();
-        // kube-apiserver reports an empty term as a duplicate once per term.
-        for _ in seen.iter().filter(|other| **other == own) {
+        // kube-apiserver reports an empty term as a duplicate, too.
+        if !seen.insert(own) {
             errors.push(requirements.duplicate_of(""));
         }
-        seen.push(own);
     }
 }
 
 fn topology(term: &FieldRef<'_>, errors: &mut Errors) {
-    let mut keys: Vec<&str> = Vec::new();
+    let mut keys: HashSet<&str> = HashSet::new();
     for requirement in term.child("matchLabelExpressions").items() {
         let (values, key) = (requirement.child("values"), requirement.child("key"));
         common::required(&values, errors);
-        let texts = values.texts();
-        for (index, value) in values.items().iter().enumerate() {
-            if texts[..index].contains(&value.text()) {
-                errors.push(value.duplicate());
-            }
-        }
+        common::distinct(&values, errors);
         common::named(&key, names::qualified_name, errors);
-        if keys.contains(&key.text()) {
+        if !keys.insert(key.text()) {
             errors.push(key.duplicate());
         }
-        keys.push(key.text());
     }
 }
 

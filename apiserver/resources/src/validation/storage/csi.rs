@@ -1,5 +1,7 @@
 //! Validation of CSIDrivers, CSINodes, CSIStorageCapacities and VolumeAttachments.
 
+use std::collections::{HashMap, HashSet};
+
 use mainstay_json::Value;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
@@ -16,14 +18,13 @@ pub fn csi_driver(object: &Object) -> Errors {
     let spec = FieldRef::of(object, "spec");
     let policy = spec.child("fsGroupPolicy");
     common::one_of_if_set(&policy, &["File", "None", "ReadWriteOnceWithFSType"], &mut errors);
-    let mut audiences: Vec<&str> = Vec::new();
+    let mut audiences: HashSet<&str> = HashSet::new();
     for request in spec.child("tokenRequests").items() {
         let audience = request.child("audience");
-        if audiences.contains(&audience.text()) {
+        if !audiences.insert(audience.text()) {
             errors.push(audience.duplicate_of(audience.text()));
             continue;
         }
-        audiences.push(audience.text());
         let seconds = request.child("expirationSeconds");
         if seconds.number().is_some_and(|number| number < 600) {
             errors.push(seconds.invalid("may not specify a duration less than 10 minutes"));
@@ -63,7 +64,7 @@ pub fn csi_driver_change(new: &Object, old: &Object) -> Errors {
 
 pub fn csi_node(object: &Object) -> Errors {
     let mut errors = Errors::new();
-    let mut seen: Vec<&str> = Vec::new();
+    let mut seen: HashSet<&str> = HashSet::new();
     for driver in FieldRef::of(object, "spec").child("drivers").items() {
         let (name, node) = (driver.child("name"), driver.child("nodeID"));
         driver_name(&name, &mut errors);
@@ -73,20 +74,19 @@ pub fn csi_node(object: &Object) -> Errors {
             errors.push(node.invalid_text(detail));
         }
         common::non_negative(&driver.descend(&["allocatable", "count"]), &mut errors);
-        if seen.contains(&name.text()) {
+        if !seen.insert(name.text()) {
             errors.push(name.duplicate_of(name.text()));
         }
-        seen.push(name.text());
-        let keys = driver.child("topologyKeys").texts();
-        for (index, key) in keys.iter().enumerate() {
+        for (key, is_repeated) in common::with_repeats(&driver.child("topologyKeys")) {
+            let key = key.text();
             if key.is_empty() {
                 errors.push(driver.required(""));
             }
-            if keys[..index].contains(key) {
-                errors.push(driver.duplicate_of(*key));
+            if is_repeated {
+                errors.push(driver.duplicate_of(key));
             }
             let detail = names::qualified_name(key);
-            errors.extend(detail.into_iter().map(|detail| driver.invalid_as(*key, detail)));
+            errors.extend(detail.into_iter().map(|detail| driver.invalid_as(key, detail)));
         }
     }
     errors
@@ -96,18 +96,16 @@ pub fn csi_node(object: &Object) -> Errors {
 pub fn csi_node_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let drivers = |object| FieldRef::of(object, "spec").child("drivers").items();
+    let by_name: HashMap<&str, FieldRef<'_>> =
+        drivers(new).into_iter().map(|one| (one.child("name").text(), one)).collect();
     for before in drivers(old) {
-        for now in drivers(new) {
-            let name = now.child("name").text();
-            if name != before.child("name").text() {
-                continue;
-            }
+        if let Some(now) = by_name.get(before.child("name").text()) {
             let fixed = |driver: &FieldRef<'_>| {
                 let mut fields = driver.map().cloned().unwrap_or_default();
                 fields.remove("allocatable");
                 Value::Object(fields)
             };
-            let (now, before) = (fixed(&now), fixed(&before));
+            let (now, before) = (fixed(now), fixed(&before));
             common::immutable_formatted(
                 "storage.CSINodeDriver",
                 &FieldRef::at("spec.drivers", &now),
