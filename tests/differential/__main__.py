@@ -7,6 +7,7 @@ Run it from the `tests` directory as `python3 -m differential`. It exits with 1 
 import argparse
 import contextlib
 import glob
+import gzip
 import itertools
 import os
 import random
@@ -15,12 +16,16 @@ import sys
 import tempfile
 
 from . import servers
+from .compare import Comparison
+from .recording import Recorder, Replay
 from .report import Report
 from .schema import Schema
 from .seeds import NAMESPACES, RESOURCES
 from .sequence import Sequence
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
+# The minor version of Kubernetes that Mainstay implements.
+MINOR = 36
 
 
 def arguments():
@@ -32,8 +37,13 @@ def arguments():
     parser.add_argument("--sequence", type=int, nargs="+", help="run only these sequences")
     parser.add_argument("--resource", nargs="+", metavar="PLURAL", help="run only the sequences of these resources")
     parser.add_argument("--log", type=argparse.FileType("w"), help="write each request with an unexplained difference here, as a line of JSON")
+    parser.add_argument("--exact", action="store_true", help="also compare the order and repetition of causes, and Go structures in them")
+    parser.add_argument("--no-token-volumes", action="store_true", help="for a distribution whose kube-apiserver adds to the token volume of pods")
+    source = parser.add_mutually_exclusive_group()
+    source.add_argument("--record", metavar="FILE", help="write kube-apiserver's responses to this file, without starting Mainstay")
+    source.add_argument("--replay", metavar="FILE", help="compare with a recording of the same seed, without starting kube-apiserver")
     options = parser.parse_args()
-    if not options.kube_bin:
+    if not options.kube_bin and not options.replay:
         parser.error("pass --kube-bin or set MAINSTAY_TEST_KUBE_BIN")
     unknown = set(options.resource or ()) - {resource.plural for resource in RESOURCES}
     if unknown:
@@ -41,11 +51,11 @@ def arguments():
     return options
 
 
-def resource_of(seed, number):
+def resource_of(resources, seed, number):
     """The first sequences visit every resource once. Later ones are drawn by weight."""
-    if number < len(RESOURCES):
-        return RESOURCES[number]
-    return random.Random(f"{seed}/{number}/resource").choices(RESOURCES, [one.weight for one in RESOURCES])[0]
+    if number < len(resources):
+        return resources[number]
+    return random.Random(f"{seed}/{number}/resource").choices(resources, [one.weight for one in resources])[0]
 
 
 def load_schema(reference):
@@ -57,12 +67,24 @@ def load_schema(reference):
     return schema
 
 
-def create_namespaces(server):
+def create_namespaces(server, no_token_volumes):
+    account = {"metadata": {"name": "default"}, **({"automountServiceAccountToken": False} if no_token_volumes else {})}
     for name in NAMESPACES:
-        for path, created in (("/api/v1/namespaces", name), (f"/api/v1/namespaces/{name}/serviceaccounts", "default")):
-            response = server.call("POST", path, {"metadata": {"name": created}})
+        for path, body in (("/api/v1/namespaces", {"metadata": {"name": name}}), (f"/api/v1/namespaces/{name}/serviceaccounts", account)):
+            response = server.call("POST", path, body)
             if response.code != 201:
                 raise SystemExit(f"{server.name}: POST {path}: {response.body!r}")
+
+
+def open_reference(stack, directory, options):
+    if options.replay:
+        return Replay(stack.enter_context(gzip.open(options.replay, "rt")))
+    server = servers.start_reference(stack, directory, os.path.join(options.kube_bin, "kube-apiserver"))
+    if not options.record:
+        return server
+    recorder = Recorder(server, stack.enter_context(gzip.open(options.record, "wt", compresslevel=1)))
+    stack.callback(recorder.begin, None)
+    return recorder
 
 
 def main():
@@ -70,20 +92,31 @@ def main():
     print(f"seed {options.seed}", flush=True)
     # Stop the servers on SIGTERM, too.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    report = Report(options.log)
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="mainstay-differential-"))
-        both = servers.start(stack, directory, options.mainstay, os.path.join(options.kube_bin, "kube-apiserver"))
-        schema = load_schema(both[0])
-        for server in both:
-            create_namespaces(server)
-        stack.callback(report.print)
-        for number in options.sequence or itertools.count():
+        reference = open_reference(stack, directory, options)
+        targets = [reference] if options.record else [reference, servers.start_mainstay(stack, directory, options.mainstay)]
+        version = reference.call("GET", "/version").json()["gitVersion"]
+        print(f"kube-apiserver {version}", flush=True)
+        minor = int(version.split(".")[1])
+        resources = [one for one in RESOURCES if one.since_minor <= minor]
+        schema = load_schema(reference)
+        for server in targets:
+            create_namespaces(server, options.no_token_volumes)
+        report = Report(options.log, Comparison(is_older=minor < MINOR, is_exact=options.exact))
+        stack.callback((lambda: print(f"{report.requests} requests recorded")) if options.record else report.print)
+        for number in sorted(options.sequence) if options.sequence else itertools.count():
             if report.requests >= options.requests:
                 break
-            resource = resource_of(options.seed, number)
-            if not options.resource or resource.plural in options.resource:
-                Sequence(both, schema, report, resource, options.seed, number).run()
+            resource = resource_of(resources, options.seed, number)
+            if options.resource and resource.plural not in options.resource:
+                continue
+            try:
+                reference.begin(number)
+            except EOFError as end:
+                print(end)
+                break
+            Sequence(targets, schema, report, resource, options.seed, number).run()
     return 1 if report.failed else 0
 
 

@@ -185,6 +185,16 @@ class Generator:
             result.append(edit)
         return result
 
+    def malformed_edit(self, current):
+        """Sets a null, a value of another type or an unknown field somewhere outside the object's identity."""
+        path, value = [], {key: one for key, one in current.items() if key not in ("apiVersion", "kind", "metadata")}
+        while value and isinstance(value, (dict, list)) and (not path or self.chance(0.8)):
+            path.append(self.random.choice(sorted(value) if isinstance(value, dict) else range(len(value))))
+            value = value[path[-1]]
+        if not path or (isinstance(value, dict) and self.chance(0.5)):
+            return Edit("set", [*path, "unknown"], "a")
+        return Edit("set", path, self.random.choice([None, None, None, "a", 1, 1.5, True, [], {}]))
+
     def edit_below(self, type_name, current, focus):
         path = []
         for step in focus:

@@ -36,8 +36,9 @@ def signature(line):
 
 
 class Report:
-    def __init__(self, log):
-        self.known, self.log = read_known(), log
+    def __init__(self, log, comparison):
+        self.known = [one for one in read_known() if comparison.is_older or one.category != "version"]
+        self.log, self.comparison = log, comparison
         self.requests = self.identical = self.failed = 0
         self.codes, self.explained, self.categories = (collections.Counter() for _ in range(3))
         self.unexplained = {}
@@ -48,9 +49,12 @@ class Report:
                 return one
         return None
 
-    def record(self, sequence, label, code, differences, request):
+    def count(self, code):
         self.requests += 1
         self.codes[code] += 1
+
+    def record(self, sequence, label, code, differences, request):
+        self.count(code)
         self.identical += not differences
         context = json.dumps(request) if differences else ""
         reasons = {line: self.explain(f"{label}: {line}", context) for line in differences}

@@ -20,6 +20,8 @@ class Resource:
     written_by_nodes: bool = False
     has_controller: bool = False
     """A controller inside the server writes a status condition soon after the object is created."""
+    since_minor: int = 0
+    """The first minor version of Kubernetes that serves the resource by default."""
 
     @property
     def collection(self):
@@ -165,6 +167,7 @@ RESOURCES = [
     Resource(DRA, "ResourceSlice", "resourceslices", specs(
         {**SLICE, "nodeName": "node-1", "devices": [{"name": "a", "allowMultipleAllocations": True, "capacity": {"a": {"value": "2"}}}]},
         {**SLICE, "perDeviceNodeSelection": True, "devices": [{"name": "a", "allNodes": True}]},
+        {**SLICE, "allNodes": True, "sharedCounters": [{"name": "a", "counters": {"a": {"value": "1"}}}]},
     ), "", weight=2),
     Resource(ADMISSION, "MutatingWebhookConfiguration", "mutatingwebhookconfigurations", WEBHOOKS, "", dry_run_only=True),
     Resource(ADMISSION, "ValidatingWebhookConfiguration", "validatingwebhookconfigurations", WEBHOOKS, "", dry_run_only=True),
@@ -174,6 +177,13 @@ RESOURCES = [
     Resource(ADMISSION, "ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings", specs(
         {"policyName": "none", "validationActions": ["Deny"]},
     ), "", dry_run_only=True),
+    Resource(ADMISSION, "MutatingAdmissionPolicy", "mutatingadmissionpolicies", specs({
+        "matchConstraints": {"resourceRules": NO_REQUESTS}, "reinvocationPolicy": "Never",
+        "mutations": [{"patchType": "ApplyConfiguration", "applyConfiguration": {"expression": "Object{}"}}],
+    }), "", dry_run_only=True, since_minor=36),
+    Resource(ADMISSION, "MutatingAdmissionPolicyBinding", "mutatingadmissionpolicybindings", specs(
+        {"policyName": "none"},
+    ), "", weight=0.5, dry_run_only=True, since_minor=36),
     Resource("apiregistration.k8s.io/v1", "APIService", "apiservices", specs(
         {"group": "a.example.com", "version": "v1", "groupPriorityMinimum": 1, "versionPriority": 1},
     ), "", STATUS, weight=0.5, name="v1.a.example.com", dry_run_only=True),

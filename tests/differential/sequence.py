@@ -1,11 +1,11 @@
-"""One sequence of requests: the life of one object, on both servers at once."""
+"""One sequence of requests: the life of one object, on both servers at once, or on the reference alone for a recording."""
 
 import json
 import random
 import time
 from urllib.parse import quote, urlencode
 
-from . import compare, protobuf, values
+from . import protobuf, values
 from .edits import Edit, Generator, edited, json_patch, merge_patch, strategic_patch
 from .seeds import STATUS_SEEDS
 from .servers import Request
@@ -26,6 +26,7 @@ FOCUS = {
     "ephemeralcontainers": ("spec", "ephemeralContainers"),
 }
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
+METADATA = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io"
 CONTROLLER_TIMEOUT_S = 20
 
 
@@ -60,25 +61,26 @@ class Sequence:
         node = "node-1" if self.resource.kind == "Pod" or self.chance(0.2) else self.name
         return {"Impersonate-User": f"system:node:{node}", "Impersonate-Group": "system:nodes"}
 
-    def exchange(self, action, method, path, bodies=(None, None), headers=None, query=None):
+    def exchange(self, action, method, path, bodies=(None, None), headers=None, query=None, is_malformed=False):
         """Sends each server its body, compares the responses, and returns the decoded ones if both succeeded."""
         headers, query = dict(headers or {}), query or {}
-        is_object = method in ("POST", "PUT")
-        use_protobuf = is_object and self.chance(0.25)
+        use_protobuf = method in ("POST", "PUT") and self.chance(0.25) and not is_malformed
         if use_protobuf:
             headers["Content-Type"] = protobuf.MEDIA_TYPE
-        requests = []
+        url = f"{path}?{urlencode(query)}" if query else path
         for server, body in zip(self.servers, bodies):
             data = b"" if body is None else protobuf.encode(self.schema, body) if use_protobuf else json.dumps(body).encode()
-            requests.append(Request(method, f"{path}?{urlencode(query)}" if query else path, data, headers))
-            server.send(requests[-1])
+            server.send(Request(method, url, data, headers))
         responses = [server.receive() for server in self.servers]
         decoded = [
             protobuf.decode(self.schema, one.body) if one.content_type == protobuf.MEDIA_TYPE else one.json()
             for one in responses
         ]
-        found = compare.differences(responses, decoded)
         succeeded = [one.code < 300 for one in responses]
+        if len(self.servers) == 1:
+            self.report.count(responses[0].code)
+            return decoded if succeeded[0] else None
+        found = self.report.comparison.responses(responses, decoded)
         is_write = method != "GET" and "dryRun" not in query
         if is_write and all(succeeded) and self.stored and decoded[0].get("kind") == self.resource.kind and not found:
             wrote = [new["metadata"].get("resourceVersion") != old["metadata"]["resourceVersion"] for new, old in zip(decoded, self.stored)]
@@ -88,9 +90,10 @@ class Sequence:
         label = f"{self.resource.plural}{path.removeprefix(self.path) if path.startswith(self.path) else ''} {action}{user}"
         self.report.record(self.number, label, responses[0].code, found, {
             "responses": [one.get("message", "") for one in decoded],
-            "method": method, "path": requests[0].path, "headers": headers, "body": bodies[0], "stored": self.stored and self.stored[0],
+            "method": method, "path": url, "headers": headers, "body": bodies[0], "stored": self.stored and self.stored[0],
         })
-        if is_write and any(succeeded) and any("warning" not in line.split(":")[0] for line in found):
+        stored_differ = is_write and any(succeeded) and any("warning" not in line.split(":")[0] for line in found)
+        if stored_differ or (method == "GET" and succeeded[0] != succeeded[1]):
             raise Diverged
         return decoded if all(succeeded) else None
 
@@ -98,15 +101,26 @@ class Sequence:
         query = {"fieldManager": self.random.choice(["one", "one", "two"])}
         if dry_run or self.resource.dry_run_only or self.chance(0.1):
             query["dryRun"] = "All"
+        if self.chance(0.1):
+            query["fieldValidation"] = self.random.choice(["Strict", "Strict", "Warn", "Ignore"])
         return query
+
+    def malformed_edits(self, current):
+        """Rarely, an edit that does not follow the schema."""
+        return [Generator(self.schema, self.random, 0).malformed_edit(current)] if self.chance(0.04) else []
 
     def try_create(self):
         """A dry run with many edits, which exercises defaults and validation."""
         edits = self.edits(self.manifest, [1, 2, 4, 8])
         if self.chance(0.05):
-            edits.append(Edit("set", ["metadata", "name"], self.random.choice(values.SUSPICIOUS_STRINGS)))
+            edits.append(Edit("set", ["metadata", "name"], self.random.choice([*values.SUSPICIOUS_STRINGS, "a.static.k8s.io"])))
+        elif self.chance(0.03):
+            edits += [Edit("remove", ["metadata", "name"]), Edit("set", ["metadata", "generateName"], self.random.choice(["gen-", "Gen-"]))]
         body = edited(self.manifest, edits)
-        self.exchange("create", "POST", self.resource.collection, [body] * 2, self.user_headers(), self.write_options(True))
+        malformed = self.malformed_edits(body)
+        bodies = [edited(body, malformed)] * 2
+        request = ("create by update", "PUT", self.path) if self.chance(0.08) else ("create", "POST", self.resource.collection)
+        self.exchange(*request, bodies, self.user_headers(), self.write_options(True), bool(malformed))
 
     def create(self):
         candidates = [] if self.resource.dry_run_only else [edited(self.manifest, self.edits(self.manifest, [1, 2, 3], hostilities=[0]))]
@@ -122,13 +136,17 @@ class Sequence:
 
     def wait_for_controller(self):
         deadline = time.monotonic() + CONTROLLER_TIMEOUT_S
-        while not all(one.get("status", {}).get("conditions") for one in self.stored) and time.monotonic() < deadline:
-            time.sleep(0.05)
-            self.stored = [server.call("GET", self.path).json() for server in self.servers]
+        for index, server in enumerate(self.servers):
+            while not self.stored[index].get("status", {}).get("conditions") and time.monotonic() < deadline:
+                time.sleep(0.05)
+                self.stored[index] = server.call("GET", self.path).json()
 
     def write(self, path, current, edits, type_name, manifest, verbs=WRITES):
         """Sends the edits as an update or as one of the four patch types. Returns the results of a real write."""
         verb, query, headers = self.random.choice(verbs), self.write_options(), self.user_headers()
+        # The generator of strategic patches needs a document that follows the schema.
+        malformed = [] if verb == "strategic patch" else self.malformed_edits(edited(manifest, edits))
+        edits = [*edits, *malformed]
         if verb == "update":
             if self.chance(0.15):
                 edits = [*edits, self.random.choice([
@@ -150,7 +168,7 @@ class Sequence:
             bodies = [make(one, edited(one, edits)) for one in current]
         if verb != "update":
             headers["Content-Type"] = PATCH_TYPES[verb]
-        result = self.exchange(verb, "PUT" if verb == "update" else "PATCH", path, bodies, headers, query)
+        result = self.exchange(verb, "PUT" if verb == "update" else "PATCH", path, bodies, headers, query, bool(malformed))
         return None if "dryRun" in query else result
 
     def change(self, subresource=""):
@@ -209,6 +227,8 @@ class Sequence:
         draw, subresources = self.random.random(), self.resource.subresources
         if draw < 0.08:
             self.exchange("get table", "GET", self.path, headers={"Accept": TABLE}, query={"includeObject": "None"})
+        elif draw < 0.09:
+            self.exchange("get metadata", "GET", self.path, headers={"Accept": METADATA})
         elif draw < 0.12:
             self.exchange("get protobuf", "GET", self.path, headers={"Accept": protobuf.MEDIA_TYPE})
         elif draw < 0.15:
@@ -235,13 +255,15 @@ class Sequence:
                 f"{self.resource.collection}?{urlencode(query)}",
                 lambda event, last=last: event.get("type") == "DELETED" or event.get("object", {}).get("metadata", {}).get("resourceVersion") == last,
             ))
+        if len(histories) == 1:
+            return self.report.count(200)
         kinds = [[event.get("type") for event in events] for events in histories]
-        compared = kinds if kinds[0] != kinds[1] else map(compare.normalize, histories)
-        self.report.record(self.number, f"{self.resource.plural} watch", 200, list(compare.value_differences(*compared, "events")), {})
+        compared = kinds if kinds[0] != kinds[1] else histories
+        self.report.record(self.number, f"{self.resource.plural} watch", 200, list(self.report.comparison.values(*compared, "events")), {})
 
     def clean_up(self):
         patch = {"Content-Type": PATCH_TYPES["merge patch"]}
-        for server in self.servers:
+        for server in [one for one in self.servers if one.is_running]:
             for _ in range(2):
                 reply = server.call("DELETE", self.path, {"gracePeriodSeconds": 0, "propagationPolicy": "Background"})
                 if reply.code != 200 or not reply.json()["metadata"].get("finalizers"):
@@ -263,7 +285,7 @@ class Sequence:
                     self.step()
             if self.stored:
                 self.delete()
-            if self.chance(0.3) and not self.resource.dry_run_only:
+            if self.chance(0.5) and not self.resource.dry_run_only:
                 self.compare_events(created)
         except Diverged:
             pass

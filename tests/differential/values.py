@@ -70,7 +70,7 @@ reason = Reason | Completed | SchedulingGated | NodeLost
 Validation.reason = Forbidden | Invalid | Unauthorized
 restartPolicy = Always | Never | OnFailure
 ContainerResizePolicy.restartPolicy = NotRequired | RestartContainer
-ContainerRestartRule.action = Restart
+ContainerRestartRule.action = Restart | RestartAllContainers
 ContainerResizePolicy.resourceName = cpu | memory
 ResourceStatus.name = claim:a | claim:a/b | example.com/a | cpu
 health = Healthy | Unhealthy | Unknown
@@ -93,6 +93,7 @@ ValidatingWebhook.name MutatingWebhook.name = a.example.com | b.example.com
 url = https://127.0.0.1:1/a | http://127.0.0.1:1 | https://u@127.0.0.1:1/?a#b
 scope = Cluster | Namespace | Namespaced | *
 expression messageExpression valueExpression = true | 'a' | 1 + | object.a == 1 | variables.a
+ApplyConfiguration.expression JSONPatch.expression = Object{} | [JSONPatch{op: 'remove', path: '/a'}] | 1
 CELDeviceSelector.expression = true | device.driver == 'a' | 1 | device.a
 parameterNotFoundAction = Allow | Deny
 validationActions = Deny | Warn | Audit
@@ -157,6 +158,7 @@ seccomp.security.alpha.kubernetes.io/pod container.seccomp.security.alpha.kubern
 container.apparmor.security.beta.kubernetes.io/a = runtime/default | unconfined | localhost/a | a
 scheduler.alpha.kubernetes.io/critical-pod = a
 scheduler.alpha.kubernetes.io/tolerations scheduler.alpha.kubernetes.io/taints = [] | [{"key":"a b"}]
+scheduler.alpha.kubernetes.io/preferAvoidPods = {} | {"preferAvoidPods":[{}]} | {"preferAvoidPods":[{"podSignature":{"podController":{"controller":false}}}]}
 volume.beta.kubernetes.io/storage-class volume.beta.kubernetes.io/mount-options = a | b
 service.kubernetes.io/topology-mode service.kubernetes.io/topology-aware-hints = Auto | Disabled
 service.beta.kubernetes.io/load-balancer-source-ranges = 192.0.2.0/24 | a
