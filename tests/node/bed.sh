@@ -4,8 +4,10 @@
 #
 #   bed.sh up                  start everything, and wait until the node is ready
 #   bed.sh run COMMAND...      run a command inside, with KUBECONFIG set to the administrator's
-#   bed.sh stop PART [SIGNAL]  stop one part: server, manager, scheduler, kubelet, proxy or containerd
+#   bed.sh stop PART [SIGNAL]  stop one part: server, manager, scheduler, kubelet, proxy, dns or containerd
 #   bed.sh start PART          start it again
+#   bed.sh import DIRECTORY CONFIG NAME...
+#                              import a directory as an image; CONFIG is its OCI configuration, as JSON
 #   bed.sh down                stop everything, and remove all but $BED/log
 #
 #   BED           directory for everything (default: $TMPDIR/node-bed); logs are in $BED/log
@@ -15,7 +17,7 @@
 #
 # Needs root, and on PATH: mainstay, kubectl, kubelet, kube-proxy, kube-controller-manager, kube-scheduler,
 # containerd, ctr, runc, iptables, ip, openssl, curl, python3 and a static busybox. CNI_PATH names the
-# directory of the CNI plugins (default: /usr/lib/cni).
+# directory of the CNI plugins (default: /usr/lib/cni). If coredns is on PATH, it serves the cluster's DNS.
 #
 # The bed has its own network, mount, process, host name, IPC and cgroup namespaces. Its network has no
 # link to the outside, so its one image, bed.invalid/busybox:1, is assembled here. /etc, /run, /var/lib and
@@ -121,18 +123,18 @@ first() {
 
 # ---- Images
 
-# import_image DIRECTORY: one layer, whose default command waits for a signal
-import_image() {
-    python3 - "$BED/image.tar" "$1" "$image" <<'P'
+# import DIRECTORY CONFIG NAME...
+import() {
+    python3 - "$BED/image.tar" "$@" <<'P'
 import hashlib, io, json, platform, sys, tarfile
-out, root, *tags = sys.argv[1:]
+out, root, settings, *tags = sys.argv[1:]
 layer = io.BytesIO()
 with tarfile.open(fileobj=layer, mode="w") as tar:
     tar.add(root, ".")
 layer = layer.getvalue()
 config = {
     "architecture": {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()], "os": "linux",
-    "config": {"Env": ["PATH=/usr/bin:/bin"], "Cmd": ["sh", "-c", "trap exit TERM INT; sleep 86400 & wait"]},
+    "config": {"Env": ["PATH=/usr/bin:/bin"], **json.loads(settings)},
     "rootfs": {"type": "layers", "diff_ids": ["sha256:" + hashlib.sha256(layer).hexdigest()]},
 }
 manifest = [{"Config": "config.json", "RepoTags": tags, "Layers": ["layer.tar"]}]
@@ -155,7 +157,7 @@ images() {
     printf 'root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n' >"$root/etc/passwd"
     printf 'root:x:0:\nnobody:x:65534:\n' >"$root/etc/group"
     echo hello >"$root/var/www/index.html"
-    import_image "$root"
+    import "$root" '{"Cmd": ["sh", "-c", "trap exit TERM INT; sleep 86400 & wait"]}' $image
     rm -rf "$root"
 }
 
@@ -257,6 +259,22 @@ E
     mkdir -p "$BED/manifests"
 }
 
+configure_dns() {
+    identity dns /CN=coredns
+    kubectl create clusterrole bed-dns --verb=list,watch --resource=services,endpoints,pods,namespaces,endpointslices.discovery.k8s.io
+    kubectl create clusterrolebinding bed-dns --clusterrole=bed-dns --user=coredns
+    cat >"$BED/Corefile" <<E
+.:53 {
+    bind $address
+    errors
+    kubernetes cluster.local in-addr.arpa ip6.arpa {
+        kubeconfig $BED/dns.kubeconfig bed
+        pods insecure
+    }
+}
+E
+}
+
 # ---- Parts
 
 launch() { local part=$1; shift; env -C "$BED" setsid "$@" >>"$BED/log/$part.log" 2>&1 </dev/null & echo $! >"$BED/$part.pid"; }
@@ -292,6 +310,7 @@ start() {
         launch kubelet kubelet --config="$BED/kubelet.yaml" --node-ip=$address \
             --bootstrap-kubeconfig="$BED/bootstrap.kubeconfig" --kubeconfig="$own" ;;
     proxy-*) launch proxy kube-proxy --kubeconfig="$own" --cluster-cidr=$pods --conntrack-max-per-core=0 --oom-score-adj=0 ;;
+    dns-*) launch dns coredns -conf "$BED/Corefile" ;;
     *) die "no such part: $1" ;;
     esac
 }
@@ -318,6 +337,7 @@ boot() {
     for part in manager scheduler kubelet; do start $part; done
     retry 300 kubectl get node $node
     start proxy
+    if has coredns; then configure_dns >/dev/null; start dns; fi
     kubectl wait --for=condition=Ready --timeout=300s node/$node
     retry 120 kubectl get serviceaccount default
 }
@@ -356,8 +376,8 @@ down() {
 case ${1:-} in
 up | down) "$1" ;;
 run) shift; inside "$@" ;;
-start | stop) inside "$self" "_$1" "${@:2}" ;;
+start | stop | import) inside "$self" "_$1" "${@:2}" ;;
 _unshare) join_cgroups .; exec unshare --net --mount --pid --uts --ipc --cgroup --fork --mount-proc "$self" _first ;;
-_first | _boot | _start | _stop) "${1#_}" "${@:2}" ;;
+_first | _boot | _start | _stop | _import) "${1#_}" "${@:2}" ;;
 *) sed -n '2,/^set /s/^# \?//p' "$self"; exit 2 ;;
 esac
