@@ -4,6 +4,8 @@ use mainstay_tests::kube::TestServer;
 use mainstay_tests::process::Directory;
 use serde_json::{Value, json};
 
+use crate::support::{MERGE, Server, patch, until};
+
 const CORE: &str = "/api/v1/namespaces/default";
 
 fn quota(server: &TestServer, name: &str, spec: Value) {
@@ -91,4 +93,30 @@ fn a_limited_scope_needs_a_quota() {
         json!({"hard": {"pods": "1"}, "scopeSelector": {"matchExpressions": [scope]}}),
     );
     assert_eq!(critical(), "");
+}
+
+#[test]
+fn a_pod_counts_with_what_it_has_until_its_deletion_is_overdue() {
+    let server = Server::start(&["--controllers=-*"]);
+    let mut client = server.api.connect();
+    let quota = json!({"metadata": {"name": "q"}, "spec": {"hard": {"cpu": "3"}}});
+    client.create(&format!("{CORE}/resourcequotas"), &quota);
+    let cpu = |amount: &str| json!({"requests": {"cpu": amount}});
+    let pod = |name: &str, amount: &str| {
+        let container = json!({"name": "c", "image": "i", "resources": cpu(amount)});
+        json!({"metadata": {"name": name}, "spec": {"nodeName": "lost", "containers": [container]}})
+    };
+    let (pods, first) = (format!("{CORE}/pods"), format!("{CORE}/pods/a"));
+    client.create(&pods, &pod("a", "1"));
+    // As after a resize from 2 that the node has not carried out.
+    let status = json!({"status": {"containerStatuses": [{"name": "c", "resources": cpu("2")}]}});
+    assert_eq!(patch(&mut client, &format!("{first}/status"), MERGE, &status).status, 200);
+    assert!(client.post(&pods, &pod("b", "3")).text().contains("used: cpu=2,"));
+
+    assert_eq!(
+        client.ask("DELETE", &format!("{first}?gracePeriodSeconds=1"), "", None).status,
+        200
+    );
+    until("the pod no longer counts", || client.post(&pods, &pod("b", "3")).status == 201);
+    assert_eq!(client.get(&first).status, 200);
 }

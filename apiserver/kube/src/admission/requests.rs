@@ -12,7 +12,36 @@ pub(super) type Amounts = BTreeMap<String, Quantity>;
 
 /// A pod's `requests` or `limits`, including its overhead.
 pub(super) fn of_pod(pod: &Object, kind: &str) -> Amounts {
-    let mut all = of_containers(pod, kind);
+    with_overhead(pod, kind, of_containers(pod, kind))
+}
+
+/// Like [`of_pod`], with what a container still has until its node carries out a resize.
+pub(super) fn of_running_pod(pod: &Object, kind: &str) -> Amounts {
+    let mut conditions = object::list_at(pod, &["status", "conditions"]).iter();
+    let is_infeasible =
+        conditions.any(|one| one["type"] == "PodResizePending" && one["reason"] == "Infeasible");
+    let statuses = ["containerStatuses", "initContainerStatuses"].into_iter();
+    let statuses: BTreeMap<_, _> = statuses
+        .flat_map(|field| object::list_at(pod, &["status", field]))
+        .filter(|status| status["resources"].is_object())
+        .map(|status| (status["name"].as_str(), status))
+        .collect();
+    let of_container = |container: &Value| {
+        let mut amounts = read(&container["resources"][kind]);
+        let Some(status) = statuses.get(&container["name"].as_str()) else { return amounts };
+        if is_infeasible {
+            amounts.clear();
+        }
+        raise(&mut amounts, read(&status["resources"][kind]));
+        if kind == "requests" {
+            raise(&mut amounts, read(&status["allocatedResources"]));
+        }
+        amounts
+    };
+    with_overhead(pod, kind, total(pod, kind, of_container))
+}
+
+fn with_overhead(pod: &Object, kind: &str, mut all: Amounts) -> Amounts {
     let overhead = object::at(pod, &["spec", "overhead"]).map(read).unwrap_or_default();
     for (name, amount) in overhead {
         // Overhead does not add a limit to an unlimited resource.
@@ -25,17 +54,24 @@ pub(super) fn of_pod(pod: &Object, kind: &str) -> Amounts {
 
 /// The total `requests` or `limits` of a pod's containers. Pod-level resources take precedence.
 pub(super) fn of_containers(pod: &Object, kind: &str) -> Amounts {
+    total(pod, kind, |container| read(&container["resources"][kind]))
+}
+
+/// `of_running` gives the amounts of a container or sidecar.
+fn total(pod: &Object, kind: &str, of_running: impl Fn(&Value) -> Amounts) -> Amounts {
     let mut running = Amounts::new();
     for container in object::list_at(pod, &["spec", "containers"]) {
-        add_all(&mut running, &read(&container["resources"][kind]));
+        add_all(&mut running, &of_running(container));
     }
     // Init containers run one at a time, beside the sidecars that started before them.
     let (mut sidecars, mut most) = (Amounts::new(), Amounts::new());
     for container in object::list_at(pod, &["spec", "initContainers"]) {
-        let own = read(&container["resources"][kind]);
+        let is_sidecar = container["restartPolicy"] == "Always";
+        let own =
+            if is_sidecar { of_running(container) } else { read(&container["resources"][kind]) };
         let mut now = sidecars.clone();
         add_all(&mut now, &own);
-        if container["restartPolicy"] == "Always" {
+        if is_sidecar {
             add_all(&mut running, &own);
             sidecars = now.clone();
         }

@@ -21,7 +21,7 @@ use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
 use self::charges::Charge;
-use self::usage::{Amounts, add, is_resource_claim, missing_resources, usage};
+use self::usage::{Amounts, add, is_resource_claim, missing_resources, usage, usage_at};
 use super::is_pod;
 use crate::authn::User;
 use crate::registry::context::WriteContext;
@@ -252,7 +252,7 @@ async fn count(
     of_quota: &Target,
 ) -> Result<Amounts, ApiError> {
     registry.admission.charges.settled(&of_quota.key()).await?;
-    let namespace = of_quota.namespace.as_str();
+    let (namespace, now) = (of_quota.namespace.as_str(), Now::new(timer::wall_clock()));
     let hard = hard_of(quota);
     let zero = Quantity::parse("0").expect("zero is a quantity");
     let mut used: Amounts = hard.keys().map(|name| (name.clone(), zero.clone())).collect();
@@ -280,7 +280,7 @@ async fn count(
             for stored in &page.items {
                 let object = registry.decode(&entry, stored)?;
                 if counts(&target, quota, &object) {
-                    for (name, amount) in usage(row, &object) {
+                    for (name, amount) in usage_at(row, &object, now) {
                         if hard.contains_key(&name) {
                             add(&mut used, &name, amount);
                         }

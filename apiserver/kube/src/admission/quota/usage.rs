@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use mainstay_json::Value;
+use mainstay_machinery::clock::{Now, parse_time};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::schema::quantity::Quantity;
 
-use super::super::requests::of_pod;
+use super::super::requests::of_running_pod;
 pub(super) use super::super::requests::{Amounts, add};
 use super::super::volumes::class_of;
 
@@ -38,6 +39,21 @@ pub(super) fn usage(row: &Resource, object: &Object) -> Amounts {
     amounts
 }
 
+/// Like [`usage`], at a time. A pod whose deletion is overdue, as on a lost node, must not keep its
+/// replacement from being created, and so only counts as an object.
+pub(super) fn usage_at(row: &Resource, object: &Object, now: Now) -> Amounts {
+    let mut amounts = usage(row, object);
+    let grace =
+        object::at(object, &["metadata", "deletionGracePeriodSeconds"]).and_then(Value::as_i64);
+    let deletion = parse_time(object::meta_text(object, "deletionTimestamp")).zip(grace);
+    let is_overdue =
+        deletion.is_some_and(|(at, grace)| at.saturating_add(grace) < now.unix_seconds());
+    if is_overdue && row.group.is_empty() && row.plural == "pods" {
+        amounts.retain(|name, _| name == "count/pods");
+    }
+    amounts
+}
+
 fn one() -> Quantity {
     whole(1)
 }
@@ -57,7 +73,7 @@ fn pod(pod: &Object, amounts: &mut Amounts) {
     }
     add(amounts, "pods", one());
     for kind in ["requests", "limits"] {
-        for (name, amount) in of_pod(pod, kind) {
+        for (name, amount) in of_running_pod(pod, kind) {
             let short = matches!(name.as_str(), "cpu" | "memory" | "ephemeral-storage")
                 || name.starts_with("hugepages-");
             if kind == "requests" && short {
