@@ -11,6 +11,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
+use mainstay_net::metrics::endpoint;
 
 use super::chain::RequestContext;
 use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
@@ -26,6 +27,9 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
     match first {
         "healthz" | "livez" | "readyz" => return Ok(health_report(kube, call).await),
         "metrics" if path == "/metrics" => return Ok(Box::pin(metrics::serve(kube, call)).await),
+        "metrics" if path == "/metrics/slis" => {
+            return Ok(endpoint::metrics(&call.head.headers, metrics::health::page()));
+        }
         ".well-known" | "openid" => return Ok(issuer(kube, call)),
         "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call).await,
         "openapi" => return openapi(kube, call).await,
@@ -311,6 +315,7 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
         let kms_checks = services.into_iter().map(|(name, result)| Check::elsewhere(name, result));
         checks.extend(kms_checks);
     }
+    health::record(&call.info.path, &call.query, &checks);
     match health::report(&call.info.path, &call.query, &checks) {
         Some(report) => {
             let code = StatusCode::from_u16(report.code).unwrap_or(StatusCode::OK);

@@ -154,6 +154,18 @@ pub fn report(path: &str, query: &Query, checks: &[Check]) -> Option<Report> {
     Some(Report { code: 200, text })
 }
 
+/// Counts the results of the checks that a request selects.
+pub(crate) fn record(path: &str, query: &Query, checks: &[Check]) {
+    let (root, only) = path[1..].split_once('/').unwrap_or((&path[1..], ""));
+    let is_selected = |check: &&Check| match only {
+        "" => !query.all("exclude").any(|excluded| excluded == check.name),
+        only => check.name == only,
+    };
+    for check in checks.iter().filter(|check| check.counts_for(root)).filter(is_selected) {
+        crate::metrics::health::record(root, &check.name, check.problem.is_none());
+    }
+}
+
 fn single(check: &Check) -> Report {
     match &check.problem {
         None => Report { code: 200, text: "ok".to_owned() },

@@ -221,6 +221,11 @@ fn authentication_and_authorization_webhooks() {
     drop(webhook);
     assert!(kube_api.get(&alice, "/api/v1/pods").code >= 403);
     assert_eq!(kube_api.get(kube_api.admin(), "/api/v1/pods").code, 200);
+    let metrics = kube_api.get(kube_api.admin(), "/metrics").text;
+    for result in ["success", "error"] {
+        let series = format!("webhook_evaluations_total{{name=\"cave\",result=\"{result}\"}}");
+        assert!(metrics.contains(&series), "{series}");
+    }
 }
 
 #[test]

@@ -86,6 +86,8 @@ fn rules_use_variables_parameters_and_rights() {
     let refused = api.post(MAPS, &many);
     let message = "configmaps \"many\" is forbidden: ValidatingAdmissionPolicy 'sizes' with binding 'sizes' denied request: 3 of 2";
     assert_eq!(refused.message(), message);
+    let denied = r#"apiserver_validating_admission_policy_check_total{policy="sizes",policy_binding="sizes",error_type="no_error",enforcement_action="deny"} "#;
+    assert!(api.text("/metrics").contains(denied));
     let few = api.post(MAPS, &map("few", json!({"a": "1"})));
     assert_eq!(few.status, 201, "{}", few.body);
     // A parameter change takes effect immediately.
@@ -132,6 +134,8 @@ fn configurations_are_merged_into_objects() {
     assert!(created.body["metadata"]["labels"].is_null(), "a test that fails changes nothing");
     let other = api.post(DEPLOYMENTS, &deployment("other"));
     assert_eq!(other.body["metadata"]["labels"], json!({"a": "b"}));
+    let mutated = r#"apiserver_mutating_admission_policy_check_total{policy="sidecars",policy_binding="sidecars",error_type="no_error"} "#;
+    assert!(api.text("/metrics").contains(mutated));
     // A Scale is a different kind, which the policy does not match.
     let scaled = api.merge(&format!("{DEPLOYMENTS}/it/scale"), &json!({"spec": {"replicas": 3}}));
     assert_eq!(scaled.body["spec"]["replicas"], 3, "{}", scaled.body);

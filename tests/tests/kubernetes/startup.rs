@@ -59,6 +59,8 @@ fn health_checks_have_the_names_of_kube_apiserver() {
     api.until(|reply| reply.status == 200, |api| api.get("/readyz"));
     let mut client = server.api.connect();
     assert_eq!(client.get("/readyz/informer-sync").text(), "ok");
+    let passed = "kubernetes_healthcheck{name=\"etcd\",type=\"readyz\"} 1\n";
+    assert!(client.get("/metrics/slis").text().contains(passed));
     let report = client.get("/livez?verbose&exclude=poststarthook/rbac/bootstrap-roles").text();
     for line in [
         "[+]poststarthook/crd-informer-synced ok",

@@ -7,6 +7,7 @@ use mainstay_gate::expression::{Condition, all_hold};
 use mainstay_json::{Value, json};
 use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::label_selector::LabelSelector;
+use mainstay_net::metrics::{Counter, Histogram, REGISTRY};
 
 use super::authorizers::{Decision, Verdict};
 use super::{Attributes, reviews};
@@ -16,6 +17,26 @@ use crate::registry::Registry;
 
 /// Larger reviews are not cached, so that clients cannot fill memory with them.
 const MAX_CACHE_KEY_BYTES: usize = 10_000;
+
+static EVALUATIONS: Counter<2> = Counter::new(
+    &REGISTRY,
+    "apiserver_authorization_webhook_evaluations_total",
+    "Calls of authorization webhooks.",
+    &["name", "result"],
+);
+static FAILED_OPEN: Counter<2> = Counter::new(
+    &REGISTRY,
+    "apiserver_authorization_webhook_evaluations_fail_open_total",
+    "Failed calls after which the next authorizer decided.",
+    &["name", "result"],
+);
+static DURATION: Histogram<2> = Histogram::new(
+    &REGISTRY,
+    "apiserver_authorization_webhook_duration_seconds",
+    "Seconds that calls of authorization webhooks took, with their retries.",
+    &["name", "result"],
+    &[0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0],
+);
 
 /// An authorization webhook.
 #[derive(Debug)]
@@ -67,9 +88,17 @@ impl Webhook {
             "apiVersion": format!("authorization.k8s.io/{}", self.version),
             "kind": "SubjectAccessReview", "metadata": {}, "spec": in_version(spec, &self.version),
         });
-        let response = match self.reviewer.review(&registry.client, &review).await {
+        let begun_us = timer::monotonic_us();
+        let result = self.reviewer.review(&registry.client, &review).await;
+        let labels = [self.name.as_str(), if result.is_ok() { "success" } else { "error" }];
+        EVALUATIONS.add(labels, 1);
+        DURATION.observe(labels, timer::monotonic_us().saturating_sub(begun_us) as f64 / 1e6);
+        let response = match result {
             Ok(response) => response,
-            Err(error) => return failed(error),
+            Err(error) => {
+                FAILED_OPEN.add(labels, (self.on_failure == Verdict::NoOpinion).into());
+                return failed(error);
+            }
         };
         let decision = read(&response["status"]);
         let ttl = if decision.is_allowed() { self.allowed_for } else { self.refused_for };

@@ -1,5 +1,6 @@
 //! The Kubernetes API's `/metrics`, under kube-apiserver's names, and its status page.
 
+pub(crate) mod health;
 mod objects;
 mod requests;
 

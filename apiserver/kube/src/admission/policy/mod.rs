@@ -2,6 +2,7 @@
 
 pub mod definition;
 mod evaluation;
+mod metrics;
 pub mod mutating;
 mod mutation;
 mod params;

@@ -2,12 +2,14 @@
 
 use std::rc::Rc;
 
+use mainstay_engine::runtime::timer;
 use mainstay_json::json;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 
 use super::definition::{Binding, Bound, Policy};
+use super::metrics;
 use super::mutation::{MutationError, change};
 use super::params::{self, PolicyMatch};
 use crate::admission::extension::activation::Inputs;
@@ -152,7 +154,19 @@ async fn invoke(
     let mut has_changed = false;
     for index in 0..policy.mutations.len() {
         let facts = Inputs::new(request, &versioned, namespace.as_deref(), param.as_ref());
-        match change(policy, index, &facts, request, entry).await {
+        let begun_us = timer::monotonic_us();
+        let result = change(policy, index, &facts, request, entry).await;
+        let error_type = metrics::error_type(result.as_ref().err().map(|error| match error {
+            MutationError::Failed(message) => message.as_str(),
+            MutationError::Rejected(error) => error.status().message.as_str(),
+        }));
+        metrics::mutation(
+            policy,
+            binding,
+            error_type,
+            timer::monotonic_us().saturating_sub(begun_us),
+        );
+        match result {
             Ok(Some(changed)) => {
                 versioned.new = Some(changed);
                 has_changed = true;

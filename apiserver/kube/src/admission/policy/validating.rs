@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use mainstay_engine::runtime::timer;
 use mainstay_json::json;
 use mainstay_machinery::status::ApiError;
 
 use super::definition::{Action, Binding, Bound, Policy};
 use super::evaluation::{Annotation, Decision, evaluate};
+use super::metrics;
 use super::params::{self, PolicyMatch};
 use crate::admission::extension::activation::Inputs;
 use crate::admission::extension::attributes::{Attributes, Objects};
@@ -79,9 +81,17 @@ async fn run_policy(
         let namespace = request.namespace_object().await?;
         for param in &params {
             let facts = Inputs::new(request, versioned, namespace.as_deref(), param.as_ref());
+            let begun_us = timer::monotonic_us();
             let results = facts.compute(request, policy, evaluate).await;
+            let took_us = timer::monotonic_us().saturating_sub(begun_us);
             for (index, decision) in results.decisions.into_iter().enumerate() {
                 if let Decision::Denied { message, reason } = decision {
+                    let error_type =
+                        metrics::error_type(reason.is_empty().then_some(message.as_str()));
+                    for action in &binding.actions {
+                        let action = action.name().to_lowercase();
+                        metrics::validation(policy, binding, error_type, &action, took_us);
+                    }
                     act(policy, binding, request, index, message, reason, denials);
                 }
             }

@@ -1,0 +1,48 @@
+//! `/metrics/slis`: the results of health checks.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use mainstay_net::metrics::{Encoder, MetricType};
+
+#[derive(Default)]
+struct Results {
+    passed_last: bool,
+    successes: u64,
+    errors: u64,
+}
+
+/// By endpoint and check. Only existing checks are recorded, which bounds it.
+static RESULTS: Mutex<BTreeMap<(String, String), Results>> = Mutex::new(BTreeMap::new());
+
+pub(crate) fn record(endpoint: &str, check: &str, passed: bool) {
+    let mut all = RESULTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let results = all.entry((endpoint.to_owned(), check.to_owned())).or_default();
+    results.passed_last = passed;
+    results.successes += u64::from(passed);
+    results.errors += u64::from(!passed);
+}
+
+pub(crate) fn page() -> String {
+    let all = RESULTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut page = Encoder::default();
+    page.family(
+        "kubernetes_healthcheck",
+        MetricType::Gauge,
+        "Whether a check passed when it last ran.",
+    );
+    for ((endpoint, check), results) in all.iter() {
+        page.sample(&[("name", check), ("type", endpoint)], u8::from(results.passed_last));
+    }
+    page.family(
+        "kubernetes_healthchecks_total",
+        MetricType::Counter,
+        "Runs of a check, by result.",
+    );
+    for ((endpoint, check), results) in all.iter() {
+        for (status, count) in [("error", results.errors), ("success", results.successes)] {
+            page.sample(&[("name", check), ("status", status), ("type", endpoint)], count);
+        }
+    }
+    page.finish()
+}
