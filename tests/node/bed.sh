@@ -1,5 +1,5 @@
 #!/bin/bash
-# A Kubernetes cluster with one real node on Mainstay: containerd, kubelet, kube-proxy,
+# A Kubernetes cluster with one or two real nodes on Mainstay: containerd, kubelet, kube-proxy,
 # kube-controller-manager and kube-scheduler.
 #
 #   bed.sh up                  start everything, and wait until the node is ready
@@ -13,6 +13,7 @@
 #   BED           directory for everything (default: $TMPDIR/node-bed); logs are in $BED/log
 #   BED_SERVER    mainstay (default), upstream for etcd and kube-apiserver, to compare with,
 #                 or none for containerd and the image only
+#   BED_NODES     1 (default) or 2. The second node is a bed of its own inside the first, in $BED/second
 #   SERVER_FLAGS  more flags for the API server
 #
 # Needs root, and on PATH: mainstay, kubectl, kubelet, kube-proxy, kube-controller-manager, kube-scheduler,
@@ -26,11 +27,15 @@
 set -euo pipefail
 self=$(readlink -f "$0")
 export BED=${BED:-${TMPDIR:-/tmp}/node-bed}
-node=bed-node address=10.200.0.1 pods=10.244.0.0/24 services=10.96.0.0/16
-server=https://$address:6443 pki=$BED/data/pki socket=/run/containerd/containerd.sock
+control=10.200.0.1 all_pods=10.244.0.0/23 services=10.96.0.0/16
+first_pods=10.244.0.0/24 second_node=bed-node-2 second_address=10.200.0.2 second_pods=10.244.1.0/24
+node=bed-node address=$control pods=$first_pods pki=$BED/data/pki
+[ -z "${BED_IS_SECOND:-}" ] || node=$second_node address=$second_address pods=$second_pods pki=$BED/../data/pki
+server=https://$control:6443 socket=/run/containerd/containerd.sock
 image=bed.invalid/busybox:1
 
 die() { echo "node-bed: $*" >&2; exit 1; }
+second() { BED=$BED/second BED_SERVER=none BED_IS_SECOND=1 "$self" "$@"; }
 has() { command -v "$1" >/dev/null; }
 
 # retry SECONDS COMMAND...
@@ -147,6 +152,7 @@ with tarfile.open(out, "w") as tar:
 P
     ctr -n k8s.io images import "$BED/image.tar" >/dev/null
     rm "$BED/image.tar"
+    [ ! -d "$BED/second" ] || second import "$@"
 }
 
 images() {
@@ -233,7 +239,9 @@ configure_node() {
     kubectl create clusterrolebinding bed-request --clusterrole=system:node-bootstrapper --group=system:bootstrappers
     kubectl create clusterrolebinding bed-approve --clusterrole=$requests:nodeclient --group=system:bootstrappers
     kubectl create clusterrolebinding bed-renew --clusterrole=$requests:selfnodeclient --group=system:nodes
+}
 
+configure_kubelet() {
     cat >"$BED/kubelet.yaml" <<E
 apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
@@ -243,7 +251,7 @@ containerRuntimeEndpoint: unix://$socket
 staticPodPath: $BED/manifests
 volumePluginDir: /var/lib/kubelet/volume-plugins
 clusterDomain: cluster.local
-clusterDNS: [$address]
+clusterDNS: [$control]
 resolvConf: ""
 protectKernelDefaults: true
 failSwapOn: false
@@ -309,7 +317,7 @@ start() {
     kubelet-*)
         launch kubelet kubelet --config="$BED/kubelet.yaml" --node-ip=$address \
             --bootstrap-kubeconfig="$BED/bootstrap.kubeconfig" --kubeconfig="$own" ;;
-    proxy-*) launch proxy kube-proxy --kubeconfig="$own" --cluster-cidr=$pods --conntrack-max-per-core=0 --oom-score-adj=0 ;;
+    proxy-*) launch proxy kube-proxy --kubeconfig="$own" --cluster-cidr=$all_pods --conntrack-max-per-core=0 --oom-score-adj=0 ;;
     dns-*) launch dns coredns -conf "$BED/Corefile" ;;
     *) die "no such part: $1" ;;
     esac
@@ -322,9 +330,24 @@ stop() {
     rm "$BED/$1.pid"
 }
 
+add_second_node() {
+    second up
+    ip link add second0 type veth peer name first0 netns "$(cat "$BED/second/first.pid")"
+    ip link set second0 master node0 up
+    ip route add $second_pods via $second_address
+    echo "$second_address $second_node" >>/etc/hosts
+    second run ip link set first0 master node0 up
+    second run ip route add $first_pods via $control
+    cp "$BED"/{bootstrap,proxy}.kubeconfig "$BED/second"
+    second start kubelet
+    retry 300 kubectl get node $second_node
+    second start proxy
+}
+
 boot() {
     local kind part; kind=$(cat "$BED/kind")
     configure_runtime
+    configure_kubelet
     start containerd
     retry 60 ctr version
     images
@@ -338,7 +361,8 @@ boot() {
     retry 300 kubectl get node $node
     start proxy
     if has coredns; then configure_dns >/dev/null; start dns; fi
-    kubectl wait --for=condition=Ready --timeout=300s node/$node
+    [ "${BED_NODES:-1}" = 1 ] || add_second_node
+    kubectl wait --for=condition=Ready --timeout=300s nodes --all
     retry 120 kubectl get serviceaccount default
 }
 
@@ -350,6 +374,7 @@ up() {
     none) ;;
     *) die "BED_SERVER is mainstay, upstream or none" ;;
     esac
+    [[ ${BED_NODES:-1} = [12] ]] || die "BED_NODES is 1 or 2"
     for program in "${needed[@]}"; do has "$program" || die "$program is not on PATH"; done
     [ "$(id -u)" = 0 ] || die "needs root"
     [ -z "$(find "$BED" -mindepth 1 -maxdepth 1 ! -name log 2>/dev/null)" ] || die "$BED is in use: try '$0 down'"
