@@ -1,6 +1,26 @@
-//! Comparisons of values with strings, numbers and booleans.
+//! Comparisons of values with each other, and with strings, numbers and booleans.
 
 use crate::{Text, Value};
+
+impl Value {
+    /// Whether the values are known to be equal without looking into objects: see
+    /// [`Map::is_identical`](crate::Map::is_identical).
+    pub fn is_identical(&self, other: &Value) -> bool {
+        match (self, other) {
+            (Value::Object(one), Value::Object(other)) => one.is_identical(other),
+            (Value::Array(one), Value::Array(other)) => {
+                one.len() == other.len()
+                    && one.iter().zip(other).all(|(one, other)| one.is_identical(other))
+            }
+            (Value::String(one), Value::String(other)) => one == other,
+            // `0.0` equals `-0.0`, but is written differently.
+            (Value::Number(one), Value::Number(other)) => one == other && !one.is_f64(),
+            (Value::Bool(one), Value::Bool(other)) => one == other,
+            (Value::Null, Value::Null) => true,
+            _ => false,
+        }
+    }
+}
 
 macro_rules! texts {
     ($($text:ty),*) => {$(

@@ -2,15 +2,16 @@
 //! several times per write.
 //!
 //! The API follows `serde_json::Value`, and reuses its numbers, reader and writer. The memory
-//! layout differs: half of all objects in Kubernetes have at most three members, so an object here
-//! is one exactly sized allocation, where `serde_json` allocates room for eleven members plus each
-//! key and string. Strings of up to 23 bytes are inline, and longer ones are shared between clones.
+//! layout differs: an object is an exactly sized vector, because half of all objects in Kubernetes
+//! have at most three members, and strings of up to 23 bytes are inline. Objects and longer strings
+//! are shared between clones, so a write pays for the part of a document that it changes.
 
 mod access;
 mod compare;
 mod compat;
 mod convert;
 mod error;
+mod intern;
 pub mod map;
 pub mod node;
 pub mod parser;
@@ -29,7 +30,8 @@ pub use crate::access::ValueIndex;
 pub use crate::compat::root::*;
 pub use crate::convert::{from_value, to_value};
 pub use crate::error::DecodeError;
-pub use crate::map::{Entry, Map};
+pub use crate::intern::intern;
+pub use crate::map::{Entry, Extent, Map};
 pub use crate::write::write_text;
 
 /// Any JSON value.

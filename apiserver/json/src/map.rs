@@ -1,75 +1,121 @@
-//! A JSON object with its members sorted by name.
+//! A JSON object with its members sorted by name. Clones share their members until one of them changes.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
+use std::sync::Arc;
 
 use self::iterate::Either;
 pub use self::iterate::{IntoIter, Iter, IterMut};
+use self::members::{FEW, Members, order};
+use self::memo::Memo;
+pub use self::memo::{Derived, Extent};
 use crate::{Text, Value};
 
 mod iterate;
-
-/// Up to this many members are stored in a sorted vector. An insertion into it takes about a
-/// microsecond at this size, but would be linear in a ConfigMap with 100,000 keys.
-const FEW: usize = 512;
-
-/// Up to this many members are searched linearly. Comparing lengths rejects most of them.
-const LINEAR_SEARCH_MAX: usize = 24;
+mod members;
+mod memo;
 
 /// The members of an object, ordered by name.
-#[derive(Clone)]
-pub struct Map(Members);
+///
+/// Cloning takes constant time. Mutable access copies one level of a shared object, so a changed
+/// document shares all its untouched objects with the original.
+#[derive(Clone, Default)]
+pub struct Map(Option<Arc<Shared>>);
 
-#[derive(Clone)]
-enum Members {
-    /// Sorted by name.
-    Few(Vec<(Text, Value)>),
-    Many(BTreeMap<Text, Value>),
+struct Shared {
+    members: Members,
+    memo: Memo,
+}
+
+/// The copy that a change makes.
+impl Clone for Shared {
+    fn clone(&self) -> Shared {
+        Shared { members: self.members.clone(), memo: Memo::default() }
+    }
+}
+
+impl Shared {
+    fn of_sorted(list: Vec<(Text, Value)>) -> Arc<Shared> {
+        Arc::new(Shared { members: Members::of_sorted(list), memo: Memo::default() })
+    }
 }
 
 impl Map {
     pub const fn new() -> Map {
-        Map(Members::Few(Vec::new()))
+        Map(None)
     }
 
     pub fn with_capacity(members: usize) -> Map {
-        Map(Members::Few(Vec::with_capacity(members.min(FEW))))
+        Map((members > 0).then(|| Shared::of_sorted(Vec::with_capacity(members.min(FEW)))))
     }
 
-    pub fn len(&self) -> usize {
-        match &self.0 {
-            Members::Few(list) => list.len(),
-            Members::Many(map) => map.len(),
+    #[inline]
+    fn members(&self) -> Option<&Members> {
+        self.0.as_deref().map(|shared| &shared.members)
+    }
+
+    /// The only way to change the members: unshares them and discards the memo.
+    fn members_mut(&mut self) -> &mut Members {
+        let shared = Arc::make_mut(self.0.get_or_insert_with(|| Shared::of_sorted(Vec::new())));
+        shared.memo.clear();
+        &mut shared.members
+    }
+
+    /// Whether both are clones of one object, or empty. Equal objects need not be identical.
+    #[inline]
+    pub fn is_identical(&self, other: &Map) -> bool {
+        match (&self.0, &other.0) {
+            (Some(one), Some(other)) => Arc::ptr_eq(one, other),
+            _ => self.is_empty() && other.is_empty(),
         }
     }
 
+    #[inline]
+    pub fn len(&self) -> usize {
+        match self.members() {
+            None => 0,
+            Some(Members::Few(few)) => few.list.len(),
+            Some(Members::Many(map)) => map.len(),
+        }
+    }
+
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
     pub fn get(&self, name: &str) -> Option<&Value> {
-        match &self.0 {
-            Members::Few(list) => find(list, name).map(|position| &list[position].1),
-            Members::Many(map) => map.get(name),
+        self.find(name).map(|(.., value)| value)
+    }
+
+    /// A member, with its index if the members are few.
+    #[inline]
+    fn find(&self, name: &str) -> Option<(usize, &Text, &Value)> {
+        match self.members()? {
+            Members::Few(few) => {
+                let index = few.find(name)?;
+                Some((index, &few.list[index].0, &few.list[index].1))
+            }
+            Members::Many(map) => find_in_many(map, name).map(|(name, value)| (0, name, value)),
+        }
+    }
+
+    /// The value of a member that [`find`](Map::find) has found.
+    fn found_mut(&mut self, index: usize, name: &str) -> &mut Value {
+        match self.members_mut() {
+            Members::Few(few) => &mut few.list[index].1,
+            Members::Many(map) => map.get_mut(name).expect("the member was found"),
         }
     }
 
     pub fn get_mut(&mut self, name: &str) -> Option<&mut Value> {
-        match &mut self.0 {
-            Members::Few(list) => find(list, name).map(|position| &mut list[position].1),
-            Members::Many(map) => map.get_mut(name),
-        }
+        let (index, ..) = self.find(name)?;
+        Some(self.found_mut(index, name))
     }
 
     /// The stored name and the value of a member.
     pub fn get_key_value(&self, name: &str) -> Option<(&Text, &Value)> {
-        match &self.0 {
-            Members::Few(list) => {
-                find(list, name).map(|position| (&list[position].0, &list[position].1))
-            }
-            Members::Many(map) => map.get_key_value(name),
-        }
+        self.find(name).map(|(_, name, value)| (name, value))
     }
 
     pub fn contains_key(&self, name: &str) -> bool {
@@ -78,21 +124,25 @@ impl Map {
 
     /// Inserts a member and returns its previous value.
     pub fn insert(&mut self, name: impl Into<Text>, value: Value) -> Option<Value> {
-        let name = name.into();
-        match &mut self.0 {
-            Members::Few(list) => match position(list, &name) {
-                Ok(position) => return Some(std::mem::replace(&mut list[position].1, value)),
-                Err(position) => list.insert(position, (name, value)),
-            },
-            Members::Many(map) => return map.insert(name, value),
+        self.put(name.into(), value)
+    }
+
+    fn put(&mut self, name: Text, value: Value) -> Option<Value> {
+        match self.find(&name) {
+            // The object stays shared.
+            Some((.., old)) if old.is_identical(&value) => Some(value),
+            Some((index, ..)) => Some(std::mem::replace(self.found_mut(index, &name), value)),
+            None => {
+                self.members_mut().add(name, value);
+                None
+            }
         }
-        self.promote();
-        None
     }
 
     pub fn remove(&mut self, name: &str) -> Option<Value> {
-        match &mut self.0 {
-            Members::Few(list) => find(list, name).map(|position| list.remove(position).1),
+        let (index, ..) = self.find(name)?;
+        match self.members_mut() {
+            Members::Few(few) => Some(few.remove(index)),
             Members::Many(map) => map.remove(name),
         }
     }
@@ -103,9 +153,12 @@ impl Map {
     }
 
     /// Keeps the members for which this is true.
-    pub fn retain(&mut self, mut keep: impl FnMut(&Text, &mut Value) -> bool) {
-        match &mut self.0 {
-            Members::Few(list) => list.retain_mut(|(name, value)| keep(name, value)),
+    pub fn retain(&mut self, keep: impl FnMut(&Text, &mut Value) -> bool) {
+        if self.is_empty() {
+            return;
+        }
+        match self.members_mut() {
+            Members::Few(few) => few.retain(keep),
             Members::Many(map) => map.retain(keep),
         }
     }
@@ -114,16 +167,21 @@ impl Map {
         *self = Map::new();
     }
 
+    #[inline]
     pub fn iter(&self) -> Iter<'_> {
-        Iter(match &self.0 {
-            Members::Few(list) => Either::Few(list.iter()),
-            Members::Many(map) => Either::Many(map.iter()),
+        Iter(match self.members() {
+            None => Either::Few(Default::default()),
+            Some(Members::Few(few)) => Either::Few(few.list.iter()),
+            Some(Members::Many(map)) => Either::Many(map.iter()),
         })
     }
 
     pub fn iter_mut(&mut self) -> IterMut<'_> {
-        IterMut(match &mut self.0 {
-            Members::Few(list) => Either::Few(list.iter_mut()),
+        if self.is_empty() {
+            return IterMut(Either::Few(Default::default()));
+        }
+        IterMut(match self.members_mut() {
+            Members::Few(few) => Either::Few(few.list.iter_mut()),
             Members::Many(map) => Either::Many(map.iter_mut()),
         })
     }
@@ -142,35 +200,30 @@ impl Map {
         self.iter_mut().map(|(_, value)| value)
     }
 
-    /// Switches to [`Members::Many`] when there are more than [`FEW`] members.
-    fn promote(&mut self) {
-        if let Members::Few(list) = &mut self.0
-            && list.len() > FEW
-        {
-            self.0 = Members::Many(std::mem::take(list).into_iter().collect());
+    pub(crate) fn of_list(mut list: Vec<(Text, Value)>) -> Map {
+        let in_order = list.is_sorted_by(|(one, _), (next, _)| order(one, next).is_lt());
+        if !in_order {
+            // A stable sort keeps duplicates in their original order.
+            list.sort_by(|(one, _), (other, _)| order(one, other));
+            list.dedup_by(|later, earlier| {
+                let again = later.0 == earlier.0;
+                if again {
+                    std::mem::swap(later, earlier);
+                }
+                again
+            });
         }
+        Map((!list.is_empty()).then(|| Shared::of_sorted(list)))
     }
 }
 
-/// The index of a member.
-fn find(list: &[(Text, Value)], name: &str) -> Option<usize> {
-    if list.len() > LINEAR_SEARCH_MAX {
-        return position(list, name).ok();
-    }
-    list.iter().position(|(other, _)| other.len() == name.len() && other.as_str() == name)
-}
-
-/// The index of a member, or where it would be inserted.
-fn position(list: &[(Text, Value)], name: &str) -> Result<usize, usize> {
-    // Comparing first bytes avoids most string comparisons.
-    let first = |name: &str| name.as_bytes().first().copied().unwrap_or(0);
-    let letter = first(name);
-    let order = |other: &str| first(other).cmp(&letter).then_with(|| other.cmp(name));
-    // Members often arrive in order.
-    match list.last() {
-        Some((last, _)) if order(last).is_ge() => list.binary_search_by(|(other, _)| order(other)),
-        _ => Err(list.len()),
-    }
+/// Out of line, to keep the common lookup small.
+#[cold]
+fn find_in_many<'a>(
+    map: &'a std::collections::BTreeMap<Text, Value>,
+    name: &str,
+) -> Option<(&'a Text, &'a Value)> {
+    map.get_key_value(name)
 }
 
 /// See [`Map::entry`].
@@ -187,7 +240,7 @@ impl<'a> Entry<'a> {
     pub fn or_insert_with(self, value: impl FnOnce() -> Value) -> &'a mut Value {
         let Entry { map, name } = self;
         if !map.contains_key(&name) {
-            map.insert(name.clone(), value());
+            map.members_mut().add(name.clone(), value());
         }
         map.get_mut(&name).expect("it was there or was put in above")
     }
@@ -196,22 +249,7 @@ impl<'a> Entry<'a> {
 /// Of members with the same name, the last one wins.
 impl FromIterator<(Text, Value)> for Map {
     fn from_iter<I: IntoIterator<Item = (Text, Value)>>(members: I) -> Map {
-        let mut list: Vec<(Text, Value)> = members.into_iter().collect();
-        let in_order = list.is_sorted_by(|(one, _), (next, _)| one < next);
-        if !in_order {
-            // A stable sort keeps duplicates in their original order.
-            list.sort_by(|(one, _), (other, _)| one.cmp(other));
-            list.dedup_by(|later, earlier| {
-                let again = later.0 == earlier.0;
-                if again {
-                    std::mem::swap(later, earlier);
-                }
-                again
-            });
-        }
-        let mut map = Map(Members::Few(list));
-        map.promote();
-        map
+        Map::of_list(members.into_iter().collect())
     }
 }
 
@@ -229,12 +267,6 @@ impl Extend<(Text, Value)> for Map {
     }
 }
 
-impl Default for Map {
-    fn default() -> Map {
-        Map::new()
-    }
-}
-
 impl fmt::Debug for Map {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.debug_map().entries(self.iter()).finish()
@@ -243,7 +275,11 @@ impl fmt::Debug for Map {
 
 impl PartialEq for Map {
     fn eq(&self, other: &Map) -> bool {
-        self.len() == other.len() && self.iter().eq(other.iter())
+        match (self.members(), other.members()) {
+            _ if self.is_identical(other) => true,
+            (Some(Members::Few(one)), Some(Members::Few(other))) => one.list == other.list,
+            _ => self.len() == other.len() && self.iter().eq(other.iter()),
+        }
     }
 }
 

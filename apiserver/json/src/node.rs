@@ -52,6 +52,20 @@ impl<'a> Node<'a> {
         }
     }
 
+    /// Like [`into_value`](Node::into_value), without consuming the document.
+    pub fn to_value(&self) -> Value {
+        match self {
+            Node::Null => Value::Null,
+            Node::Boolean(value) => Value::Bool(*value),
+            Node::Number(digits) => number(digits).map_or(Value::Null, Value::Number),
+            Node::String(text) => Value::String(Text::new(text)),
+            Node::List(list) => Value::Array(list.iter().map(Node::to_value).collect()),
+            Node::Object(members) => Value::Object(
+                members.iter().map(|(key, node)| (Text::new(key), node.to_value())).collect(),
+            ),
+        }
+    }
+
     /// The last member with this key.
     pub fn member(&self, name: &str) -> Option<&Node<'a>> {
         match self {

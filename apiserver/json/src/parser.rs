@@ -10,6 +10,7 @@ use crate::Value;
 mod glance;
 mod pull;
 mod tree;
+mod value;
 
 pub use glance::{glance, glance_at_text, may_mention};
 pub use pull::Skipped;
@@ -26,7 +27,13 @@ pub fn parse(bytes: &[u8]) -> Result<Node<'_>, DecodeError> {
 
 /// Like [`parse`], but builds a value directly.
 pub fn parse_value(bytes: &[u8]) -> Result<Value, DecodeError> {
-    read(bytes)
+    value::read(bytes, None).map_or_else(|| read(bytes), Ok)
+}
+
+/// Like [`parse_value`], and [interns](crate::intern) the objects that are the value of a member
+/// `name` at nesting level `level`, where the members of the document are at level 1.
+pub fn parse_value_interning(bytes: &[u8], level: usize, name: &str) -> Result<Value, DecodeError> {
+    value::read(bytes, Some((level, name))).map_or_else(|| read(bytes), Ok)
 }
 
 fn read<'a, T: Tree<'a>>(bytes: &'a [u8]) -> Result<T, DecodeError> {
@@ -51,6 +58,13 @@ pub struct Parser<'a, T: Tree<'a> = Node<'a>> {
     members: Vec<(T::Name, T)>,
     /// The same stack for the elements of open lists.
     elements: Vec<T>,
+}
+
+impl<'a> Parser<'a> {
+    /// Like [`new`](Parser::new), without validating the whole input as UTF-8 first.
+    pub(crate) fn of_bytes(bytes: &'a [u8]) -> Self {
+        Parser { bytes, text: None, ..Parser::new(b"") }
+    }
 }
 
 impl<'a, T: Tree<'a>> Parser<'a, T> {
@@ -297,25 +311,31 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
     }
 }
 
+/// Sets the high bit of the first quote, backslash or control character among eight bytes, and of
+/// no byte before it.
+#[inline(always)]
+pub(crate) fn special_bytes(word: u64) -> u64 {
+    const ONES: u64 = u64::MAX / 255;
+    // The subtraction borrows in each byte that is below the bound. Flipping one bit puts the quote
+    // next to the control characters.
+    let below = |word: u64, bound: u8| word.wrapping_sub(ONES * u64::from(bound));
+    let quote_or_control = below(word ^ (ONES * 2), 0x21);
+    (quote_or_control | below(word ^ (ONES * u64::from(b'\\')), 1)) & !word & (ONES << 7)
+}
+
 /// The number of bytes before the first quote, backslash or control character.
+#[inline]
 fn plain_length(bytes: &[u8]) -> usize {
     let is_special = |byte: &u8| matches!(byte, b'"' | b'\\' | 0..0x20);
-    let (words, rest) = bytes.as_chunks::<8>();
-    // Scan eight bytes at a time. The subtraction sets the high bit of each byte below the bound,
-    // and of no byte before the first such byte.
-    const ONES: u64 = u64::MAX / 255;
-    const HIGH: u64 = ONES << 7;
-    let below = |word: u64, bound: u8| word.wrapping_sub(ONES * u64::from(bound)) & !word & HIGH;
-    let is = |word: u64, byte: u8| below(word ^ (ONES * u64::from(byte)), 1);
-    for (offset, word) in words.iter().enumerate() {
-        let word = u64::from_le_bytes(*word);
-        let special = below(word, 0x20) | is(word, b'"') | is(word, b'\\');
+    let mut rest = bytes;
+    while let Some((word, behind)) = rest.split_first_chunk() {
+        let special = special_bytes(u64::from_le_bytes(*word));
         if special != 0 {
-            return offset * 8 + special.trailing_zeros() as usize / 8;
+            return bytes.len() - rest.len() + special.trailing_zeros() as usize / 8;
         }
+        rest = behind;
     }
-    let in_words = bytes.len() - rest.len();
-    rest.iter().position(is_special).map_or(bytes.len(), |offset| in_words + offset)
+    bytes.len() - rest.len() + rest.iter().position(is_special).unwrap_or(rest.len())
 }
 
 /// A byte quoted as in Go's error messages.

@@ -3,7 +3,8 @@
 use proptest::prelude::*;
 use serde_json::Value as Theirs;
 
-use crate::{Map, Text, Value, json};
+use crate::parser::{DEPTH, parse, parse_value, parse_value_interning};
+use crate::{Extent, Map, Text, Value, intern, json};
 
 /// An operation on an object.
 #[derive(Debug, Clone)]
@@ -27,6 +28,7 @@ fn change(names: u16) -> impl Strategy<Value = Change> {
 fn changes() -> impl Strategy<Value = Vec<Change>> {
     prop_oneof![
         prop::collection::vec(change(12), 0..60),
+        prop::collection::vec(change(60), 0..200),
         prop::collection::vec(change(2000), 800..1200),
     ]
 }
@@ -54,7 +56,13 @@ proptest! {
     #[test]
     fn objects_change_as_theirs(changes in changes()) {
         let (mut map, mut theirs) = (Map::new(), serde_json::Map::new());
-        for change in changes {
+        let mut clones = Vec::new();
+        for (step, change) in changes.into_iter().enumerate() {
+            if step % 37 == 5 {
+                map.set_mark(1);
+                map.retain_json();
+                clones.push((map.clone(), theirs.clone()));
+            }
             match change {
                 Change::Insert(name, value) => {
                     let name = name.to_string();
@@ -77,8 +85,32 @@ proptest! {
             }
             prop_assert_eq!(map.len(), theirs.len());
         }
+        clones.push((map.clone(), theirs.clone()));
+        for (clone, theirs) in clones {
+            prop_assert!(theirs.iter().all(|(name, value)| clone[name.as_str()].as_i64() == value.as_i64()));
+            prop_assert_eq!(clone.extent(usize::MAX), Some(Extent { values: theirs.len() + 1, depth: 1 }));
+            prop_assert_eq!(Value::from(clone).to_string(), Theirs::from(theirs).to_string());
+        }
         prop_assert!(map.keys().rev().eq(theirs.keys().rev()));
         prop_assert_eq!(Value::from(map).to_string(), Theirs::from(theirs).to_string());
+    }
+
+    /// Also where the text is damaged, and where the cache holds the undamaged one.
+    #[test]
+    fn all_parsers_agree(
+        theirs in any_json(),
+        position in any::<prop::sample::Index>(),
+        byte in prop::sample::select(b"{}[],:\"\\ 0-.eu\n\xff".to_vec()),
+    ) {
+        for text in [format!(r#"{{"a":{{"b":{theirs}}},"c":1}}"#), format!("{theirs:#}")] {
+            let mut damaged = text.clone().into_bytes();
+            *position.get_mut(&mut damaged) = byte;
+            for bytes in [text.as_bytes(), &damaged, text.as_bytes(), &damaged[..position.index(text.len())]] {
+                let expected = parse(bytes).map(|node| node.into_value());
+                prop_assert_eq!(&parse_value(bytes), &expected);
+                prop_assert_eq!(&parse_value_interning(bytes, 1, "a"), &expected);
+            }
+        }
     }
 
     #[test]
@@ -94,8 +126,15 @@ proptest! {
 #[test]
 fn every_character_is_written_as_theirs() {
     for letter in (0..0x100).filter_map(char::from_u32) {
-        let text = format!("before {letter} behind");
-        assert_eq!(Value::from(text.as_str()).to_string(), Theirs::from(text).to_string());
+        for (before, behind) in
+            (0..10).flat_map(|before| [0, 1, 3, 8].map(|behind| (before, behind)))
+        {
+            let text = format!("{}{letter}{}", "a".repeat(before), "#".repeat(behind));
+            let mut written = Vec::new();
+            Value::from(text.as_str()).write(&mut written);
+            assert_eq!(written, Theirs::from(text.as_str()).to_string().as_bytes());
+            assert_eq!(parse_value(&written).unwrap(), text);
+        }
     }
 }
 
@@ -119,4 +158,49 @@ fn indexing_and_pointers() {
     let expected = json!({"list": [{"a/b": 1}, null], "made": {"below": [true]}, "text": "x"});
     assert_eq!(value, expected);
     assert!(value["made"]["below"][0] == true && value["list"][0]["a/b"] != 1.5);
+}
+
+#[test]
+fn a_change_copies_only_its_path_and_discards_what_was_computed() {
+    let old = json!({"spec": {"a": [{"b": 1}]}, "status": {"c": {"d": 1}, "e": {"f": 1}}});
+    let object =
+        |value: &Value, pointer| value.pointer(pointer).unwrap().as_object().unwrap().clone();
+    let pointers = ["", "/status", "/status/c", "/status/e", "/spec"];
+    for pointer in pointers {
+        object(&old, pointer).set_mark(7);
+        assert_eq!(object(&old, pointer).derived(|| 1), 1);
+    }
+    assert_eq!(old.extent(10), Some(Extent { values: 10, depth: 4 }));
+    assert_eq!(old.extent(9), None);
+    let mut new = old.clone();
+    new["status"]["c"]["d"] = json!([[[]]]);
+    new["spec"].as_object_mut().unwrap().remove("absent");
+    new["status"]["e"].as_object_mut().unwrap().insert("f", 1.into());
+    let state = |pointer| {
+        let (old, new) = (object(&old, pointer), object(&new, pointer));
+        assert_eq!(old.mark(), 7);
+        (new.is_identical(&old), new.mark(), new.derived(|| 2))
+    };
+    let (changed, shared) = ((false, 0, 2), (true, 7, 1));
+    assert_eq!(pointers.map(state), [changed, changed, changed, shared, shared]);
+    assert_eq!(
+        (&old["status"]["c"]["d"], new.extent(12)),
+        (&json!(1), Some(Extent { values: 12, depth: 6 }))
+    );
+    // An object that is not shared is changed in place.
+    new["status"]["c"]["d"] = json!(2);
+    assert_eq!((object(&new, "/status/c").derived(|| 3), new.extent(12)), (3, old.extent(12)));
+}
+
+#[test]
+fn interned_objects_are_shared_and_stay_within_the_depth_limit() {
+    let read = |text: &str| parse_value_interning(text.as_bytes(), 1, "a");
+    let first = read(r#"{"a":{"y":{},"x":1},"b":1}"#).unwrap();
+    assert!(first["a"].is_identical(&intern(br#"{"y":{},"x":1}"#).unwrap().into()));
+    let mut written = Vec::new();
+    first.write(&mut written);
+    assert_eq!(written, br#"{"a":{"x":1,"y":{}},"b":1}"#);
+    let nested = |levels: usize| format!("{}1{}", r#"{"a":"#.repeat(levels), "}".repeat(levels));
+    assert!(read(&nested(DEPTH)).is_ok());
+    assert_eq!(read(&nested(DEPTH + 1)).unwrap_err().to_string(), "exceeded max depth");
 }

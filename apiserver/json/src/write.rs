@@ -1,5 +1,6 @@
 //! Writes compact JSON. The output equals `serde_json`'s, at a third of the cost.
 
+use crate::parser::special_bytes;
 use crate::{Map, Value};
 
 impl Value {
@@ -31,14 +32,20 @@ impl Value {
 impl Map {
     /// Appends the object, its members in order of their names.
     pub fn write(&self, out: &mut Vec<u8>) {
+        if let Some(json) = self.retained_json() {
+            return out.extend_from_slice(json);
+        }
         out.push(b'{');
         for (index, (name, value)) in self.iter().enumerate() {
             if index > 0 {
                 out.push(b',');
             }
-            write_text(name, out);
+            write_quoted(name.as_bytes(), out);
             out.push(b':');
-            value.write(out);
+            match value {
+                Value::String(text) => write_quoted(text.as_bytes(), out),
+                value => value.write(out),
+            }
         }
         out.push(b'}');
     }
@@ -46,21 +53,42 @@ impl Map {
 
 /// Appends a quoted, escaped string.
 pub fn write_text(text: &str, out: &mut Vec<u8>) {
-    let bytes = text.as_bytes();
-    out.reserve(bytes.len() + 2);
+    write_quoted(text.as_bytes(), out);
+}
+
+#[inline(always)]
+fn write_quoted(bytes: &[u8], out: &mut Vec<u8>) {
     out.push(b'"');
-    // A branch-free scan, because almost no string needs escaping.
-    match bytes.iter().fold(false, |found, byte| found | needs_escape(*byte)) {
-        false => out.extend_from_slice(bytes),
-        true => write_escaped(bytes, out),
+    match is_plain(bytes) {
+        true => out.extend_from_slice(bytes),
+        false => write_escaped(bytes, out),
     }
     out.push(b'"');
+}
+
+/// Whether no byte needs an escape, which holds for almost all strings. Most are short, so the
+/// last word overlaps the one before it instead of being read byte by byte.
+#[inline(always)]
+fn is_plain(bytes: &[u8]) -> bool {
+    let special = |word: &[u8; 8]| special_bytes(u64::from_le_bytes(*word));
+    if let Some(last) = bytes.last_chunk() {
+        let words = bytes[..bytes.len() - 1].as_chunks().0;
+        return special(last) == 0 && words.iter().all(|word| special(word) == 0);
+    }
+    match (bytes.first_chunk(), bytes.last_chunk()) {
+        (Some(first), Some(last)) => {
+            let [first, last] = [first, last].map(|half| u64::from(u32::from_le_bytes(*half)));
+            special_bytes(first | last << 32) == 0
+        }
+        _ => !bytes.iter().copied().any(needs_escape),
+    }
 }
 
 fn needs_escape(byte: u8) -> bool {
     (byte < b' ') | (byte == b'"') | (byte == b'\\')
 }
 
+#[inline(never)]
 fn write_escaped(bytes: &[u8], out: &mut Vec<u8>) {
     for &byte in bytes {
         let short = match byte {

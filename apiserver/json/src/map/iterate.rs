@@ -1,6 +1,7 @@
 //! Iterators over the members of an object.
 
 use std::collections::btree_map;
+use std::sync::Arc;
 use std::{slice, vec};
 
 use super::{Map, Members};
@@ -24,6 +25,7 @@ macro_rules! iterator {
         impl $(<$life>)? Iterator for $name $(<$life>)? {
             type Item = $item;
 
+            #[inline]
             fn next(&mut self) -> Option<$item> {
                 match &mut self.0 {
                     Either::Few(list) => list.next().map(|$member| $result),
@@ -73,9 +75,10 @@ impl IntoIterator for Map {
     type IntoIter = IntoIter;
 
     fn into_iter(self) -> IntoIter {
-        IntoIter(match self.0 {
-            Members::Few(list) => Either::Few(list.into_iter()),
-            Members::Many(map) => Either::Many(map.into_iter()),
+        IntoIter(match self.0.map(|shared| Arc::unwrap_or_clone(shared).members) {
+            None => Either::Few(Default::default()),
+            Some(Members::Few(few)) => Either::Few(few.list.into_iter()),
+            Some(Members::Many(map)) => Either::Many(map.into_iter()),
         })
     }
 }
@@ -84,6 +87,7 @@ impl<'a> IntoIterator for &'a Map {
     type Item = (&'a Text, &'a Value);
     type IntoIter = Iter<'a>;
 
+    #[inline]
     fn into_iter(self) -> Iter<'a> {
         self.iter()
     }

@@ -14,8 +14,7 @@ pub fn glance<'p>(bytes: &[u8], path: impl IntoIterator<Item = &'p str>) -> Opti
 
 /// Like [`glance`], but returns the value's JSON text.
 pub fn glance_at_text<'p>(bytes: &[u8], path: impl IntoIterator<Item = &'p str>) -> Option<&[u8]> {
-    // `Parser::new` would validate the whole input as UTF-8.
-    let mut parser: Parser<'_> = Parser { bytes, text: None, ..Parser::new(b"") };
+    let mut parser = Parser::of_bytes(bytes);
     for name in path {
         let mut more = parser.opens(b'{', b'}')?;
         while more && !parser.key_is(name)? {
