@@ -62,7 +62,27 @@ impl Quantity {
     /// Reads a quantity.
     pub fn parse(text: &str) -> Result<Quantity, QuantityError> {
         let parts = split(text)?;
-        let all_digits = format!("{}{}", parts.whole, parts.fraction);
+        match Quantity::of_whole(&parts) {
+            Some(quantity) => Ok(quantity),
+            None => Quantity::of_parts(&parts),
+        }
+    }
+
+    /// The usual quantity: a small positive integer with a common suffix.
+    fn of_whole(parts: &Parts<'_>) -> Option<Quantity> {
+        let (number, power, format) = small_whole(parts)?;
+        let (mut number, mut exponent) = match format {
+            Format::Binary => (number << power, 0),
+            _ => (number, power),
+        };
+        while number.is_multiple_of(10) {
+            (number, exponent) = (number / 10, exponent + 1);
+        }
+        Some(Quantity { negative: false, digits: number.to_string(), exponent, format })
+    }
+
+    fn of_parts(parts: &Parts<'_>) -> Result<Quantity, QuantityError> {
+        let all_digits = [parts.whole, parts.fraction].concat();
         let fraction_length = parts.fraction.len() as i64;
         let quantity = |digits: String, exponent, format| {
             Quantity { negative: parts.negative, digits, exponent, format }.rounded().trimmed()
@@ -84,6 +104,17 @@ impl Quantity {
     pub fn kept(text: &str) -> Result<String, QuantityError> {
         let quantity = Self::parse(text)?;
         Ok(if stays_as_written(&split(text)?) { text.to_owned() } else { quantity.to_string() })
+    }
+
+    /// Whether the text is a quantity that [`kept`](Self::kept) returns unchanged.
+    pub fn is_kept(text: &str) -> bool {
+        let is_usual = split(text).ok().and_then(|parts| small_whole(&parts)).is_some_and(
+            |(number, _, format)| {
+                let base = if format == Format::Binary { 1024 } else { 1000 };
+                !number.is_multiple_of(base) && !text.starts_with(['+', '0']) && !text.contains('.')
+            },
+        );
+        is_usual || Quantity::kept(text).is_ok_and(|kept| kept == text)
     }
 
     /// Whether the quantity is zero.
@@ -266,6 +297,26 @@ struct Parts<'a> {
     suffix: &'a str,
 }
 
+/// A positive integer of up to six digits, with the power of 10 or of 2 of a common suffix.
+fn small_whole(parts: &Parts<'_>) -> Option<(u64, i64, Format)> {
+    if parts.negative || !parts.fraction.is_empty() || parts.whole.len() > 6 {
+        return None;
+    }
+    let (power, format) = match parts.suffix {
+        "" => (0, Format::Decimal),
+        "m" => (-3, Format::Decimal),
+        "k" => (3, Format::Decimal),
+        "M" => (6, Format::Decimal),
+        "G" => (9, Format::Decimal),
+        "Ki" => (10, Format::Binary),
+        "Mi" => (20, Format::Binary),
+        "Gi" => (30, Format::Binary),
+        _ => return None,
+    };
+    let number = parts.whole.bytes().fold(0, |number, digit| number * 10 + u64::from(digit - b'0'));
+    (number > 0).then_some((number, power, format))
+}
+
 /// Sign, digits, an optional point and digits, then a suffix.
 fn split(text: &str) -> Result<Parts<'_>, QuantityError> {
     let (negative, rest) = match text.as_bytes().first() {
@@ -278,7 +329,12 @@ fn split(text: &str) -> Result<Parts<'_>, QuantityError> {
         Some(rest) => leading(rest, |byte| byte.is_ascii_digit()),
         None => ("", rest),
     };
-    let (_, rest) = leading(suffix, |byte| b"eEinumkKMGTP".contains(&byte));
+    let (_, rest) = leading(suffix, |byte| {
+        matches!(
+            byte,
+            b'e' | b'E' | b'i' | b'n' | b'u' | b'm' | b'k' | b'K' | b'M' | b'G' | b'T' | b'P'
+        )
+    });
     let rest = rest.strip_prefix(['-', '+']).unwrap_or(rest);
     if text.is_empty() || !rest.bytes().all(|byte| byte.is_ascii_digit()) {
         return Err(QuantityError::Format);
@@ -308,7 +364,7 @@ fn stays_as_written(parts: &Parts<'_>) -> bool {
     is_short && scale % 3 == 0 && !ends_in_thousands && !whole.is_empty()
 }
 
-fn leading(text: &str, wanted: fn(u8) -> bool) -> (&str, &str) {
+fn leading(text: &str, wanted: impl Fn(u8) -> bool) -> (&str, &str) {
     let end = text.bytes().position(|byte| !wanted(byte)).unwrap_or(text.len());
     text.split_at(end)
 }
@@ -345,6 +401,29 @@ fn plus_one(digits: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn usual_quantities_are_read_like_all_others() {
+        let numbers = [
+            "", "0", "1", "8", "010", "100", "1000", "1024", "1500", "2048", "999999", "1000000",
+            "1.", "1.5",
+        ];
+        for sign in ["", "+", "-"] {
+            for number in numbers {
+                for suffix in ["", "m", "k", "M", "G", "T", "Ki", "Mi", "Gi", "Ti", "e3", "K", "x"]
+                {
+                    let text = format!("{sign}{number}{suffix}");
+                    let general = split(&text).and_then(|parts| Quantity::of_parts(&parts));
+                    assert_eq!(Quantity::parse(&text), general, "{text}");
+                    assert_eq!(
+                        Quantity::is_kept(&text),
+                        Quantity::kept(&text).as_ref() == Ok(&text),
+                        "{text}"
+                    );
+                }
+            }
+        }
+    }
 
     #[test]
     fn near_enough_forms_stay() {
