@@ -4,6 +4,7 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 use mainstay_json::node::Node;
+use mainstay_json::parser::parse_value_interning;
 use mainstay_json::{Text, Value, write_text};
 
 use crate::object::Object;
@@ -11,6 +12,12 @@ use crate::{codec, object};
 
 /// What stored protobuf begins with.
 pub const PROTOBUF_PREFIX: &[u8] = b"k8s\0";
+
+/// The nesting level of `metadata.managedFields[].fieldsV1`.
+const FIELD_SET_LEVEL: usize = 4;
+
+/// Holds most objects without growing, and is small enough for the allocator's per-core cache.
+const ENCODE_BUFFER_BYTES: usize = 8 << 10;
 
 const LEADING_FIELDS: [&str; 3] = ["kind", "apiVersion", "metadata"];
 
@@ -50,7 +57,7 @@ fn write_value(_name: &str, value: &Value, out: &mut Vec<u8>) {
 
 /// The bytes to store: no resourceVersion, a newline at the end.
 pub fn encode(object: &Object) -> Bytes {
-    let mut out = Vec::with_capacity(1024);
+    let mut out = Vec::with_capacity(ENCODE_BUFFER_BYTES);
     write_fields(object, &mut out, |name, value, out| match value {
         Value::Object(metadata) if name == "metadata" => {
             let stored_fields = metadata.iter().filter(|(name, _)| *name != "resourceVersion");
@@ -59,7 +66,8 @@ pub fn encode(object: &Object) -> Bytes {
         _ => write_value(name, value, out),
     });
     out.push(b'\n');
-    Bytes::from(out)
+    // Stored values live long, so they keep no spare capacity.
+    Bytes::copy_from_slice(&out)
 }
 
 /// A stored value that cannot be decoded.
@@ -81,7 +89,7 @@ pub fn decode(key: &[u8], value: &[u8], revision: i64) -> Result<Object, ValueEr
     // resources as CBOR.
     let parsed = match value.starts_with(&codec::cbor::PREFIX) {
         true => codec::cbor::parse(value).map(Node::into_value),
-        false => mainstay_json::parser::parse_value(value),
+        false => parse_value_interning(value, FIELD_SET_LEVEL, "fieldsV1"),
     };
     match parsed {
         Ok(Value::Object(mut object)) => {

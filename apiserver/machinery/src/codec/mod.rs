@@ -3,10 +3,12 @@
 //! A document is first parsed into a [`node::Node`]. `typed` then decodes it against a type,
 //! reports unknown fields, and yields the object that kube-apiserver would have.
 
+mod canonical;
 pub mod cbor;
 mod go_names;
 pub mod json_text;
 pub mod limits;
+mod location;
 mod normal;
 mod object;
 pub mod protobuf;
@@ -15,9 +17,10 @@ pub mod yaml;
 mod yaml_scalar;
 pub mod yaml_text;
 
+pub(crate) use canonical::is_canonical_struct;
 pub use mainstay_json::DecodeError;
 pub use normal::{canonicalize, canonicalize_to_store, forget_empty, normalize};
 pub use object::{
     Format, ObjectError, TypeMeta, api_version, decode_object, decode_tree, type_meta,
 };
-pub use typed::{Decoded, decode_node};
+pub use typed::{Decoded, decode_node, decode_value};

@@ -3,6 +3,7 @@
 
 use mainstay_json::{Map, Number, Value};
 
+use super::canonical::{is_canonical, is_canonical_struct};
 use crate::object::{Object, into_object};
 use crate::schema::{Field, FieldKind, Schema, TypeId};
 
@@ -21,6 +22,9 @@ pub fn forget_empty(schema: &Schema, type_id: TypeId, object: &mut Value) {
 }
 
 fn forget_empty_below(schema: &Schema, kind: &FieldKind, value: &mut Value) {
+    if value.is_object() && is_canonical(schema, kind, value) {
+        return;
+    }
     match (kind, value) {
         (FieldKind::Struct(id) | FieldKind::SchemaOr(_, id), Value::Object(members)) => {
             let type_def = schema.type_def(*id);
@@ -48,6 +52,9 @@ fn forget_empty_below(schema: &Schema, kind: &FieldKind, value: &mut Value) {
 }
 
 fn normalize_struct(schema: &Schema, type_id: TypeId, members: &mut Map) {
+    if is_canonical_struct(schema, type_id, members) {
+        return;
+    }
     let type_def = schema.type_def(type_id);
     members.retain(|name, value| {
         let Some(field) = type_def.field(name) else { return true };
@@ -55,9 +62,10 @@ fn normalize_struct(schema: &Schema, type_id: TypeId, members: &mut Map) {
         !is_left_out(field, value)
     });
     // No field is both left out when it is empty and written when it is absent.
-    for field in type_def.fields.iter().filter(|field| is_written_when_absent(field)) {
-        if !members.contains_key(&field.json_name) {
-            members.insert(field.json_name.clone(), written_when_absent(schema, field));
+    for index in type_def.written_when_absent() {
+        let (name, field) = (&type_def.keys()[*index], &type_def.fields[*index]);
+        if !members.contains_key(name) {
+            members.insert(name.clone(), written_when_absent(schema, field));
         }
     }
 }
@@ -74,7 +82,15 @@ fn normalize_value(schema: &Schema, kind: &FieldKind, value: &mut Value) {
             let kind = FieldKind::Struct(*id);
             elements.iter_mut().for_each(|element| normalize_value(schema, &kind, element));
         }
-        (FieldKind::Map { value: kind, .. }, Value::Object(members)) => {
+        (FieldKind::Map { value: kind, .. }, Value::Object(members))
+            if matches!(
+                **kind,
+                FieldKind::Struct(_)
+                    | FieldKind::SchemaOr(..)
+                    | FieldKind::List(..)
+                    | FieldKind::Map { .. }
+            ) =>
+        {
             members.values_mut().for_each(|member| normalize_value(schema, kind, member));
         }
         _ => {}
@@ -82,7 +98,7 @@ fn normalize_value(schema: &Schema, kind: &FieldKind, value: &mut Value) {
 }
 
 /// Whether Go's `omitempty` drops this value.
-fn is_left_out(field: &Field, value: &Value) -> bool {
+pub(super) fn is_left_out(field: &Field, value: &Value) -> bool {
     if field.is_always_written() {
         return false;
     }
@@ -90,7 +106,7 @@ fn is_left_out(field: &Field, value: &Value) -> bool {
         (FieldKind::Any, _) => false,
         // It is `omitzero`, and protobuf always carries it.
         (FieldKind::Time, Value::Null) if field.json_name == "creationTimestamp" => true,
-        (_, Value::Null) => !is_struct_like(&field.kind),
+        (_, Value::Null) => !field.kind.is_struct_like(),
         (FieldKind::List(..), Value::Array(list)) => list.is_empty(),
         (FieldKind::Map { .. }, Value::Object(map)) => map.is_empty(),
         (FieldKind::Bytes, Value::String(text)) => text.is_empty(),
@@ -106,25 +122,7 @@ fn is_left_out(field: &Field, value: &Value) -> bool {
     }
 }
 
-/// Kinds that are structs in Go, on which `omitempty` has no effect.
-fn is_struct_like(kind: &FieldKind) -> bool {
-    matches!(
-        kind,
-        FieldKind::Struct(_)
-            | FieldKind::Time
-            | FieldKind::MicroTime
-            | FieldKind::Quantity
-            | FieldKind::IntOrString
-    )
-}
-
-/// Whether Go writes something for a field that nobody set.
-fn is_written_when_absent(field: &Field) -> bool {
-    let by_value = field.by_value && (is_struct_like(&field.kind) || field.kind == FieldKind::Any);
-    by_value || field.is_always_written()
-}
-
-fn written_when_absent(schema: &Schema, field: &Field) -> Value {
+pub(super) fn written_when_absent(schema: &Schema, field: &Field) -> Value {
     match &field.kind {
         // A required field held by a pointer.
         FieldKind::Struct(_)

@@ -8,7 +8,7 @@ use mainstay_json::{DecodeError, Value, parser};
 use thiserror::Error;
 
 use super::limits::ERROR_HEX_BYTES;
-use super::typed::{Decoded, decode_node};
+use super::typed::{Decoded, decode_node, decode_value};
 use super::{cbor, protobuf, yaml};
 use crate::schema::{GroupVersionKind, Schema, TypeId};
 
@@ -113,10 +113,17 @@ pub fn decode_tree(
     expected: &GroupVersionKind,
     tree: &Value,
 ) -> Result<Decoded, ObjectError> {
-    let node = Node::from_value(tree);
+    let node = match tree {
+        Value::Object(members) => {
+            let member =
+                |name: &'static str| Some((name.into(), Node::from_value(members.get(name)?)));
+            Node::Object(["apiVersion", "kind"].into_iter().filter_map(member).collect())
+        }
+        other => Node::from_value(other),
+    };
     let meta = type_meta(&node)
         .map_err(|error| ObjectError::unrecognized(&expected.kind, about_json(error), b""))?;
-    let document = Document { meta, content: Content::Node(node), strict_error: None };
+    let document = Document { meta, content: Content::Value(tree), strict_error: None };
     decode_document(schema, type_id, expected, document)
 }
 
@@ -133,13 +140,16 @@ fn decode_document(
     }
     let decoded = match document.content {
         Content::Node(node) => decode_node(schema, type_id, node),
+        Content::Value(value) => decode_value(schema, type_id, value),
         Content::Message(message) => protobuf::decode_message(schema, type_id, message)
             .map(|value| Decoded { value, strict_errors: Vec::new() }),
     };
     let mut decoded = decoded.map_err(|error| cannot(error.to_string()))?;
     decoded.strict_errors.splice(0..0, document.strict_error);
-    decoded.value["kind"] = expected.kind.clone().into();
-    decoded.value["apiVersion"] = api_version(expected).into();
+    if let Value::Object(object) = &mut decoded.value {
+        object.insert("kind", expected.kind.as_str().into());
+        object.insert("apiVersion", api_version(expected).into());
+    }
     Ok(decoded)
 }
 
@@ -157,6 +167,7 @@ struct Document<'a> {
 
 enum Content<'a> {
     Node(Node<'a>),
+    Value(&'a Value),
     Message(&'a [u8]),
 }
 

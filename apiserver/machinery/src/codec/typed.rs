@@ -2,19 +2,21 @@
 //! type mismatches are errors, and quantities and timestamps are canonicalized.
 
 use std::borrow::Cow;
-use std::fmt::Write;
+use std::ops::RangeInclusive;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use mainstay_json::node::{Node, number};
-use mainstay_json::{DecodeError, Map, Number, Value};
+use mainstay_json::{DecodeError, Map, Number, Text, Value};
 
+use super::canonical::is_canonical;
 use super::go_names;
 use super::limits::STRICT_ERRORS;
+use super::location::Location;
 use super::normal::{normalize, zero};
 use crate::schema::quantity::Quantity;
 use crate::schema::timestamp::{Precision, Timestamp};
-use crate::schema::{FieldKind, ListKind, Schema, SchemaOr, TypeId};
+use crate::schema::{Field, FieldKind, ListKind, Schema, SchemaOr, TypeDef, TypeId};
 
 /// A decoded object.
 #[derive(Debug, Clone, PartialEq)]
@@ -31,15 +33,22 @@ pub fn decode_node(
     type_id: TypeId,
     node: Node<'_>,
 ) -> Result<Decoded, DecodeError> {
-    let mut decoder = Decoder {
-        schema,
-        root: type_id,
-        path: Path::default(),
-        strict_errors: Vec::new(),
-        quiet: 0,
-        type_error: None,
-    };
-    let mut value = decoder.value(&FieldKind::Struct(type_id), node)?;
+    decode(schema, type_id, &node)
+}
+
+/// Like [`decode_node`], for a value. The result shares the parts that are already in their decoded form.
+pub fn decode_value(
+    schema: &Schema,
+    type_id: TypeId,
+    value: &Value,
+) -> Result<Decoded, DecodeError> {
+    decode(schema, type_id, value)
+}
+
+fn decode(schema: &Schema, type_id: TypeId, source: &impl Source) -> Result<Decoded, DecodeError> {
+    let mut decoder =
+        Decoder { schema, root: type_id, strict_errors: Vec::new(), quiet: 0, type_error: None };
+    let mut value = source.decode(&mut decoder, &FieldKind::Struct(type_id), &Location::Root)?;
     if let Some(error) = decoder.type_error {
         return Err(error);
     }
@@ -50,22 +59,52 @@ pub fn decode_node(
     Ok(Decoded { value, strict_errors: decoder.strict_errors })
 }
 
-/// Where the decoder is, for messages.
-#[derive(Debug, Default)]
-struct Path<'s> {
-    /// With list indexes: `spec.containers[0].ports`.
-    full: String,
-    /// Field names only, as in Go's errors: `spec.containers.ports`.
-    fields: String,
-    /// The structure that has the current field.
-    owner: &'s str,
+type Outcome = Result<Value, DecodeError>;
+
+/// A part of a document.
+trait Source {
+    /// `Null` where Go would leave the field unchanged. Only the recursive cases are here, to keep
+    /// the stack frame small.
+    fn decode(&self, decoder: &mut Decoder<'_>, kind: &FieldKind, at: &Location<'_>) -> Outcome;
+}
+
+impl Source for Node<'_> {
+    fn decode(&self, decoder: &mut Decoder<'_>, kind: &FieldKind, at: &Location<'_>) -> Outcome {
+        match (kind, self) {
+            (FieldKind::String, Node::String(text)) => Ok(Value::String(Text::new(text))),
+            (FieldKind::SchemaOr(or, id), node) => decoder.schema_or(*or, *id, node, at),
+            (FieldKind::Struct(id), Node::Object(members)) => {
+                decoder.structure(*id, members.iter().map(|(key, node)| (&**key, node)), at)
+            }
+            (FieldKind::List(_, element), Node::List(list)) => decoder.list(element, list, at),
+            (FieldKind::Map { value, .. }, Node::Object(members)) => {
+                decoder.map(value, members.iter().map(|(key, node)| (&**key, node)), at)
+            }
+            (kind, node) => decoder.scalar(kind, node, at),
+        }
+    }
+}
+
+impl Source for Value {
+    fn decode(&self, decoder: &mut Decoder<'_>, kind: &FieldKind, at: &Location<'_>) -> Outcome {
+        match (kind, self) {
+            _ if is_canonical(decoder.schema, kind, self) => Ok(self.clone()),
+            (FieldKind::Struct(id), Value::Object(members)) => {
+                decoder.structure(*id, members.iter().map(|(key, value)| (key.as_str(), value)), at)
+            }
+            (FieldKind::List(_, element), Value::Array(list)) => decoder.list(element, list, at),
+            (FieldKind::Map { value, .. }, Value::Object(members)) => {
+                decoder.map(value, members.iter().map(|(key, value)| (key.as_str(), value)), at)
+            }
+            _ => Node::from_value(self).decode(decoder, kind, at),
+        }
+    }
 }
 
 struct Decoder<'s> {
     schema: &'s Schema,
     /// The type of the document.
     root: TypeId,
-    path: Path<'s>,
     strict_errors: Vec<String>,
     /// Above zero inside values that Go decodes without strictness.
     quiet: u32,
@@ -73,110 +112,85 @@ struct Decoder<'s> {
     type_error: Option<DecodeError>,
 }
 
-impl<'s> Decoder<'s> {
-    /// Decodes a value; `Null` where Go would leave the field unchanged. Only the recursive cases
-    /// are here, to keep the stack frame small.
-    fn value(&mut self, kind: &FieldKind, node: Node<'_>) -> Result<Value, DecodeError> {
+impl Decoder<'_> {
+    fn scalar(&mut self, kind: &FieldKind, node: &Node<'_>, at: &Location<'_>) -> Outcome {
         match (kind, node) {
-            (FieldKind::SchemaOr(or, id), node) => self.schema_or(*or, *id, node),
-            (FieldKind::Struct(id), Node::Object(members)) => self.structure(*id, members),
-            (FieldKind::List(_, element), Node::List(list)) => self.list(element, list),
-            (FieldKind::Map { value, .. }, Node::Object(members)) => self.map(value, members),
-            (kind, node) => self.scalar(kind, node),
-        }
-    }
-
-    fn scalar(&mut self, kind: &FieldKind, node: Node<'_>) -> Result<Value, DecodeError> {
-        match (kind, node) {
-            (FieldKind::Any, node) => Ok(node.into_value()),
+            (FieldKind::Any, node) => Ok(node.to_value()),
             (FieldKind::Quantity, node) => quantity(node),
             (_, Node::Null) => Ok(Value::Null),
-            (FieldKind::Boolean, Node::Boolean(value)) => Ok(Value::Bool(value)),
-            (FieldKind::String, Node::String(text)) => Ok(Value::String(text.into())),
+            (FieldKind::Boolean, Node::Boolean(value)) => Ok(Value::Bool(*value)),
             (FieldKind::Int32 | FieldKind::IntOrString, Node::Number(digits)) => {
-                Ok(self.integer(&digits, i64::from(i32::MIN), i64::from(i32::MAX), "int32"))
+                Ok(self.integer(digits, i64::from(i32::MIN)..=i64::from(i32::MAX), "int32", at))
             }
             (FieldKind::Int64, Node::Number(digits)) => {
-                Ok(self.integer(&digits, i64::MIN, i64::MAX, "int64"))
+                Ok(self.integer(digits, i64::MIN..=i64::MAX, "int64", at))
             }
-            (FieldKind::Double, Node::Number(digits)) => Ok(match number(&digits) {
+            (FieldKind::Double, Node::Number(digits)) => Ok(match number(digits) {
                 Some(number) => Value::Number(number),
-                None => self.wrong_type(&format!("number {digits}"), "float64"),
+                None => self.wrong_type(&format!("number {digits}"), "float64", at),
             }),
-            (FieldKind::Bytes, Node::String(text)) => bytes(&text),
-            (FieldKind::Time, Node::String(text)) => timestamp(&text, Precision::Seconds),
-            (FieldKind::MicroTime, Node::String(text)) => timestamp(&text, Precision::Micros),
-            (FieldKind::IntOrString, Node::String(text)) => Ok(Value::String(text.into())),
-            (kind, node) => Ok(self.wrong_type(node.word(), &go_type(self.schema, kind))),
+            (FieldKind::Bytes, Node::String(text)) => bytes(text),
+            (FieldKind::Time, Node::String(text)) => timestamp(text, Precision::Seconds),
+            (FieldKind::MicroTime, Node::String(text)) => timestamp(text, Precision::Micros),
+            (FieldKind::IntOrString, Node::String(text)) => Ok(Value::String(Text::new(text))),
+            (kind, node) => Ok(self.wrong_type(node.word(), &go_type(self.schema, kind), at)),
         }
     }
 
-    fn structure(
+    fn structure<'d, S: Source + 'd>(
         &mut self,
         id: TypeId,
-        members: Vec<(Cow<'_, str>, Node<'_>)>,
-    ) -> Result<Value, DecodeError> {
+        members: impl ExactSizeIterator<Item = (&'d str, &'d S)>,
+        parent: &Location<'_>,
+    ) -> Outcome {
         let schema = self.schema;
         let type_def = schema.type_def(id);
-        let owner = std::mem::replace(&mut self.path.owner, short_name(&type_def.name));
-        let mut object = Map::with_capacity(members.len());
-        // Fields that are null leave no trace in the object.
-        let mut nulls: Vec<&str> = Vec::new();
-        for (key, node) in members {
-            let Some(field) = type_def.field(&key) else {
-                self.strict("unknown", &key);
+        // By field index, which is the order of the names. Nulls stay until the end, to find duplicates.
+        let mut fields: Vec<(usize, Value)> =
+            Vec::with_capacity(members.len().min(type_def.fields.len()));
+        for (name, source) in members {
+            let at = Location::Field { parent, owner: &type_def.name, name };
+            let Some(index) = type_def.position(name) else {
+                self.strict("unknown", &at);
                 continue;
             };
-            let name = field.json_name.as_str();
-            if object.contains_key(name) || nulls.contains(&name) {
-                self.strict("duplicate", &key);
+            let slot = fields.binary_search_by_key(&index, |(index, _)| *index);
+            if slot.is_ok() {
+                self.strict("duplicate", &at);
             }
-            let lengths = self.enter_field(&key);
-            let value = self.value(&field.kind, node);
-            self.leave(lengths);
-            // Null leaves a field as it was; Go's pointers, lists and maps are nil then.
-            match value? {
-                Value::Null => {
-                    nulls.push(name);
-                    if !field.by_value {
-                        object.remove(name);
-                    }
-                }
-                value => put(&mut object, name, value),
+            let field = &type_def.fields[index];
+            let value = source.decode(self, &field.kind, &at)?;
+            match slot {
+                Ok(slot) => repeat(field, &mut fields[slot].1, value),
+                Err(slot) => fields.insert(slot, (index, value)),
             }
         }
-        self.path.owner = owner;
-        Ok(Value::Object(object))
+        Ok(object_of(type_def, fields))
     }
 
-    fn list(&mut self, element: &FieldKind, list: Vec<Node<'_>>) -> Result<Value, DecodeError> {
+    fn list(&mut self, element: &FieldKind, list: &[impl Source], at: &Location<'_>) -> Outcome {
         let mut values = Vec::with_capacity(list.len());
-        for (index, node) in list.into_iter().enumerate() {
-            let length = self.path.full.len();
-            let _ = write!(self.path.full, "[{index}]");
-            let value = self.value(element, node);
-            self.path.full.truncate(length);
-            values.push(self.or_zero(element, value?));
+        for (index, source) in list.iter().enumerate() {
+            let value = source.decode(self, element, &Location::Index(at, index))?;
+            values.push(self.or_zero(element, value));
         }
         Ok(Value::Array(values))
     }
 
-    fn map(
+    fn map<'d, S: Source + 'd>(
         &mut self,
         kind: &FieldKind,
-        members: Vec<(Cow<'_, str>, Node<'_>)>,
-    ) -> Result<Value, DecodeError> {
+        members: impl ExactSizeIterator<Item = (&'d str, &'d S)>,
+        parent: &Location<'_>,
+    ) -> Outcome {
         let mut object = Map::with_capacity(members.len());
-        for (key, node) in members {
-            if object.contains_key(key.as_ref()) {
-                self.strict("duplicate", &key);
+        for (key, source) in members {
+            let at = Location::Key(parent, key);
+            if object.contains_key(key) {
+                self.strict("duplicate", &at);
             }
-            let length = self.path.full.len();
-            push_key(&mut self.path.full, &key);
-            let value = self.value(kind, node);
-            self.path.full.truncate(length);
-            let value = self.or_zero(kind, value?);
-            object.insert(key.into_owned(), value);
+            let value = source.decode(self, kind, &at)?;
+            object.insert(key, self.or_zero(kind, value));
         }
         Ok(Value::Object(object))
     }
@@ -194,15 +208,16 @@ impl<'s> Decoder<'s> {
         &mut self,
         or: SchemaOr,
         id: TypeId,
-        node: Node<'_>,
-    ) -> Result<Value, DecodeError> {
+        node: &Node<'_>,
+        at: &Location<'_>,
+    ) -> Outcome {
         self.quiet += 1;
         let value = match (or, node) {
             (_, Node::Null) => Ok(Value::Null),
-            (_, node @ Node::Object(_)) => self.value(&FieldKind::Struct(id), node),
-            (SchemaOr::Array, Node::List(list)) => self.list(&FieldKind::Struct(id), list),
-            (SchemaOr::Strings, Node::List(list)) => self.list(&FieldKind::String, list),
-            (SchemaOr::Boolean, Node::Boolean(value)) => Ok(Value::Bool(value)),
+            (_, Node::Object(_)) => node.decode(self, &FieldKind::Struct(id), at),
+            (SchemaOr::Array, Node::List(list)) => self.list(&FieldKind::Struct(id), list, at),
+            (SchemaOr::Strings, Node::List(list)) => self.list(&FieldKind::String, list, at),
+            (SchemaOr::Boolean, Node::Boolean(value)) => Ok(Value::Bool(*value)),
             (SchemaOr::Boolean, _) => Err(DecodeError::new("boolean or JSON schema expected")),
             (_, _) => Ok(Value::Null),
         };
@@ -210,21 +225,27 @@ impl<'s> Decoder<'s> {
         value
     }
 
-    fn integer(&mut self, digits: &str, low: i64, high: i64, go_type: &str) -> Value {
+    fn integer(
+        &mut self,
+        digits: &str,
+        range: RangeInclusive<i64>,
+        go_type: &str,
+        at: &Location<'_>,
+    ) -> Value {
         match digits.parse::<i64>() {
-            Ok(value) if (low..=high).contains(&value) => Value::Number(Number::from(value)),
-            _ => self.wrong_type(&format!("number {digits}"), go_type),
+            Ok(value) if range.contains(&value) => Value::Number(Number::from(value)),
+            _ => self.wrong_type(&format!("number {digits}"), go_type, at),
         }
     }
 
-    fn wrong_type(&mut self, found: &str, usual: &str) -> Value {
+    fn wrong_type(&mut self, found: &str, usual: &str, at: &Location<'_>) -> Value {
         if self.type_error.is_some() {
             return Value::Null;
         }
         let (mut position, mut go_type) = ("Go value".to_owned(), usual.to_owned());
-        if !self.path.fields.is_empty() {
-            let go_field = go_names::resolve(self.schema, self.root, &self.path.fields);
-            position = format!("Go struct field {}.{}", self.path.owner, go_field.path);
+        if let Some(owner) = at.owner() {
+            let go_field = go_names::resolve(self.schema, self.root, &at.fields());
+            position = format!("Go struct field {owner}.{}", go_field.path);
             if let Some(own) = self.own_name(&go_field, usual) {
                 go_type = own.to_owned();
             }
@@ -248,54 +269,47 @@ impl<'s> Decoder<'s> {
         Some(name).filter(|name| !name.is_empty())
     }
 
-    fn strict(&mut self, what: &str, key: &str) {
+    fn strict(&mut self, what: &str, at: &Location<'_>) {
         if self.quiet > 0 || self.strict_errors.len() >= STRICT_ERRORS {
             return;
         }
-        let mut path = self.path.full.clone();
-        push_key(&mut path, key);
-        let message = format!("{what} field \"{path}\"");
+        let message = format!("{what} field \"{}\"", at.full());
         if !self.strict_errors.contains(&message) {
             self.strict_errors.push(message);
         }
     }
+}
 
-    fn enter_field(&mut self, key: &str) -> (usize, usize) {
-        let lengths = (self.path.full.len(), self.path.fields.len());
-        push_key(&mut self.path.full, key);
-        push_key(&mut self.path.fields, key);
-        lengths
+/// Fields that are null leave no trace in the object.
+fn object_of(type_def: &TypeDef, fields: Vec<(usize, Value)>) -> Value {
+    let (keys, mut members) = (type_def.keys(), Vec::with_capacity(fields.len()));
+    for (index, value) in fields {
+        if !value.is_null() {
+            members.push((keys[index].clone(), value));
+        }
     }
+    Value::Object(members.into_iter().collect())
+}
 
-    fn leave(&mut self, lengths: (usize, usize)) {
-        self.path.full.truncate(lengths.0);
-        self.path.fields.truncate(lengths.1);
+/// As in Go, a repeated object adds to the first one, and null resets only pointers, lists and maps.
+fn repeat(field: &Field, old: &mut Value, new: Value) {
+    match (old, new) {
+        (_, Value::Null) if field.by_value => {}
+        (Value::Object(old), Value::Object(new)) => old.extend(new),
+        (old, new) => *old = new,
     }
 }
 
-/// A repeated object adds to the first one, as it does in Go; anything else replaces it.
-fn put(object: &mut Map, name: &str, value: Value) {
-    match (object.get_mut(name), value) {
-        (Some(Value::Object(old)), Value::Object(new)) => old.extend(new),
-        (Some(old), value) => *old = value,
-        (None, value) => drop(object.insert(name, value)),
-    }
-}
-
-fn push_key(path: &mut String, key: &str) {
-    if !path.is_empty() {
-        path.push('.');
-    }
-    path.push_str(key);
-}
-
-fn quantity(node: Node<'_>) -> Result<Value, DecodeError> {
-    let text = match &node {
+fn quantity(node: &Node<'_>) -> Result<Value, DecodeError> {
+    let text = match node {
         Node::Null => return Ok(Value::Null),
         Node::String(text) | Node::Number(text) => text.trim(),
         // Go reads the JSON text itself, which is never a quantity.
         _ => "{}",
     };
+    if Quantity::is_kept(text) {
+        return Ok(text.into());
+    }
     match Quantity::kept(text) {
         Ok(quantity) => Ok(Value::String(quantity.into())),
         Err(error) => Err(DecodeError::new(error.to_string())),
@@ -303,6 +317,9 @@ fn quantity(node: Node<'_>) -> Result<Value, DecodeError> {
 }
 
 fn timestamp(text: &str, precision: Precision) -> Result<Value, DecodeError> {
+    if Timestamp::parse_written(text, precision).is_some() {
+        return Ok(text.into());
+    }
     let time = Timestamp::parse(text, precision).map_err(DecodeError::new)?;
     Ok(Value::String(time.format(precision).into()))
 }
@@ -329,11 +346,6 @@ fn base64_error_offset(text: &str, error: &base64::DecodeError) -> usize {
         base64::DecodeError::InvalidLastSymbol { offset, .. } => *offset,
         _ => text.len() / 4 * 4,
     }
-}
-
-/// `Pod` of `io.k8s.api.core.v1.Pod`.
-fn short_name(name: &str) -> &str {
-    name.rsplit('.').next().unwrap_or(name)
 }
 
 /// What Go calls the type of a field that has no name of its own.

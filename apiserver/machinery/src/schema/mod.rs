@@ -3,7 +3,7 @@
 //! It drives decoding, defaulting, pruning, patches, OpenAPI, discovery and tables. Each custom
 //! resource gets a table of its own at run time and uses the same code.
 
-use mainstay_json::Value;
+use mainstay_json::{Text, Value};
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
@@ -72,6 +72,16 @@ impl TypeDef {
     pub fn position(&self, json_name: &str) -> Option<usize> {
         self.names.find(&self.fields, json_name)
     }
+
+    /// The JSON names, by index in `fields`.
+    pub(crate) fn keys(&self) -> &[Text] {
+        self.names.keys(&self.fields)
+    }
+
+    /// The indexes of the fields for which [`Field::is_written_when_absent`] holds.
+    pub(crate) fn written_when_absent(&self) -> &[usize] {
+        self.names.written_when_absent(&self.fields)
+    }
 }
 
 /// A field of a structure.
@@ -124,6 +134,12 @@ impl Field {
     pub fn is_always_written(&self) -> bool {
         self.always_written || (self.required && !self.omitted)
     }
+
+    /// Whether Go writes something for it although nobody set it.
+    pub(crate) fn is_written_when_absent(&self) -> bool {
+        let is_never_empty = self.kind.is_struct_like() || matches!(self.kind, FieldKind::Any);
+        (self.by_value && is_never_empty) || self.is_always_written()
+    }
 }
 
 /// What a field holds.
@@ -156,6 +172,20 @@ pub enum FieldKind {
         atomic: bool,
         value: Box<FieldKind>,
     },
+}
+
+impl FieldKind {
+    /// Kinds that are structs in Go, on which `omitempty` has no effect.
+    pub(crate) fn is_struct_like(&self) -> bool {
+        matches!(
+            self,
+            FieldKind::Struct(_)
+                | FieldKind::Time
+                | FieldKind::MicroTime
+                | FieldKind::Quantity
+                | FieldKind::IntOrString
+        )
+    }
 }
 
 /// The alternative to a nested schema.
@@ -263,6 +293,11 @@ impl Schema {
                 None => schema,
             }
         })
+    }
+
+    /// Whether this is the table of the built-in types.
+    pub(crate) fn is_builtin(&self) -> bool {
+        std::ptr::eq(self, Schema::builtin())
     }
 
     /// Sets this process's `--runtime-config`. Only a call before the first use of the table has an

@@ -2,6 +2,8 @@
 
 use std::sync::OnceLock;
 
+use mainstay_json::Text;
+
 use super::Field;
 
 /// An empty slot.
@@ -9,12 +11,41 @@ const EMPTY: u16 = u16::MAX;
 
 /// An open-addressing table of field indices with linear probing, built on first use.
 #[derive(Debug, Default)]
-pub struct Names(OnceLock<Box<[u16]>>);
+pub struct Names(OnceLock<Index>);
+
+#[derive(Debug)]
+struct Index {
+    slots: Box<[u16]>,
+    /// The names by field index, ready to be keys of an object.
+    keys: Box<[Text]>,
+    /// The indexes of the fields that are written when they are absent.
+    written: Box<[usize]>,
+}
 
 impl Names {
+    #[inline]
+    fn index(&self, fields: &[Field]) -> &Index {
+        self.0.get_or_init(|| Index {
+            slots: slots(fields),
+            keys: fields.iter().map(|field| Text::new(&field.json_name)).collect(),
+            written: (0..fields.len())
+                .filter(|index| fields[*index].is_written_when_absent())
+                .collect(),
+        })
+    }
+
+    pub(super) fn keys(&self, fields: &[Field]) -> &[Text] {
+        &self.index(fields).keys
+    }
+
+    pub(super) fn written_when_absent(&self, fields: &[Field]) -> &[usize] {
+        &self.index(fields).written
+    }
+
     /// The index of the field with this name. `fields` must be the same on every call.
+    #[inline]
     pub(super) fn find(&self, fields: &[Field], name: &str) -> Option<usize> {
-        let slots = self.0.get_or_init(|| slots(fields));
+        let slots = &self.index(fields).slots;
         let mut position = hash(name) & (slots.len() - 1);
         // At most a quarter of the slots is used, so the probe ends.
         loop {
@@ -41,6 +72,7 @@ fn slots(fields: &[Field]) -> Box<[u16]> {
 }
 
 /// A hash that favours speed over quality.
+#[inline]
 fn hash(name: &str) -> usize {
     let bytes = name.as_bytes();
     let byte = |position: usize| bytes.get(position).copied().map_or(0, usize::from);

@@ -1,11 +1,11 @@
 //! Compares two objects and returns the differences as field sets.
 
-use std::collections::BTreeMap;
+use std::cmp::Ordering;
 use std::mem::discriminant;
 
-use mainstay_json::{Map, Value};
+use mainstay_json::{Map, Text, Value};
 
-use super::field_set::{FieldFilter, FieldSet};
+use super::field_set::{FieldFilter, FieldSet, Node};
 use super::path::PathElement;
 use super::shape::{ANY, Members, Shape, Types, as_list, as_map, list_element, shape};
 use super::value::equal;
@@ -61,23 +61,6 @@ impl Changes {
         Changes { below, ..Changes::default() }
     }
 
-    /// The change in the presence of a value.
-    fn of_presence(old: Option<&Value>, new: Option<&Value>) -> Changes {
-        Changes {
-            added: old.is_none() && new.is_some(),
-            removed: old.is_some() && new.is_none(),
-            ..Changes::default()
-        }
-    }
-
-    /// The change of an atomic value.
-    fn of_leaf(old: Option<&Value>, new: Option<&Value>) -> Changes {
-        match (old, new) {
-            (Some(old), Some(new)) => Changes { modified: !equal(old, new), ..Changes::default() },
-            _ => Changes::of_presence(old, new),
-        }
-    }
-
     fn merge(&mut self, other: Changes) {
         self.added |= other.added;
         self.modified |= other.modified;
@@ -101,9 +84,12 @@ pub(super) fn compare(
     let members = Members::Fields(schema.type_def(type_id));
     let mut result = Comparison::default();
     for_each_name(Some(old), Some(new), |name, old, new| {
+        if are_identical(old, new) {
+            return Ok(());
+        }
         // Check equality at the top level only: doing so at every level would be quadratic in the
         // depth.
-        if old == new {
+        if name != "metadata" && old == new {
             return Ok(());
         }
         let (kind, _) = members.kind(name);
@@ -121,26 +107,40 @@ pub(super) fn compare(
             }
             _ => compare_values(types.below(), kind, old, new)?,
         };
-        result.insert(|| PathElement::Field(name.into()), changes);
+        result.insert(|| PathElement::Field(name.clone()), changes);
         Ok(())
     })?;
     Ok(result)
 }
 
+/// Whether both are present and known to be equal.
+fn are_identical(old: Option<&Value>, new: Option<&Value>) -> bool {
+    old.zip(new).is_some_and(|(old, new)| old.is_identical(new))
+}
+
+/// Visits the names of both objects in order.
 fn for_each_name<'v>(
     olds: Fields<'v>,
     news: Fields<'v>,
-    mut visit: impl FnMut(&'v str, Option<&'v Value>, Option<&'v Value>) -> Result<(), String>,
+    mut visit: impl FnMut(&'v Text, Option<&'v Value>, Option<&'v Value>) -> Result<(), String>,
 ) -> Result<(), String> {
-    for (name, old) in olds.into_iter().flatten() {
-        visit(name, Some(old), news.and_then(|news| news.get(name)))?;
+    static NOTHING: Map = Map::new();
+    let (mut olds, mut news) = (olds.unwrap_or(&NOTHING).iter(), news.unwrap_or(&NOTHING).iter());
+    let (mut old, mut new) = (olds.next(), news.next());
+    loop {
+        let (name, order) = match (old, new) {
+            (Some((one, _)), Some((other, _))) => match one.cmp(other) {
+                Ordering::Greater => (other, Ordering::Greater),
+                order => (one, order),
+            },
+            (Some((name, _)), None) => (name, Ordering::Less),
+            (None, Some((name, _))) => (name, Ordering::Greater),
+            (None, None) => return Ok(()),
+        };
+        let before = order.is_le().then(|| std::mem::replace(&mut old, olds.next())).flatten();
+        let after = order.is_ge().then(|| std::mem::replace(&mut new, news.next())).flatten();
+        visit(name, before.map(|(_, value)| value), after.map(|(_, value)| value))?;
     }
-    for (name, new) in news.into_iter().flatten() {
-        if olds.is_none_or(|olds| !olds.contains_key(name)) {
-            visit(name, None, Some(new))?;
-        }
-    }
-    Ok(())
 }
 
 fn compare_values(
@@ -149,50 +149,101 @@ fn compare_values(
     old: Option<&Value>,
     new: Option<&Value>,
 ) -> Result<Changes, String> {
-    let decisive = if new.is_some() { new } else { old };
-    let decisive_shape = shape(types, kind, decisive);
-    let (mut changes, mut is_leaf) = compare_as(types, decisive_shape, old, new)?;
-    if old.is_some() {
-        let old_shape = shape(types, kind, old);
-        if discriminant(&old_shape) != discriminant(&decisive_shape) {
-            let (old_changes, was_leaf) = compare_as(types, old_shape, old, new)?;
-            changes.merge(old_changes);
-            is_leaf |= was_leaf;
+    let mut changes = Changes::default();
+    match (old, new) {
+        (None, None) => {}
+        (None, Some(new)) => {
+            (changes.added, changes.below.added) = (true, paths_below(types, kind, new)?)
         }
-    }
-    if !is_leaf {
-        changes.merge(Changes::of_presence(old, new));
+        (Some(old), None) => {
+            (changes.removed, changes.below.removed) = (true, paths_below(types, kind, old)?)
+        }
+        (Some(old), Some(new)) if old.is_identical(new) => {}
+        (Some(old), Some(new)) => {
+            let (old_shape, new_shape) =
+                (shape(types, kind, Some(old)), shape(types, kind, Some(new)));
+            changes = compare_as(types, new_shape, old, new)?;
+            if discriminant(&old_shape) != discriminant(&new_shape) {
+                changes.merge(compare_as(types, old_shape, old, new)?);
+            }
+        }
     }
     Ok(changes)
 }
 
-/// Compares two values as the given shape. The flag is true if they were compared as leaves.
+/// All paths below a value that only one of the objects has.
+fn paths_below(types: Types<'_>, kind: &FieldKind, value: &Value) -> Result<FieldSet, String> {
+    let mut nodes = Vec::new();
+    match (shape(types, kind, Some(value)), value) {
+        (Shape::Map { atomic: false, members }, Value::Object(fields)) => {
+            nodes.reserve_exact(fields.len());
+            for (name, field) in fields {
+                let below = match field {
+                    Value::Object(_) | Value::Array(_) => {
+                        paths_below(types.below(), members.kind(name).0, field)?
+                    }
+                    _ => FieldSet::default(),
+                };
+                nodes.push((PathElement::Field(name.clone()), Node { member: true, below }));
+            }
+        }
+        (Shape::List { list, element }, Value::Array(items)) if *list != ListKind::Atomic => {
+            let keyed =
+                items.iter().map(|item| Ok((list_element(types, list, element, item)?, item)));
+            for (key, item) in unique(keyed.collect::<Result<_, String>>()?) {
+                let below =
+                    item.map(|item| paths_below(types.below(), element, item)).transpose()?;
+                nodes.push((key, Node { member: true, below: below.unwrap_or_default() }));
+            }
+        }
+        _ => {}
+    }
+    Ok(FieldSet::of_sorted(nodes))
+}
+
+/// The keys in order, each with its item unless several items have it.
+fn unique(
+    mut items: Vec<(PathElement, &Value)>,
+) -> impl Iterator<Item = (PathElement, Option<&Value>)> {
+    items.sort_by(|(one, _), (other, _)| one.cmp(other));
+    let mut items = items.into_iter().peekable();
+    std::iter::from_fn(move || {
+        let (key, item) = items.next()?;
+        let mut item = Some(item);
+        while items.next_if(|(next, _)| *next == key).is_some() {
+            item = None;
+        }
+        Some((key, item))
+    })
+}
+
+/// Compares two values as the given shape.
 fn compare_as(
     types: Types<'_>,
     shape: Shape<'_>,
-    old: Option<&Value>,
-    new: Option<&Value>,
-) -> Result<(Changes, bool), String> {
-    let leaf = || Ok((Changes::of_leaf(old, new), true));
+    old: &Value,
+    new: &Value,
+) -> Result<Changes, String> {
+    let leaf = || Ok(Changes { modified: !equal(old, new), ..Changes::default() });
     match shape {
         Shape::Scalar(_) => leaf(),
         Shape::List { list, element } => {
-            let (olds, news) = (as_list(old).unwrap_or(&[]), as_list(new).unwrap_or(&[]));
+            let [olds, news] = [old, new].map(|value| as_list(Some(value)).unwrap_or(&[]));
             if *list == ListKind::Atomic || (olds.is_empty() && news.is_empty()) {
                 return leaf();
             }
             if olds == news {
-                return Ok((Changes::default(), false));
+                return Ok(Changes::default());
             }
-            Ok((Changes::below(compare_lists(types.below(), list, element, olds, news)?), false))
+            compare_lists(types.below(), list, element, olds, news).map(Changes::below)
         }
         Shape::Map { atomic, members } => {
-            let (olds, news) = (as_map(old), as_map(new));
+            let (olds, news) = (old.as_object(), new.as_object());
             let is_empty = |fields: Fields<'_>| fields.is_none_or(Map::is_empty);
             if atomic || (is_empty(olds) && is_empty(news)) {
                 return leaf();
             }
-            Ok((Changes::below(compare_maps(types.below(), members, olds, news, None)?), false))
+            compare_maps(types.below(), members, olds, news, None).map(Changes::below)
         }
     }
 }
@@ -206,9 +257,9 @@ fn compare_maps(
 ) -> Result<Comparison, String> {
     let mut result = Comparison::default();
     for_each_name(olds, news, |name, old, new| {
-        if except != Some(name) {
+        if except != Some(name.as_str()) && !are_identical(old, new) {
             let changes = compare_values(types, members.kind(name).0, old, new)?;
-            result.insert(|| PathElement::Field(name.into()), changes);
+            result.insert(|| PathElement::Field(name.clone()), changes);
         }
         Ok(())
     })?;
@@ -222,17 +273,18 @@ fn compare_lists(
     olds: &[Value],
     news: &[Value],
 ) -> Result<Comparison, String> {
-    let mut items: BTreeMap<PathElement, (Vec<&Value>, Vec<&Value>)> = BTreeMap::new();
-    for old in olds {
-        items.entry(list_element(types, list, element, old)?).or_default().0.push(old);
+    // The stable sort keeps the old items of a key before its new ones.
+    let mut items = Vec::with_capacity(olds.len() + news.len());
+    for (index, item) in olds.iter().chain(news).enumerate() {
+        items.push((list_element(types, list, element, item)?, index < olds.len(), item));
     }
-    for new in news {
-        items.entry(list_element(types, list, element, new)?).or_default().1.push(new);
-    }
-    let mut result = Comparison::default();
-    for (key, (olds, news)) in items {
-        let changes = compare_items(types, element, &olds, &news)?;
-        result.insert(|| key.clone(), changes);
+    items.sort_by(|(one, ..), (other, ..)| one.cmp(other));
+    let (mut result, mut values) = (Comparison::default(), Vec::new());
+    for group in items.chunk_by(|(one, ..), (other, ..)| one == other) {
+        values.clear();
+        values.extend(group.iter().map(|(.., item)| *item));
+        let (olds, news) = values.split_at(group.partition_point(|(_, is_old, _)| *is_old));
+        result.insert(|| group[0].0.clone(), compare_items(types, element, olds, news)?);
     }
     Ok(result)
 }
@@ -272,57 +324,42 @@ fn compare_items(
 /// The paths that an applier owns by applying a value: its leaves, its list items and its
 /// explicitly empty fields.
 pub(super) fn field_set_of(types: Types<'_>, kind: &FieldKind, value: &Value) -> FieldSet {
-    let mut set = FieldSet::default();
-    if collect(types, kind, value, &mut set) {
-        // The object itself is not owned.
-        return FieldSet::default();
-    }
-    set
+    // The object itself is not owned.
+    owned_below(types, kind, value).unwrap_or_default()
 }
 
-/// Collects the paths below a value. True when the value itself is a leaf.
-fn collect(types: Types<'_>, kind: &FieldKind, value: &Value, set: &mut FieldSet) -> bool {
-    match shape(types, kind, Some(value)) {
-        Shape::Scalar(_) => true,
-        Shape::List { list: ListKind::Atomic, .. } | Shape::Map { atomic: true, .. } => true,
+/// The owned paths below a value. `None` when the value itself is a leaf.
+fn owned_below(types: Types<'_>, kind: &FieldKind, value: &Value) -> Option<FieldSet> {
+    let nodes = match shape(types, kind, Some(value)) {
+        Shape::Scalar(_)
+        | Shape::List { list: ListKind::Atomic, .. }
+        | Shape::Map { atomic: true, .. } => return None,
         Shape::List { list, element } => {
-            collect_items(types, list, element, value.as_array(), set);
-            false
+            let items = as_list(Some(value)).unwrap_or(&[]).iter();
+            let keyed = items
+                .filter_map(|item| Some((list_element(types, list, element, item).ok()?, item)));
+            let nodes = unique(keyed.collect()).map(|(key, item)| {
+                let below = item.and_then(|item| owned_below(types.below(), element, item));
+                (key, Node { member: true, below: below.unwrap_or_default() })
+            });
+            nodes.collect()
         }
         Shape::Map { members, .. } => {
-            for (name, field) in value.as_object().into_iter().flatten() {
+            let Value::Object(fields) = value else { return Some(FieldSet::default()) };
+            let nodes = fields.iter().map(|(name, field)| {
                 let (kind, declared) = members.kind(name);
-                let mut below = FieldSet::default();
-                let leaf = collect(types.below(), kind, field, &mut below);
-                let says_empty = field.is_null() || field.as_object().is_some_and(|f| f.is_empty());
-                let member = leaf || says_empty || !declared;
-                set.insert_node(PathElement::Field(name.clone()), member, below);
-            }
-            false
+                let below = owned_below(types.below(), kind, field);
+                let says_empty = field.is_null() || field.as_object().is_some_and(Map::is_empty);
+                let member = below.is_none() || says_empty || !declared;
+                (
+                    PathElement::Field(name.clone()),
+                    Node { member, below: below.unwrap_or_default() },
+                )
+            });
+            nodes.collect()
         }
-    }
-}
-
-fn collect_items(
-    types: Types<'_>,
-    list: &ListKind,
-    element: &FieldKind,
-    items: Option<&Vec<Value>>,
-    set: &mut FieldSet,
-) {
-    let mut by_key: BTreeMap<PathElement, Vec<&Value>> = BTreeMap::new();
-    for item in items.into_iter().flatten() {
-        if let Ok(key) = list_element(types, list, element, item) {
-            by_key.entry(key).or_default().push(item);
-        }
-    }
-    for (key, items) in by_key {
-        let mut below = FieldSet::default();
-        if let [item] = items.as_slice() {
-            collect(types.below(), element, item, &mut below);
-        }
-        set.insert_node(key, true, below);
-    }
+    };
+    Some(FieldSet::of_sorted(nodes))
 }
 
 /// Adds to a set every declared field that has a member below it. Such fields are not owned
@@ -360,6 +397,18 @@ pub(super) fn fit_to_table(types: Types<'_>, kind: &FieldKind, set: &mut FieldSe
             _ => fit_to_table(types.below(), below, &mut node.below),
         }
     }
+}
+
+/// Whether [`fit_to_table`] would change nothing.
+pub(super) fn fits_table(types: Types<'_>, kind: &FieldKind, set: &FieldSet) -> bool {
+    let shape_here = shape(types, kind, None);
+    set.nodes().filter(|(_, node)| !node.below.is_empty()).all(|(element, node)| {
+        let below = kind_below(shape_here, element);
+        match shape(types.below(), below, None) {
+            Shape::List { list: ListKind::Atomic, .. } | Shape::Map { atomic: true, .. } => false,
+            _ => fits_table(types.below(), below, &node.below),
+        }
+    })
 }
 
 fn kind_below<'a>(shape: Shape<'a>, element: &PathElement) -> &'a FieldKind {

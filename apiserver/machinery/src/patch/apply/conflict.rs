@@ -37,8 +37,8 @@ impl Conflicts {
         changed: &FieldSet,
     ) -> Conflicts {
         let owners = entries
-            .map(|(key, entry)| (key.to_string(), entry.set.intersection(changed)))
-            .filter(|(_, set)| !set.is_empty());
+            .filter(|(_, entry)| entry.set.intersects(changed))
+            .map(|(key, entry)| (key.to_string(), entry.set.intersection(changed)));
         Conflicts { owners: owners.collect() }
     }
 

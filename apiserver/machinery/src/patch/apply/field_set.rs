@@ -1,6 +1,5 @@
 //! A set of paths, kept as a tree: what managers own, and what changed between two objects.
 
-use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::path::PathElement;
@@ -8,7 +7,8 @@ use super::path::PathElement;
 /// A set of paths. A path and one below it are members independently of each other.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct FieldSet {
-    nodes: BTreeMap<PathElement, Node>,
+    /// Sorted by element.
+    nodes: Vec<(PathElement, Node)>,
 }
 
 /// One path: whether it is a member, and the members below it. Empty nodes are not stored.
@@ -21,6 +21,11 @@ pub(super) struct Node {
 impl Node {
     fn is_nothing(&self) -> bool {
         !self.member && self.below.is_empty()
+    }
+
+    fn merge(&mut self, other: Node) {
+        self.member |= other.member;
+        self.below.merge(other.below);
     }
 }
 
@@ -40,6 +45,47 @@ impl FieldSet {
         self.nodes.is_empty()
     }
 
+    /// The set of these nodes, in any order.
+    pub(super) fn of_nodes(mut nodes: Vec<(PathElement, Node)>) -> FieldSet {
+        nodes.sort_by(|(one, _), (other, _)| one.cmp(other));
+        nodes.dedup_by(|(later, theirs), (earlier, ours)| {
+            let is_repeated = later == earlier;
+            if is_repeated {
+                ours.merge(std::mem::take(theirs));
+            }
+            is_repeated
+        });
+        FieldSet::of_sorted(nodes)
+    }
+
+    /// The set of these nodes, whose elements are strictly ascending.
+    pub(super) fn of_sorted(mut nodes: Vec<(PathElement, Node)>) -> FieldSet {
+        debug_assert!(nodes.is_sorted_by(|(one, _), (next, _)| one < next));
+        nodes.retain(|(_, node)| !node.is_nothing());
+        FieldSet { nodes }
+    }
+
+    fn position(&self, element: &PathElement) -> Result<usize, usize> {
+        self.nodes.binary_search_by(|(other, _)| other.cmp(element))
+    }
+
+    fn node(&self, element: &PathElement) -> Option<&Node> {
+        self.position(element).ok().map(|index| &self.nodes[index].1)
+    }
+
+    /// Takes constant time if the element is greater than all others.
+    fn node_or_insert(&mut self, element: PathElement) -> &mut Node {
+        let position = match self.nodes.last() {
+            Some((last, _)) if *last >= element => self.position(&element),
+            _ => Err(self.nodes.len()),
+        };
+        let index = position.unwrap_or_else(|index| {
+            self.nodes.insert(index, (element, Node::default()));
+            index
+        });
+        &mut self.nodes[index].1
+    }
+
     /// Adds a path. The empty path is the object itself, which nobody owns.
     pub fn insert(&mut self, path: &[PathElement]) {
         let Some((last, parents)) = path.split_last() else {
@@ -47,37 +93,35 @@ impl FieldSet {
         };
         let mut set = self;
         for element in parents {
-            set = &mut set.nodes.entry(element.clone()).or_default().below;
+            set = &mut set.node_or_insert(element.clone()).below;
         }
-        set.nodes.entry(last.clone()).or_default().member = true;
+        set.node_or_insert(last.clone()).member = true;
     }
 
-    /// Adds `below` under an element, and the element itself if `member` is set.
+    /// Adds `below` under an element, and the element itself if `member` is set. Callers add
+    /// elements in ascending order.
     pub(super) fn insert_node(&mut self, element: PathElement, member: bool, below: FieldSet) {
-        if !member && below.is_empty() {
-            return;
+        if member || !below.is_empty() {
+            self.node_or_insert(element).merge(Node { member, below });
         }
-        let node = self.nodes.entry(element).or_default();
-        node.member |= member;
-        node.below.merge(below);
     }
 
     pub(super) fn nodes(&self) -> impl Iterator<Item = (&PathElement, &Node)> {
-        self.nodes.iter()
+        self.nodes.iter().map(|(element, node)| (element, node))
     }
 
     pub(super) fn nodes_mut(&mut self) -> impl Iterator<Item = (&PathElement, &mut Node)> {
-        self.nodes.iter_mut()
+        self.nodes.iter_mut().map(|(element, node)| (&*element, node))
     }
 
     /// True when the element, as a path of its own, is a member.
     pub(super) fn has_member(&self, element: &PathElement) -> bool {
-        self.nodes.get(element).is_some_and(|node| node.member)
+        self.node(element).is_some_and(|node| node.member)
     }
 
     /// The members below an element.
     pub(super) fn below(&self, element: &PathElement) -> Option<&FieldSet> {
-        self.nodes.get(element).map(|node| &node.below).filter(|below| !below.is_empty())
+        self.node(element).map(|node| &node.below).filter(|below| !below.is_empty())
     }
 
     /// True when the path is a member.
@@ -85,47 +129,57 @@ impl FieldSet {
         let Some((last, parents)) = path.split_last() else {
             return false;
         };
-        let mut set = self;
-        for element in parents {
-            match set.nodes.get(element) {
-                Some(node) => set = &node.below,
-                None => return false,
-            }
-        }
-        set.has_member(last)
+        let parent = parents.iter().try_fold(self, |set, element| set.below(element));
+        parent.is_some_and(|set| set.has_member(last))
+    }
+
+    /// Whether every member is also in the other set.
+    pub(super) fn is_subset(&self, other: &FieldSet) -> bool {
+        self.nodes.iter().enumerate().all(|(index, (element, ours))| {
+            // Sets that are compared are usually alike.
+            let aligned = other.nodes.get(index).filter(|(other, _)| other == element);
+            let theirs = aligned.map(|(_, node)| node).or_else(|| other.node(element));
+            theirs.is_some_and(|theirs| {
+                (theirs.member || !ours.member) && ours.below.is_subset(&theirs.below)
+            })
+        })
+    }
+
+    /// Whether any member is in both sets.
+    pub(super) fn intersects(&self, other: &FieldSet) -> bool {
+        self.common(other).any(|(_, ours, theirs)| {
+            (ours.member && theirs.member) || ours.below.intersects(&theirs.below)
+        })
+    }
+
+    /// The elements that both sets have, each with its two nodes in either order.
+    fn common<'a>(
+        &'a self,
+        other: &'a FieldSet,
+    ) -> impl Iterator<Item = (&'a PathElement, &'a Node, &'a Node)> {
+        let (small, large) =
+            if self.nodes.len() <= other.nodes.len() { (self, other) } else { (other, self) };
+        small.nodes().filter_map(|(element, node)| Some((element, node, large.node(element)?)))
     }
 
     /// Adds all members of another set.
-    pub fn merge(&mut self, other: FieldSet) {
-        if self.nodes.is_empty() {
-            self.nodes = other.nodes;
-            return;
-        }
-        for (element, theirs) in other.nodes {
-            let ours = self.nodes.entry(element).or_default();
-            ours.member |= theirs.member;
-            ours.below.merge(theirs.below);
+    pub fn merge(&mut self, mut other: FieldSet) {
+        if self.is_empty() {
+            *self = other;
+        } else if !other.is_empty() {
+            // The sort finds the two sorted runs and merges them.
+            self.nodes.append(&mut other.nodes);
+            *self = FieldSet::of_nodes(std::mem::take(&mut self.nodes));
         }
     }
 
     /// The members of both sets.
     pub fn intersection(&self, other: &FieldSet) -> FieldSet {
-        let (small, large) =
-            if self.nodes.len() <= other.nodes.len() { (self, other) } else { (other, self) };
-        let mut result = FieldSet::default();
-        for (element, ours) in &small.nodes {
-            let Some(theirs) = large.nodes.get(element) else {
-                continue;
-            };
-            let node = Node {
-                member: ours.member && theirs.member,
-                below: ours.below.intersection(&theirs.below),
-            };
-            if !node.is_nothing() {
-                result.nodes.insert(element.clone(), node);
-            }
-        }
-        result
+        let nodes = self.common(other).map(|(element, ours, theirs)| {
+            let below = ours.below.intersection(&theirs.below);
+            (element.clone(), Node { member: ours.member && theirs.member, below })
+        });
+        FieldSet::of_sorted(nodes.collect())
     }
 
     /// Removes the members of another set. A path below a removed one stays.
@@ -148,14 +202,21 @@ impl FieldSet {
     }
 
     fn remove_nodes(&mut self, other: &FieldSet, remove: &dyn Fn(&mut Node, &Node)) {
-        for (element, theirs) in &other.nodes {
-            if let Some(ours) = self.nodes.get_mut(element) {
-                remove(ours, theirs);
-                if ours.is_nothing() {
-                    self.nodes.remove(element);
+        if self.is_empty() || other.is_empty() {
+            return;
+        }
+        if other.nodes.len() < self.nodes.len() {
+            for (element, theirs) in &other.nodes {
+                if let Ok(index) = self.position(element) {
+                    remove(&mut self.nodes[index].1, theirs);
                 }
             }
+        } else {
+            for (element, ours) in &mut self.nodes {
+                other.node(element).into_iter().for_each(|theirs| remove(ours, theirs));
+            }
         }
+        self.nodes.retain(|(_, node)| !node.is_nothing());
     }
 
     /// The members formatted for messages, each level before the levels below it.
@@ -246,6 +307,10 @@ mod tests {
 
             let both: BTreeSet<Path> = left.intersection(&right).cloned().collect();
             prop_assert_eq!(l.intersection(&r), set_of(&both));
+
+            prop_assert_eq!(l.intersects(&r), !both.is_empty());
+            prop_assert_eq!(l.is_subset(&r), left.is_subset(&right));
+            prop_assert!(l.is_subset(&union) && set_of(&both).is_subset(&r));
 
             let mut difference = l.clone();
             difference.subtract(&r);

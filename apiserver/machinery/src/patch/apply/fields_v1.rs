@@ -1,20 +1,44 @@
 //! Field sets as `fieldsV1` of a managedFields entry: `{"f:data":{".":{},"f:key":{}}}`.
 
-use mainstay_json::{Map, Text, Value};
+use mainstay_json::{Map, Text, Value, intern, write_text};
 
-use super::field_set::FieldSet;
+use super::field_set::{FieldSet, Node};
 use super::path::{ElementError, PathElement};
 use crate::patch::limits::MAX_OWNED_DEPTH;
 
-/// Writes a set.
+/// Writes a set. Equal sets share their encoding.
 pub fn encode(set: &FieldSet) -> Value {
-    Value::Object(encode_below(set))
+    let mut text = Vec::with_capacity(2048);
+    write(set, false, &mut String::with_capacity(64), &mut text);
+    Value::Object(intern(&text).unwrap_or_else(|| build(set)))
 }
 
-fn encode_below(set: &FieldSet) -> Map {
+/// Appends the JSON of the paths below an element. `name` is scratch space.
+fn write(set: &FieldSet, is_member: bool, name: &mut String, out: &mut Vec<u8>) {
+    if set.is_empty() {
+        return out.extend_from_slice(b"{}");
+    }
+    let mut separator = b'{';
+    if is_member {
+        out.extend_from_slice(br#"{".":{}"#);
+        separator = b',';
+    }
+    for (element, node) in set.nodes() {
+        out.push(std::mem::replace(&mut separator, b','));
+        name.clear();
+        element.write(name);
+        write_text(name, out);
+        out.push(b':');
+        write(&node.below, node.member, name, out);
+    }
+    out.push(b'}');
+}
+
+/// Like [`encode`], without sharing and at any depth.
+pub(super) fn build(set: &FieldSet) -> Map {
     let mut name = String::new();
     let members = set.nodes().map(|(element, node)| {
-        let mut below = encode_below(&node.below);
+        let mut below = build(&node.below);
         if node.member && !below.is_empty() {
             below.insert(".", Value::Object(Map::new()));
         }
@@ -36,7 +60,7 @@ pub fn decode(fields: &Value) -> Option<FieldSet> {
 
 fn decode_below(fields: &Map, levels: usize) -> Option<FieldSet> {
     let levels_below = levels.checked_sub(1)?;
-    let mut set = FieldSet::default();
+    let mut nodes = Vec::with_capacity(fields.len());
     for (name, value) in fields {
         if name == "." {
             continue;
@@ -54,9 +78,9 @@ fn decode_below(fields: &Map, levels: usize) -> Option<FieldSet> {
         };
         let below = decode_below(below_fields, levels_below)?;
         let member = below_fields.contains_key(".") || below.is_empty();
-        set.insert_node(element, member, below);
+        nodes.push((element, Node { member, below }));
     }
-    Some(set)
+    Some(FieldSet::of_nodes(nodes))
 }
 
 /// Whether all members of `set` (or none, if `expected` is false) are in the encoded set, without
@@ -157,6 +181,7 @@ mod tests {
         #[test]
         fn survives_a_round_trip(set in any_set(), other in any_set()) {
             let written = encode(&set);
+            prop_assert_eq!(&written, &Value::Object(build(&set)));
             prop_assert_eq!(decode(&written), Some(set.clone()));
             let both = set.intersection(&other);
             prop_assert_eq!(agrees(&other, Some(&written), false), both.is_empty());

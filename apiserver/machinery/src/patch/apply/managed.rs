@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use mainstay_json::{Map, Value};
+use mainstay_json::{Map, Text, Value};
 
-use super::compare::fit_to_table;
+use super::Request;
+use super::compare::{fit_to_table, fits_table};
 use super::field_set::FieldSet;
+use super::owned::Owned;
 use super::shape::Types;
-use super::{Request, fields_v1};
 use crate::patch::limits::MAX_UPDATE_MANAGERS;
 use crate::schema::FieldKind;
 
@@ -43,10 +44,10 @@ impl Operation {
 /// The identity of an entry. Apply entries span API versions, so their `api_version` is empty.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ManagerKey {
-    pub(super) manager: String,
+    pub(super) manager: Text,
     pub(super) operation: Operation,
-    pub(super) api_version: String,
-    pub(super) subresource: String,
+    pub(super) api_version: Text,
+    pub(super) subresource: Text,
 }
 
 impl ManagerKey {
@@ -62,10 +63,10 @@ impl ManagerKey {
             Operation::Update => api_version,
         };
         ManagerKey {
-            manager: manager.to_string(),
+            manager: manager.into(),
             operation,
-            api_version: api_version.to_string(),
-            subresource: subresource.to_string(),
+            api_version: api_version.into(),
+            subresource: subresource.into(),
         }
     }
 }
@@ -84,16 +85,16 @@ impl std::fmt::Display for ManagerKey {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 pub(super) struct Entry {
-    pub(super) api_version: String,
+    pub(super) api_version: Text,
     /// RFC 3339. Absent for an applier that has never changed anything.
-    pub(super) time: Option<String>,
-    pub(super) set: FieldSet,
+    pub(super) time: Option<Text>,
+    pub(super) set: Owned,
 }
 
 /// All entries of one object.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Managed {
     pub(super) entries: BTreeMap<ManagerKey, Entry>,
 }
@@ -117,7 +118,7 @@ pub(super) fn set_managed_fields(object: &mut Map, managed_fields: Option<Value>
         return;
     };
     match managed_fields {
-        Some(list) => metadata.insert("managedFields".to_string(), list),
+        Some(list) => metadata.insert("managedFields", list),
         None => metadata.remove("managedFields"),
     };
 }
@@ -150,15 +151,16 @@ impl Managed {
                     ));
                 }
             }
-            let set = fields_v1::decode(entry.get("fieldsV1").unwrap_or(&Value::Null)).ok_or_else(
-                || format!("fieldsV1 of managed fields entry {index} is not a field set"),
-            )?;
+            let set =
+                Owned::decode(entry.get("fieldsV1").unwrap_or(&Value::Null)).ok_or_else(|| {
+                    format!("fieldsV1 of managed fields entry {index} is not a field set")
+                })?;
             let mut key =
                 ManagerKey::new(text("manager"), operation, api_version, text("subresource"));
             // An empty manager name in a stored entry is not replaced by `unknown`.
-            key.manager = text("manager").to_string();
-            let time = entry.get("time").and_then(Value::as_str).map(str::to_string);
-            let entry = Entry { api_version: api_version.to_string(), time, set };
+            key.manager = text("manager").into();
+            let time = entry.get("time").and_then(Value::as_str).map(Text::new);
+            let entry = Entry { api_version: api_version.into(), time, set };
             managed.entries.insert(key, entry);
         }
         Ok(managed)
@@ -189,7 +191,10 @@ impl Managed {
         let kind = FieldKind::Struct(request.type_id);
         let of_version = |entry: &&mut Entry| entry.api_version == request.api_version;
         for entry in self.entries.values_mut().filter(of_version) {
-            fit_to_table(Types::new(request.schema), &kind, &mut entry.set);
+            let types = Types::new(request.schema);
+            if !fits_table(types, &kind, &entry.set) {
+                fit_to_table(types, &kind, entry.set.edit());
+            }
         }
     }
 
@@ -199,7 +204,10 @@ impl Managed {
 
     /// Merges the oldest updaters of each version into one until few enough are left.
     pub(super) fn cap_updaters(&mut self) {
-        let mut updaters: Vec<(Option<String>, ManagerKey)> = self
+        if self.entries.len() <= MAX_UPDATE_MANAGERS {
+            return;
+        }
+        let mut updaters: Vec<(Option<Text>, ManagerKey)> = self
             .entries
             .iter()
             .filter(|(key, _)| key.operation == Operation::Update)
@@ -210,7 +218,7 @@ impl Managed {
             return;
         }
         updaters.sort();
-        let mut first_of_version: BTreeMap<String, ManagerKey> = BTreeMap::new();
+        let mut first_of_version: BTreeMap<Text, ManagerKey> = BTreeMap::new();
         for (time, key) in updaters {
             if count <= MAX_UPDATE_MANAGERS {
                 break;
@@ -229,7 +237,7 @@ impl Managed {
                 && let Some(merged) = self.entries.remove(&key)
                 && let Some(entry) = self.entries.get_mut(&bucket)
             {
-                entry.set.merge(merged.set);
+                entry.set.merge(FieldSet::clone(&merged.set));
                 entry.time = time;
                 count -= 1;
             }
@@ -238,20 +246,20 @@ impl Managed {
 }
 
 fn encode_entry(key: &ManagerKey, entry: &Entry) -> Value {
-    let mut fields = Map::new();
-    let mut put = |name: &str, value: Value| fields.insert(name.to_string(), value);
-    put("manager", Value::from(key.manager.as_str()));
-    put("operation", Value::from(key.operation.name()));
-    put("apiVersion", Value::from(entry.api_version.as_str()));
-    if let Some(time) = &entry.time {
-        put("time", Value::from(time.as_str()));
-    }
-    put("fieldsType", Value::from("FieldsV1"));
-    put("fieldsV1", fields_v1::encode(&entry.set));
+    let mut fields = Vec::with_capacity(7);
+    let mut put = |name: &'static str, value: Value| fields.push((Text::new_static(name), value));
+    put("apiVersion", entry.api_version.clone().into());
+    put("fieldsType", Text::new_static("FieldsV1").into());
+    put("fieldsV1", entry.set.encode());
+    put("manager", key.manager.clone().into());
+    put("operation", Text::new_static(key.operation.name()).into());
     if !key.subresource.is_empty() {
-        put("subresource", Value::from(key.subresource.as_str()));
+        put("subresource", key.subresource.clone().into());
     }
-    Value::Object(fields)
+    if let Some(time) = &entry.time {
+        put("time", time.clone().into());
+    }
+    Value::Object(fields.into_iter().collect())
 }
 
 /// The default field manager: the user agent up to the first slash.

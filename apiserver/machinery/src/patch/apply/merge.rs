@@ -9,7 +9,8 @@ use super::path::PathElement;
 use super::shape::{Members, Shape, Types, as_list, as_map, list_element, shape};
 use crate::schema::{FieldKind, ListKind};
 
-/// Merges the applied configuration into the live object. Nothing is removed.
+/// Merges a validated configuration into the live object. Nothing is removed, and what does not
+/// change stays shared with the live object.
 pub(super) fn merge(
     types: Types<'_>,
     kind: &FieldKind,
@@ -29,12 +30,18 @@ fn merge_value(
     let (Some(old), Some(new)) = (live, applied) else {
         return Ok(applied.or(live).cloned());
     };
+    // The configuration has been validated, so an equal live value has valid keys too.
+    if old.is_identical(new) {
+        return Ok(Some(old.clone()));
+    }
+    // An unchanged atomic value stays shared with the live object.
+    let replaced = || Ok(Some(if old == new { old.clone() } else { new.clone() }));
     match shape(types, kind, Some(if new.is_null() { old } else { new })) {
         Shape::Scalar(_) => Ok(Some(new.clone())),
         Shape::List { list, element } => {
             let (olds, news) = (as_list(live).unwrap_or(&[]), as_list(applied).unwrap_or(&[]));
             if *list == ListKind::Atomic || (olds.is_empty() && news.is_empty()) {
-                return Ok(Some(new.clone()));
+                return replaced();
             }
             merge_lists(types.below(), list, element, olds, news).map(Value::Array).map(Some)
         }
@@ -43,7 +50,7 @@ fn merge_value(
             let olds = as_map(live).unwrap_or(&nothing);
             let news = as_map(applied).unwrap_or(&nothing);
             if atomic || (olds.is_empty() && news.is_empty()) {
-                return Ok(Some(new.clone()));
+                return replaced();
             }
             merge_maps(types.below(), members, olds, news).map(Value::Object).map(Some)
         }
@@ -58,8 +65,10 @@ fn merge_maps(
 ) -> Result<Map, String> {
     let mut merged = olds.clone();
     for (name, new) in news {
-        let (kind, _) = members.kind(name);
-        if let Some(value) = merge_value(types, kind, olds.get(name), Some(new))? {
+        let old = olds.get(name);
+        if !old.is_some_and(|old| old.is_identical(new))
+            && let Some(value) = merge_value(types, members.kind(name).0, old, Some(new))?
+        {
             merged.insert(name.clone(), value);
         }
     }
@@ -86,6 +95,11 @@ fn merge_lists(
             .collect()
     };
     let (old_keys, new_keys) = (keys(olds)?, keys(news)?);
+    // The usual case: no item was added, removed or moved. Validation has excluded duplicates.
+    if old_keys == new_keys {
+        let merge = |(old, new)| merge(types, element, old, new);
+        return olds.iter().zip(news).map(merge).collect();
+    }
     // Live elements that share a key with another one are not merged but replaced.
     let mut old_items: BTreeMap<&PathElement, Option<&Value>> = BTreeMap::new();
     for (key, item) in old_keys.iter().zip(olds) {

@@ -1,6 +1,6 @@
 //! Server-side apply and field ownership (`metadata.managedFields`).
 //!
-//! `path`, `field_set` and `fields_v1` implement sets of paths; `shape`, `compare`, `merge` and
+//! `path`, `field_set`, `fields_v1` and `owned` implement sets of paths; `shape`, `compare`, `merge` and
 //! `validate` walk values by the schema table; `managed`, `update` and `conflict` maintain the
 //! entries. The caller handles defaulting, admission and the strategy's resets: call [`apply`]
 //! before defaulting, and [`update_managed_fields`] after defaulting and before admission.
@@ -13,6 +13,7 @@ mod fields_v1;
 mod last_applied;
 mod managed;
 mod merge;
+mod owned;
 mod path;
 mod shape;
 mod update;
@@ -97,11 +98,11 @@ pub fn apply(
         })?;
     managed.fit_to_table(request);
     check_configuration(request, applied)?;
-    let empty = empty_object(request.schema, request.type_id);
-    let mut before = live.unwrap_or(&empty).clone();
+    let empty = || empty_object(request.schema, request.type_id);
+    let mut before = live.cloned().unwrap_or_else(empty);
     managed::set_managed_fields(&mut before, None);
     if managed.entries.is_empty() && live.is_some() {
-        assign_existing_fields(request, &mut managed, &empty, &before)?;
+        assign_existing_fields(request, &mut managed, &empty(), &before)?;
     }
 
     let mut outcome = attempt(request, &before, applied, managed.clone(), force);
@@ -144,11 +145,11 @@ fn check_configuration(request: &Request<'_>, applied: &Value) -> Result<(), App
     let text = |name: &str| applied.get(name).and_then(Value::as_str).unwrap_or_default();
     let api_version = text("apiVersion");
     let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
-    let described = format!("{group}/{version}, Kind={}", text("kind"));
+    let described = || format!("{group}/{version}, Kind={}", text("kind"));
     let gvk = &request.schema.type_def(request.type_id).gvk;
     let expected_kind = gvk.as_ref().is_none_or(|gvk| gvk.kind == text("kind"));
     if api_version != request.api_version || !expected_kind {
-        return Err(ApplyError::BadRequest(format!("invalid object type: {described}")));
+        return Err(ApplyError::BadRequest(format!("invalid object type: {}", described())));
     }
     let metadata = |name: &str| applied.get("metadata").and_then(|metadata| metadata.get(name));
     if metadata("managedFields").is_some_and(|list| !list.is_null()) {
@@ -158,9 +159,10 @@ fn check_configuration(request: &Request<'_>, applied: &Value) -> Result<(), App
     validate::validate(Types::new(request.schema), &kind, applied).map_err(|error| {
         let meta = |name: &str| metadata(name).and_then(Value::as_str).unwrap_or_default();
         ApplyError::Internal(format!(
-            "failed to create typed patch object ({}/{}; {described}): {error}",
+            "failed to create typed patch object ({}/{}; {}): {error}",
             meta("namespace"),
             meta("name"),
+            described(),
         ))
     })
 }
@@ -225,9 +227,9 @@ fn attempt(
     );
     let previous = managed.entries.remove(&key);
     let entry = Entry {
-        api_version: request.api_version.to_string(),
+        api_version: request.api_version.into(),
         time: previous.as_ref().and_then(|entry| entry.time.clone()),
-        set,
+        set: set.into(),
     };
     managed.entries.insert(key.clone(), entry);
     let last_set = previous.map(|entry| entry.set).unwrap_or_default();
@@ -242,7 +244,7 @@ fn attempt(
     if let Some(entry) = managed.entries.get_mut(&key) {
         entry.set.subtract(never_owned());
         if changed {
-            entry.time = Some(request.now.to_string());
+            entry.time = Some(request.now.into());
         }
     }
     managed.drop_empty();
@@ -284,11 +286,7 @@ fn prune(
     key: &ManagerKey,
     last_set: &FieldSet,
 ) -> Value {
-    let mut given_up = last_set.clone();
-    if let Some(entry) = managed.entries.get(key) {
-        given_up.subtract(&entry.set);
-    }
-    if given_up.is_empty() {
+    if managed.entries.get(key).is_some_and(|entry| last_set.is_subset(&entry.set)) {
         return merged;
     }
     let named = |set: &FieldSet| with_named_fields(types, kind, set);

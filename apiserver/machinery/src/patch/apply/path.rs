@@ -97,7 +97,10 @@ impl PathElement {
 impl Ord for PathElement {
     fn cmp(&self, other: &PathElement) -> Ordering {
         match (self, other) {
-            (PathElement::Field(left), PathElement::Field(right)) => left.cmp(right),
+            (PathElement::Field(left), PathElement::Field(right)) => {
+                let (left, right) = (left.as_bytes(), right.as_bytes());
+                left.first().cmp(&right.first()).then_with(|| left.cmp(right))
+            }
             (PathElement::Key(left), PathElement::Key(right)) => left
                 .iter()
                 .zip(right)
@@ -121,7 +124,10 @@ impl PartialOrd for PathElement {
 
 impl PartialEq for PathElement {
     fn eq(&self, other: &PathElement) -> bool {
-        self.cmp(other).is_eq()
+        match (self, other) {
+            (PathElement::Field(left), PathElement::Field(right)) => left == right,
+            _ => self.cmp(other).is_eq(),
+        }
     }
 }
 
@@ -165,11 +171,21 @@ fn readable(value: &Value) -> String {
 fn write_json(text: &mut String, value: &Value) {
     match value {
         Value::String(string) => write_json_string(text, string),
+        Value::Number(number) if number.is_i64() => {
+            text.push_str(itoa::Buffer::new().format(number.as_i64().unwrap_or_default()));
+        }
         other => escape_html(text, &other.to_string()),
     }
 }
 
 fn write_json_string(text: &mut String, string: &str) {
+    let is_plain =
+        |byte| matches!(byte, b' '..=b'~') && !matches!(byte, b'"' | b'\\' | b'<' | b'>' | b'&');
+    if string.bytes().all(is_plain) {
+        text.push('"');
+        text.push_str(string);
+        return text.push('"');
+    }
     let quoted = serde_json::to_string(string).expect("a string can be written as JSON");
     escape_html(text, &quoted);
 }

@@ -79,6 +79,7 @@ impl<'a> Members<'a> {
 
 /// The shape of a kind. `Any` takes the shape of the value, or that of a map if the value is null
 /// or absent. Values beyond the depth limit are atomic.
+#[inline]
 pub(super) fn shape<'a>(types: Types<'a>, kind: &'a FieldKind, value: Option<&Value>) -> Shape<'a> {
     match (types.levels, shape_of_kind(types.schema, kind, value)) {
         (0, Shape::List { element, .. }) => Shape::List { list: &ATOMIC, element },
@@ -87,6 +88,7 @@ pub(super) fn shape<'a>(types: Types<'a>, kind: &'a FieldKind, value: Option<&Va
     }
 }
 
+#[inline]
 fn shape_of_kind<'a>(schema: &'a Schema, kind: &'a FieldKind, value: Option<&Value>) -> Shape<'a> {
     match kind {
         FieldKind::Boolean => Shape::Scalar(Scalar::Boolean),
@@ -105,10 +107,9 @@ fn shape_of_kind<'a>(schema: &'a Schema, kind: &'a FieldKind, value: Option<&Val
         }
         _ => match value {
             Some(Value::Array(_)) => Shape::List { list: &ATOMIC, element: &ANY },
-            Some(Value::Object(_)) | Some(Value::Null) | None => Shape::Map {
-                atomic: std::ptr::eq(schema, Schema::builtin()),
-                members: Members::Values(&ANY),
-            },
+            Some(Value::Object(_)) | Some(Value::Null) | None => {
+                Shape::Map { atomic: schema.is_builtin(), members: Members::Values(&ANY) }
+            }
             Some(_) => Shape::Scalar(Scalar::Untyped),
         },
     }
@@ -156,14 +157,15 @@ fn keyed_element(
     element: &FieldKind,
     fields: &Map,
 ) -> Result<PathElement, String> {
-    let mut key: Vec<(Text, Value)> = keys
-        .iter()
-        .filter_map(|name| {
-            let value =
-                fields.get(name).cloned().or_else(|| default_of_key(schema, element, name))?;
-            Some((name.into(), value))
-        })
-        .collect();
+    let mut key: Vec<(Text, Value)> = Vec::with_capacity(keys.len());
+    for name in keys {
+        match fields.get_key_value(name) {
+            Some((name, value)) => key.push((name.clone(), value.clone())),
+            None => {
+                key.extend(default_of_key(schema, element, name).map(|value| (name.into(), value)))
+            }
+        }
+    }
     if key.is_empty() && !keys.is_empty() {
         let names: Vec<String> = keys.iter().map(|name| format!("{name:?}")).collect();
         return Err(format!(

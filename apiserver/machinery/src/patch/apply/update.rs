@@ -3,10 +3,10 @@
 use mainstay_json::{Map, Value};
 
 use super::compare::{Comparison, compare};
-use super::field_set::FieldSet;
 use super::managed::{
     Entry, Managed, ManagerKey, Operation, managed_fields_of, set_managed_fields,
 };
+use super::owned::Owned;
 use super::{Request, empty_object, fields_v1};
 use crate::patch::limits::MAX_UPDATE_MANAGERS;
 
@@ -53,7 +53,9 @@ fn updated_list(
     let start = match managed_fields_of(new) {
         _ if !request.subresource.is_empty() => of_live,
         Some(list) if is_reset(list) => None,
-        Some(list) if Managed::decode_is_useful(list, of_live) => Some(list),
+        // The live list has its sets parsed and encoded already.
+        list if list == of_live => of_live,
+        Some(list) if Managed::decode_is_useful(list) => Some(list),
         _ => of_live,
     };
     let nothing_tracked = match start {
@@ -88,10 +90,10 @@ fn updated_list(
 }
 
 impl Managed {
-    /// Whether a list is valid and not empty. The live object's list is known to be valid.
-    fn decode_is_useful(list: &Value, of_live: Option<&Value>) -> bool {
+    /// Whether a list is valid and not empty.
+    fn decode_is_useful(list: &Value) -> bool {
         let has_entries = list.as_array().is_some_and(|entries| !entries.is_empty());
-        has_entries && (Some(list) == of_live || Managed::decode(Some(list)).is_ok())
+        has_entries && Managed::decode(Some(list)).is_ok()
     }
 }
 
@@ -113,8 +115,12 @@ pub(super) fn record_update(
 ) {
     let Comparison { mut added, modified, removed } = changes;
     added.merge(modified);
-    for entry in managed.entries.values_mut() {
-        entry.set.subtract(&added);
+    for (other, entry) in &mut managed.entries {
+        // The manager gets its changed fields back below, except for those that nobody owns.
+        match *other == key && request.has_time() {
+            true => entry.set.subtract(&added.intersection(super::never_owned())),
+            false => entry.set.subtract(&added),
+        }
         entry.set.subtract(&removed);
     }
     managed.drop_empty();
@@ -124,13 +130,13 @@ pub(super) fn record_update(
         return;
     }
     let entry = managed.entries.entry(key).or_insert_with(|| Entry {
-        api_version: request.api_version.to_string(),
+        api_version: request.api_version.into(),
         time: None,
-        set: FieldSet::default(),
+        set: Owned::default(),
     });
     entry.set.merge(own);
     if request.has_time() {
-        entry.time = Some(request.now.to_string());
+        entry.time = Some(request.now.into());
     }
 }
 
@@ -163,7 +169,7 @@ fn quick_update(request: &Request<'_>, list: &Value, changes: &Comparison) -> Op
     }
     let mut entries = entries.clone();
     let mut entry = entries.remove(own);
-    entry.as_object_mut()?.insert("time".to_string(), Value::from(request.now));
+    entry.as_object_mut()?.insert("time", Value::from(request.now));
     // The new time is usually the latest, so search for the position from the end.
     let position = entries
         .iter()

@@ -13,8 +13,9 @@ pub(super) fn equal(left: &Value, right: &Value) -> bool {
             left.len() == right.len() && left.iter().zip(right).all(|(l, r)| equal(l, r))
         }
         (Value::Object(left), Value::Object(right)) => {
-            left.len() == right.len()
-                && left.iter().all(|(name, l)| right.get(name).is_some_and(|r| equal(l, r)))
+            let same = |((l_name, l), (r_name, r))| l_name == r_name && equal(l, r);
+            left.is_identical(right)
+                || (left.len() == right.len() && left.iter().zip(right).all(same))
         }
         _ => left == right,
     }

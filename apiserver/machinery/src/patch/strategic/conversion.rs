@@ -4,6 +4,7 @@
 use mainstay_json::Value;
 
 use super::go_kind;
+use crate::codec::is_canonical_struct;
 use crate::patch::go_format::go_type;
 use crate::schema::{FieldKind, Schema, TypeId};
 
@@ -17,6 +18,11 @@ pub fn conversion_problem(schema: &Schema, type_id: TypeId, document: &Value) ->
 fn problem(schema: &Schema, kind: &FieldKind, value: &Value) -> Option<String> {
     match (kind, value) {
         (_, Value::Null) => None,
+        (FieldKind::Struct(type_id), Value::Object(fields))
+            if is_canonical_struct(schema, *type_id, fields) =>
+        {
+            None
+        }
         (FieldKind::Struct(type_id), Value::Object(fields)) => {
             let type_def = schema.type_def(*type_id);
             fields

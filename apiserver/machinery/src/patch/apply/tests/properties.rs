@@ -138,7 +138,7 @@ proptest! {
             let there = with_named_fields(types, &kind, &there);
             let managed = Managed::decode(managed::managed_fields_of(&object)).expect("readable");
             for (key, entry) in managed.entries {
-                let mut absent = entry.set.clone();
+                let mut absent = FieldSet::clone(&entry.set);
                 absent.subtract(&there);
                 // Emptied containers may be owned without being written.
                 let containers = [".spec", ".data", ".spec.nodeSelector", ".spec.items", ".metadata.finalizers"];
