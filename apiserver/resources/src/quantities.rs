@@ -9,6 +9,12 @@ use mainstay_machinery::schema::quantity::Quantity;
 
 /// Rounds each quantity of a resource list up to milli-units.
 pub(super) fn round(owner: &mut Object, field: &str) {
+    // Only a fraction, an exponent or a suffix below `m` can need rounding.
+    let is_fine = |byte| matches!(byte, b'.' | b'e' | b'E' | b'n' | b'u');
+    let may_change = |amount: &Value| amount.as_str().is_some_and(|text| text.bytes().any(is_fine));
+    if !object::map(owner, field).is_some_and(|amounts| amounts.values().any(may_change)) {
+        return;
+    }
     let Some(Value::Object(amounts)) = owner.get_mut(field) else { return };
     for amount in amounts.values_mut() {
         let Some(Ok(quantity)) = amount.as_str().map(Quantity::parse) else { continue };

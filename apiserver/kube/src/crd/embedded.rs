@@ -5,7 +5,6 @@ use mainstay_json::{Map, Value};
 use super::flag;
 use super::walk::{self, Path};
 use mainstay_json::DecodeError;
-use mainstay_json::node::Node;
 use mainstay_machinery::codec;
 use mainstay_machinery::object;
 use mainstay_machinery::schema::Schema;
@@ -25,7 +24,7 @@ pub(super) fn decode_metadata(
     let schema = Schema::builtin();
     let type_id = schema.type_named("io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta");
     let type_id = type_id.expect("the table has ObjectMeta");
-    let decoded = codec::decode_node(schema, type_id, Node::from_value(metadata))?;
+    let decoded = codec::decode_value(schema, type_id, metadata)?;
     *metadata = decoded.value;
     let prefix = format!("field \"{path}.");
     Ok(decoded.strict_errors.iter().map(|text| text.replacen("field \"", &prefix, 1)).collect())

@@ -12,7 +12,6 @@ use mainstay_machinery::codec::protobuf::EncodingTemplates;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::patch::depth::nests_at_most;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::value::Splice;
@@ -160,7 +159,7 @@ impl Entry {
     }
 
     fn decode_patched(&self, tree: &Value, keeps_nulls: bool) -> Result<Decoded, String> {
-        if !nests_at_most(tree, codec::limits::DEPTH, &mut 0) {
+        if tree.extent(usize::MAX).is_none_or(|extent| extent.depth > codec::limits::DEPTH) {
             return Err(
                 "couldn't get version/kind; json parse error: exceeded max depth".to_owned()
             );
@@ -207,6 +206,22 @@ impl Entry {
     /// Applies defaults and normalizes the object.
     pub fn completed(&self, mut object: Object) -> Object {
         (self.strategy.defaults)(&mut object);
+        self.canonicalize(&mut object);
+        object
+    }
+
+    /// Like [`completed`](Self::completed), for a write to a subresource.
+    pub(super) fn completed_for(&self, subresource: &str, mut object: Object) -> Object {
+        // A status write discards the spec, but some kinds derive labels or status from it.
+        let row = &self.resource;
+        let has_pod_spec = self.custom.is_none()
+            && (row.group == "apps" || (row.group.is_empty() && row.plural == "pods"));
+        if subresource != "status" || !has_pod_spec {
+            return self.completed(object);
+        }
+        let spec = object.remove("spec");
+        (self.strategy.defaults)(&mut object);
+        object.extend(spec.map(|spec| ("spec".into(), spec)));
         self.canonicalize(&mut object);
         object
     }

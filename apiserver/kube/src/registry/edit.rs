@@ -36,7 +36,7 @@ impl Edit {
         check_name(target, &mut object)?;
         check_namespace(target, &mut object)?;
         warn_of_repeated_owners(&mut object, context);
-        Ok(Edit::Replace(target.entry.completed(object)))
+        Ok(Edit::Replace(target.entry.completed_for(&target.subresource, object)))
     }
 
     pub(super) fn patch(

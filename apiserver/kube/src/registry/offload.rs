@@ -1,8 +1,8 @@
 //! Moves the computation of a large write to another thread.
 //!
 //! An executor also serves other clients and sends Raft's heartbeats. Decoding, patching, field
-//! management and validation are pure functions, so they can run elsewhere on copies of their
-//! inputs. Small writes stay on the executor, where they need no copy and no wake-up.
+//! management and validation are pure functions, so they can run elsewhere on clones of their
+//! inputs. Small writes stay on the executor, where they need no wake-up.
 
 use std::rc::Rc;
 
@@ -106,20 +106,9 @@ fn may_compile(target: &Target) -> bool {
 
 /// Whether an object exceeds [`INLINE_VALUES`]. Looks at no more than that many values.
 pub(crate) fn is_large(object: &Object) -> bool {
-    object.values().try_fold(INLINE_VALUES, remaining).is_none()
+    object.extent(INLINE_VALUES).is_none()
 }
 
 pub(crate) fn is_large_value(value: &Value) -> bool {
-    remaining(INLINE_VALUES, value).is_none()
-}
-
-fn remaining(allowance: usize, value: &Value) -> Option<usize> {
-    const TEXT_BYTES_PER_VALUE: usize = 256;
-    let allowance = allowance.checked_sub(1)?;
-    match value {
-        Value::String(text) => allowance.checked_sub(text.len() / TEXT_BYTES_PER_VALUE),
-        Value::Array(items) => items.iter().try_fold(allowance, remaining),
-        Value::Object(members) => members.values().try_fold(allowance, remaining),
-        _ => Some(allowance),
-    }
+    value.extent(INLINE_VALUES).is_none()
 }

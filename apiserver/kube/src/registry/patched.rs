@@ -71,7 +71,7 @@ impl Registry {
             }
             _ => {}
         }
-        Ok(target.entry.completed(into_object(decoded.value)))
+        Ok(target.entry.completed_for(&target.subresource, into_object(decoded.value)))
     }
 }
 

@@ -5,6 +5,8 @@ use mainstay_machinery::go_format;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
+use super::field_path::FieldPath;
+
 /// Validation errors, in the order in which they are reported.
 pub type Errors = Vec<FieldError>;
 
@@ -13,30 +15,23 @@ static NULL: Value = Value::Null;
 /// A value and its field path. An absent field is null.
 #[derive(Debug, Clone)]
 pub struct FieldRef<'a> {
-    path: String,
+    path: FieldPath,
     value: &'a Value,
-}
-
-/// Concatenates with one allocation, because a path is built for every field visited.
-fn joined<const N: usize>(parts: [&str; N]) -> String {
-    let mut path = String::with_capacity(parts.iter().map(|part| part.len()).sum());
-    parts.iter().for_each(|part| path.push_str(part));
-    path
 }
 
 impl<'a> FieldRef<'a> {
     /// A top-level field of an object.
     pub fn of(object: &'a Object, name: &str) -> FieldRef<'a> {
-        FieldRef { path: name.to_owned(), value: object.get(name).unwrap_or(&NULL) }
+        FieldRef { path: FieldPath::new(name), value: object.get(name).unwrap_or(&NULL) }
     }
 
     /// A value with an explicit path.
     pub fn at(path: impl Into<String>, value: &'a Value) -> FieldRef<'a> {
-        FieldRef { path: path.into(), value }
+        FieldRef { path: FieldPath::new(&path.into()), value }
     }
 
     pub fn path(&self) -> &str {
-        &self.path
+        self.path.as_str()
     }
 
     pub fn value(&self) -> &'a Value {
@@ -45,24 +40,29 @@ impl<'a> FieldRef<'a> {
 
     /// A field of this structure.
     pub fn child(&self, name: &str) -> FieldRef<'a> {
-        let path = joined([&self.path, ".", name]);
-        FieldRef { path, value: self.value.get(name).unwrap_or(&NULL) }
+        let value = self.value.get(name).unwrap_or(&NULL);
+        FieldRef { path: self.path.field(name), value }
     }
 
     /// A nested field.
     pub fn descend(&self, names: &[&str]) -> FieldRef<'a> {
-        names.iter().fold(self.clone(), |field, name| field.child(name))
+        let mut field = self.clone();
+        for name in names {
+            field.value = field.value.get(name).unwrap_or(&NULL);
+            field.path.push_field(name);
+        }
+        field
     }
 
     /// The same value under another path.
     pub fn with_path(&self, path: impl Into<String>) -> FieldRef<'a> {
-        FieldRef { path: path.into(), value: self.value }
+        FieldRef { path: FieldPath::new(&path.into()), value: self.value }
     }
 
     /// The elements of this list.
     pub fn items(&self) -> Vec<FieldRef<'a>> {
         let elements = self.value.as_array().map_or(&[][..], Vec::as_slice);
-        let field = |(index, value)| FieldRef { path: format!("{}[{index}]", self.path), value };
+        let field = |(index, value)| FieldRef { path: self.path.index(index), value };
         elements.iter().enumerate().map(field).collect()
     }
 
@@ -70,9 +70,7 @@ impl<'a> FieldRef<'a> {
     pub fn entries(&self) -> Vec<(&'a str, FieldRef<'a>)> {
         let Some(map) = self.value.as_object() else { return Vec::new() };
         map.iter()
-            .map(|(key, value)| {
-                (key.as_str(), FieldRef { path: joined([&self.path, "[", key, "]"]), value })
-            })
+            .map(|(key, value)| (key.as_str(), FieldRef { path: self.path.key(key), value }))
             .collect()
     }
 
@@ -136,22 +134,22 @@ impl<'a> FieldRef<'a> {
     }
 
     pub fn required(&self, detail: &str) -> FieldError {
-        FieldError::required(&self.path, detail)
+        FieldError::required(self.path(), detail)
     }
 
     /// An `Invalid` error that quotes the value.
     pub fn invalid(&self, detail: impl std::fmt::Display) -> FieldError {
-        FieldError::invalid(&self.path, self.value.clone(), detail)
+        FieldError::invalid(self.path(), self.value.clone(), detail)
     }
 
     /// An `Invalid` error that quotes the value as a string, empty if absent.
     pub fn invalid_text(&self, detail: impl std::fmt::Display) -> FieldError {
-        FieldError::invalid(&self.path, self.text(), detail)
+        FieldError::invalid(self.path(), self.text(), detail)
     }
 
     /// An `Invalid` error that quotes the value as a number, 0 if absent.
     pub fn invalid_number(&self, detail: impl std::fmt::Display) -> FieldError {
-        FieldError::invalid(&self.path, self.number_or_zero(), detail)
+        FieldError::invalid(self.path(), self.number_or_zero(), detail)
     }
 
     /// An `Invalid` error that quotes another value.
@@ -160,47 +158,47 @@ impl<'a> FieldRef<'a> {
         formatted: impl Into<Value>,
         detail: impl std::fmt::Display,
     ) -> FieldError {
-        FieldError::invalid(&self.path, formatted, detail)
+        FieldError::invalid(self.path(), formatted, detail)
     }
 
     /// An `Invalid` error that formats the value as the Go type `kind`.
     pub fn invalid_struct(&self, kind: &'static str, detail: impl std::fmt::Display) -> FieldError {
-        FieldError::invalid_raw(&self.path, &go_format::text(kind, self.value), detail)
+        FieldError::invalid_raw(self.path(), &go_format::text(kind, self.value), detail)
     }
 
     /// An `Invalid` error without a value.
     pub fn invalid_without_value(&self, detail: impl std::fmt::Display) -> FieldError {
-        FieldError::invalid_without_value(&self.path, detail)
+        FieldError::invalid_without_value(self.path(), detail)
     }
 
     pub fn forbidden(&self, detail: impl std::fmt::Display) -> FieldError {
-        FieldError::forbidden(&self.path, detail)
+        FieldError::forbidden(self.path(), detail)
     }
 
     /// A `NotSupported` error that lists the supported values.
     pub fn unsupported(&self, supported: &[&str]) -> FieldError {
-        FieldError::not_supported(&self.path, self.text(), supported)
+        FieldError::not_supported(self.path(), self.text(), supported)
     }
 
     pub fn duplicate(&self) -> FieldError {
-        FieldError::duplicate(&self.path, self.value.clone())
+        FieldError::duplicate(self.path(), self.value.clone())
     }
 
     /// A `Duplicate` error that quotes another value.
     pub fn duplicate_of(&self, formatted: impl Into<Value>) -> FieldError {
-        FieldError::duplicate(&self.path, formatted)
+        FieldError::duplicate(self.path(), formatted)
     }
 
     pub fn not_found(&self) -> FieldError {
-        FieldError::not_found(&self.path, self.text())
+        FieldError::not_found(self.path(), self.text())
     }
 
     pub fn too_long(&self, limit_bytes: usize) -> FieldError {
-        FieldError::too_long(&self.path, limit_bytes)
+        FieldError::too_long(self.path(), limit_bytes)
     }
 
     pub fn too_many(&self, limit: usize) -> FieldError {
-        FieldError::too_many(&self.path, self.len(), limit)
+        FieldError::too_many(self.path(), self.len(), limit)
     }
 }
 

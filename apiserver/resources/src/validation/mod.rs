@@ -18,6 +18,7 @@ pub mod devices;
 pub mod discovery;
 pub mod environment;
 pub mod events;
+mod field_path;
 pub mod field_ref;
 pub mod flowcontrol;
 pub mod job_status;
