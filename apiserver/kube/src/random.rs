@@ -65,9 +65,13 @@ impl Random {
     /// The random suffix of a generated name.
     pub fn name_suffix(&self) -> String {
         const LENGTH: usize = 5;
-        (0..LENGTH)
-            .map(|_| char::from(NAME_ALPHABET[self.below(NAME_ALPHABET.len() as u64) as usize]))
-            .collect()
+        let (base, mut number) = (NAME_ALPHABET.len() as u128, u128::from_le_bytes(self.sixteen()));
+        let letter = |_| {
+            let digit = number % base;
+            number /= base;
+            char::from(NAME_ALPHABET[digit as usize])
+        };
+        (0..LENGTH).map(letter).collect()
     }
 }
 

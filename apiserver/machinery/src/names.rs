@@ -29,7 +29,15 @@ fn is_lower_alphanumeric(byte: u8) -> bool {
 
 /// `[a-z0-9]([-a-z0-9]*[a-z0-9])?`
 fn is_label(text: &str) -> bool {
-    let bytes = text.as_bytes();
+    are_label_bytes(text.as_bytes())
+}
+
+/// Labels, separated by dots.
+fn is_subdomain(text: &str) -> bool {
+    text.as_bytes().split(|byte| *byte == b'.').all(are_label_bytes)
+}
+
+fn are_label_bytes(bytes: &[u8]) -> bool {
     bytes.iter().all(|byte| is_lower_alphanumeric(*byte) || *byte == b'-')
         && bytes.first().is_some_and(|byte| *byte != b'-')
         && bytes.last().is_some_and(|byte| *byte != b'-')
@@ -38,7 +46,7 @@ fn is_label(text: &str) -> bool {
 /// `([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]`
 fn is_qualified_part(text: &str) -> bool {
     let bytes = text.as_bytes();
-    bytes.iter().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(byte))
+    bytes.iter().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.'))
         && bytes.first().is_some_and(u8::is_ascii_alphanumeric)
         && bytes.last().is_some_and(u8::is_ascii_alphanumeric)
 }
@@ -56,14 +64,14 @@ fn check(text: &str, limit_bytes: usize, fits: bool, reason: &str) -> Vec<String
 
 /// The name of most objects.
 pub fn dns_subdomain(name: &str) -> Vec<String> {
-    check(name, SUBDOMAIN_BYTES, name.split('.').all(is_label), SUBDOMAIN_TEXT)
+    check(name, SUBDOMAIN_BYTES, is_subdomain(name), SUBDOMAIN_TEXT)
 }
 
 /// The name of a namespace or a service.
 pub fn dns_label(name: &str) -> Vec<String> {
-    let dots_are_all = name.split('.').all(is_label);
-    let reason = if dots_are_all { "must not contain dots" } else { LABEL_TEXT };
-    check(name, LABEL_BYTES, is_label(name), reason)
+    let fits = is_label(name);
+    let reason = if !fits && is_subdomain(name) { "must not contain dots" } else { LABEL_TEXT };
+    check(name, LABEL_BYTES, fits, reason)
 }
 
 /// A DNS label that starts with a letter (RFC 1035).
@@ -74,7 +82,7 @@ pub fn dns_1035_label(name: &str) -> Vec<String> {
 
 /// A wildcard domain such as `*.example.com`.
 pub fn wildcard_subdomain(name: &str) -> Vec<String> {
-    let fits = name.strip_prefix("*.").is_some_and(|rest| rest.split('.').all(is_label));
+    let fits = name.strip_prefix("*.").is_some_and(is_subdomain);
     check(name, SUBDOMAIN_BYTES, fits, WILDCARD_TEXT)
 }
 
@@ -92,6 +100,9 @@ pub fn path_segment(name: &str) -> Vec<String> {
     if name == "." || name == ".." {
         return vec![format!("may not be '{name}'")];
     }
+    if !name.bytes().any(|byte| matches!(byte, b'/' | b'%')) {
+        return Vec::new();
+    }
     ["/", "%"]
         .iter()
         .filter(|illegal| name.contains(**illegal))
@@ -102,10 +113,13 @@ pub fn path_segment(name: &str) -> Vec<String> {
 /// The key of a label or an annotation: `[prefix/]name`.
 pub fn qualified_name(key: &str) -> Vec<String> {
     let mut errors = Vec::new();
-    let parts: Vec<&str> = key.split('/').collect();
-    let name = match parts[..] {
-        [name] => name,
-        [prefix, name] => {
+    let name = match key
+        .bytes()
+        .position(|byte| byte == b'/')
+        .map(|slash| (&key[..slash], &key[slash + 1..]))
+    {
+        None => key,
+        Some((prefix, name)) if name.bytes().all(|byte| byte != b'/') => {
             if prefix.is_empty() {
                 errors.push("prefix part must be non-empty".to_owned());
             } else {

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use mainstay_json::{Value, json};
+use mainstay_json::{Text, Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
@@ -206,7 +206,18 @@ fn mount_token(registry: &Registry, spec: &mut Object) {
 
 /// The projected volume with the token, the cluster CA and the namespace.
 fn token_volume(name: &str) -> Value {
-    json!({"name": name, "projected": {
+    thread_local! {
+        /// Shared by all pods, and so checked against the schema only once.
+        static PROJECTED: Value = projected_token();
+    }
+    let members = [("name", name.into()), ("projected", PROJECTED.with(Value::clone))];
+    Value::Object(
+        members.into_iter().map(|(name, value)| (Text::new_static(name), value)).collect(),
+    )
+}
+
+fn projected_token() -> Value {
+    json!({
         "defaultMode": 420,
         "sources": [
             {"serviceAccountToken": {"expirationSeconds": TOKEN_SECONDS, "path": "token"}},
@@ -218,5 +229,5 @@ fn token_volume(name: &str) -> Value {
                 "fieldRef": {"apiVersion": "v1", "fieldPath": "metadata.namespace"},
             }]}},
         ],
-    }})
+    })
 }

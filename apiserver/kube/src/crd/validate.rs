@@ -156,7 +156,7 @@ impl Validator<'_> {
         let format = str_field(schema, "format");
         let has_format = || formats::is_known(str_field(schema, "type"), format);
         match value {
-            _ if expected.split(',').any(fits) => self.checks += 2,
+            _ if fits(expected) || expected.split(',').any(fits) => self.checks += 2,
             Value::Bool(_) | Value::Number(_) | Value::Object(_) if has_format() => {
                 self.wrong_type(format, found_format);
             }
@@ -233,7 +233,9 @@ impl Validator<'_> {
             self.errors.push(FieldError::too_long(self.current_field(), max));
         } else if let Some(min) = bound(schema, "minLength").filter(|min| length() < *min) {
             self.invalid(text, &format!("should be at least {min} chars long"));
-        } else if self.patterns.get(pattern).is_some_and(|compiled| !compiled.is_match(text)) {
+        } else if !pattern.is_empty()
+            && self.patterns.get(pattern).is_some_and(|compiled| !compiled.is_match(text))
+        {
             self.invalid(text, &format!("should match '{pattern}'"));
         }
         let format = str_field(schema, "format");

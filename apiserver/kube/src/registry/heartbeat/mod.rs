@@ -174,6 +174,10 @@ impl Registry {
         if !has_any || !self.allows_fast_path(target, context) {
             return Ok(None);
         }
+        // A heartbeat repeats the stored metadata. A body without it need not be parsed twice.
+        if format == Format::Json && memchr::memmem::find(sent, b"\"uid\"").is_none() {
+            return Ok(None);
+        }
         let heartbeat = self.heartbeat(target, format, sent, context);
         let decoded;
         let sent = match format {
