@@ -6,6 +6,10 @@ use hashbrown::HashTable;
 /// of a million keys).
 const TABLES: usize = 256;
 
+/// A table's capacity doubles when it grows. Each four tables get keys in the ratio 48:58:68:82, so
+/// that they grow at different times: the index takes 13 to 17 bytes per key instead of 10 to 21.
+const SHARE_ENDS: [u8; 3] = [48, 106, 174];
+
 /// Slot numbers by [`placement::hash`](crate::placement::hash) of their key.
 #[derive(Debug)]
 pub(crate) struct HashIndex(Vec<HashTable<Entry>>);
@@ -37,14 +41,6 @@ impl HashIndex {
         self.0[table].insert_unique(widened(short_hash), entry, |other| widened(other.short_hash));
     }
 
-    /// Reserves capacity for about `numbers` entries.
-    pub(crate) fn reserve(&mut self, numbers: usize) {
-        // Tables that get more than their share grow on demand.
-        for table in &mut self.0 {
-            table.reserve(numbers / TABLES, |other| widened(other.short_hash));
-        }
-    }
-
     /// Removes a slot number that is in the index.
     pub(crate) fn remove(&mut self, hash: u64, number: u32) {
         let (table, short_hash) = split_hash(hash);
@@ -53,13 +49,64 @@ impl HashIndex {
     }
 }
 
+/// Builds an index one table at a time, which stays in the cache meanwhile.
+pub(crate) struct HashIndexBuilder(Vec<Vec<Entry>>);
+
+impl HashIndexBuilder {
+    pub(crate) fn with_capacity(numbers: usize) -> HashIndexBuilder {
+        // Enough for the largest share.
+        let capacity = numbers / TABLES * 4 / 3;
+        HashIndexBuilder((0..TABLES).map(|_| Vec::with_capacity(capacity)).collect())
+    }
+
+    pub(crate) fn push(&mut self, hash: u64, number: u32) {
+        let (table, short_hash) = split_hash(hash);
+        self.0[table].push(Entry { number, short_hash });
+    }
+
+    pub(crate) fn build(self) -> HashIndex {
+        let hash_of = |entry: &Entry| widened(entry.short_hash);
+        let table = |entries: Vec<Entry>| {
+            let mut table = HashTable::with_capacity(entries.len());
+            for entry in entries {
+                table.insert_unique(hash_of(&entry), entry, hash_of);
+            }
+            table
+        };
+        HashIndex(self.0.into_iter().map(table).collect())
+    }
+}
+
 /// The table, and the hash to use in it. The highest bits are unused: they select the shard, so all
 /// its keys share them.
 fn split_hash(hash: u64) -> (usize, u32) {
-    (hash as usize % TABLES, (hash / TABLES as u64) as u32)
+    let share = SHARE_ENDS.iter().filter(|&&end| end <= hash as u8).count();
+    let group = (hash >> 8) as usize % (TABLES / 4);
+    (4 * group + share, (hash >> 16) as u32)
 }
 
 /// hashbrown takes the bucket from the lowest bits and a tag from the highest.
 fn widened(short_hash: u32) -> u64 {
     u64::from(short_hash) << 32 | u64::from(short_hash)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::placement;
+
+    #[test]
+    fn a_built_index_finds_everything_and_is_never_half_empty() {
+        let hash = |number: u32| placement::hash(&number.to_le_bytes());
+        for count in [110_000, 125_000, 150_000, 180_000] {
+            let mut builder = HashIndexBuilder::with_capacity(count as usize);
+            (0..count).for_each(|number| builder.push(hash(number), number));
+            let index = builder.build();
+            assert!(
+                (0..count).all(|number| index.find(hash(number), |own| own == number).is_some())
+            );
+            let bytes: usize = index.0.iter().map(HashTable::allocation_size).sum();
+            assert!(bytes < 17 * count as usize, "{bytes} bytes for {count} keys");
+        }
+    }
 }

@@ -1,6 +1,7 @@
 //! One version of one key: immutable and shared.
 
 pub(crate) mod chunk;
+pub(crate) mod packer;
 mod row;
 
 use std::fmt;
@@ -106,6 +107,17 @@ impl Record {
     /// Prefetches the metadata and, on the heap, a key of typical length.
     pub(crate) fn prefetch(&self) {
         crate::prefetch::from(self.0.start().cast_const().cast(), 192);
+    }
+
+    /// Prefetches the metadata alone.
+    pub(crate) fn prefetch_metadata(&self) {
+        crate::prefetch::from(self.0.start().cast_const().cast(), 128);
+    }
+
+    /// Prefetches a key of typical length, which in a snapshot is far from the metadata. It reads
+    /// the metadata.
+    pub(crate) fn prefetch_key(&self) {
+        crate::prefetch::from(self.0.data().as_ptr(), 128);
     }
 
     /// Whether both share one allocation. Separately created records do not, even if they are

@@ -18,7 +18,7 @@ pub use restoring::Restoring;
 use crate::effect::{Control, Effect};
 use crate::error::StoreError;
 use crate::lease::Attachments;
-use crate::mvcc::{Evaluation, Mvcc, View, Visible, evaluate};
+use crate::mvcc::{Evaluation, Mvcc, Settled, View, Visible, evaluate};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{KeyRange, Transaction, TransactionResponse};
 
@@ -153,15 +153,13 @@ impl Shard {
         self.mvcc.restore(record, previous);
     }
 
-    /// [`restore`](Shard::restore), for a key whose [`hash`](crate::placement::hash) is known.
-    pub(crate) fn restore_hashed(&mut self, hash: u64, record: Record, previous: Revision) {
-        self.attachments.update_key(record.key(), None, Some(&record));
-        self.mvcc.restore_hashed(hash, record, previous);
-    }
-
-    /// Reserves index capacity for `keys` keys.
-    pub(crate) fn reserve(&mut self, keys: usize) {
-        self.mvcc.reserve(keys);
+    /// Fills an empty shard; see [`Mvcc::load`].
+    pub(crate) fn load(&mut self, entries: impl Iterator<Item = (u64, Settled)>, keys: usize) {
+        let attachments = &mut self.attachments;
+        let attach = |(_, Settled { record, .. }): &(u64, Settled)| {
+            attachments.update_key(record.key(), None, Some(record));
+        };
+        self.mvcc.load(entries.inspect(attach), keys);
     }
 
     /// Applies a committed control. Release a lease's freeze only after its revocation is applied.

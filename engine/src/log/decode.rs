@@ -9,6 +9,7 @@ use super::encode::{
 };
 use super::frame::FrameHeader;
 use crate::effect::{Batch, Change, Control, Effect, Item};
+use crate::record::packer::Packer;
 use crate::record::{LeaseId, Record, Revision};
 
 /// A decoding error: the offset and what was expected there.
@@ -140,6 +141,14 @@ impl RawChange<'_> {
     /// As [`Record::version`]: 0 for a deletion.
     pub fn version(&self) -> i64 {
         self.put.map_or(0, |put| put.version)
+    }
+
+    /// Like [`to_record`](Self::to_record), but a live version is stored by `packer`.
+    pub(crate) fn pack(&self, packer: &mut Packer) -> Record {
+        let Some(RawPut { create_revision, version, lease, value }) = self.put else {
+            return self.to_record();
+        };
+        packer.record((self.key, value), create_revision, self.revision, version, lease)
     }
 
     pub fn to_record(&self) -> Record {

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use super::Settled;
 use super::compaction_queue::CompactionQueue;
 use super::order::Order;
 use super::relocation::Relocation;
 use super::version::{Entries, Handle, Left, Superseded, Versions, Visible};
 use crate::error::StoreError;
-use crate::hash_index::HashIndex;
+use crate::hash_index::{HashIndex, HashIndexBuilder};
 use crate::placement;
 use crate::record::{Record, Revision};
 
@@ -126,45 +127,61 @@ impl Mvcc {
     /// Restores a new key from a snapshot: its newest version or tombstone, and the previous
     /// version's revision (0 if none). Fastest in key order.
     pub fn restore(&mut self, record: Record, previous: Revision) {
-        self.restore_hashed(placement::hash(record.key()), record, previous);
+        let hash = placement::hash(record.key());
+        assert!(self.handle_of(record.key(), hash).is_none());
+        let handle = self.restore_unhashed(record, previous);
+        self.hashes.insert(hash, handle);
     }
 
-    /// Reserves index capacity for `keys` keys.
-    pub(crate) fn reserve(&mut self, keys: usize) {
-        self.hashes.reserve(keys);
-    }
-
-    /// Prefetches the index slots and existing records of these hashes.
-    pub(crate) fn expect(&self, hashes: impl Iterator<Item = u64>) {
-        for hash in hashes {
-            if let Some(handle) = self.hashes.find(hash, |_| true) {
-                self.entries.get(handle).prefetch();
-            }
+    /// [Restores](Mvcc::restore) about `keys` entries, each with its key's hash, into an empty
+    /// shard.
+    pub(crate) fn load(&mut self, entries: impl Iterator<Item = (u64, Settled)>, keys: usize) {
+        assert!(self.entries.len() == 0);
+        let mut hashes = HashIndexBuilder::with_capacity(keys);
+        for (hash, Settled { record, previous }) in entries {
+            hashes.push(hash, self.restore_unhashed(record, previous));
         }
+        self.hashes = hashes.build();
     }
 
-    /// [`restore`](Mvcc::restore), for a key whose hash is known.
-    pub(crate) fn restore_hashed(&mut self, hash: u64, record: Record, previous: Revision) {
+    /// Restores a key, except in the hash index.
+    fn restore_unhashed(&mut self, record: Record, previous: Revision) -> Handle {
         let (revision, tombstone) = (record.mod_revision(), record.is_tombstone());
-        assert!(previous < revision && self.handle_of(record.key(), hash).is_none());
+        assert!(previous < revision);
         self.count_in(&record);
-        let handle = self.add_key(hash, record, previous);
+        let handle = self.add_entry(record, previous);
         self.order.append_or_insert(&self.entries, handle, !tombstone, revision);
         if tombstone {
             self.tombstones.insert((revision, handle));
         }
         // Snapshot contents are committed.
         self.settled = self.settled.max(revision);
+        handle
+    }
+
+    /// Prefetches the index slots and existing records of these hashes. Each pass loads what the
+    /// one before has located, so that the cache misses overlap.
+    pub(crate) fn expect(&self, hashes: impl Iterator<Item = u64>) {
+        let handles: Vec<Handle> =
+            hashes.filter_map(|hash| self.hashes.find(hash, |_| true)).collect();
+        let records = handles.iter().map(|&handle| self.entries.get(handle).newest());
+        records.clone().for_each(Record::prefetch_metadata);
+        records.for_each(Record::prefetch_key);
     }
 
     /// Adds a key to the slab and the hash index. The caller adds it to the ordered index.
     pub(super) fn add_key(&mut self, hash: u64, record: Record, previous: Revision) -> Handle {
+        let handle = self.add_entry(record, previous);
+        self.hashes.insert(hash, handle);
+        handle
+    }
+
+    fn add_entry(&mut self, record: Record, previous: Revision) -> Handle {
         let is_in_place = record.is_in_place();
         let handle = self.entries.insert(Versions::new(record, previous));
         if is_in_place {
             self.relocation.note_in_place(handle);
         }
-        self.hashes.insert(hash, handle);
         handle
     }
 

@@ -77,6 +77,8 @@ impl Order {
         let key = entries.get(handle).key();
         let leaf = self.leaf_mut(key);
         let slot = leaf.handles.partition_point(|&other| entries.get(other).key() < key);
+        let next = leaf.handles.get(slot);
+        assert!(next.is_none_or(|&next| entries.get(next).key() != key), "a key is added once");
         leaf.handles.insert(slot, handle);
         leaf.live += usize::from(live);
         leaf.settled = leaf.settled.max(revision);
@@ -84,6 +86,7 @@ impl Order {
             // Keys often arrive in ascending order; then leave the lower leaf full.
             let cut = if slot == LEAF { LEAF } else { LEAF / 2 };
             let upper = leaf.handles.split_off(cut);
+            leaf.handles.shrink_to(LEAF);
             let lives = |&&handle: &&Handle| !entries.get(handle).newest().is_tombstone();
             let live = upper.iter().filter(lives).count();
             leaf.live -= live;

@@ -27,6 +27,11 @@ impl Restoring {
         self.mvcc.expect(hashes);
     }
 
+    /// Whether the key has any version or tombstone.
+    pub(crate) fn contains(&self, hash: u64, key: &[u8]) -> bool {
+        self.mvcc.handle_of(key, hash).is_some()
+    }
+
     /// Whether the key already has this version or a later one, so that no record need be built. A
     /// fuzzy snapshot contains many versions that the WAL repeats.
     ///

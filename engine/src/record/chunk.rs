@@ -1,4 +1,5 @@
-//! Reference-counted memory for a part of a snapshot whose records are used in place.
+//! Reference-counted memory for records that recovery has loaded: a part of a snapshot, whose rows
+//! are used in place, or rows [packed](super::packer) from the log.
 //!
 //! A chunk is anonymous memory and not a file mapping, so using a record never waits for the disk.
 //! It is aligned to its size, which lets a record find its chunk without storing a pointer to it.
@@ -7,8 +8,14 @@
 use std::ptr::{self, NonNull};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering, fence};
 
-/// The size and alignment of a chunk: one huge page.
-const CHUNK_BYTES: usize = 2 << 20;
+/// The size and alignment of a chunk. Half a snapshot block stays unused at its end on average,
+/// which is 0.4% of this.
+const CHUNK_BYTES: usize = 8 << 20;
+
+const HUGE_PAGE_BYTES: usize = 2 << 20;
+
+/// The most that may stay unused of a huge page.
+const HUGE_PAGE_SLACK_BYTES: usize = 128 << 10;
 
 /// The header takes a whole page, so that the data is aligned for direct I/O.
 const HEADER_BYTES: usize = 4096;
@@ -37,8 +44,8 @@ pub(crate) struct ChunkMut(Chunk);
 pub(crate) struct Chunk(NonNull<Header>);
 
 impl ChunkMut {
-    /// Maps a zeroed chunk; `None` if the kernel refuses.
-    pub(crate) fn new() -> Option<ChunkMut> {
+    /// Maps a zeroed chunk, of which about `bytes` will be used; `None` if the kernel refuses.
+    pub(crate) fn new(bytes: usize) -> Option<ChunkMut> {
         let (access, kind) =
             (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
         // SAFETY: a new anonymous mapping affects no existing memory.
@@ -48,6 +55,8 @@ impl ChunkMut {
         }
         let before = mapping.addr().next_multiple_of(CHUNK_BYTES) - mapping.addr();
         let start = mapping.wrapping_byte_add(before);
+        let huge_pages =
+            (HEADER_BYTES + bytes.min(CAPACITY) + HUGE_PAGE_SLACK_BYTES) / HUGE_PAGE_BYTES;
         // SAFETY: the calls cover parts of the new mapping and leave `CHUNK_BYTES` at `start`
         // mapped. If one fails, it costs only address space or speed.
         unsafe {
@@ -55,7 +64,7 @@ impl ChunkMut {
                 libc::munmap(mapping, before);
             }
             libc::munmap(start.byte_add(CHUNK_BYTES), CHUNK_BYTES - before);
-            libc::madvise(start, CHUNK_BYTES, libc::MADV_HUGEPAGE);
+            libc::madvise(start, huge_pages * HUGE_PAGE_BYTES, libc::MADV_HUGEPAGE);
         }
         let chunk = Chunk(NonNull::new(start.cast())?);
         chunk.header().references.store(1, Ordering::Relaxed);
@@ -65,6 +74,11 @@ impl ChunkMut {
     pub(crate) fn bytes_mut(&mut self) -> &mut [u8] {
         // SAFETY: the data is mapped and initialized, and this is the only reference.
         unsafe { std::slice::from_raw_parts_mut(self.0.data().as_ptr(), CAPACITY) }
+    }
+
+    /// A new reference, for a row that is [packed](super::packer) into the chunk.
+    pub(super) fn reference(&self) -> Chunk {
+        self.0.clone()
     }
 
     pub(crate) fn freeze(self) -> Chunk {
@@ -93,7 +107,16 @@ impl Chunk {
     /// is then more than 1.25 times their size.
     pub(crate) fn finish(self) {
         let records = self.header().references.load(Ordering::Relaxed) - 1;
-        self.header().dense_references.store(records - records / 5, Ordering::Relaxed);
+        self.finish_with(records);
+    }
+
+    /// Like [`finish`](Chunk::finish), for a chunk that was filled with `records` records.
+    pub(super) fn finish_with(self, records: usize) {
+        let dense_references = records - records / 5;
+        self.header().dense_references.store(dense_references, Ordering::Relaxed);
+        if self.is_sparse() {
+            SPARSE_CHUNKS.fetch_add(1, Ordering::Relaxed);
+        }
     }
 
     /// Whether the chunk's remaining records should be copied out, so that it can be freed.

@@ -9,7 +9,7 @@ use std::mem::{ManuallyDrop, forget, offset_of};
 use std::ptr::NonNull;
 use std::sync::atomic::{AtomicU64, Ordering, fence};
 
-use super::chunk::{self, Chunk};
+use super::chunk::{self, Chunk, ChunkMut};
 
 /// The pointer tag of a row inside a [`Chunk`].
 const IN_PLACE: usize = 1;
@@ -51,29 +51,69 @@ fn heap_layout(data_length: u32) -> Layout {
     Layout::from_size_align(size, align_of::<Row>()).expect("4 GiB fit the address space")
 }
 
+/// The bytes that a row with `data_length` bytes of key and value takes in a chunk.
+pub(super) fn packed_bytes(data_length: usize) -> usize {
+    (size_of::<Row>() + data_length).next_multiple_of(align_of::<Row>())
+}
+
+/// Writes a row with one reference, followed by its data.
+///
+/// # Safety
+/// `start` must be aligned for a row, and be valid for writing it, the key and the value, which
+/// together must be below 4 GiB.
+// SAFETY: guaranteed by the caller, as described above.
+unsafe fn write(start: NonNull<u8>, metadata: Metadata, key: &[u8], value: &[u8]) {
+    let row = Row {
+        metadata,
+        references: AtomicU64::new(1),
+        key_length: key.len() as u32,
+        data_offset: (size_of::<Row>() - offset_of!(Row, data_offset)) as i32,
+        data_length: (key.len() + value.len()) as u32,
+    };
+    // SAFETY: guaranteed by the caller.
+    unsafe {
+        start.cast().write(row);
+        let data = start.add(size_of::<Row>()).as_ptr();
+        data.copy_from_nonoverlapping(key.as_ptr(), key.len());
+        data.add(key.len()).copy_from_nonoverlapping(value.as_ptr(), value.len());
+    }
+}
+
 impl RowRef {
     /// Copies a key and a value to the heap.
     pub(super) fn new(metadata: Metadata, key: &[u8], value: &[u8]) -> RowRef {
         let data_length = u32::try_from(key.len() + value.len()).expect("a record is below 4 GiB");
-        let row = Row {
-            metadata,
-            references: AtomicU64::new(1),
-            key_length: key.len() as u32,
-            data_offset: (size_of::<Row>() - offset_of!(Row, data_offset)) as i32,
-            data_length,
-        };
         let layout = heap_layout(data_length);
         // SAFETY: the layout is not empty.
         let start = NonNull::new(unsafe { alloc::alloc(layout) });
         let start = start.unwrap_or_else(|| alloc::handle_alloc_error(layout));
         // SAFETY: the new allocation is aligned for the row and holds it, the key and the value.
-        unsafe {
-            start.cast().write(row);
-            let data = start.add(size_of::<Row>()).as_ptr();
-            data.copy_from_nonoverlapping(key.as_ptr(), key.len());
-            data.add(key.len()).copy_from_nonoverlapping(value.as_ptr(), value.len());
-        }
+        unsafe { write(start, metadata, key, value) };
         RowRef(start)
+    }
+
+    /// Copies a key and a value to `offset` of a chunk's data.
+    ///
+    /// # Safety
+    /// Nothing may refer to the [`packed_bytes`] at `offset`, or write them later.
+    // SAFETY: guaranteed by the caller, as described above.
+    pub(super) unsafe fn packed(
+        chunk: &ChunkMut,
+        offset: usize,
+        metadata: Metadata,
+        key: &[u8],
+        value: &[u8],
+    ) -> RowRef {
+        let fits = offset + packed_bytes(key.len() + value.len()) <= chunk::CAPACITY;
+        assert!(fits && offset.is_multiple_of(align_of::<Row>()));
+        let chunk = ManuallyDrop::new(chunk.reference());
+        // SAFETY: the row is aligned and within the chunk, and the caller owns its bytes.
+        let start = unsafe {
+            let start = chunk.data().add(offset);
+            write(start, metadata, key, value);
+            start
+        };
+        RowRef(start.map_addr(|address| address | IN_PLACE))
     }
 
     /// Refers to the row at `offset` of a chunk's data. `None` unless it and its data lie within.
@@ -110,14 +150,14 @@ impl RowRef {
 
     #[inline]
     fn row(&self) -> &Row {
-        // SAFETY: this reference keeps the row alive, and both constructors align it.
+        // SAFETY: this reference keeps the row alive, and every constructor aligns it.
         unsafe { &*self.start().cast() }
     }
 
     /// This reference's chunk, which must only be dropped together with the reference.
     #[inline]
     fn chunk(&self) -> Option<ManuallyDrop<Chunk>> {
-        // SAFETY: a tagged pointer is from `in_place` or `clone`, which leaked a chunk reference.
+        // SAFETY: a tagged pointer is from `in_place`, `packed` or `clone`, which leaked a chunk reference.
         self.is_in_place().then(|| ManuallyDrop::new(unsafe { Chunk::containing(self.0) }))
     }
 
@@ -172,7 +212,6 @@ impl Drop for RowRef {
 
 #[cfg(test)]
 mod tests {
-    use super::super::chunk::ChunkMut;
     use super::*;
 
     #[test]
@@ -188,7 +227,7 @@ mod tests {
             (64, 2, 0, -1, false),
             (68, 2, 0, 8, false),
         ] {
-            let mut chunk = ChunkMut::new().unwrap();
+            let mut chunk = ChunkMut::new(0).unwrap();
             let fields =
                 [key_length, data_start - offset - field, data_length].map(i32::to_ne_bytes);
             let at = offset as usize + offset_of!(Row, key_length);

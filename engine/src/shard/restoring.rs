@@ -9,6 +9,7 @@ use crate::lease::Attachments;
 use crate::log::decode::RawChange;
 use crate::log::raw::{RawBatch, Step};
 use crate::mvcc;
+use crate::record::packer::Packer;
 
 /// Changes that are prefetched together.
 const PREFETCH_BATCH: usize = 64;
@@ -18,6 +19,7 @@ const PREFETCH_BATCH: usize = 64;
 pub struct Restoring {
     mvcc: mvcc::Restoring,
     attachments: Attachments,
+    packer: Packer,
 }
 
 impl Restoring {
@@ -25,7 +27,7 @@ impl Restoring {
     pub fn new(shard: Shard) -> Restoring {
         let Shard { mvcc, attachments, gate, endings } = shard;
         assert!(gate.is_open() && endings.is_empty(), "nobody uses a shard before it is restored");
-        Restoring { mvcc: mvcc::Restoring::new(mvcc), attachments }
+        Restoring { mvcc: mvcc::Restoring::new(mvcc), attachments, packer: Packer::default() }
     }
 
     /// Replays a batch. `wanted` selects this shard's key hashes.
@@ -49,7 +51,12 @@ impl Restoring {
         if self.mvcc.has(hash, change.key, change.revision, change.version()) {
             return;
         }
-        if let Some((before, now)) = self.mvcc.install(hash, change.to_record()) {
+        // A key that changes once is likely to change again, which would leave a gap in a chunk.
+        let record = match self.mvcc.contains(hash, change.key) {
+            true => change.to_record(),
+            false => change.pack(&mut self.packer),
+        };
+        if let Some((before, now)) = self.mvcc.install(hash, record) {
             self.attachments.update_key(change.key, before.as_ref(), Some(now));
         }
     }
@@ -63,7 +70,7 @@ impl Restoring {
 
     /// The shard, ready for use.
     pub fn finish(self) -> Shard {
-        let Restoring { mvcc, attachments } = self;
+        let Restoring { mvcc, attachments, .. } = self;
         Shard { mvcc: mvcc.finish(), attachments, ..Shard::default() }
     }
 }

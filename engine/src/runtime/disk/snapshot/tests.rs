@@ -112,10 +112,13 @@ fn large_snapshot_is_used_in_place_until_its_chunks_are_sparse() {
     let in_place =
         |shard: &Shard| contents(shard).iter().filter(|entry| entry.record.is_in_place()).count();
 
-    // Chunks would hold the records of other shards too.
-    let mut shards = [Shard::default(), Shard::default()];
-    load(&file, &mut shards, 2).unwrap();
-    assert_eq!(shards.each_ref().map(in_place), [0, 0]);
+    let live = entries.iter().filter(|entry| !entry.record.is_tombstone()).count();
+    for count in [2, 3, 7] {
+        let mut shards: Vec<Shard> = (0..count).map(|_| Shard::default()).collect();
+        load(&file, &mut shards, 2).unwrap();
+        shards.iter_mut().for_each(|shard| while !shard.relocate_slice() {});
+        assert_eq!(shards.iter().map(in_place).sum::<usize>(), live, "{count} shards");
+    }
 
     let mut shards = [Shard::default()];
     load(&file, &mut shards, 2).unwrap();
