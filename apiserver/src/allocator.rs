@@ -13,6 +13,17 @@ use libmimalloc_sys as mi;
 /// The alignment that every mimalloc block has.
 const WORD: usize = align_of::<usize>();
 
+// SAFETY: mimalloc defines this function, which has no preconditions.
+unsafe extern "C" {
+    safe fn mi_collect(force: bool);
+}
+
+/// Returns free memory to the kernel. mimalloc otherwise does so only while it allocates, so an
+/// idle server would keep the buffers of its recovery.
+pub(crate) fn release_free_memory() {
+    mi_collect(true);
+}
+
 /// The server's global allocator.
 pub struct Mimalloc;
 

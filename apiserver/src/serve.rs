@@ -205,7 +205,9 @@ fn run(
         if server.election.is_none() || !plan.lacks_authority()? {
             plan.make()?;
         }
-        opened.recover().map_err(failed)?
+        let recovered = opened.recover().map_err(failed)?;
+        crate::allocator::release_free_memory();
+        recovered
     };
     let config = CoreConfig {
         plan: Arc::new(plan),
@@ -469,7 +471,11 @@ async fn open(core: Core, config: CoreConfig) {
         }
         kube.start_informers(core.number == 0);
         if core.number == 0 {
-            kube.start_background();
+            kube.start_system_tasks();
+        }
+        // Core 0 orders every write, so the controllers run on another core if there is one.
+        if core.number == core.cores - 1 {
+            kube.start_controllers();
         }
         bootstrapping = Some(kube.clone()).filter(|_| core.number == 0);
         serving.push(Box::pin(listener::serve(

@@ -307,6 +307,12 @@ impl Kube {
 
     /// Starts the tasks that run once per process. Call it on one core.
     pub fn start_background(self: &Rc<Self>) {
+        self.start_system_tasks();
+        self.start_controllers();
+    }
+
+    /// [`start_background`](Self::start_background) without the built-in controllers.
+    pub fn start_system_tasks(self: &Rc<Self>) {
         self.start_key_reload_and_audit();
         if self.store.is_none() {
             self.lead.hold(&self.registry, &self.shutdown);
@@ -339,6 +345,10 @@ impl Kube {
                 compaction::run(&*kube.registry.storage, &kube.shutdown, interval).await;
             });
         }
+    }
+
+    /// Starts the built-in controllers. With the embedded store, any one core can run them.
+    pub fn start_controllers(self: &Rc<Self>) {
         if !self.options.controllers.selected.is_empty() {
             let kube = self.clone();
             spawn_local(async move {
