@@ -4,6 +4,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::request::query::Query;
+use mainstay_resources::table::RowCell;
 use mainstay_resources::{autoscalers, table};
 
 use super::crd;
@@ -181,14 +182,19 @@ fn table(
     with(with(table, "columnDefinitions", columns), "rows", rows.into())
 }
 
+/// The cells of an object's row.
+pub(crate) fn row_cells(context: &ShapeContext<'_>, object: &Object) -> Vec<RowCell> {
+    match &context.entry.custom {
+        Some(custom) if !context.is_scale() => crd::columns::row_cells(&custom.columns, object),
+        _ => table::row_cells(context.subject.group, context.subject.plural, object),
+    }
+}
+
 /// An object's row in a table.
 fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Value {
     let Subject { group, plural } = context.subject;
-    let now = context.now_unix_seconds;
-    let cells = match &context.entry.custom {
-        Some(custom) if !context.is_scale() => crd::columns::cells(&custom.columns, &object, now),
-        _ => table::cells(group, plural, &object, now),
-    };
+    let cells = row_cells(context, &object).into_iter();
+    let cells: Vec<Value> = cells.map(|cell| cell.at(context.now_unix_seconds)).collect();
     let conditions = table::conditions(group, plural, &object);
     let included = match context.include {
         IncludeObject::Nothing => Value::Null,

@@ -6,7 +6,7 @@ use mainstay_machinery::codec::json_text;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::go_value;
-use mainstay_resources::table::age_of_time;
+use mainstay_resources::table::RowCell;
 
 use super::json_path::JsonPath;
 use super::str_field;
@@ -53,10 +53,11 @@ impl Column {
         }
     }
 
-    fn cell(&self, object: &Value, now_unix_seconds: i64) -> Value {
-        let Some(path) = &self.path else { return Value::Null };
-        let Some(first) = path.find(object) else { return Value::Null };
-        match (self.kind.as_str(), first) {
+    fn cell(&self, object: &Value) -> RowCell {
+        let Some(first) = self.path.as_ref().and_then(|path| path.find(object)) else {
+            return RowCell::Fixed(Value::Null);
+        };
+        RowCell::Fixed(match (self.kind.as_str(), first) {
             ("integer", Value::Number(number)) => number
                 .as_i64()
                 .or(number.as_f64().map(|n| n as i64))
@@ -64,12 +65,12 @@ impl Column {
             ("number", Value::Number(number)) => Value::Number(number.clone()),
             ("boolean", Value::Bool(value)) => Value::Bool(*value),
             ("date", Value::String(time)) if time.is_empty() || is_date_time(time) => {
-                age_of_time(time, now_unix_seconds).into()
+                return RowCell::age(time);
             }
             ("date", Value::String(_)) => "<invalid>".into(),
             ("string", value) => text(value).into(),
             _ => Value::Null,
-        }
+        })
     }
 }
 
@@ -108,9 +109,14 @@ pub fn definitions(columns: &[Column]) -> Value {
 
 /// The cells of one object.
 pub fn cells(columns: &[Column], object: &Object, now_unix_seconds: i64) -> Vec<Value> {
+    row_cells(columns, object).into_iter().map(|cell| cell.at(now_unix_seconds)).collect()
+}
+
+/// Like [`cells`], in a form that holds at any time.
+pub(crate) fn row_cells(columns: &[Column], object: &Object) -> Vec<RowCell> {
     let value = Value::Object(object.clone());
-    let mut cells = vec![object::name(object).into()];
-    cells.extend(columns.iter().map(|column| column.cell(&value, now_unix_seconds)));
+    let mut cells = vec![RowCell::Fixed(object::name(object).into())];
+    cells.extend(columns.iter().map(|column| column.cell(&value)));
     cells
 }
 

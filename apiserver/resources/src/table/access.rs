@@ -7,7 +7,7 @@ use mainstay_machinery::object::Object;
 use super::duration_text;
 use super::nodes::condition;
 
-pub(super) fn binding_role(object: &Object, _now: i64) -> Value {
+pub(super) fn binding_role(object: &Object) -> Value {
     let part = |name: &str| object::text_at(object, &["roleRef", name]);
     format!("{}/{}", part("kind"), part("name")).into()
 }
@@ -25,13 +25,13 @@ pub(super) fn subjects(object: &Object, kind: &str) -> Value {
     named.collect::<Vec<_>>().join(", ").into()
 }
 
-pub(super) fn certificate_duration(object: &Object, _now: i64) -> Value {
+pub(super) fn certificate_duration(object: &Object) -> Value {
     let seconds = object::at(object, &["spec", "expirationSeconds"]).and_then(Value::as_i64);
     seconds.map_or_else(|| "<none>".to_owned(), duration_text).into()
 }
 
 /// The state of a CertificateSigningRequest, such as `Approved,Issued`.
-pub(super) fn certificate_condition(object: &Object, _now: i64) -> Value {
+pub(super) fn certificate_condition(object: &Object) -> Value {
     let is = |kind: &str| condition(object, kind).is_some();
     let decision = match (is("Denied"), is("Approved")) {
         (true, _) => "Denied",
@@ -43,7 +43,7 @@ pub(super) fn certificate_condition(object: &Object, _now: i64) -> Value {
     format!("{decision}{failed}{}", if issued { ",Issued" } else { "" }).into()
 }
 
-pub(super) fn flow_schema_dangling(object: &Object, _now: i64) -> Value {
+pub(super) fn flow_schema_dangling(object: &Object) -> Value {
     condition(object, "Dangling").map_or("?", |dangling| object::text(dangling, "status")).into()
 }
 
@@ -55,14 +55,14 @@ pub(super) fn sort_flow_schemas(objects: &mut [Object]) {
     });
 }
 
-pub(super) fn policy_parameter_kind(object: &Object, _now: i64) -> Value {
+pub(super) fn policy_parameter_kind(object: &Object) -> Value {
     let kind = object::at(object, &["spec", "paramKind"]).and_then(Value::as_object);
     let Some(kind) = kind else { return "<unset>".into() };
     format!("{}/{}", object::text(kind, "apiVersion"), object::text(kind, "kind")).into()
 }
 
 /// The parameter of a binding: `namespace/name` or a selector.
-pub(super) fn policy_parameter(object: &Object, _now: i64) -> Value {
+pub(super) fn policy_parameter(object: &Object) -> Value {
     let parameter = object::at(object, &["spec", "paramRef"]).and_then(Value::as_object);
     let Some(parameter) = parameter else { return "<unset>".into() };
     match (object::text(parameter, "namespace"), object::text(parameter, "name")) {
@@ -97,13 +97,13 @@ fn go_format_selector(selector: &Object) -> String {
 }
 
 /// The `namespace/name` of an APIService's Service, or `Local`.
-pub(super) fn api_service_reference(object: &Object, _now: i64) -> Value {
+pub(super) fn api_service_reference(object: &Object) -> Value {
     let service = object::at(object, &["spec", "service"]).and_then(Value::as_object);
     let Some(service) = service else { return "Local".into() };
     format!("{}/{}", object::text(service, "namespace"), object::text(service, "name")).into()
 }
 
-pub(super) fn api_service_available(object: &Object, _now: i64) -> Value {
+pub(super) fn api_service_available(object: &Object) -> Value {
     let Some(available) = condition(object, "Available") else { return "Unknown".into() };
     match (object::text(available, "status"), object::text(available, "reason")) {
         ("True", _) => "True".into(),
@@ -128,7 +128,7 @@ mod tests {
                 {"kind": "ServiceAccount", "namespace": "default", "name": "sa"},
             ],
         }));
-        assert_eq!(binding_role(&object, 0), "ClusterRole/view");
+        assert_eq!(binding_role(&object), "ClusterRole/view");
         assert_eq!(subjects(&object, "User"), "u, v");
         assert_eq!(subjects(&object, "Group"), "");
         assert_eq!(subjects(&object, "ServiceAccount"), "default/sa");
@@ -145,7 +145,7 @@ mod tests {
             (json!({"conditions": [{"type": "Approved"}, {"type": "Denied"}]}), "Denied"),
             (json!({"conditions": [{"type": "Approved"}, {"type": "Failed"}]}), "Approved,Failed"),
         ] {
-            assert_eq!(certificate_condition(&into_object(json!({"status": status})), 0), expected);
+            assert_eq!(certificate_condition(&into_object(json!({"status": status}))), expected);
         }
     }
 
@@ -163,9 +163,9 @@ mod tests {
             ),
         ] {
             let object = into_object(json!({"spec": {"paramRef": parameter}}));
-            assert_eq!(policy_parameter(&object, 0), expected);
+            assert_eq!(policy_parameter(&object), expected);
         }
-        assert_eq!(policy_parameter(&Object::new(), 0), "<unset>");
+        assert_eq!(policy_parameter(&Object::new()), "<unset>");
     }
 
     #[test]
@@ -195,8 +195,8 @@ mod tests {
             ),
         ] {
             let object = into_object(object);
-            assert_eq!(api_service_reference(&object, 0), reference);
-            assert_eq!(api_service_available(&object, 0), available);
+            assert_eq!(api_service_reference(&object), reference);
+            assert_eq!(api_service_available(&object), available);
         }
     }
 }

@@ -1,8 +1,51 @@
 //! Formats ages as kubectl does: two units for short durations, one for long ones.
 
+use mainstay_json::Value;
 use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+
+const UNKNOWN: &str = "<unknown>";
+
+/// A cell of a table, apart from the current time.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum RowCell {
+    Fixed(Value),
+    /// The [`duration_text`] of the time since then, between two texts.
+    Age {
+        before: String,
+        since_unix_seconds: i64,
+        after: &'static str,
+    },
+}
+
+impl RowCell {
+    /// The time since a timestamp.
+    pub fn age(time: &str) -> RowCell {
+        RowCell::age_between(String::new(), time, "")
+    }
+
+    pub(super) fn since(since_unix_seconds: i64) -> RowCell {
+        RowCell::Age { before: String::new(), since_unix_seconds, after: "" }
+    }
+
+    pub(super) fn age_between(before: String, time: &str, after: &'static str) -> RowCell {
+        match parse_time(time) {
+            Some(since_unix_seconds) => RowCell::Age { before, since_unix_seconds, after },
+            None => RowCell::Fixed((before + UNKNOWN + after).into()),
+        }
+    }
+
+    /// The cell's value at a time.
+    pub fn at(self, now_unix_seconds: i64) -> Value {
+        match self {
+            RowCell::Fixed(value) => value,
+            RowCell::Age { before, since_unix_seconds, after } => {
+                (before + &duration_text(now_unix_seconds - since_unix_seconds) + after).into()
+            }
+        }
+    }
+}
 
 /// The age of an object; `<unknown>` when it has no creation time.
 pub fn age(object: &Object, now_unix_seconds: i64) -> String {
@@ -13,7 +56,7 @@ pub fn age(object: &Object, now_unix_seconds: i64) -> String {
 pub fn age_of_time(time: &str, now_unix_seconds: i64) -> String {
     match parse_time(time) {
         Some(created) => duration_text(now_unix_seconds - created),
-        None => "<unknown>".to_owned(),
+        None => UNKNOWN.to_owned(),
     }
 }
 

@@ -4,7 +4,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::age_of_time;
+use super::RowCell;
 
 /// The first of these fields that is not empty.
 fn first<'a>(object: &'a Object, names: &[&str]) -> &'a str {
@@ -15,11 +15,11 @@ fn first_time(object: &Object) -> &str {
     first(object, &["firstTimestamp", "deprecatedFirstTimestamp", "eventTime"])
 }
 
-pub(super) fn first_seen(object: &Object, now: i64) -> Value {
-    age_of_time(first_time(object), now).into()
+pub(super) fn first_seen(object: &Object) -> RowCell {
+    RowCell::age(first_time(object))
 }
 
-pub(super) fn last_seen(object: &Object, now: i64) -> Value {
+pub(super) fn last_seen(object: &Object) -> RowCell {
     let time = match object::map(object, "series") {
         Some(series) => object::text(series, "lastObservedTime"),
         None => match first(object, &["lastTimestamp", "deprecatedLastTimestamp"]) {
@@ -27,7 +27,7 @@ pub(super) fn last_seen(object: &Object, now: i64) -> Value {
             time => time,
         },
     };
-    age_of_time(time, now).into()
+    RowCell::age(time)
 }
 
 fn involved(object: &Object) -> Option<&Object> {
@@ -35,7 +35,7 @@ fn involved(object: &Object) -> Option<&Object> {
 }
 
 /// The `kind/name` of the involved object.
-pub(super) fn about(object: &Object, _now: i64) -> Value {
+pub(super) fn about(object: &Object) -> Value {
     let Some(involved) = involved(object) else { return "".into() };
     let kind = object::text(involved, "kind").to_lowercase();
     match object::text(involved, "name") {
@@ -45,15 +45,15 @@ pub(super) fn about(object: &Object, _now: i64) -> Value {
 }
 
 /// The field path within the involved object.
-pub(super) fn part(object: &Object, _now: i64) -> Value {
+pub(super) fn part(object: &Object) -> Value {
     involved(object).map_or("", |involved| object::text(involved, "fieldPath")).into()
 }
 
-pub(super) fn message(object: &Object, _now: i64) -> Value {
+pub(super) fn message(object: &Object) -> Value {
     first(object, &["message", "note"]).trim().into()
 }
 
-pub(super) fn count(object: &Object, _now: i64) -> Value {
+pub(super) fn count(object: &Object) -> Value {
     match object::map(object, "series") {
         Some(series) => object::integer_at(series, &["count"]).into(),
         None => object::integer_at(object, &["count"])
@@ -64,7 +64,7 @@ pub(super) fn count(object: &Object, _now: i64) -> Value {
 }
 
 /// The reporting component and host.
-pub(super) fn source(object: &Object, _now: i64) -> Value {
+pub(super) fn source(object: &Object) -> Value {
     let part = |name: &str| {
         let core = object::text_at(object, &["source", name]);
         if core.is_empty() { object::text_at(object, &["deprecatedSource", name]) } else { core }
@@ -102,10 +102,10 @@ mod tests {
             "reportingController": "me", "reportingInstance": "here",
         }));
         for object in [core, new] {
-            let cells = [first_seen, last_seen, about, part, message, count, source];
-            let cells = cells.map(|cell| cell(&object, now));
+            let ages = [first_seen, last_seen].map(|cell| cell(&object).at(now));
+            let others = [about, part, message, count, source].map(|cell| cell(&object));
             let expected = json!(["60s", "10s", "pod/p", "spec", "hello", 3, "me, here"]);
-            assert_eq!(Value::from(cells.to_vec()), expected);
+            assert_eq!(Value::from([&ages[..], &others].concat()), expected);
         }
     }
 
@@ -115,8 +115,8 @@ mod tests {
             "eventTime": "2023-11-14T22:12:20.000000Z", "lastTimestamp": "2023-11-14T22:12:21Z", "count": 1,
             "series": {"count": 7, "lastObservedTime": "2023-11-14T22:13:15.000000Z"},
         }));
-        assert_eq!(count(&object, 0), 7);
-        assert_eq!(last_seen(&object, 1_700_000_000), "5s");
-        assert_eq!(count(&Object::new(), 0), 1);
+        assert_eq!(count(&object), 7);
+        assert_eq!(last_seen(&object).at(1_700_000_000), "5s");
+        assert_eq!(count(&Object::new()), 1);
     }
 }

@@ -6,10 +6,10 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use super::nodes::condition;
-use super::{age_of_time, duration_text};
+use super::{RowCell, duration_text};
 
 /// The Job's status: the first of these states that applies.
-pub(super) fn status(object: &Object, _now: i64) -> Value {
+pub(super) fn status(object: &Object) -> Value {
     let holds = |kind: &str| {
         condition(object, kind).is_some_and(|one| object::text(one, "status") == "True")
     };
@@ -23,7 +23,7 @@ pub(super) fn status(object: &Object, _now: i64) -> Value {
     states.iter().find(|(holds, _)| *holds).map_or("Running", |(_, status)| *status).into()
 }
 
-pub(super) fn completions(object: &Object, _now: i64) -> Value {
+pub(super) fn completions(object: &Object) -> Value {
     let succeeded = object::integer_at(object, &["status", "succeeded"]);
     let completions = object::at(object, &["spec", "completions"]).and_then(Value::as_i64);
     let parallelism = object::integer_at(object, &["spec", "parallelism"]);
@@ -36,15 +36,16 @@ pub(super) fn completions(object: &Object, _now: i64) -> Value {
 }
 
 /// How long the job took, or has taken so far.
-pub(super) fn duration(object: &Object, now: i64) -> Value {
+pub(super) fn duration(object: &Object) -> RowCell {
     let time = |name: &str| parse_time(object::text_at(object, &["status", name]));
     match (time("startTime"), time("completionTime")) {
-        (Some(start), end) => duration_text(end.unwrap_or(now) - start).into(),
-        (None, _) => "".into(),
+        (Some(start), Some(end)) => RowCell::Fixed(duration_text(end - start).into()),
+        (Some(start), None) => RowCell::since(start),
+        (None, _) => RowCell::Fixed("".into()),
     }
 }
 
-pub(super) fn suspended(object: &Object, _now: i64) -> Value {
+pub(super) fn suspended(object: &Object) -> Value {
     match object::at(object, &["spec", "suspend"]).and_then(Value::as_bool) {
         Some(true) => "True",
         Some(false) => "False",
@@ -53,10 +54,10 @@ pub(super) fn suspended(object: &Object, _now: i64) -> Value {
     .into()
 }
 
-pub(super) fn last_schedule(object: &Object, now: i64) -> Value {
+pub(super) fn last_schedule(object: &Object) -> RowCell {
     match object::text_at(object, &["status", "lastScheduleTime"]) {
-        "" => "<none>".into(),
-        time => age_of_time(time, now).into(),
+        "" => RowCell::Fixed("<none>".into()),
+        time => RowCell::age(time),
     }
 }
 
@@ -80,7 +81,7 @@ mod tests {
             (with("SuccessCriteriaMet", "True"), "Running"),
             (terminating, "Terminating"),
         ] {
-            assert_eq!(status(&into_object(job), 0), expected);
+            assert_eq!(status(&into_object(job)), expected);
         }
     }
 
@@ -91,10 +92,10 @@ mod tests {
             (json!({"spec": {"parallelism": 5}}), "0/1 of 5"),
             (json!({"spec": {"parallelism": 1}}), "0/1"),
         ] {
-            assert_eq!(completions(&into_object(job), 0), expected);
+            assert_eq!(completions(&into_object(job)), expected);
         }
         let job = into_object(json!({"status": {"startTime": "2023-11-14T22:13:00Z"}}));
-        assert_eq!(duration(&job, 1_700_000_000), "20s");
-        assert_eq!(duration(&Object::new(), 0), "");
+        assert_eq!(duration(&job).at(1_700_000_000), "20s");
+        assert_eq!(duration(&Object::new()).at(0), "");
     }
 }

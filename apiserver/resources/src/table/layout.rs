@@ -8,8 +8,8 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::cells::{self, CellFunction};
-use super::{Cells, age};
+use super::RowCell;
+use super::cells::{self, AgeFunction, CellFunction};
 use crate::selector_text;
 
 const COLUMNS: &str = include_str!("columns.txt");
@@ -66,6 +66,7 @@ enum Cell {
     Each(Path, &'static str, &'static str),
     Selector(Path, &'static str),
     Function(CellFunction),
+    Age(AgeFunction),
 }
 
 type Path = Vec<&'static str>;
@@ -80,7 +81,7 @@ pub(super) fn layouts() -> &'static Layouts {
 impl Layouts {
     /// The layout of a resource. The default has only the name and creation time.
     pub(super) fn of(&self, group: &str, plural: &str) -> &Layout {
-        let position = self.indices.get(format!("{group}/{plural}").as_str());
+        let position = self.indices.get([group, "/", plural].concat().as_str());
         &self.all[position.copied().unwrap_or(0)]
     }
 }
@@ -91,8 +92,8 @@ impl Layout {
         visible.map(Column::definition).collect()
     }
 
-    pub(super) fn cells(&self, object: &Object, now_unix_seconds: i64) -> Cells {
-        self.columns.iter().map(|column| column.cell.of(object, now_unix_seconds)).collect()
+    pub(super) fn cells(&self, object: &Object) -> Vec<RowCell> {
+        self.columns.iter().map(|column| column.cell.of(object)).collect()
     }
 }
 
@@ -118,9 +119,9 @@ impl Description {
 }
 
 impl Cell {
-    fn of(&self, object: &Object, now_unix_seconds: i64) -> Value {
+    fn of(&self, object: &Object) -> RowCell {
         let at = |path: &Path| object::at(object, path).filter(|value| !value.is_null());
-        match self {
+        RowCell::Fixed(match self {
             Cell::Text(path, otherwise) => match at(path) {
                 Some(Value::String(text)) if !text.is_empty() => text.as_str().into(),
                 Some(Value::Number(number)) => number.to_string().into(),
@@ -150,8 +151,9 @@ impl Cell {
             Cell::Selector(path, otherwise) => {
                 or(selector_text(at(path).unwrap_or(&Value::Null)), otherwise)
             }
-            Cell::Function(function) => function(object, now_unix_seconds),
-        }
+            Cell::Function(function) => function(object),
+            Cell::Age(function) => return function(object),
+        })
     }
 }
 
@@ -227,14 +229,14 @@ fn parse_cell(text: &'static str) -> Result<Cell, String> {
         ["list", at] => Cell::List(path(at), otherwise),
         ["each", at, field] => Cell::Each(path(at), field, otherwise),
         ["selector", at] => Cell::Selector(path(at), otherwise),
-        ["name"] => Cell::Function(|object, _| object::name(object).into()),
-        ["age"] => Cell::Function(|object, now| age(object, now).into()),
-        ["created"] => Cell::Function(|object, _| {
+        ["name"] => Cell::Function(|object| object::name(object).into()),
+        ["created"] => Cell::Function(|object| {
             object::at(object, &["metadata", "creationTimestamp"]).cloned().unwrap_or(Value::Null)
         }),
-        [word] => Cell::Function(
-            cells::function(word).ok_or_else(|| format!("there is no function {word}"))?,
-        ),
+        [word] => cells::function(word)
+            .map(Cell::Function)
+            .or(cells::age_function(word).map(Cell::Age))
+            .ok_or_else(|| format!("there is no function {word}"))?,
         _ => return Err(format!("{text:?} is not a cell")),
     })
 }
@@ -272,7 +274,7 @@ mod tests {
             ("selector labels", json!("k=v")),
             ("selector other else <none>", json!("<none>")),
         ] {
-            assert_eq!(parse_cell(cell).unwrap().of(&object, 0), expected, "{cell}");
+            assert_eq!(parse_cell(cell).unwrap().of(&object).at(0), expected, "{cell}");
         }
     }
 

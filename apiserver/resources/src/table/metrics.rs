@@ -10,19 +10,18 @@ use crate::autoscalers;
 /// The most metrics listed. The rest are counted.
 const LISTED_METRICS: usize = 2;
 
-pub(super) fn reference(object: &Object, _now: i64) -> Value {
+pub(super) fn reference(object: &Object) -> Value {
     let part = |name: &str| object::text_at(object, &["spec", "scaleTargetRef", name]);
     format!("{}/{}", part("kind"), part("name")).into()
 }
 
 /// `current/target` of each metric. A `v1` object is converted first.
-#[allow(clippy::only_used_in_recursion)] // every cell function takes the time
-pub(super) fn targets(object: &Object, now: i64) -> Value {
+pub(super) fn targets(object: &Object) -> Value {
     if object::text(object, "apiVersion") == "autoscaling/v1" {
         let mut newer = object.clone();
         autoscalers::to_v2(&mut newer);
         newer.remove("apiVersion");
-        return targets(&newer, now);
+        return targets(&newer);
     }
     let specs = object::list_at(object, &["spec", "metrics"]);
     let current = object::list_at(object, &["status", "currentMetrics"]);
@@ -123,11 +122,11 @@ mod tests {
     fn many_metrics_are_counted() {
         let one = json!({"type": "Pods", "pods": {"target": {"averageValue": "1"}}});
         let object = into_object(json!({"spec": {"metrics": [one, one, one]}}));
-        assert_eq!(targets(&object, 0), "<unknown>/1, <unknown>/1 + 1 more...");
+        assert_eq!(targets(&object), "<unknown>/1, <unknown>/1 + 1 more...");
         let first = into_object(json!({
             "apiVersion": "autoscaling/v1", "spec": {"targetCPUUtilizationPercentage": 70},
         }));
-        assert_eq!(targets(&first, 0), "cpu: <unknown>/70%");
-        assert_eq!(targets(&Object::new(), 0), "<none>");
+        assert_eq!(targets(&first), "cpu: <unknown>/70%");
+        assert_eq!(targets(&Object::new()), "<none>");
     }
 }

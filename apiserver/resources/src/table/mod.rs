@@ -15,7 +15,7 @@ mod prerelease;
 mod storage;
 mod workloads;
 
-pub use age::{age, age_of_time, duration_text};
+pub use age::{RowCell, age, age_of_time, duration_text};
 use layout::layouts;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -30,7 +30,12 @@ pub fn column_definitions(group: &str, plural: &str) -> Value {
 
 /// The cells of an object's row.
 pub fn cells(group: &str, plural: &str, object: &Object, now_unix_seconds: i64) -> Cells {
-    layouts().of(group, plural).cells(object, now_unix_seconds)
+    row_cells(group, plural, object).into_iter().map(|cell| cell.at(now_unix_seconds)).collect()
+}
+
+/// Like [`cells`], in a form that holds at any time.
+pub fn row_cells(group: &str, plural: &str, object: &Object) -> Vec<RowCell> {
+    layouts().of(group, plural).cells(object)
 }
 
 /// The conditions of a row. Only terminated pods have one.

@@ -21,7 +21,7 @@ fn joined(list: &[Value]) -> String {
     if texts.is_empty() { "<none>".to_owned() } else { texts.join(",") }
 }
 
-pub(super) fn service_address(object: &Object, _now: i64) -> Value {
+pub(super) fn service_address(object: &Object) -> Value {
     let first = object::list_at(object, &["spec", "clusterIPs"]).first().and_then(Value::as_str);
     match first.unwrap_or_else(|| object::text_at(object, &["spec", "clusterIP"])) {
         "" => "<none>".into(),
@@ -29,7 +29,7 @@ pub(super) fn service_address(object: &Object, _now: i64) -> Value {
     }
 }
 
-pub(super) fn service_external_address(object: &Object, _now: i64) -> Value {
+pub(super) fn service_external_address(object: &Object) -> Value {
     let own = object::list_at(object, &["spec", "externalIPs"]);
     match object::text_at(object, &["spec", "type"]) {
         "ExternalName" => object::text_at(object, &["spec", "externalName"]).into(),
@@ -55,7 +55,7 @@ pub(super) fn load_balancer_addresses(object: &Object) -> String {
     all.into_iter().collect::<Vec<_>>().join(",")
 }
 
-pub(super) fn service_ports(object: &Object, _now: i64) -> Value {
+pub(super) fn service_ports(object: &Object) -> Value {
     let texts = object::list_at(object, &["spec", "ports"]).iter().map(|port| {
         let number = |name: &str| port.get(name).and_then(Value::as_i64).unwrap_or(0);
         let protocol = text(port, "protocol");
@@ -69,7 +69,7 @@ pub(super) fn service_ports(object: &Object, _now: i64) -> Value {
 }
 
 /// The `address:port` pairs of the ready addresses.
-pub(super) fn endpoints(object: &Object, _now: i64) -> Value {
+pub(super) fn endpoints(object: &Object) -> Value {
     let subsets = object::list(object, "subsets");
     if subsets.is_empty() {
         return "<none>".into();
@@ -101,7 +101,7 @@ fn some_or_unset(all: Vec<String>) -> Value {
     }
 }
 
-pub(super) fn slice_ports(object: &Object, _now: i64) -> Value {
+pub(super) fn slice_ports(object: &Object) -> Value {
     let texts = object::list(object, "ports").iter().map(|port| {
         match (port.get("port").and_then(Value::as_i64), port.get("name").and_then(Value::as_str)) {
             (Some(number), _) => number.to_string(),
@@ -112,14 +112,14 @@ pub(super) fn slice_ports(object: &Object, _now: i64) -> Value {
     some_or_unset(texts.collect())
 }
 
-pub(super) fn slice_addresses(object: &Object, _now: i64) -> Value {
+pub(super) fn slice_addresses(object: &Object) -> Value {
     let endpoints = object::list(object, "endpoints").iter().filter_map(Value::as_object);
     let addresses = endpoints.flat_map(|one| object::list(one, "addresses"));
     some_or_unset(addresses.filter_map(Value::as_str).map(str::to_owned).collect())
 }
 
 /// The hosts of the rules. A rule without a host is counted but not listed.
-pub(super) fn ingress_hosts(object: &Object, _now: i64) -> Value {
+pub(super) fn ingress_hosts(object: &Object) -> Value {
     let rules = object::list_at(object, &["spec", "rules"]);
     let mut hosts_listed: Vec<String> = Vec::new();
     let mut more = false;
@@ -137,14 +137,14 @@ pub(super) fn ingress_hosts(object: &Object, _now: i64) -> Value {
     }
 }
 
-pub(super) fn ingress_ports(object: &Object, _now: i64) -> Value {
+pub(super) fn ingress_ports(object: &Object) -> Value {
     match object::list_at(object, &["spec", "tls"]).is_empty() {
         true => "80".into(),
         false => "80, 443".into(),
     }
 }
 
-pub(super) fn ingress_class_parameters(object: &Object, _now: i64) -> Value {
+pub(super) fn ingress_class_parameters(object: &Object) -> Value {
     let parameters = object::at(object, &["spec", "parameters"]).and_then(Value::as_object);
     let Some(parameters) = parameters else { return "<none>".into() };
     let part = |name: &str| object::text(parameters, name);
@@ -155,7 +155,7 @@ pub(super) fn ingress_class_parameters(object: &Object, _now: i64) -> Value {
 }
 
 /// The `resource.group/namespace/name` of an IPAddress's parent.
-pub(super) fn address_parent(object: &Object, _now: i64) -> Value {
+pub(super) fn address_parent(object: &Object) -> Value {
     let parent = object::at(object, &["spec", "parentRef"]).and_then(Value::as_object);
     let Some(parent) = parent else { return "<none>".into() };
     let part = |name: &str| object::text(parent, name);
@@ -182,9 +182,9 @@ mod tests {
             "type": "NodePort", "clusterIP": "10.0.0.5", "clusterIPs": ["10.0.0.5"],
             "ports": [{"port": 80, "nodePort": 30001, "protocol": "TCP"}, {"port": 53, "protocol": "UDP"}],
         }}));
-        assert_eq!(service_address(&object, 0), "10.0.0.5");
-        assert_eq!(service_ports(&object, 0), "80:30001/TCP,53/UDP");
-        assert_eq!(service_ports(&Object::new(), 0), "<none>");
+        assert_eq!(service_address(&object), "10.0.0.5");
+        assert_eq!(service_ports(&object), "80:30001/TCP,53/UDP");
+        assert_eq!(service_ports(&Object::new()), "<none>");
     }
 
     #[test]
@@ -200,7 +200,7 @@ mod tests {
             (json!({}), json!({}), "<unknown>"),
         ] {
             let object = into_object(json!({"spec": spec, "status": status}));
-            assert_eq!(service_external_address(&object, 0), expected);
+            assert_eq!(service_external_address(&object), expected);
         }
     }
 
@@ -209,13 +209,13 @@ mod tests {
         let addresses: Vec<Value> = (1..=3).map(|n| json!({"ip": format!("10.0.0.{n}")})).collect();
         let subset = json!({"addresses": addresses, "ports": [{"port": 80}, {"port": 81}]});
         let object = into_object(json!({"subsets": [subset]}));
-        assert_eq!(endpoints(&object, 0), "10.0.0.1:80,10.0.0.2:80,10.0.0.3:80 + 3 more...");
+        assert_eq!(endpoints(&object), "10.0.0.1:80,10.0.0.2:80,10.0.0.3:80 + 3 more...");
         let object = into_object(
             json!({"subsets": [{"addresses": [{"ip": "::1"}], "ports": [{"port": 1}]}]}),
         );
-        assert_eq!(endpoints(&object, 0), "[::1]:1");
-        assert_eq!(endpoints(&into_object(json!({"subsets": [{}]})), 0), "");
-        assert_eq!(endpoints(&Object::new(), 0), "<none>");
+        assert_eq!(endpoints(&object), "[::1]:1");
+        assert_eq!(endpoints(&into_object(json!({"subsets": [{}]}))), "");
+        assert_eq!(endpoints(&Object::new()), "<none>");
     }
 
     #[test]
@@ -223,9 +223,9 @@ mod tests {
         let object = into_object(json!({
             "ports": [{"port": 1}, {"name": "n"}, {}, {"port": 4}], "endpoints": [{"addresses": ["a", "b"]}],
         }));
-        assert_eq!(slice_ports(&object, 0), "1,n,* + 1 more...");
-        assert_eq!(slice_addresses(&object, 0), "a,b");
-        assert_eq!(slice_addresses(&Object::new(), 0), "<unset>");
+        assert_eq!(slice_ports(&object), "1,n,* + 1 more...");
+        assert_eq!(slice_addresses(&object), "a,b");
+        assert_eq!(slice_addresses(&Object::new()), "<unset>");
     }
 
     #[test]
@@ -239,7 +239,7 @@ mod tests {
             (&["a", "", "b"], "a,b"),
             (&["a", "b", "c", "d", ""], "a,b,c + 2 more..."),
         ] {
-            assert_eq!(ingress_hosts(&rules(hosts), 0), expected);
+            assert_eq!(ingress_hosts(&rules(hosts)), expected);
         }
     }
 
@@ -247,10 +247,10 @@ mod tests {
     fn references() {
         let parent = json!({"resource": "services", "namespace": "default", "name": "kubernetes"});
         let object = into_object(json!({"spec": {"parentRef": parent}}));
-        assert_eq!(address_parent(&object, 0), "services/default/kubernetes");
+        assert_eq!(address_parent(&object), "services/default/kubernetes");
         let parameters = json!({"apiGroup": "k8s.example.com", "kind": "P", "name": "x"});
         let object = into_object(json!({"spec": {"parameters": parameters}}));
-        assert_eq!(ingress_class_parameters(&object, 0), "P.k8s.example.com/x");
-        assert_eq!(ingress_class_parameters(&Object::new(), 0), "<none>");
+        assert_eq!(ingress_class_parameters(&object), "P.k8s.example.com/x");
+        assert_eq!(ingress_class_parameters(&Object::new()), "<none>");
     }
 }

@@ -10,7 +10,7 @@ pub(super) fn condition<'a>(object: &'a Object, kind: &str) -> Option<&'a Object
     conditions.filter_map(Value::as_object).find(|one| object::text(one, "type") == kind)
 }
 
-pub(super) fn status(object: &Object, _now: i64) -> Value {
+pub(super) fn status(object: &Object) -> Value {
     let status = condition(object, "Ready").map(|ready| object::text(ready, "status"));
     let mut text = match status {
         Some("True") => "Ready",
@@ -25,7 +25,7 @@ pub(super) fn status(object: &Object, _now: i64) -> Value {
 }
 
 /// The roles from the labels `node-role.kubernetes.io/ROLE` and `kubernetes.io/role`.
-pub(super) fn roles(object: &Object, _now: i64) -> Value {
+pub(super) fn roles(object: &Object) -> Value {
     const PREFIX: &str = "node-role.kubernetes.io/";
     let mut roles: Vec<&str> = Vec::new();
     for (key, value) in object::labels(object).into_iter().flatten() {
@@ -81,8 +81,8 @@ mod tests {
                 "addresses": [{"type": "InternalIP", "address": "192.0.2.1"}],
             },
         }));
-        assert_eq!(status(&object, 0), "NotReady,SchedulingDisabled");
-        assert_eq!(roles(&object, 0), "a,worker");
+        assert_eq!(status(&object), "NotReady,SchedulingDisabled");
+        assert_eq!(roles(&object), "a,worker");
         assert_eq!(address(&object, "InternalIP"), "192.0.2.1");
         assert_eq!(address(&object, "ExternalIP"), "<none>");
     }

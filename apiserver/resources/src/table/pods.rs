@@ -4,32 +4,32 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::age_of_time;
+use super::RowCell;
 
 /// `ready/total` containers.
-pub(super) fn ready(pod: &Object, _now: i64) -> Value {
+pub(super) fn ready(pod: &Object) -> Value {
     let summary = Summary::of(pod);
     format!("{}/{}", summary.ready, summary.total).into()
 }
 
 /// The pod's phase, or a more specific reason.
-pub(super) fn status(pod: &Object, _now: i64) -> Value {
+pub(super) fn status(pod: &Object) -> Value {
     Summary::of(pod).reason.into()
 }
 
 /// The restart count and the time since the last restart.
-pub(super) fn restarts(pod: &Object, now: i64) -> Value {
+pub(super) fn restarts(pod: &Object) -> RowCell {
     let summary = Summary::of(pod);
     match summary.last_restart {
         Some(time) if summary.restarts != 0 => {
-            format!("{} ({} ago)", summary.restarts, age_of_time(time, now)).into()
+            RowCell::age_between(format!("{} (", summary.restarts), time, " ago)")
         }
-        _ => summary.restarts.to_string().into(),
+        _ => RowCell::Fixed(summary.restarts.to_string().into()),
     }
 }
 
 /// The first of the pod's addresses.
-pub(super) fn address(pod: &Object, _now: i64) -> Value {
+pub(super) fn address(pod: &Object) -> Value {
     let first = object::list_at(pod, &["status", "podIPs"]).first();
     match first.and_then(|one| one.get("ip")).and_then(Value::as_str) {
         None | Some("") => "<none>".into(),
@@ -209,7 +209,7 @@ fn restartable_init_containers(pod: &Object) -> Vec<&str> {
 }
 
 /// `satisfied/total` readiness gates.
-pub(super) fn readiness_gates(pod: &Object, _now: i64) -> Value {
+pub(super) fn readiness_gates(pod: &Object) -> Value {
     let gates = object::list_at(pod, &["spec", "readinessGates"]);
     if gates.is_empty() {
         return "<none>".into();
@@ -280,7 +280,7 @@ mod tests {
                 "containerStatuses": [{"name": "c", "restartCount": 1}],
             },
         }));
-        assert_eq!(restarts(&pod, 1_700_000_000), "3 (10s ago)");
+        assert_eq!(restarts(&pod).at(1_700_000_000), "3 (10s ago)");
     }
 
     #[test]

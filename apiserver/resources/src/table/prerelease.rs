@@ -6,52 +6,55 @@ use mainstay_machinery::object::Object;
 
 use super::cells::CellFunction;
 use super::nodes::condition;
-use super::{age_of_time, truncated_list};
+use super::{RowCell, truncated_list};
 
 pub(super) fn function(word: &str) -> Option<CellFunction> {
     Some(match word {
-        "taint_age" => |object, now| match object::text_at(object, &["spec", "taint", "timeAdded"])
-        {
-            "" => "".into(),
-            time => age_of_time(time, now).into(),
-        },
-        "pool_total" => |object, _| sum(object, "totalDevices"),
-        "pool_available" => |object, _| sum(object, "availableDevices"),
-        "pool_allocated" => |object, _| sum(object, "allocatedDevices"),
-        "pool_unavailable" => |object, _| sum(object, "unavailableDevices"),
-        "pool_errors" => |object, _| sum(object, "validationError"),
+        "pool_total" => |object| sum(object, "totalDevices"),
+        "pool_available" => |object| sum(object, "availableDevices"),
+        "pool_allocated" => |object| sum(object, "allocatedDevices"),
+        "pool_unavailable" => |object| sum(object, "unavailableDevices"),
+        "pool_errors" => |object| sum(object, "validationError"),
         "pool_request_status" => pool_request_status,
-        "pool_request_age" => |object, now| match completed(object) {
-            Some(condition) => {
-                age_of_time(object::text(condition, "lastTransitionTime"), now).into()
-            }
-            None => "<none>".into(),
-        },
-        "pod_certificate_state" => |object, _| {
+        "pod_certificate_state" => |object| {
             let ends = ["Issued", "Denied", "Failed"];
             let end = ends.iter().find(|kind| condition(object, kind).is_some());
             (*end.unwrap_or(&"Pending")).into()
         },
         "storage_versions" => storage_versions,
-        "migrated_resource" => |object, _| {
+        "migrated_resource" => |object| {
             let part = |name: &str| object::text_at(object, &["spec", "resource", name]);
             match (part("resource"), part("group")) {
                 (resource, "") => resource.into(),
                 (resource, group) => format!("{resource}.{group}").into(),
             }
         },
-        "migration_status" => |object, _| {
+        "migration_status" => |object| {
             let states = ["Succeeded", "Failed", "Running"];
             let state = states.iter().find(|kind| holds(object, kind).is_some());
             (*state.unwrap_or(&"Unknown")).into()
         },
-        "pod_group_policy" => |object, _| {
+        "pod_group_policy" => |object| {
             let gang = object::at(object, &["spec", "schedulingPolicy", "gang"]);
             if gang.is_some_and(|gang| !gang.is_null()) { "Gang" } else { "Basic" }.into()
         },
         "pod_group_status" => pod_group_status,
         _ => return None,
     })
+}
+
+pub(super) fn taint_age(object: &Object) -> RowCell {
+    match object::text_at(object, &["spec", "taint", "timeAdded"]) {
+        "" => RowCell::Fixed("".into()),
+        time => RowCell::age(time),
+    }
+}
+
+pub(super) fn pool_request_age(object: &Object) -> RowCell {
+    match completed(object) {
+        Some(condition) => RowCell::age(object::text(condition, "lastTransitionTime")),
+        None => RowCell::Fixed("<none>".into()),
+    }
 }
 
 /// The condition of this type, if it is true.
@@ -77,7 +80,7 @@ fn sum(object: &Object, field: &str) -> Value {
     amounts.sum::<i64>().to_string().into()
 }
 
-fn pool_request_status(object: &Object, _now: i64) -> Value {
+fn pool_request_status(object: &Object) -> Value {
     if completed(object).is_none() {
         return if holds(object, "Failed").is_some() { "Failed" } else { "Pending" }.into();
     }
@@ -88,7 +91,7 @@ fn pool_request_status(object: &Object, _now: i64) -> Value {
     }
 }
 
-fn storage_versions(object: &Object, _now: i64) -> Value {
+fn storage_versions(object: &Object) -> Value {
     const LISTED: usize = 3;
     let servers = object::list_at(object, &["status", "storageVersions"]);
     let part = |server: &Value, name: &str| server[name].as_str().unwrap_or("").to_owned();
@@ -104,7 +107,7 @@ fn storage_versions(object: &Object, _now: i64) -> Value {
     }
 }
 
-fn pod_group_status(object: &Object, _now: i64) -> Value {
+fn pod_group_status(object: &Object) -> Value {
     if let Some(disruption) = condition(object, "DisruptionTarget") {
         return object::text(disruption, "reason").into();
     }
@@ -155,7 +158,7 @@ mod tests {
                 "a=v1",
             ),
         ] {
-            let cell = function(word).unwrap()(&into_object(object), 0);
+            let cell = function(word).unwrap()(&into_object(object));
             assert_eq!(cell, expected, "{word}");
         }
     }

@@ -22,14 +22,14 @@ pub(super) fn access_modes(object: &Object, path: &[&str]) -> Value {
     short.collect::<Vec<_>>().join(",").into()
 }
 
-pub(super) fn phase(object: &Object, _now: i64) -> Value {
+pub(super) fn phase(object: &Object) -> Value {
     match object::is_being_deleted(object) {
         true => "Terminating".into(),
         false => object::text_at(object, &["status", "phase"]).into(),
     }
 }
 
-pub(super) fn volume_claim(object: &Object, _now: i64) -> Value {
+pub(super) fn volume_claim(object: &Object) -> Value {
     let claim = object::at(object, &["spec", "claimRef"]).and_then(Value::as_object);
     let text = claim.map(|claim| {
         format!("{}/{}", object::text(claim, "namespace"), object::text(claim, "name"))
@@ -38,7 +38,7 @@ pub(super) fn volume_claim(object: &Object, _now: i64) -> Value {
 }
 
 /// The storage class of a volume or claim. The beta annotation takes precedence.
-pub(super) fn class_of(object: &Object, _now: i64) -> Value {
+pub(super) fn class_of(object: &Object) -> Value {
     const ANNOTATION: &str = "volume.beta.kubernetes.io/storage-class";
     let annotated = object::at(object, &["metadata", "annotations", ANNOTATION]);
     match annotated.and_then(Value::as_str) {
@@ -52,7 +52,7 @@ fn is_bound(claim: &Object) -> bool {
 }
 
 /// The capacity of a bound claim.
-pub(super) fn claim_capacity(object: &Object, _now: i64) -> Value {
+pub(super) fn claim_capacity(object: &Object) -> Value {
     match object::text_at(object, &["status", "capacity", "storage"]) {
         _ if !is_bound(object) => "".into(),
         "" => "0".into(),
@@ -60,7 +60,7 @@ pub(super) fn claim_capacity(object: &Object, _now: i64) -> Value {
     }
 }
 
-pub(super) fn claim_access_modes(object: &Object, _now: i64) -> Value {
+pub(super) fn claim_access_modes(object: &Object) -> Value {
     if is_bound(object) { access_modes(object, &["status"]) } else { "".into() }
 }
 
@@ -90,12 +90,12 @@ mod tests {
             "spec": {"volumeName": "pv", "storageClassName": "fast"},
             "status": {"capacity": {"storage": "2Gi"}, "accessModes": ["ReadOnlyMany", "ReadWriteOnce"]},
         }));
-        assert_eq!(claim_capacity(&claim, 0), "2Gi");
-        assert_eq!(claim_access_modes(&claim, 0), "RWO,ROX");
-        assert_eq!(class_of(&claim, 0), "fast");
+        assert_eq!(claim_capacity(&claim), "2Gi");
+        assert_eq!(claim_access_modes(&claim), "RWO,ROX");
+        assert_eq!(class_of(&claim), "fast");
         claim.insert("spec", json!({}));
-        assert_eq!(claim_capacity(&claim, 0), "");
-        assert_eq!(claim_access_modes(&claim, 0), "");
+        assert_eq!(claim_capacity(&claim), "");
+        assert_eq!(claim_access_modes(&claim), "");
     }
 
     #[test]

@@ -4,14 +4,14 @@ use mainstay_json::{Text, Value};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-pub(super) fn ready_of_desired(object: &Object, _now: i64) -> Value {
+pub(super) fn ready_of_desired(object: &Object) -> Value {
     let ready = object::integer_at(object, &["status", "readyReplicas"]);
     let desired = object::integer_at(object, &["spec", "replicas"]);
     format!("{ready}/{desired}").into()
 }
 
 /// `kind.group/name` of the owner that controls a revision.
-pub(super) fn revision_controller(object: &Object, _now: i64) -> Value {
+pub(super) fn revision_controller(object: &Object) -> Value {
     let owners = object::list_at(object, &["metadata", "ownerReferences"]).iter();
     let mut owners = owners.filter_map(Value::as_object);
     let controls = |owner: &&Object| owner.get("controller") == Some(&Value::Bool(true));
@@ -24,7 +24,7 @@ pub(super) fn revision_controller(object: &Object, _now: i64) -> Value {
     }
 }
 
-pub(super) fn config_map_entries(object: &Object, _now: i64) -> Value {
+pub(super) fn config_map_entries(object: &Object) -> Value {
     let entries = |field: &str| object::map(object, field).map_or(0, Object::len);
     (entries("data") + entries("binaryData")).into()
 }
@@ -50,7 +50,7 @@ pub(super) fn quota(object: &Object, limits: bool) -> Value {
 }
 
 /// The state of a ResourceClaim, such as `allocated,reserved`.
-pub(super) fn resource_claim_state(object: &Object, _now: i64) -> Value {
+pub(super) fn resource_claim_state(object: &Object) -> Value {
     let deleted = object::is_being_deleted(object);
     let allocated = object::at(object, &["status", "allocation"]).is_some_and(|one| !one.is_null());
     let reserved = !object::list_at(object, &["status", "reservedFor"]).is_empty();
@@ -89,9 +89,9 @@ mod tests {
                 {"kind": "DaemonSet", "apiVersion": version, "name": "d", "controller": true},
             ]}}))
         };
-        assert_eq!(revision_controller(&owner("apps/v1"), 0), "daemonset.apps/d");
-        assert_eq!(revision_controller(&owner("v1"), 0), "daemonset/d");
-        assert_eq!(revision_controller(&Object::new(), 0), "<none>");
+        assert_eq!(revision_controller(&owner("apps/v1")), "daemonset.apps/d");
+        assert_eq!(revision_controller(&owner("v1")), "daemonset/d");
+        assert_eq!(revision_controller(&Object::new()), "<none>");
     }
 
     #[test]
@@ -102,7 +102,7 @@ mod tests {
             (json!({"status": {"allocation": {}, "reservedFor": [{}]}}), "allocated,reserved"),
             (json!({"metadata": {"deletionTimestamp": "2024-01-01T00:00:00Z"}}), "deleted"),
         ] {
-            assert_eq!(resource_claim_state(&into_object(object), 0), expected);
+            assert_eq!(resource_claim_state(&into_object(object)), expected);
         }
     }
 }
