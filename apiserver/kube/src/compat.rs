@@ -234,6 +234,23 @@ impl<'a> crate::controllers::event::WatchEvent<'a> {
     }
 }
 
+#[doc(hidden)]
+pub mod by_node {
+    pub use crate::registry::index::Indexes as ByNode;
+}
+
+impl crate::registry::index::Indexes {
+    #[doc(hidden)]
+    #[deprecated(note = "`ListReader` uses the indexes")]
+    pub async fn list(
+        &self,
+        entry: &std::rc::Rc<crate::registry::catalog::Entry>,
+        node: &str,
+    ) -> Result<Option<crate::storage::Page>, crate::storage::StorageError> {
+        self.on_node(entry, "", node).await
+    }
+}
+
 /// The allocator's steps from before allocations were committed with their Service.
 #[doc(hidden)]
 #[allow(deprecated)]

@@ -185,23 +185,27 @@ const METADATA_ONLY: [(&str, &str); 2] = [
     ("PartialObjectMetadataList", "io.k8s.api.core.v1.ConfigMapList"),
 ];
 
-fn metadata_type() -> TypeId {
+pub(crate) fn metadata_type() -> TypeId {
     let [(_, name), _] = METADATA_ONLY;
     Schema::builtin().type_named(name).expect("the table has ConfigMap")
 }
 
-/// Like [`stored_message`], for the object's `PartialObjectMetadata`.
-pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+/// The stored text of an object's metadata, if its `PartialObjectMetadata` has the same apart from
+/// the resourceVersion.
+pub(crate) fn stored_metadata<'a>(entry: &Entry, value: &'a [u8]) -> Option<&'a [u8]> {
     // Building a searcher for such long names costs more than the search.
     static INNER: LazyLock<Vec<Finder<'static>>> =
         LazyLock::new(|| inner_annotations().map(|name| Finder::new(*name)).collect());
     if !entry.serves_as_stored(value) {
         return None;
     }
-    let metadata = glance_at_text(value, ["metadata"])?;
-    if INNER.iter().any(|name| name.find(metadata).is_some()) {
-        return None;
-    }
+    glance_at_text(value, ["metadata"])
+        .filter(|metadata| INNER.iter().all(|name| name.find(metadata).is_none()))
+}
+
+/// Like [`stored_message`], for the object's `PartialObjectMetadata`.
+pub fn stored_metadata_message(entry: &Entry, value: &[u8], revision: i64) -> Option<Vec<u8>> {
+    let metadata = stored_metadata(entry, value)?;
     let head = format!(r#"{{"metadata":{{"resourceVersion":"{revision}","#);
     protobuf::transcode(
         metadata_type(),

@@ -1,4 +1,4 @@
-//! Limits of writes, informers, allocators and the external etcd client, each with its reason.
+//! Limits of writes, lists, watches, informers, allocators and the external etcd client, each with its reason.
 
 use std::time::Duration;
 
@@ -49,6 +49,36 @@ pub(crate) const REMOTE_HISTORY_BYTES: usize = 2 << 20;
 /// Additional etcd watches per core for watchers behind those changes, each with a history of that size.
 /// Further watchers get 410 Gone and relist.
 pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
+
+/// Bytes of cached messages that a protobuf list refers to while it is sent. They are shared with the cache,
+/// and spare a list of this size its second read.
+pub(crate) const LIST_SHARED_BYTES: usize = 16 << 20;
+
+/// The most objects that a list takes from an index, at about 100 bytes each. A larger list scans the store.
+pub(crate) const INDEXED_OBJECTS: usize = 10_000;
+
+/// The requirements of one selector that are tried against indexes.
+pub(crate) const INDEXED_TERMS: usize = 3;
+
+/// The number and total size of label indexes, whose keys clients choose. The size fits three labels of
+/// 150,000 pods.
+pub(crate) const LABEL_INDEXES: usize = 64;
+pub(crate) const LABEL_INDEX_BYTES: usize = 128 << 20;
+
+/// How long lists scan the store after an index outgrew its limit or met an undecodable object.
+pub(crate) const INDEX_RETRY: Duration = Duration::from_secs(60);
+
+/// How long a new feed reads older changes for watches that resume, and how many it holds meanwhile. After a
+/// restart all clients reconnect within their backoff of 30 seconds.
+pub(crate) const FEED_BACKFILL_WINDOW_MS: u64 = 60_000;
+pub(crate) const FEED_BACKFILL_CHANGES: usize = 64 << 10;
+pub(crate) const FEED_BACKFILL_BYTES: usize = 32 << 20;
+
+/// After this long a backfill is abandoned, and its watches read the store themselves.
+pub(crate) const FEED_BACKFILL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Watches that a feed wakes before it yields, so that requests run between those of a large fan-out.
+pub(crate) const FEED_WAKE_UPS: usize = 128;
 
 /// How often an apply or PUT finds no object and then loses the race to create it. Each further time needs
 /// a deletion in between, unless it is a webhook that keeps responding with AlreadyExists.

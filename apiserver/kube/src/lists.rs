@@ -21,6 +21,7 @@ use mainstay_machinery::status::ApiError;
 use self::items::Items;
 use self::writer::ListWriter;
 use super::registry::catalog::Entry;
+use super::registry::form_cache::Version;
 use super::registry::list::{ListHead, ListReader};
 use super::registry::selectable::SelectableFields;
 use super::registry::update::Saved;
@@ -104,8 +105,7 @@ pub fn saved(
 ) -> HttpResponse {
     let code = if saved.created { StatusCode::CREATED } else { StatusCode::OK };
     if let Some(stored) = &saved.stored {
-        let message = || encoding::stored_message(entry, &stored.value, stored.revision);
-        let message = || message().map(Bytes::from);
+        let message = || registry.message_of_write(entry, Version::of(stored));
         if let Some(bytes) = encode_without_decoding(entry, stored, representation, message) {
             registry.remember(entry, stored, saved.object);
             return response::encoded(code, bytes, representation.encoding);
@@ -199,8 +199,8 @@ pub(crate) async fn from_reader(
     }
 }
 
-/// Builds a whole list in memory, for representations that cannot be streamed: YAML, CBOR and
-/// sorted tables.
+/// Builds a whole list in memory, for a table that is sorted by another order than that of the
+/// keys.
 async fn from_trees(
     registry: &Registry,
     entry: &Entry,

@@ -33,14 +33,16 @@ use super::discovery::openapi::CustomOpenApi;
 use super::fairness::{self, Fairness};
 use super::options::{RegistryOptions, ServingOptions};
 use super::proxy::{KubeletOptions, Kubelets};
-use super::registry::Registry;
-use super::registry::by_node::ByNode;
 use super::registry::catalog::Catalog;
+use super::registry::index::Indexes;
+use super::registry::{ObjectCache, Registry};
 use super::response::HttpResponse;
+use super::shared_caches::SharedCaches;
 use super::slices::Slices;
 use super::storage::Storage;
 use super::storage::embedded::Embedded;
 use super::storage::encryption::{self, Encrypted};
+use super::watch::Feeds;
 use super::{
     admission, authn, authz, bootstrap, chain, compaction, controllers, crd, detached,
     endpoint_reconciler,
@@ -136,6 +138,7 @@ impl Kube {
         options: KubeOptions,
     ) -> Rc<Kube> {
         let schema = Schema::builtin();
+        let SharedCaches { forms, feeds, indexes } = SharedCaches::of(&options.bootstrapped);
         let registry = Rc::new_cyclic(|registry| Registry {
             storage: encrypted(storage, &options, schema),
             catalog: Catalog::new(schema),
@@ -148,9 +151,11 @@ impl Kube {
             client: Default::default(),
             authorizers: Authorizers::new(options.authorization.authorizers.clone()),
             vouched: Default::default(),
-            kept: Default::default(),
-            feeds: Default::default(),
-            by_node: store.is_some().then(|| ByNode::new(registry.clone(), shutdown.clone())),
+            kept: ObjectCache::sharing(forms),
+            feeds: Feeds::sharing(feeds, store.is_some()),
+            by_node: store
+                .is_some()
+                .then(|| Indexes::sharing(indexes, registry.clone(), shutdown.clone())),
             slices: Slices::of_a_core(),
         });
         registry.extensions.routes_to_endpoints.set(options.aggregation.to_endpoints);
@@ -222,6 +227,7 @@ impl Kube {
     /// Starts the tasks that run on every core. `first` is set on the core that also runs
     /// [`start_background`](Self::start_background).
     pub fn start_informers(self: &Rc<Self>, first: bool) {
+        Feeds::start_partition(&self.registry, &self.shutdown);
         let kube = self.clone();
         kube.registry
             .catalog

@@ -36,9 +36,9 @@ const _: () = assert!(GZIP_MIN_BYTES <= LIST_AHEAD_BYTES);
 /// the largest supported cluster.
 pub const CACHED_LENGTHS: usize = 450_000;
 
-/// Bytes of protobuf encodings cached per core: over ten thousand pods. Larger lists are cached in
-/// part.
-pub const CACHED_MESSAGE_BYTES: usize = 32 * 1024 * 1024;
+/// Bytes of derived forms (protobuf messages, table rows) cached per process: those of over ten
+/// thousand pods. Larger lists are cached in part.
+pub const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
 
 /// Stored bytes of the objects that admission reads on every write (namespaces, service accounts,
 /// quotas, classes), cached in decoded form per core: a few thousand objects. Decoded objects are
@@ -49,15 +49,14 @@ pub const CACHED_OBJECT_BYTES: usize = 4 * 1024 * 1024;
 /// thousand pods.
 pub const WRITTEN_OBJECT_BYTES: usize = 2 * 1024 * 1024;
 
-/// How long a core keeps an unused node index. Kubelets list at startup and after an outage, so
+/// How long an unused label or field index is kept. Kubelets list at startup and after an outage, so
 /// lookups come in bursts. In between, the index would cost memory per pod and work per change.
 pub const BY_NODE_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// The Node authorizer scans a namespace with up to this many pods instead of building the node
-/// index.
+/// A list of up to this many objects scans them instead of building an index.
 pub const BY_NODE_FEW: usize = 100;
 
-/// How many lists may wait for the node index, and how long each waits for it to catch up. Beyond
+/// How many lists may wait for an index, and how long each waits for it to catch up. Beyond
 /// either limit a list scans all objects.
 pub const BY_NODE_WAITERS: usize = 10_000;
 pub const BY_NODE_TIMEOUT_MS: u64 = 1000;
@@ -65,10 +64,10 @@ pub const BY_NODE_TIMEOUT_MS: u64 = 1000;
 /// Bytes of events taken from the store at once by a watch.
 pub const WATCH_BATCH_BYTES: usize = 1024 * 1024;
 
-/// Recent changes, and their bytes, that a resource's watches share per core. A slower watch reads
+/// Recent changes, and their bytes, that a resource's watches share. A slower watch reads
 /// the store's history on its own.
 pub const FEED_CHANGES: usize = 1024;
-pub const FEED_BYTES: usize = 1024 * 1024;
+pub const FEED_BYTES: usize = 4 * 1024 * 1024;
 
 /// Changes delivered to watches before the feed yields to them.
 pub const FEED_SLICE: usize = 128;

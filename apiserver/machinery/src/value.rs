@@ -132,15 +132,24 @@ impl Splice {
     /// `apiVersion`, as in list items. Returns false if the prefix differs and the value must be
     /// parsed.
     pub fn write(&self, value: &[u8], revision: i64, typed: bool, out: &mut BytesMut) -> bool {
-        let Some(rest) = self.rest(value) else { return false };
         out.reserve(value.len() + 49);
+        self.append(value, revision, typed, out)
+    }
+
+    /// Like [`write`](Self::write), for any buffer.
+    pub fn append(&self, value: &[u8], revision: i64, typed: bool, out: &mut impl BufMut) -> bool {
+        let Some((last, rest)) = self.rest(value).and_then(<[u8]>::split_last) else {
+            return false;
+        };
         out.put_slice(if typed { self.prefix.as_bytes() } else { b"{\"metadata\":{" });
         out.put_slice(b"\"resourceVersion\":\"");
         out.put_slice(itoa::Buffer::new().format(revision).as_bytes());
         out.put_slice(b"\",");
         out.put_slice(rest);
         // The end is checked last, when it is in the CPU cache.
-        out.truncate(out.len() - usize::from(rest.ends_with(b"\n")));
+        if *last != b'\n' {
+            out.put_u8(*last);
+        }
         true
     }
 }

@@ -181,6 +181,11 @@ impl CustomSchema {
         self.definition.revision == other.definition.revision
     }
 
+    /// The CRD's UID and generation.
+    pub(crate) fn spec_revision(&self) -> &(String, i64) {
+        &self.definition.revision
+    }
+
     /// Whether objects may have been stored under an earlier schema.
     pub(super) fn has_changed(&self) -> bool {
         self.definition.revision.1 > 1

@@ -12,7 +12,7 @@ use crate::registry::tests::{World, done, later};
 use crate::storage::Write;
 
 const OBJECTS: usize = 2 * LIST_CHUNK_RECORDS + 100;
-const FORMS: [(Encoding, Shape, bool); 7] = [
+const FORMS: [(Encoding, Shape, bool); 12] = [
     (Encoding::Protobuf, Shape::Object, false),
     (Encoding::Protobuf, Shape::PartialMetadata(V1), false),
     (Encoding::Json, Shape::Object, false),
@@ -20,6 +20,11 @@ const FORMS: [(Encoding, Shape, bool); 7] = [
     (Encoding::Json, Shape::PartialMetadata(V1), false),
     (Encoding::Json, Shape::Table(V1), false),
     (Encoding::Json, Shape::Table(V1), true),
+    (Encoding::Yaml, Shape::Object, false),
+    (Encoding::Yaml, Shape::Table(V1), false),
+    (Encoding::Cbor, Shape::Object, false),
+    (Encoding::Cbor, Shape::PartialMetadata(V1), false),
+    (Encoding::Cbor, Shape::Table(V1), false),
 ];
 
 fn target(world: &World, number: usize) -> Target {
@@ -38,7 +43,7 @@ fn store(world: &World, number: usize, value: Option<Bytes>) {
 
 /// Some have managed fields, and some are stored in an order that has to be decoded.
 fn map(number: usize, bytes: usize) -> Bytes {
-    let mut map = json!({"kind": "ConfigMap", "apiVersion": "v1", "data": {"a": "b\nc"}, "metadata": {
+    let mut map = json!({"kind": "ConfigMap", "apiVersion": "v1", "binaryData": {"b": "AAE="}, "data": {"a": "b\nc\n\n"}, "metadata": {
         "name": format!("m{number:04}"), "namespace": "ns", "labels": {"odd": (number % 2).to_string()},
         "annotations": {"a": "x".repeat(bytes)},
     }});
@@ -93,7 +98,7 @@ fn lists_are_those_of_trees_whatever_is_written_meanwhile() {
                 done(from_trees(&world.0, &target.entry, metadata, reader, style(form))).unwrap();
 
             let response = begin(&world, query, style(form)).unwrap();
-            store(&world, OBJECTS - 1, Some(map(OBJECTS - 1, 20_000 * turn)));
+            store(&world, OBJECTS - 1, Some(map(OBJECTS - 1, 10_000 * turn)));
             store(&world, OBJECTS - 2, (turn % 2 == 1).then(|| map(OBJECTS - 2, 1)));
             let got = body(response).unwrap();
             let is_same = match form {
@@ -173,11 +178,14 @@ fn undecodable_value_fails_or_aborts_the_list() {
 
 #[test]
 fn a_compaction_breaks_off_what_is_not_read_yet() {
-    let world = filled();
-    let response = begin(&world, "", style(FORMS[0])).unwrap();
-    store(&world, 0, None);
-    done(world.0.storage.compact(world.0.storage.revision(b""))).unwrap();
-    assert!(body(response).is_none());
+    // A list that was built in memory would be complete.
+    for form in FORMS {
+        let world = filled();
+        let response = begin(&world, "", style(form)).unwrap();
+        store(&world, 0, None);
+        done(world.0.storage.compact(world.0.storage.revision(b""))).unwrap();
+        assert!(body(response).is_none(), "{form:?}");
+    }
 }
 
 #[test]

@@ -1,10 +1,11 @@
 //! Streams a list at the client's pace, holding only its beginning or one chunk.
 //!
 //! The beginning is encoded before the response starts, so an undecodable object there still gives
-//! a `Status`. A later failure aborts the body. Protobuf starts with its length, so the rest is
-//! read twice at the same revision: to measure it and to write it.
+//! a `Status`. A later failure aborts the body. Protobuf starts with its length and CBOR with the
+//! number of items, so the rest is read twice at the same revision: to measure it and to write it.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::vec;
 
 use bytes::{Bytes, BytesMut};
@@ -12,15 +13,18 @@ use futures_util::stream;
 use http::HeaderValue;
 use http::header::{CONTENT_ENCODING, VARY};
 use mainstay_json::Value;
+use mainstay_machinery::codec::protobuf::ListEncoder;
 use mainstay_machinery::limits::{
     GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE,
 };
+use mainstay_machinery::request::negotiation::Encoding;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::held::Held;
 use mainstay_net::{BoxError, BoxedBody};
 
 use super::Style;
 use super::items::Items;
+use crate::limits::LIST_SHARED_BYTES;
 use crate::registry::Registry;
 use crate::registry::list::ListReader;
 use crate::response;
@@ -34,6 +38,10 @@ const ITEM_BYTES: usize = 64;
 pub(super) struct ListWriter {
     items: Items,
     reader: ListReader,
+    /// The messages that a protobuf list was measured by. They precede `rest`.
+    messages: VecDeque<Arc<[u8]>>,
+    /// Accounts for those of them that were made for this list.
+    held: Held,
     /// What is left of the objects that were read last.
     rest: vec::IntoIter<Stored>,
     written_bytes: usize,
@@ -41,27 +49,30 @@ pub(super) struct ListWriter {
 
 impl ListWriter {
     pub(super) fn new(items: Items, reader: ListReader) -> ListWriter {
-        ListWriter { items, reader, rest: Vec::new().into_iter(), written_bytes: 0 }
+        let (messages, rest) = Default::default();
+        ListWriter { items, reader, messages, held: Held::connection(), rest, written_bytes: 0 }
     }
 
     /// The list with this `metadata`.
     pub(super) async fn response(mut self, metadata: Value) -> Result<HttpResponse, ApiError> {
         let style = self.items.style;
-        let mut ahead = self.beginning().await?;
-        let length = match self.items.has_length() {
-            true => Some(self.written_bytes + self.bytes_to_come().await?),
-            false => None,
+        let size = match self.items.encoding() {
+            Encoding::Protobuf => Some(self.read_messages().await? + self.size_to_come().await?),
+            Encoding::Cbor => Some(self.size_to_come().await?),
+            Encoding::Json | Encoding::Yaml => None,
         };
-        let [head, tail] = self.items.around(metadata, length.unwrap_or(self.written_bytes));
+        let mut ahead = self.beginning().await?;
+        let [head, tail] = self.items.around(metadata, size.unwrap_or(self.items.written_size));
         ahead.push_front(head);
         if self.written_bytes < GZIP_MIN_BYTES {
+            self.check_size(size)?;
             ahead.push_back(tail);
             return Ok(whole(&self.items.registry, Vec::from(ahead).concat().into(), style).await);
         }
         let mut held = Held::connection();
         held.set(ahead.iter().map(Bytes::len).sum());
         let gzip = style.gzip.then(GzipStream::new);
-        let sending = Sending { writer: self, ahead, held, length, tail: Some(tail), gzip };
+        let sending = Sending { writer: self, ahead, held, size, tail: Some(tail), gzip };
         let parts = stream::try_unfold(Box::new(sending), async |mut sending| {
             Ok(sending.next().await?.map(|part| (part, sending)))
         });
@@ -71,13 +82,9 @@ impl ListWriter {
     /// Encodes the beginning: all items, if they are shorter than [`GZIP_MIN_BYTES`].
     async fn beginning(&mut self) -> Result<VecDeque<Bytes>, ApiError> {
         self.has_more().await?;
-        let target_bytes = if self.items.has_length() && !self.items.are_repeatable() {
-            usize::MAX
-        } else if self.rest.as_slice().iter().all(|stored| self.items.is_copied(stored)) {
-            GZIP_MIN_BYTES
-        } else {
-            LIST_AHEAD_BYTES
-        };
+        let cannot_fail = self.items.encoding() == Encoding::Protobuf
+            || self.rest.as_slice().iter().all(|stored| self.items.is_copied(stored));
+        let target_bytes = if cannot_fail { GZIP_MIN_BYTES } else { LIST_AHEAD_BYTES };
         let mut parts = VecDeque::new();
         while self.written_bytes < target_bytes && self.has_more().await? {
             parts.push_back(self.next_part().await?);
@@ -85,49 +92,103 @@ impl ListWriter {
         Ok(parts)
     }
 
-    async fn bytes_to_come(&self) -> Result<usize, ApiError> {
-        let (mut reader, mut bytes) = (self.reader.clone(), 0);
+    /// Takes the first messages of a protobuf list, and returns the length of their items. It takes
+    /// more of those that are cached, and all if they cannot be read again.
+    async fn read_messages(&mut self) -> Result<usize, ApiError> {
+        let (registry, mut bytes, mut made_bytes) = (self.items.registry.clone(), 0, 0);
+        let is_repeatable = self.items.are_repeatable();
+        while self.has_more_objects().await? {
+            let _slice = registry.slices.turn().await;
+            for stored in self.rest.by_ref().take(LIST_DECODED_AT_ONCE) {
+                let (message, is_cached) = self.items.message(&stored)?;
+                bytes += ListEncoder::item_bytes(&message);
+                if !is_cached {
+                    made_bytes += message.len();
+                    self.held.set(made_bytes);
+                }
+                self.messages.push_back(message);
+                if is_repeatable && (made_bytes >= LIST_AHEAD_BYTES || bytes >= LIST_SHARED_BYTES) {
+                    return Ok(bytes);
+                }
+            }
+        }
+        Ok(bytes)
+    }
+
+    /// The size of the items of `rest` and of those that are not read yet.
+    async fn size_to_come(&self) -> Result<usize, ApiError> {
+        let (mut reader, mut size) = (self.reader.clone(), 0);
         let mut next = Some(self.rest.as_slice().to_vec());
         while let Some(chunk) = next {
             for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
                 let _slice = self.items.registry.slices.turn().await;
                 for stored in part {
-                    bytes += self.items.bytes_of(stored)?;
+                    size += self.items.size_of(stored)?;
                 }
             }
             next = reader.next_chunk().await?;
         }
-        Ok(bytes)
+        Ok(size)
+    }
+
+    /// Checks the size that was announced against that of all items. An external etcd that was
+    /// restored from a backup reuses revisions.
+    fn check_size(&self, size: Option<usize>) -> Result<(), ApiError> {
+        if size.is_some_and(|size| size != self.items.written_size) {
+            self.items.registry.kept.lengths.clear();
+            return Err(ApiError::internal("the list has another length than was counted"));
+        }
+        Ok(())
     }
 
     async fn has_more(&mut self) -> Result<bool, ApiError> {
+        Ok(!self.messages.is_empty() || self.has_more_objects().await?)
+    }
+
+    async fn has_more_objects(&mut self) -> Result<bool, ApiError> {
         if self.rest.len() == 0 {
             self.rest = self.reader.next_chunk().await?.unwrap_or_default().into_iter();
         }
         Ok(self.rest.len() > 0)
     }
 
+    /// The likely lengths of the items that were read.
+    fn lengths(&self) -> impl Iterator<Item = usize> {
+        let messages = self.messages.iter().map(|message| message.len());
+        let values = self.rest.as_slice().iter().map(|stored| stored.value.len());
+        messages.chain(values).map(|bytes| bytes + ITEM_BYTES)
+    }
+
     /// At least one item, of those that were read.
     async fn next_part(&mut self) -> Result<Bytes, ApiError> {
-        let room = |stored: &Stored| stored.value.len() + ITEM_BYTES;
-        let needed: usize = self.rest.as_slice().iter().map(room).sum();
-        let mut out = BytesMut::with_capacity(needed.min(LIST_CHUNK_BYTES));
-        // Stay within the capacity: growing would copy the buffer and fault in new pages.
-        let is_full = |out: &BytesMut, rest: &[Stored]| {
-            rest.first().is_none_or(|next| out.len() + room(next) > LIST_CHUNK_BYTES)
-        };
+        let needed = self
+            .lengths()
+            .try_fold(0, |sum, bytes| Some(sum + bytes).filter(|sum| *sum <= LIST_CHUNK_BYTES));
+        let mut out = BytesMut::with_capacity(needed.unwrap_or(LIST_CHUNK_BYTES));
         let registry = self.items.registry.clone();
         loop {
             let _slice = registry.slices.turn().await;
             for _ in 0..LIST_DECODED_AT_ONCE {
-                let stored = self.rest.next().expect("a part is full when nothing is left");
-                self.items.write(&stored, &mut out)?;
-                if is_full(&out, self.rest.as_slice()) {
+                self.write_next(&mut out)?;
+                // Stay within the capacity: growing would copy the buffer and fault in new pages.
+                if self.lengths().next().is_none_or(|next| out.len() + next > LIST_CHUNK_BYTES) {
                     self.written_bytes += out.len();
                     return Ok(trimmed(out));
                 }
             }
         }
+    }
+
+    fn write_next(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
+        let Some(message) = self.messages.pop_front() else {
+            let stored = self.rest.next().expect("a part is full when nothing is left");
+            return self.items.write(&stored, out);
+        };
+        self.items.write_message(&message, out);
+        if self.messages.is_empty() {
+            self.held.set(0);
+        }
+        Ok(())
     }
 }
 
@@ -143,8 +204,8 @@ struct Sending {
     ahead: VecDeque<Bytes>,
     /// Accounts for the memory of `ahead`.
     held: Held,
-    /// The total item length announced to the client, if any.
-    length: Option<usize>,
+    /// The size of all items, if it was announced to the client.
+    size: Option<usize>,
     tail: Option<Bytes>,
     gzip: Option<GzipStream>,
 }
@@ -170,11 +231,7 @@ impl Sending {
         if self.writer.has_more().await? {
             return self.writer.next_part().await.map(Some);
         }
-        // An external etcd that was restored from a backup reuses revisions.
-        if self.length.is_some_and(|length| length != self.writer.written_bytes) {
-            self.writer.items.registry.kept.lengths.clear();
-            return Err(ApiError::internal("the list has another length than was counted"));
-        }
+        self.writer.check_size(self.size)?;
         Ok(self.tail.take())
     }
 }

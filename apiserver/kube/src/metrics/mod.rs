@@ -3,6 +3,7 @@
 pub(crate) mod health;
 mod objects;
 mod requests;
+pub(crate) mod watch_cache;
 
 use std::sync::OnceLock;
 
@@ -48,6 +49,7 @@ async fn page(kube: &Kube) -> String {
         }
     };
     objects::encode(&kube.registry, &mut encoder).await;
+    watch_cache::encode(&kube.registry.feeds.partition_sizes(), &mut encoder);
     page += &encoder.finish();
     // Custom resources come and go, and their series must not pile up.
     REGISTRY.remove(["group", "version", "resource"], |[group, version, resource]| {

@@ -237,7 +237,7 @@ pub(super) fn encode(page: &mut Encoder) {
     );
     page.counter(
         "mainstay_lists_indexed_total",
-        "Lists and watches that got a node's objects from an index.",
+        "Lists and watches that got their objects from a label or field index.",
         INDEXED_LISTS.load(Ordering::Relaxed),
     );
 }

@@ -1,28 +1,28 @@
-//! Per-core caches of decoded objects and protobuf encodings, keyed by storage key and revision.
+//! Per-core caches of decoded objects, keyed by storage key and revision.
 
 use std::cell::RefCell;
 use std::hash::{BuildHasher, RandomState};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use hashbrown::HashTable;
 use hashbrown::hash_table::OccupiedEntry;
-use mainstay_machinery::limits::{CACHED_MESSAGE_BYTES, CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
+use mainstay_machinery::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Registry;
 use super::catalog::Entry;
+use super::form_cache::FormCache;
 use super::lengths::Lengths;
-use crate::encoding;
 use crate::storage::Stored;
 
 /// The caches of one core.
 pub struct ObjectCache {
-    /// Protobuf messages. After a network fault or a controller rollout, many clients relist at
-    /// once.
-    messages: RefCell<RevisionCache<Bytes>>,
+    /// Derived forms, shared with the other cores.
+    pub(crate) forms: Arc<FormCache>,
     /// Objects that admission reads on every write: namespaces, service accounts, quotas and
     /// classes.
     objects: RefCell<RevisionCache<Rc<Object>>>,
@@ -40,8 +40,14 @@ struct Written {
 
 impl Default for ObjectCache {
     fn default() -> ObjectCache {
+        ObjectCache::sharing(Arc::default())
+    }
+}
+
+impl ObjectCache {
+    pub(crate) fn sharing(forms: Arc<FormCache>) -> ObjectCache {
         ObjectCache {
-            messages: RefCell::new(RevisionCache::new(CACHED_MESSAGE_BYTES)),
+            forms,
             objects: RefCell::new(RevisionCache::new(CACHED_OBJECT_BYTES)),
             written: RefCell::new(RevisionCache::new(WRITTEN_OBJECT_BYTES)),
             lengths: Lengths::default(),
@@ -50,21 +56,6 @@ impl Default for ObjectCache {
 }
 
 impl Registry {
-    /// An object's protobuf message, or `None` if the object must be decoded first.
-    pub fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
-        // Only the storage version's messages are cached.
-        entry.splice.as_ref()?;
-        if let Some(message) = self.kept.messages.borrow().get(stored) {
-            return Some(message);
-        }
-        let message = encoding::stored_message(entry, &stored.value, stored.revision)?;
-        // Copied, because the buffer's capacity is several times the length that the cache accounts
-        // for.
-        let message = Bytes::copy_from_slice(&message);
-        self.kept.messages.borrow_mut().put(stored, message.clone(), message.len());
-        Some(message)
-    }
-
     /// A cached [`decode`](Registry::decode) for frequently read objects. A key must always be read
     /// through the same entry.
     pub fn decode_cached(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError> {
@@ -201,28 +192,6 @@ mod tests {
     use super::*;
     use crate::registry::tests::{World, done};
 
-    /// Events are served by two groups, whose messages differ.
-    #[test]
-    fn messages_are_those_of_one_version() {
-        let world = World::new();
-        let pod = json!({"apiVersion": "v1", "kind": "Pod", "namespace": "ns", "name": "p"});
-        let event = json!({
-            "kind": "Event", "apiVersion": "v1", "involvedObject": pod,
-            "metadata": {"name": "e", "namespace": "ns"},
-        });
-        world.create("", "events", event).unwrap();
-        let registry = &world.0;
-        let key = world.target("", "events", "e").key();
-        let stored = done(registry.storage.get(key.as_bytes())).unwrap().0.unwrap();
-        let message = |group: &str| {
-            let entry = registry.catalog.entry(group, "v1", "events").unwrap();
-            registry.message(entry, &stored)
-        };
-        let cached =
-            ["events.k8s.io", "", "events.k8s.io", ""].map(|group| message(group).is_some());
-        assert_eq!(cached, [false, true, false, true]);
-    }
-
     /// A cached object equals the decoded one and is returned only once.
     #[test]
     fn what_was_written_is_remembered_once() {
@@ -303,15 +272,5 @@ mod tests {
             assert_eq!(kept.get(&stored("a", revision)), Some(revision));
         }
         assert_eq!((kept.all.len(), kept.weight), (1, 10));
-    }
-
-    #[test]
-    fn a_message_takes_no_more_room_than_is_counted() {
-        let world = World::new();
-        let (target, stored) = world.stored_map("m");
-        let message = world.0.message(&target.entry, &stored).unwrap();
-        drop(world);
-        let message = message.try_into_mut().unwrap();
-        assert_eq!(message.capacity(), message.len());
     }
 }

@@ -2,12 +2,13 @@
 
 use std::rc::Rc;
 
-use mainstay_machinery::limits::{LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
+use mainstay_machinery::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
 use mainstay_machinery::request::options::{ListOptions, VersionMatch};
 use mainstay_machinery::status::ApiError;
 
+use super::index::{Freshness, Scope, Term};
 use super::selection::Selection;
-use super::{Registry, Target, by_node, storage_error};
+use super::{Registry, Target, storage_error};
 use crate::metrics;
 use crate::slices::Slice;
 use crate::storage::continue_token::ContinueToken;
@@ -35,6 +36,8 @@ pub struct ListReader {
     limit: usize,
     /// The first chunk, read when the list was opened.
     first: Option<Chunk>,
+    /// The candidates that an index gave. Chunks then come from here, not from the store.
+    indexed: Option<Rc<[Stored]>>,
     /// A page of at most a chunk, which [`head`](ListReader::head) has selected.
     page: Vec<Stored>,
     /// How many more objects may be returned.
@@ -76,40 +79,47 @@ impl ListReader {
             revision: start.revision,
             limit: options.limit,
             first: None,
+            indexed: None,
             page: Vec::new(),
             left: usize::MAX,
             finished: false,
             allows_stale: options.resource_version == Some(0),
         };
-        let inconsistent = !options.continue_token.is_empty();
-        if let Some(node) = options.fields.exact(by_node::FIELD)
-            && !(one || inconsistent || start.revision > 0)
-            && reader.read_by_node(node).await.map_err(storage_error)?
-        {
+        let terms = if one { Vec::new() } else { reader.selection.index_terms() };
+        let freshness = match start.revision {
+            0 if reader.allows_stale => Freshness::Local,
+            0 => Freshness::Linearizable,
+            revision => Freshness::Exactly(revision),
+        };
+        let indexes = reader.registry.by_node.as_ref();
+        let is_indexed = indexes.is_some_and(|indexes| indexes.has(&target.entry, &terms));
+        if is_indexed && reader.read_index(&terms, freshness).await? {
             return Ok(reader);
         }
-        match reader.read_chunk().await {
-            Ok(chunk) => reader.first = Some(reader.in_version(chunk).await?),
-            Err(StorageError::Compacted { .. }) if inconsistent => {
+        let chunk = match reader.read_chunk().await {
+            Ok(chunk) => chunk,
+            Err(StorageError::Compacted { .. }) if !options.continue_token.is_empty() => {
                 return Err(reader.continue_expired());
             }
             Err(error) => return Err(storage_error(error)),
+        };
+        let needs_index =
+            !is_indexed && start.revision == 0 && chunk.items.len() + chunk.remaining > BY_NODE_FEW;
+        if !(needs_index && reader.read_index(&terms, freshness).await?) {
+            reader.first = Some(reader.in_version(chunk).await?);
         }
         Ok(reader)
     }
 
-    /// Reads the list from the node index. Returns false if the index cannot serve it.
-    async fn read_by_node(&mut self, node: &str) -> Result<bool, StorageError> {
-        let Some(by_node) = &self.registry.by_node else { return Ok(false) };
-        let page = by_node.list_allowing(&self.selection.entry, node, self.allows_stale).await?;
-        let Some(mut page) = page else { return Ok(false) };
-        page.items.retain(|stored| stored.key.starts_with(self.prefix.as_bytes()));
-        if (1..page.items.len()).contains(&self.limit) {
-            return Ok(false);
-        }
+    /// Takes the list's candidates from an index. Returns false if none can serve it.
+    async fn read_index(&mut self, terms: &[Term], freshness: Freshness) -> Result<bool, ApiError> {
+        let Some(indexes) = &self.registry.by_node else { return Ok(false) };
+        let scope = Scope { prefix: self.prefix.clone(), start: self.next_key.clone() };
+        let selecting = indexes.select(&self.selection.entry, terms, scope, freshness);
+        let Some(page) = selecting.await.map_err(storage_error)? else { return Ok(false) };
         metrics::indexed_list();
         self.revision = page.revision;
-        self.first = Some(Chunk { items: page.items, remaining: 0 });
+        self.indexed = Some(page.items.into());
         Ok(true)
     }
 
@@ -166,6 +176,11 @@ impl ListReader {
             return Ok(Some(std::mem::take(&mut self.page)));
         }
         while let Some(chunk) = self.next().await? {
+            let is_whole = self.selection.selects_all() && chunk.items.len() <= self.left;
+            if is_whole && !chunk.items.is_empty() {
+                self.left -= chunk.items.len();
+                return Ok(Some(chunk.items));
+            }
             let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
             let mut selected = Vec::with_capacity(chunk.items.len());
             for stored in chunk.items {
@@ -218,6 +233,11 @@ impl ListReader {
             limit if self.selection.selects_all() => limit.min(LIST_CHUNK_RECORDS),
             _ => LIST_CHUNK_RECORDS,
         };
+        if let Some(all) = &self.indexed {
+            let rest = &all[all.partition_point(|stored| stored.key < self.next_key)..];
+            let (items, after) = rest.split_at(limit.min(rest.len()));
+            return Ok(Chunk { items: items.to_vec(), remaining: after.len() });
+        }
         let storage = &self.registry.storage;
         let (prefix, start, revision) = (self.prefix.as_bytes(), &self.next_key, self.revision);
         // A given revision reads the same on every member that has reached it, so it needs no quorum.

@@ -3,7 +3,6 @@
 
 pub mod admin_access;
 mod bind;
-pub mod by_node;
 mod cache;
 pub mod catalog;
 mod commit;
@@ -13,8 +12,10 @@ pub mod delete;
 mod delete_collection;
 mod edit;
 mod evict;
+pub(crate) mod form_cache;
 mod heartbeat;
 pub(crate) mod hooks;
+pub mod index;
 mod lengths;
 pub(crate) mod lifecycle;
 pub mod list;
@@ -56,6 +57,8 @@ use super::slices::Slices;
 use super::storage::{Storage, StorageError, Stored};
 use super::watch::Feeds;
 use super::{admission, encoding};
+#[doc(hidden)]
+pub use crate::compat::by_node;
 use crate::random::Random;
 
 /// Objects of all resources on one core's storage.
@@ -80,10 +83,11 @@ pub struct Registry {
     pub vouched: ValidatedRevisions,
     /// Decoded and encoded objects.
     pub kept: ObjectCache,
-    /// The change feeds that this core's watches share.
+    /// The change feeds that all watches share.
     pub feeds: Feeds,
-    /// Only with the embedded store: an external etcd is too slow to report a watch's progress.
-    pub by_node: Option<by_node::ByNode>,
+    /// The label and field indexes. Only with the embedded store: an external etcd is too slow to
+    /// report a watch's progress.
+    pub by_node: Option<index::Indexes>,
     /// Time slicing for long work.
     pub slices: Slices,
 }

@@ -1,7 +1,7 @@
 //! The labels and fields that selectors match on. They are read from the stored text where
 //! possible, because decoding costs several times as much.
 
-use std::cell::{OnceCell, RefCell};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use mainstay_json::parser::{glance, may_mention};
@@ -14,19 +14,20 @@ use mainstay_resources::fields;
 
 use super::Registry;
 use super::catalog::Entry;
+use super::form_cache::Version;
 use crate::storage::Stored;
 
-/// A stored object whose labels and fields are read lazily and cached. All readers must use the
-/// same [`Entry`].
+/// A stored object whose labels and fields are read lazily and cached. All readers must use
+/// entries of the same resource, version and definition.
 #[derive(Debug)]
 pub struct SelectableFields {
     key: Bytes,
     pub value: Bytes,
     revision: i64,
-    labels: OnceCell<Value>,
+    labels: OnceLock<Value>,
     /// By name. A resource has few selectable fields.
-    fields: RefCell<Vec<(Text, String)>>,
-    object: OnceCell<Object>,
+    fields: Mutex<Vec<(Text, Text)>>,
+    object: OnceLock<Object>,
 }
 
 impl SelectableFields {
@@ -38,6 +39,10 @@ impl SelectableFields {
 
     pub fn of(stored: &Stored) -> SelectableFields {
         SelectableFields::new(stored.key.clone(), stored.value.clone(), stored.revision)
+    }
+
+    pub(crate) fn version(&self) -> Version<'_> {
+        Version { key: &self.key, value: &self.value, revision: self.revision }
     }
 
     /// Its labels, if it has any.
@@ -61,8 +66,18 @@ impl SelectableFields {
         entry: &Entry,
         field: &str,
     ) -> Result<String, ApiError> {
-        if let Some((_, known)) = self.fields.borrow().iter().find(|(name, _)| name == field) {
-            return Ok(known.clone());
+        self.field_text(registry, entry, field).map(String::from)
+    }
+
+    pub(crate) fn field_text(
+        &self,
+        registry: &Registry,
+        entry: &Entry,
+        field: &str,
+    ) -> Result<Text, ApiError> {
+        let mut known = self.known_fields();
+        if let Some((_, text)) = known.iter().find(|(name, _)| name == field) {
+            return Ok(text.clone());
         }
         let row = &entry.resource;
         let glanced =
@@ -71,8 +86,13 @@ impl SelectableFields {
             Some(value) => fields::text(Some(&value)),
             None => fields::value(&row.group, &row.plural, self.object(registry, entry)?, field),
         };
-        self.fields.borrow_mut().push((field.into(), text.clone()));
+        let text = Text::from(text);
+        known.push((field.into(), text.clone()));
         Ok(text)
+    }
+
+    fn known_fields(&self) -> MutexGuard<'_, Vec<(Text, Text)>> {
+        self.fields.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether the [`field`](SelectableFields::field) equals `expected`.
@@ -83,12 +103,12 @@ impl SelectableFields {
         field: &str,
         expected: &str,
     ) -> Result<bool, ApiError> {
-        let is_unread = self.fields.borrow().is_empty();
+        let is_unread = self.known_fields().is_empty();
         if is_unread && self.is_in_stored_text(entry, field) && !may_mention(&self.value, expected)
         {
             return Ok(false);
         }
-        Ok(self.field(registry, entry, field)? == expected)
+        Ok(self.field_text(registry, entry, field)? == expected)
     }
 
     /// Whether the stored text has the field as clients see it.
@@ -120,6 +140,9 @@ impl SelectableFields {
         entry: &Entry,
         shape: Shape,
     ) -> Result<Object, ApiError> {
+        if let Some(known) = self.object.get() {
+            return Ok(known.clone());
+        }
         if matches!(shape, Shape::PartialMetadata(_))
             && entry.serves_as_stored(&self.value)
             && let Some(metadata) = glance(&self.value, ["metadata"])

@@ -1,6 +1,7 @@
 //! Which objects a list or a watch is about.
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use mainstay_json::parser::glance;
 use mainstay_machinery::object;
@@ -12,18 +13,25 @@ use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_resources::fields;
 
 use super::catalog::Entry;
+use super::index::{IndexKey, Term};
 use super::selectable::SelectableFields;
 use super::{Registry, Target};
+use crate::limits::INDEXED_TERMS;
 use crate::storage::Stored;
 
 /// The name, label and field selectors of a request.
 #[derive(Clone)]
 pub struct Selection {
     pub(super) entry: Rc<Entry>,
+    pub(crate) selector: Arc<Selector>,
+}
+
+/// The part of a [`Selection`] that any core can evaluate.
+pub(crate) struct Selector {
     labels: LabelSelector,
     fields: FieldSelector,
     /// Only this object, when not empty.
-    name: String,
+    pub(crate) name: String,
 }
 
 impl Selection {
@@ -57,17 +65,18 @@ impl Selection {
             };
             return Err(ApiError::bad_request(text));
         }
-        Ok(Selection {
-            entry: target.entry.clone(),
+        let selector = Selector {
             labels: options.labels.clone(),
             fields: options.fields.clone(),
             name: target.name.to_string(),
-        })
+        };
+        Ok(Selection { entry: target.entry.clone(), selector: Arc::new(selector) })
     }
 
     /// Whether every object is selected.
     pub fn selects_all(&self) -> bool {
-        self.labels.is_empty() && self.fields.is_empty() && self.name.is_empty()
+        let Selector { labels, fields, name } = &*self.selector;
+        labels.is_empty() && fields.is_empty() && name.is_empty()
     }
 
     /// Whether a stored object is selected.
@@ -88,7 +97,47 @@ impl Selection {
         registry: &Registry,
         selectable: &SelectableFields,
     ) -> Result<bool, ApiError> {
-        let entry = &self.entry;
+        self.selector.matches(registry, &self.entry, selectable)
+    }
+
+    /// A non-metadata field that must equal one value. Watches are indexed by it.
+    pub fn exact_field(&self) -> Option<(&str, &str)> {
+        self.selector.exact_field()
+    }
+
+    /// A label that must equal one value.
+    pub fn exact_label(&self) -> Option<(&str, &str)> {
+        self.selector.exact_label()
+    }
+
+    pub fn matches_object(&self, object: &Object) -> bool {
+        let Selector { labels, fields, name } = &*self.selector;
+        let row = &self.entry.resource;
+        (name.is_empty() || name == object::name(object))
+            && labels.matches_value(object::labels(object))
+            && fields.matches(|field| fields::value(&row.group, &row.plural, object, field))
+    }
+
+    /// The requirements that an index can serve. Every selected object meets each of them.
+    pub(super) fn index_terms(&self) -> Vec<Term> {
+        let fields = self.selector.fields.requirements().iter();
+        let fields = fields.filter(|one| one.equal && one.field != "metadata.namespace");
+        let fields = fields.map(|one| Term::field(&one.field, &one.value));
+        let labels = self.selector.labels.required().map(|(key, values)| Term {
+            key: IndexKey::Label(key.to_owned()),
+            values: values.map(<[String]>::to_vec),
+        });
+        fields.chain(labels).take(INDEXED_TERMS).collect()
+    }
+}
+
+impl Selector {
+    pub(crate) fn matches(
+        &self,
+        registry: &Registry,
+        entry: &Entry,
+        selectable: &SelectableFields,
+    ) -> Result<bool, ApiError> {
         if !self.labels.is_empty()
             && !self.labels.matches_value(selectable.labels(registry, entry)?)
         {
@@ -102,23 +151,13 @@ impl Selection {
         Ok(self.name.is_empty() || selectable.has(registry, entry, "metadata.name", &self.name)?)
     }
 
-    /// A non-metadata field that must equal one value. Watches are indexed by it.
-    pub fn exact_field(&self) -> Option<(&str, &str)> {
+    pub(crate) fn exact_field(&self) -> Option<(&str, &str)> {
         let is_exact = |one: &&FieldRequirement| one.equal && !one.field.starts_with("metadata.");
         let exact = self.fields.requirements().iter().find(is_exact)?;
         Some((&exact.field, &exact.value))
     }
 
-    /// A label that must equal one value.
-    pub fn exact_label(&self) -> Option<(&str, &str)> {
+    pub(crate) fn exact_label(&self) -> Option<(&str, &str)> {
         self.labels.exact()
-    }
-
-    pub fn matches_object(&self, object: &Object) -> bool {
-        let group = &self.entry.resource.group;
-        let plural = &self.entry.resource.plural;
-        (self.name.is_empty() || self.name == object::name(object))
-            && self.labels.matches_value(object::labels(object))
-            && self.fields.matches(|field| fields::value(group, plural, object, field))
     }
 }

@@ -1,15 +1,16 @@
-//! A change, decoded and encoded once for all watches of a [`Feed`](super::feed::Feed).
+//! A change, decoded and encoded once for all watches of a [`Feed`](super::feed::Feed), on any core.
 
-use std::cell::RefCell;
+use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
+use mainstay_json::Text;
 use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
 
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::selectable::SelectableFields;
-use crate::registry::selection::Selection;
+use crate::registry::selection::Selector;
 use crate::storage::Change;
 
 /// One change of one object, in the version of one resource.
@@ -19,7 +20,7 @@ pub(super) struct Event {
     pub revision: i64,
     before: Option<SelectableFields>,
     after: Option<SelectableFields>,
-    written: RefCell<Vec<Written>>,
+    written: Mutex<Vec<Written>>,
 }
 
 /// A cached encoding of the event.
@@ -35,18 +36,32 @@ impl Event {
         let Change { key, revision, value, previous } = change;
         let selectable = |value| SelectableFields::new(key.clone(), value, revision);
         let (before, after) = (previous.map(selectable), value.map(selectable));
-        Event { key, revision, before, after, written: RefCell::default() }
+        Event { key, revision, before, after, written: Mutex::default() }
     }
 
-    /// The event type and object for a selection, or `None` if neither the old nor the new object
+    /// The directory of the object's namespace or resource, and its name.
+    pub(super) fn split_key(&self) -> (&[u8], &[u8]) {
+        self.key.split_at(memchr::memrchr(b'/', &self.key).map_or(0, |slash| slash + 1))
+    }
+
+    /// Reads these fields and the labels ahead of their use. An error recurs there.
+    pub(super) fn read(&self, fields: &[String], labels: bool, entry: &Entry, registry: &Registry) {
+        for selectable in self.before.iter().chain(&self.after) {
+            fields.iter().for_each(|field| drop(selectable.field_text(registry, entry, field)));
+            drop(labels.then(|| selectable.labels(registry, entry)));
+        }
+    }
+
+    /// The event type and object for a selector, or `None` if neither the old nor the new object
     /// matches.
     pub(super) fn classify(
         &self,
-        selection: &Selection,
+        selector: &Selector,
+        entry: &Entry,
         registry: &Registry,
     ) -> Result<Option<(&'static str, &SelectableFields)>, ApiError> {
         let selected = |selectable: &Option<SelectableFields>| match selectable {
-            Some(selectable) => selection.matches(registry, selectable),
+            Some(selectable) => selector.matches(registry, entry, selectable),
             None => Ok(false),
         };
         let (was_selected, is_selected) = (selected(&self.before)?, selected(&self.after)?);
@@ -60,7 +75,8 @@ impl Event {
         Ok(selectable.as_ref().map(|selectable| (kind, selectable)))
     }
 
-    /// The event's encoding in one form. The first caller's `write` produces it.
+    /// The event's encoding in one form. The first caller's `write` produces it, and other cores
+    /// wait for that.
     pub(super) fn written(
         &self,
         kind: &'static str,
@@ -68,11 +84,12 @@ impl Event {
         write: impl FnOnce() -> Result<Bytes, ApiError>,
     ) -> Result<Bytes, ApiError> {
         let is_it = |one: &&Written| one.kind == kind && one.form == form;
-        if let Some(known) = self.written.borrow().iter().find(is_it) {
+        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = written.iter().find(is_it) {
             return Ok(known.bytes.clone());
         }
         let bytes = write()?;
-        self.written.borrow_mut().push(Written { kind, form, bytes: bytes.clone() });
+        written.push(Written { kind, form, bytes: bytes.clone() });
         Ok(bytes)
     }
 
@@ -82,10 +99,10 @@ impl Event {
         field: &str,
         entry: &Entry,
         registry: &Registry,
-    ) -> Result<Vec<String>, ApiError> {
+    ) -> Result<Vec<Text>, ApiError> {
         let mut values = Vec::with_capacity(2);
         for selectable in self.before.iter().chain(&self.after) {
-            values.push(selectable.field(registry, entry, field)?);
+            values.push(selectable.field_text(registry, entry, field)?);
         }
         values.dedup();
         Ok(values)

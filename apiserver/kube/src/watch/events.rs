@@ -1,8 +1,10 @@
 //! Encodes changes as watch events.
 
-use bytes::{BufMut, BytesMut};
+use std::sync::Arc;
+
+use bytes::{BufMut, Bytes};
 use mainstay_json::{Value, json};
-use mainstay_machinery::codec::protobuf::encode_watch_event;
+use mainstay_machinery::codec::protobuf::{encode_watch_event, put_watch_frame};
 use mainstay_machinery::codec::{cbor, normalize};
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
@@ -10,15 +12,19 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value;
 
 use super::event::Event;
-use crate::encoding::{
-    enclose, enclose_metadata, encode_value, stored_as_protobuf, stored_metadata_message,
-};
+use crate::encoding::encode_value;
+use crate::forms::{Form, Forms, shape_code};
+use crate::metrics::watch_cache::{self, ENCODINGS};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
+use crate::registry::form_cache::Version;
 use crate::registry::selectable::SelectableFields;
 use crate::registry::selection::Selection;
 use crate::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
+
+/// The bytes of an event beyond its object, for most kinds.
+const EVENT_BYTES: usize = 96;
 
 /// The annotation of the bookmark that ends the initial events (KEP-3157).
 const INITIAL_EVENTS_END: &str = "k8s.io/initial-events-end";
@@ -36,84 +42,125 @@ pub(super) struct EventWriter<'a> {
 }
 
 impl EventWriter<'_> {
-    /// Writes the event for a change, if it matches this watch.
-    pub(super) fn event(&mut self, event: &Event, out: &mut BytesMut) -> Result<(), ApiError> {
-        let Some((kind, selectable)) = event.classify(self.selection, self.registry)? else {
-            return Ok(());
+    /// The event for a change, if it matches this watch.
+    pub(super) fn event(&mut self, event: &Event) -> Result<Option<Bytes>, ApiError> {
+        let (registry, entry) = (self.registry, self.entry);
+        let Some((kind, object)) = event.classify(&self.selection.selector, entry, registry)?
+        else {
+            return Ok(None);
         };
         let Representation { encoding, shape, .. } = self.representation;
         // Table rows are not shared, because ages and columns differ between watches.
-        if matches!(shape, Shape::Table(_)) {
-            let object = selectable.object(self.registry, self.entry)?;
-            self.tree(kind, object.clone(), out);
-            return Ok(());
-        }
-        let bytes = event.written(kind, (encoding, shape), || {
-            // With room for the kind of event and the revision.
-            let mut bytes = BytesMut::with_capacity(selectable.value.len() + 80);
-            if !self.splice(kind, &selectable.value, event.revision, &mut bytes) {
-                let object = selectable.for_shape(self.registry, self.entry, shape)?;
-                self.tree(kind, object, &mut bytes);
+        let is_shared = !matches!(shape, Shape::Table(_));
+        let mut encode = || {
+            watch_cache::count(&ENCODINGS, entry, 1);
+            if !is_shared || !entry.serves_as_stored(&object.value) {
+                // The event keeps the tree for the other formats.
+                object.object(registry, entry)?;
             }
-            Ok(bytes.freeze())
-        })?;
-        out.put_slice(&bytes);
-        Ok(())
+            // A deletion has the previous value with a revision that is not its own.
+            let forms = self.message_form().map(|form| match kind {
+                "DELETED" => Forms::uncached(form),
+                _ => Forms::of_write(registry, entry, form),
+            });
+            let mut out = Vec::new();
+            self.write(kind, object, forms, &mut out)?;
+            Ok(Bytes::from(out))
+        };
+        if is_shared { event.written(kind, (encoding, shape), encode) } else { encode() }.map(Some)
     }
 
-    /// Writes an initial event.
-    pub(super) fn initial(&mut self, stored: &Stored, out: &mut BytesMut) -> Result<(), ApiError> {
-        const KIND: &str = "ADDED";
-        let Representation { encoding, shape, .. } = self.representation;
-        if (encoding, shape) == (Encoding::Protobuf, Shape::Object)
-            && let Some(message) = self.registry.message(self.entry, stored)
-        {
-            put_frame(&encode_watch_event(KIND, &enclose(self.entry, &message)), out);
-        } else if !self.splice(KIND, &stored.value, stored.revision, out) {
-            self.tree(
-                KIND,
-                SelectableFields::of(stored).for_shape(self.registry, self.entry, shape)?,
-                out,
-            );
-        }
-        Ok(())
-    }
-
-    /// Writes an event from the stored bytes without decoding, if the representation allows it.
-    fn splice(&self, kind: &str, bytes: &[u8], revision: i64, out: &mut BytesMut) -> bool {
-        let Some(splice) = &self.entry.splice else { return false };
-        let mut framed = |object: Vec<u8>| put_frame(&encode_watch_event(kind, &object), out);
-        match (self.representation.shape, self.representation.encoding) {
-            (Shape::Object, Encoding::Json) => {}
-            (Shape::Object, Encoding::Protobuf) => {
-                return stored_as_protobuf(self.entry, bytes, revision).map(framed).is_some();
-            }
-            (Shape::PartialMetadata(version), Encoding::Protobuf) => {
-                let message = stored_metadata_message(self.entry, bytes, revision);
-                return message
-                    .map(|message| framed(enclose_metadata(version.group_version(), &message)))
-                    .is_some();
-            }
-            _ => return false,
-        }
-        let start = out.len();
-        begin(kind, out);
-        if splice.write(bytes, revision, true, out) {
-            out.put_slice(b"}\n");
-            return true;
-        }
-        out.truncate(start);
-        false
-    }
-
-    /// A bookmark: everything up to `revision` has been sent.
-    pub(super) fn bookmark(
+    /// Writes initial events until `out` has `bytes`.
+    pub(super) fn initial(
         &mut self,
-        revision: i64,
-        ends_initial_events: bool,
-        out: &mut BytesMut,
-    ) {
-        let mut metadata = json!({"resourceVersion": revision.to_string()});
+        objects: &mut impl Iterator<Item = Stored>,
+        bytes: usize,
+        out: &mut Vec<u8>,
+    ) -> Result<(), ApiError> {
+        let forms = self.message_form().map(|form| Forms::new(self.registry, self.entry, form));
+        while out.len() < bytes
+            && let Some(Stored { key, value, revision, .. }) = objects.next()
+        {
+            self.write("ADDED", &SelectableFields::new(key, value, revision), forms, out)?;
+        }
+        Ok(())
+    }
+
+    /// The form that the events of a protobuf watch enclose.
+    fn message_form(&self) -> Option<Form> {
+        let Representation { encoding, shape, .. } = self.representation;
+        Form::message_of(shape).filter(|_| encoding == Encoding::Protobuf)
+    }
+
+    fn write(
+        &mut self,
+        kind: &str,
+        object: &SelectableFields,
+        messages: Option<Forms>,
+        out: &mut Vec<u8>,
+    ) -> Result<(), ApiError> {
+        let (registry, entry, shape) = (self.registry, self.entry, self.representation.shape);
+        if let Some(messages) = messages {
+            let message = match messages.cached(registry, object.version()) {
+                Some(message) => message,
+                None => messages.make(registry, entry, object)?,
+            };
+            let type_meta = match shape {
+                Shape::PartialMetadata(version) => {
+                    [version.group_version(), "PartialObjectMetadata"]
+                }
+                _ => [entry.api_version.as_str(), entry.resource.kind.as_str()],
+            };
+            put_watch_frame(kind, type_meta, &message, out);
+        } else if !self.splice(kind, object.version(), out) {
+            self.tree(kind, object.for_shape(registry, entry, shape)?, out);
+        }
+        Ok(())
+    }
+
+    /// Writes a JSON event from the stored bytes without decoding, if the representation allows it.
+    fn splice(&self, kind: &str, version: Version<'_>, out: &mut Vec<u8>) -> bool {
+        let Representation { encoding, shape, .. } = self.representation;
+        let is_plain = (encoding, shape) == (Encoding::Json, Shape::Object);
+        let Some(splice) = self.entry.splice.as_ref().filter(|_| is_plain) else { return false };
+        if splice.rest(version.value).is_none() {
+            return false;
+        }
+        out.reserve(version.value.len() + EVENT_BYTES);
+        begin(kind, out);
+        splice.append(version.value, version.revision, true, out);
+        out.put_slice(b"}\n");
+        true
+    }
+
+    /// A bookmark: everything up to `revision` has been sent. Idle watches send nothing else, so one
+    /// is cached for each number of digits, which are then overwritten.
+    pub(super) fn bookmark(&mut self, revision: i64) -> Bytes {
+        let Representation { encoding, shape, .. } = self.representation;
+        let digits = revision.to_string();
+        if matches!(shape, Shape::Table(_)) {
+            return self.encode_bookmark(&digits, false).into();
+        }
+        let cache = &self.registry.kept.forms;
+        let id = cache.id(self.entry, ("bookmark", encoding as u8, shape_code(shape)));
+        let version = Version { key: &digits.len().to_ne_bytes(), value: b"", revision: 0 };
+        // The offset of the digits, and the event.
+        let cached = cache.get(id, version).unwrap_or_else(|| {
+            let [one, other] =
+                ["1", "2"].map(|digit| self.encode_bookmark(&digit.repeat(digits.len()), false));
+            let offset = one.iter().zip(&other).take_while(|(one, other)| one == other).count();
+            let made = Arc::<[u8]>::from([&offset.to_ne_bytes()[..], &one].concat());
+            cache.put(id, version, made.clone());
+            made
+        });
+        let (offset, event) = cached.split_first_chunk().expect("it begins with the offset");
+        let mut event = event.to_vec();
+        event[usize::from_ne_bytes(*offset)..][..digits.len()].copy_from_slice(digits.as_bytes());
+        event.into()
+    }
+
+    pub(super) fn encode_bookmark(&mut self, revision: &str, ends_initial_events: bool) -> Vec<u8> {
+        let mut metadata = json!({"resourceVersion": revision});
         if ends_initial_events {
             metadata["annotations"] = json!({INITIAL_EVENTS_END: "true"});
         }
@@ -124,10 +171,12 @@ impl EventWriter<'_> {
         if self.representation.shape == Shape::Object && self.entry.custom.is_none() {
             normalize(self.registry.catalog.schema, row.type_id, &mut object);
         }
-        self.tree("BOOKMARK", into_object(object), out);
+        let mut out = Vec::new();
+        self.tree("BOOKMARK", into_object(object), &mut out);
+        out
     }
 
-    fn tree(&mut self, kind: &str, object: Object, out: &mut BytesMut) {
+    fn tree(&mut self, kind: &str, object: Object, out: &mut Vec<u8>) {
         let context = ShapeContext {
             entry: self.entry,
             subject: Subject::of(self.entry),
@@ -142,11 +191,11 @@ impl EventWriter<'_> {
 }
 
 /// Writes the ERROR event that ends a watch.
-pub(super) fn write_error(error: &ApiError, encoding: Encoding, out: &mut BytesMut) {
+pub(super) fn write_error(error: &ApiError, encoding: Encoding, out: &mut Vec<u8>) {
     write_event("ERROR", into_object(error.to_value()), encoding, out);
 }
 
-fn write_event(kind: &str, object: Object, encoding: Encoding, out: &mut BytesMut) {
+fn write_event(kind: &str, object: Object, encoding: Encoding, out: &mut Vec<u8>) {
     if encoding == Encoding::Protobuf {
         let object = encode_value(&Value::Object(object), encoding, false);
         return put_frame(&encode_watch_event(kind, &object), out);
@@ -155,21 +204,19 @@ fn write_event(kind: &str, object: Object, encoding: Encoding, out: &mut BytesMu
         let object = encode_value(&Value::Object(object), encoding, false);
         return out.put_slice(&cbor::encode_watch_event(kind, &object));
     }
-    let mut json = Vec::new();
-    value::write_json(&object, &mut json);
     begin(kind, out);
-    out.put_slice(&json);
+    value::write_json(&object, out);
     out.put_slice(b"}\n");
 }
 
 /// Protobuf events are prefixed with their length.
-fn put_frame(event: &[u8], out: &mut BytesMut) {
+fn put_frame(event: &[u8], out: &mut Vec<u8>) {
     let length = u32::try_from(event.len()).expect("an object is far smaller than 4 GiB");
     out.put_u32(length);
     out.put_slice(event);
 }
 
-fn begin(kind: &str, out: &mut BytesMut) {
+fn begin(kind: &str, out: &mut Vec<u8>) {
     out.put_slice(b"{\"type\":\"");
     out.put_slice(kind.as_bytes());
     out.put_slice(b"\",\"object\":");
@@ -185,7 +232,7 @@ mod tests {
 
     #[test]
     fn events_in_protobuf_stand_behind_their_length() {
-        let mut out = BytesMut::new();
+        let mut out = Vec::new();
         let status = ApiError::expired("too old");
         write_error(&status, Encoding::Protobuf, &mut out);
         write_error(&status, Encoding::Protobuf, &mut out);
@@ -200,7 +247,7 @@ mod tests {
 
     #[test]
     fn events_in_json_are_lines() {
-        let mut out = BytesMut::new();
+        let mut out = Vec::new();
         write_error(&ApiError::expired("too old"), Encoding::Json, &mut out);
         assert!(out.starts_with(b"{\"type\":\"ERROR\",\"object\":{\"kind\":\"Status\""));
         assert!(out.ends_with(b"}\n"));
@@ -213,7 +260,7 @@ mod tests {
         let Stored { key, value, revision, .. } = stored.clone();
         let event = Event::new(Change { key, revision, value: Some(value), previous: None });
         for shape in [Shape::Object, Shape::PartialMetadata(MetaVersion::V1)] {
-            for encoding in [Encoding::Protobuf, Encoding::Json] {
+            for encoding in [Encoding::Protobuf, Encoding::Json, Encoding::Cbor] {
                 let mut writer = EventWriter {
                     registry,
                     entry: &target.entry,
@@ -223,13 +270,17 @@ mod tests {
                     now_unix_seconds: 0,
                     include: IncludeObject::Metadata,
                 };
-                let [mut tree, mut initial, mut change] = <[BytesMut; 3]>::default();
+                let [mut tree, mut initial] = <[Vec<u8>; 2]>::default();
                 writer.tree("ADDED", registry.decode(&target.entry, &stored).unwrap(), &mut tree);
-                writer.initial(&stored, &mut initial).unwrap();
-                writer.event(&event, &mut change).unwrap();
+                writer.initial(&mut [stored.clone()].into_iter(), 1, &mut initial).unwrap();
+                let change = writer.event(&event).unwrap().unwrap().to_vec();
+                for revision in [7, 8, 1234, 9876, i64::MAX] {
+                    let expected = writer.encode_bookmark(&revision.to_string(), false);
+                    assert_eq!(writer.bookmark(revision), expected, "{shape:?} {encoding:?}");
+                }
                 // In JSON the order of members may differ.
                 let read =
-                    |bytes: BytesMut| serde_json::from_slice::<Value>(&bytes).map_err(|_| bytes);
+                    |bytes: Vec<u8>| serde_json::from_slice::<Value>(&bytes).map_err(|_| bytes);
                 let [tree, initial, change] = [tree, initial, change].map(read);
                 assert_eq!((&initial, &change), (&tree, &tree), "{shape:?} {encoding:?}");
             }

@@ -1,41 +1,58 @@
-//! A feed reads one resource's changes from the store once for all watches of a core. It indexes
-//! the watches, so that a change wakes only those that it may match.
+//! A feed holds one resource's recent changes for the watches of all cores. It indexes the watches,
+//! so that a change wakes only those that it may match, and so only their cores.
 //!
-//! A watch has no queue, only a [`Subscription`] that points at its first unsent change in a ring
-//! of recent changes. A watch that falls behind the ring continues with its own cursor (`stream`).
+//! A watch has no queue, only a [`Subscription`] with the revision of its first unsent change. A
+//! watch that falls behind the feed continues with its own cursor (`stream`).
+//!
+//! One lock guards a feed. Objects are read for the index before it is taken, and events are
+//! encoded after it is released.
 
-use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
-use mainstay_machinery::limits::{FEED_BYTES, FEED_CHANGES};
+use futures_channel::oneshot;
+use mainstay_machinery::limits::{FEED_BYTES, FEED_CHANGES, FEED_SLICE};
 use mainstay_machinery::status::ApiError;
 use slab::Slab;
 
 use super::event::Event;
 use super::index::Index;
+use crate::limits::{FEED_BACKFILL_BYTES, FEED_BACKFILL_CHANGES};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
-use crate::registry::selection::Selection;
+use crate::registry::selection::{Selection, Selector};
 use crate::storage::Change;
 
-/// The changes of one resource in one version.
+/// One core's handle on the changes of one resource in one version.
 pub struct Feed {
     pub entry: Rc<Entry>,
-    state: RefCell<State>,
+    pub(super) shared: Arc<SharedFeed>,
+}
+
+/// The part of a feed that the cores share.
+pub(super) struct SharedFeed {
+    state: Mutex<State>,
+    /// Held during a backfill.
+    pub(super) backfilling: futures_util::lock::Mutex<()>,
+    /// Dropping it stops the feed's reader.
+    _running: Option<oneshot::Sender<()>>,
 }
 
 #[derive(Default)]
 struct State {
-    /// Oldest first. `first` is the sequence number of the oldest.
-    recent: VecDeque<Event>,
-    first: u64,
+    /// Oldest first, each with its revision.
+    recent: VecDeque<(i64, Arc<Event>)>,
     bytes: usize,
-    /// Changes up to this revision may have left the ring.
+    /// `recent` has all changes after this revision.
     evicted_revision: i64,
     /// All changes up to here were taken from the store.
     revision: i64,
+    /// The oldest revision that a backfill may reach.
+    backfill_floor: i64,
+    /// Watches are resuming, so the larger limits of a backfill apply.
+    is_extended: bool,
     /// The feed has ended.
     is_over: bool,
     subscribers: Slab<Subscriber>,
@@ -52,14 +69,21 @@ pub struct Interest {
     pub everywhere: bool,
 }
 
-struct Subscriber {
-    interest: Interest,
-    /// Its position in its index bucket.
-    at: usize,
+/// An [`Interest`] that any core can evaluate.
+pub(super) struct Filter {
+    pub(super) selector: Arc<Selector>,
+    pub(super) directory: String,
+    pub(super) everywhere: bool,
     /// Changes up to this revision were delivered before it subscribed.
     after: i64,
-    /// The number and the revision of the first change that it has not sent.
-    waiting: Option<(u64, i64)>,
+}
+
+struct Subscriber {
+    filter: Filter,
+    /// Its position in its index bucket.
+    at: usize,
+    /// The first revision that may have unsent changes.
+    waiting: Option<i64>,
     waker: Option<Waker>,
 }
 
@@ -72,175 +96,315 @@ pub(super) enum Step {
     Gone { from_revision: i64 },
 }
 
+/// The revisions that a backfill reads.
+pub(super) struct Gap {
+    pub(super) after: i64,
+    pub(super) until: i64,
+    /// The changes and bytes that the feed has room for.
+    pub(super) room: (usize, usize),
+    was_extended: bool,
+}
+
 impl Feed {
     /// Creates an empty feed that starts after `revision`.
     pub fn new(entry: Rc<Entry>, revision: i64) -> Feed {
-        let state = State { evicted_revision: revision, revision, ..State::default() };
-        Feed { entry, state: RefCell::new(state) }
+        Feed { entry, shared: Arc::new(SharedFeed::new(revision, None)) }
     }
 
     /// Appends the changes of whole revisions and wakes the matching watches.
     pub fn add(&self, changes: impl Iterator<Item = Change>, registry: &Registry) {
-        let mut woken = Vec::new();
-        let mut state = self.state.borrow_mut();
-        let state = &mut *state;
-        for change in changes {
-            let event = Event::new(change);
-            let number = state.first + state.recent.len() as u64;
-            for slot in state.index.concerned(&event, &self.entry, registry) {
-                let subscriber = &mut state.subscribers[slot];
-                if subscriber.waiting.is_none() && subscriber.wants(&event, registry) {
-                    subscriber.waiting = Some((number, event.revision));
-                    woken.extend(subscriber.waker.take());
-                }
-            }
-            state.bytes += event.size();
-            state.recent.push_back(event);
-            while state.recent.len() > FEED_CHANGES || state.bytes > FEED_BYTES {
-                let Some(oldest) = state.recent.pop_front() else { break };
-                state.first += 1;
-                state.bytes -= oldest.size();
-                state.evicted_revision = oldest.revision;
-            }
-        }
-        woken.into_iter().for_each(Waker::wake);
-    }
-
-    /// Everything up to `revision` has been added.
-    pub(super) fn reached(&self, revision: i64) {
-        let mut state = self.state.borrow_mut();
-        state.revision = state.revision.max(revision);
-    }
-
-    /// Frees the ring of an idle feed.
-    pub(super) fn clear_recent(&self) {
-        let mut state = self.state.borrow_mut();
-        state.first += state.recent.len() as u64;
-        state.recent = VecDeque::new();
-        state.bytes = 0;
-        state.evicted_revision = state.revision;
-    }
-
-    pub(super) fn is_over(&self) -> bool {
-        self.state.borrow().is_over
-    }
-
-    /// Ends the feed and wakes all watches.
-    pub(super) fn end(&self) {
-        let mut state = self.state.borrow_mut();
-        state.is_over = true;
-        let woken: Vec<Waker> = state
-            .subscribers
-            .iter_mut()
-            .filter_map(|(_, subscriber)| subscriber.waker.take())
-            .collect();
-        drop(state);
-        woken.into_iter().for_each(Waker::wake);
+        self.shared.append(changes, &self.entry, registry).into_iter().for_each(Waker::wake);
     }
 
     /// Subscribes a watch that has everything up to `after`. Returns `None` if later changes have
-    /// left the ring.
+    /// been evicted.
     pub fn join(
         self: &Rc<Self>,
         interest: Interest,
         after: i64,
-        registry: &Registry,
+        _registry: &Registry,
     ) -> Option<Subscription> {
-        let mut state = self.state.borrow_mut();
+        let state = &mut *self.shared.lock();
         if state.is_over || after < state.evicted_revision {
             return None;
         }
-        let mut subscriber = Subscriber { interest, at: 0, after, waiting: None, waker: None };
-        let first = state.recent.iter().position(|event| subscriber.wants(event, registry));
-        subscriber.waiting = first.map(|at| (state.first + at as u64, state.recent[at].revision));
-        let state = &mut *state;
-        let number = state.subscribers.vacant_key();
-        let bucket = state.index.bucket(&subscriber.interest);
-        subscriber.at = bucket.len();
-        bucket.push(number);
-        state.subscribers.insert(subscriber);
-        Some(Subscription { feed: self.clone(), number })
+        let (filter, slot) = (Filter::new(interest, after), state.subscribers.vacant_key());
+        let (at, waiting) = (state.index.insert(slot, &filter), state.revision_after(after));
+        state.subscribers.insert(Subscriber { filter, at, waiting, waker: None });
+        Some(Subscription { feed: self.shared.clone(), slot })
     }
 }
 
-impl Subscriber {
-    /// Whether a change matches, or matching fails with an error.
-    fn wants(&self, event: &Event, registry: &Registry) -> bool {
+impl SharedFeed {
+    pub(super) fn new(revision: i64, running: Option<oneshot::Sender<()>>) -> SharedFeed {
+        let state = Mutex::new(State { evicted_revision: revision, revision, ..State::default() });
+        SharedFeed { state, backfilling: Default::default(), _running: running }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Appends the changes of whole revisions. Returns the wakers of the matching watches.
+    pub(super) fn append(
+        &self,
+        changes: impl Iterator<Item = Change>,
+        entry: &Entry,
+        registry: &Registry,
+    ) -> Vec<Waker> {
+        let (fields, labels) = self.lock().index.reads();
+        let events: Vec<Arc<Event>> = changes.map(Event::new).map(Arc::new).collect();
+        let mut woken = Vec::new();
+        for of_revision in events.chunk_by(|one, next| one.revision == next.revision) {
+            of_revision.iter().for_each(|event| event.read(&fields, labels, entry, registry));
+            let state = &mut *self.lock();
+            for event in of_revision {
+                for slot in state.index.concerned(event, entry, registry) {
+                    let subscriber = &mut state.subscribers[slot];
+                    if subscriber.waiting.is_none()
+                        && subscriber.filter.wants(event, entry, registry)
+                    {
+                        subscriber.waiting = Some(event.revision);
+                        woken.extend(subscriber.waker.take());
+                    }
+                }
+                state.push(event.clone());
+            }
+        }
+        woken
+    }
+
+    /// Everything up to `revision` has been added.
+    pub(super) fn reached(&self, revision: i64) {
+        let mut state = self.lock();
+        state.revision = state.revision.max(revision);
+    }
+
+    /// Frees the changes of an idle feed, unless watches are resuming with them.
+    pub(super) fn clear_recent(&self) {
+        let mut state = self.lock();
+        let Some(&(newest, _)) = state.recent.back().filter(|_| !state.is_extended) else { return };
+        (state.evicted_revision, state.bytes) = (newest, 0);
+        let recent = std::mem::take(&mut state.recent);
+        drop((state, recent));
+    }
+
+    pub(super) fn is_over(&self) -> bool {
+        self.lock().is_over
+    }
+
+    /// Ends the feed and wakes all watches.
+    pub(super) fn end(&self) {
+        let mut state = self.lock();
+        state.is_over = true;
+        let subscribers = state.subscribers.iter_mut();
+        let woken: Vec<Waker> = subscribers.filter_map(|(_, one)| one.waker.take()).collect();
+        drop(state);
+        woken.into_iter().for_each(Waker::wake);
+    }
+
+    /// Whether the feed lacks changes after a revision, and may read them.
+    pub(super) fn needs_backfill(&self, after: i64) -> bool {
+        self.lock().needs_backfill(after)
+    }
+
+    /// What to read so that the feed has all changes after a revision.
+    pub(super) fn begin_backfill(&self, after: i64) -> Option<Gap> {
+        let mut state = self.lock();
+        if !state.needs_backfill(after) {
+            return None;
+        }
+        let was_extended = std::mem::replace(&mut state.is_extended, true);
+        let room = (
+            FEED_BACKFILL_CHANGES.saturating_sub(state.recent.len()),
+            FEED_BACKFILL_BYTES.saturating_sub(state.bytes),
+        );
+        Some(Gap { after, until: state.evicted_revision, room, was_extended })
+    }
+
+    /// Prepends the changes of a gap. `None` if they could not be read.
+    pub(super) fn end_backfill(&self, gap: &Gap, events: Option<Vec<Event>>) {
+        let state = &mut *self.lock();
+        let events = events.filter(|_| state.evicted_revision == gap.until);
+        if events.as_ref().is_none_or(Vec::is_empty) {
+            state.is_extended &= gap.was_extended;
+        }
+        let Some(events) = events else {
+            // Halving the range bounds the number of failures.
+            let middle = gap.until - (gap.until - gap.after) / 2;
+            state.backfill_floor = state.backfill_floor.max(middle);
+            return;
+        };
+        // A revision may have been evicted in part.
+        while state.recent.front().is_some_and(|(revision, _)| *revision <= gap.until) {
+            state.evict();
+        }
+        for event in events.into_iter().rev() {
+            state.bytes += event.size();
+            state.recent.push_front((event.revision, Arc::new(event)));
+        }
+        state.evicted_revision = gap.after;
+    }
+
+    /// Ends the time in which watches resume.
+    pub(super) fn close_backfill(&self) {
+        let mut state = self.lock();
+        (state.backfill_floor, state.is_extended) = (i64::MAX, false);
+    }
+}
+
+impl State {
+    fn needs_backfill(&self, after: i64) -> bool {
+        !self.is_over && (self.backfill_floor..self.evicted_revision).contains(&after)
+    }
+
+    /// The position of the first change after a revision.
+    fn position_after(&self, revision: i64) -> usize {
+        // Most watches want the newest change or none.
+        let newer = self.recent.iter().rev().take(2).position(|(own, _)| *own <= revision);
+        match newer {
+            Some(newer) => self.recent.len() - newer,
+            None => self.recent.partition_point(|(own, _)| *own <= revision),
+        }
+    }
+
+    /// The revision of the first change after a revision.
+    fn revision_after(&self, revision: i64) -> Option<i64> {
+        self.recent.get(self.position_after(revision)).map(|(own, _)| *own)
+    }
+
+    fn push(&mut self, event: Arc<Event>) {
+        self.revision = self.revision.max(event.revision);
+        self.bytes += event.size();
+        self.recent.push_back((event.revision, event));
+        let (changes, bytes) = match self.is_extended {
+            true => (FEED_BACKFILL_CHANGES, FEED_BACKFILL_BYTES),
+            false => (FEED_CHANGES, FEED_BYTES),
+        };
+        while self.recent.len() > changes || self.bytes > bytes {
+            self.evict();
+            if self.is_extended {
+                self.backfill_floor = i64::MAX;
+            }
+        }
+    }
+
+    fn evict(&mut self) {
+        let Some((revision, oldest)) = self.recent.pop_front() else { return };
+        self.bytes -= oldest.size();
+        self.evicted_revision = revision;
+    }
+}
+
+impl Filter {
+    pub(super) fn new(interest: Interest, after: i64) -> Filter {
+        let Interest { selection, directory, everywhere } = interest;
+        Filter { selector: selection.selector.clone(), directory, everywhere, after }
+    }
+
+    /// Whether a change matches, as far as its key and revision tell.
+    fn covers(&self, event: &Event) -> bool {
+        let name = self.selector.name.as_bytes();
         event.revision > self.after
-            && event.key.starts_with(self.interest.directory.as_bytes())
-            && !matches!(event.classify(&self.interest.selection, registry), Ok(None))
+            && (self.everywhere || event.key.starts_with(self.directory.as_bytes()))
+            && (name.is_empty() || event.split_key().1 == name)
+    }
+
+    /// Whether a change matches, or matching fails with an error.
+    fn wants(&self, event: &Event, entry: &Entry, registry: &Registry) -> bool {
+        self.covers(event) && !matches!(event.classify(&self.selector, entry, registry), Ok(None))
     }
 }
 
 /// A watch's subscription to a feed, until it is dropped.
 pub struct Subscription {
-    feed: Rc<Feed>,
-    number: usize,
+    feed: Arc<SharedFeed>,
+    slot: usize,
 }
 
 impl Subscription {
     /// Ready when changes are pending or the feed has ended.
     pub(super) fn poll_ready(&self, context: &mut Context<'_>) -> Poll<()> {
-        let mut state = self.feed.state.borrow_mut();
-        let is_over = state.is_over;
-        let subscriber = &mut state.subscribers[self.number];
-        if is_over || subscriber.waiting.is_some() {
+        let state = &mut *self.feed.lock();
+        let subscriber = &mut state.subscribers[self.slot];
+        if state.is_over || subscriber.waiting.is_some() {
             return Poll::Ready(());
         }
         subscriber.waker = Some(context.waker().clone());
         Poll::Pending
     }
 
-    /// Delivers pending changes in order until the callback returns true, then completes the
-    /// current revision.
+    /// Passes on pending changes in order until the callback returns true, then completes the
+    /// current revision. The callback applies the selectors.
     pub(super) fn deliver(
         &self,
-        registry: &Registry,
         mut deliver: impl FnMut(&Event) -> Result<bool, ApiError>,
     ) -> Result<Step, ApiError> {
-        let mut state = self.feed.state.borrow_mut();
-        let state = &mut *state;
-        let subscriber = &mut state.subscribers[self.number];
-        let Some((number, revision)) = subscriber.waiting.take() else {
-            let synced = state.revision.max(subscriber.after);
-            return Ok(match state.is_over {
-                true => Step::Gone { from_revision: synced + 1 },
-                false => Step::Delivered(synced),
-            });
+        let (events, mut delivered) = match self.pending() {
+            Ok(pending) => pending,
+            Err(step) => return Ok(step),
         };
-        if number < state.first {
-            return Ok(Step::Gone { from_revision: revision });
-        }
-        let (mut delivered, mut enough) = (revision - 1, false);
-        for (at, event) in state.recent.iter().enumerate().skip((number - state.first) as usize) {
-            if enough && event.revision > delivered {
-                subscriber.waiting = Some((state.first + at as u64, event.revision));
-                return Ok(Step::Delivered(delivered));
+        for of_revision in events.chunk_by(|one, next| one.revision == next.revision) {
+            let mut is_enough = false;
+            for event in of_revision {
+                is_enough |= deliver(event)?;
             }
-            delivered = event.revision;
-            if subscriber.wants(event, registry) {
-                enough |= deliver(event)?;
+            if is_enough {
+                delivered = of_revision[0].revision;
+                break;
             }
         }
-        Ok(Step::Delivered(state.revision.max(delivered)))
+        // Changes that were added meanwhile did not mark the watch, since it was still waiting.
+        let mut state = self.feed.lock();
+        let waiting = match delivered < state.evicted_revision {
+            true => Some(delivered + 1),
+            false => state.revision_after(delivered),
+        };
+        state.subscribers[self.slot].waiting = waiting;
+        Ok(Step::Delivered(waiting.map_or(state.revision, |_| delivered)))
+    }
+
+    /// The watch's changes among the next few whole revisions, and the last of those revisions.
+    fn pending(&self) -> Result<(Vec<Arc<Event>>, i64), Step> {
+        let state = self.feed.lock();
+        let Subscriber { filter, waiting, .. } = &state.subscribers[self.slot];
+        let synced = state.revision.max(filter.after);
+        let mut last = match *waiting {
+            None if state.is_over => return Err(Step::Gone { from_revision: synced + 1 }),
+            None => return Err(Step::Delivered(synced)),
+            Some(from_revision) if from_revision <= state.evicted_revision => {
+                return Err(Step::Gone { from_revision });
+            }
+            Some(from_revision) => from_revision - 1,
+        };
+        let mut events = Vec::new();
+        for (examined, (revision, event)) in
+            state.recent.range(state.position_after(last)..).enumerate()
+        {
+            if examined >= FEED_SLICE && *revision > last {
+                break;
+            }
+            last = *revision;
+            events.extend(filter.covers(event).then(|| event.clone()));
+        }
+        Ok((events, last))
     }
 
     /// The revision up to which everything was delivered, if nothing is pending.
     pub(super) fn synced_revision(&self) -> Option<i64> {
-        let state = self.feed.state.borrow();
-        let subscriber = &state.subscribers[self.number];
-        subscriber.waiting.is_none().then(|| state.revision.max(subscriber.after))
+        let state = self.feed.lock();
+        let subscriber = &state.subscribers[self.slot];
+        subscriber.waiting.is_none().then(|| state.revision.max(subscriber.filter.after))
     }
 }
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        let mut state = self.feed.state.borrow_mut();
-        let state = &mut *state;
-        let subscriber = state.subscribers.remove(self.number);
+        let state = &mut *self.feed.lock();
+        let subscriber = state.subscribers.remove(self.slot);
         // The position is stored, because searching would be quadratic when many watches end at
         // once.
-        if let Some(moved) = state.index.remove(subscriber.at, &subscriber.interest) {
+        if let Some(moved) = state.index.remove(subscriber.at, &subscriber.filter) {
             state.subscribers[moved].at = subscriber.at;
         }
     }

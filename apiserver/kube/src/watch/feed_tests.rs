@@ -12,7 +12,7 @@ use mainstay_machinery::request::query::Query;
 use proptest::prelude::*;
 
 use super::event::Event;
-use super::feed::{Feed, Interest, Step, Subscription};
+use super::feed::{Feed, Filter, Interest, Step, Subscription};
 use super::index::Index;
 use crate::registry::selection::Selection;
 use crate::registry::tests::World;
@@ -59,7 +59,9 @@ struct Watch {
 /// The revision and description of an event, if the watch selects it.
 fn observe(world: &World, interest: &Interest, event: &Event) -> Option<(i64, String)> {
     let in_directory = event.key.starts_with(interest.directory.as_bytes());
-    let (kind, observed) = event.classify(&interest.selection, &world.0).unwrap()?;
+    let (kind, observed) = event
+        .classify(&interest.selection.selector, &world.target("", "pods", "").entry, &world.0)
+        .unwrap()?;
     let text = format!("{kind} {}", String::from_utf8_lossy(&observed.value));
     in_directory.then_some((event.revision, text))
 }
@@ -69,6 +71,7 @@ impl Watch {
         let mut target = world.target("", "pods", "");
         target.namespace = namespace.into();
         let options = ListOptions::read(&Query::parse(query), true).unwrap();
+        target.name = options.fields.exact("metadata.name").unwrap_or("").into();
         let interest = Interest {
             selection: Rc::new(Selection::new(&target, &options).unwrap()),
             directory: target.entry.directory(namespace),
@@ -94,7 +97,7 @@ impl Watch {
             return;
         };
         let mut count = 0;
-        let step = subscription.deliver(&world.0, |event| {
+        let step = subscription.deliver(|event| {
             count += 1;
             self.observed.borrow_mut().extend(observe(world, &self.interest, event));
             Ok(count >= at_most)
@@ -111,6 +114,8 @@ enum Move {
     Change(Vec<(Pod, bool)>),
     GoOn(usize, usize),
     Rest,
+    /// The feed is extended back by this many revisions.
+    Backfill(i64),
 }
 
 fn moves() -> impl Strategy<Value = Vec<Move>> {
@@ -119,6 +124,7 @@ fn moves() -> impl Strategy<Value = Vec<Move>> {
         4 => prop::collection::vec((pod, any::<bool>()), 1..4).prop_map(Move::Change),
         4 => (0..QUERIES.len() * 2, 1..4_usize).prop_map(|(watch, count)| Move::GoOn(watch, count)),
         1 => Just(Move::Rest),
+        1 => (1..10_i64).prop_map(Move::Backfill),
     ];
     prop::collection::vec(step, 1..60)
 }
@@ -151,15 +157,29 @@ proptest! {
                     }
                     history.extend(changes.iter().cloned());
                     feed.add(changes.into_iter(), &world.0);
-                    feed.reached(revision);
+                    feed.shared.reached(revision);
                 }
                 Move::GoOn(watch, count) => watches[watch].go_on(&world, &feed, &history, count),
-                Move::Rest => feed.clear_recent(),
+                Move::Rest => feed.shared.clear_recent(),
+                Move::Backfill(revisions) => {
+                    let after = (revision - revisions).max(0);
+                    if let Some(gap) = feed.shared.begin_backfill(after) {
+                        let missing = history.iter().filter(|one| (after + 1..=gap.until).contains(&one.revision));
+                        let events = missing.cloned().map(Event::new).collect();
+                        feed.shared.end_backfill(&gap, Some(events));
+                    }
+                    let watch = &mut watches[revisions as usize];
+                    let earlier = history.iter().filter(|one| one.revision <= after);
+                    let earlier = earlier.filter_map(|one| observe(&world, &watch.interest, &Event::new(one.clone())));
+                    watch.observed.replace(earlier.collect());
+                    watch.subscription = feed.join(watch.interest.clone(), after, &world.0);
+                    prop_assert!(watch.subscription.is_some());
+                }
             }
         }
         for watch in &mut watches {
             // Repeated, to resume from history if the feed has evicted the rest.
-            for _ in 0..3 {
+            for _ in 0..4 {
                 watch.go_on(&world, &feed, &history, usize::MAX);
             }
             let all = history.iter().map(|change| Event::new(change.clone()));
@@ -184,14 +204,14 @@ fn dropping_a_subscription_leaves_the_others_intact() {
         subscriptions.remove(gone);
         let pod = (0, 0, 0, 0);
         feed.add([change(revision, pod, None, Some(pod))].into_iter(), &world.0);
-        feed.reached(revision);
+        feed.shared.reached(revision);
         for subscription in &subscriptions {
             let mut observed = Vec::new();
             let mut note = |event: &Event| {
                 observed.push(event.revision);
                 Ok(false)
             };
-            subscription.deliver(&world.0, &mut note).unwrap();
+            subscription.deliver(&mut note).unwrap();
             assert_eq!(observed, [revision], "{} are left", subscriptions.len());
         }
     }
@@ -216,11 +236,11 @@ fn change_wakes_only_matching_watches() {
     // The slow watch must resume on its own. The one that matches nothing has missed nothing.
     let other = |revision| change(revision, (0, 1, 1, 0), None, Some((0, 1, 1, 0)));
     feed.add((2..FEED_CHANGES as i64 + 3).map(other), &world.0);
-    feed.reached(FEED_CHANGES as i64 + 2);
-    let step = |subscription: &Subscription| subscription.deliver(&world.0, |_| Ok(false)).unwrap();
+    feed.shared.reached(FEED_CHANGES as i64 + 2);
+    let step = |subscription: &Subscription| subscription.deliver(|_| Ok(false)).unwrap();
     assert_eq!(step(&subscriptions[0]), Step::Gone { from_revision: 1 });
     assert_eq!(step(&subscriptions[1]), Step::Delivered(FEED_CHANGES as i64 + 2));
-    feed.end();
+    feed.shared.end();
     assert!(subscriptions.iter().all(is_ready));
 }
 
@@ -230,11 +250,22 @@ fn index_returns_only_watches_of_the_changed_labels() {
     for (number, namespace) in ["", "n0", "n1"].into_iter().enumerate() {
         for label in 0..100 {
             let watch = Watch::new(&world, &format!("labelSelector=l={label}"), namespace);
-            index.bucket(&watch.interest).push(100 * number + label);
+            index.insert(100 * number + label, &Filter::new(watch.interest, 0));
         }
     }
     let (before, after) = ((0, 0, 0, 7), (0, 0, 0, 8));
     let event = Event::new(change(1, before, Some(before), Some(after)));
     let entry = world.target("", "pods", "").entry;
     assert_eq!(index.concerned(&event, &entry, &world.0), [7, 8, 107, 108]);
+}
+
+#[test]
+fn failed_backfill_is_not_repeated_for_similar_revisions() {
+    let feed = Feed::new(World::new().target("", "pods", "").entry, 100).shared;
+    let gap = feed.begin_backfill(0).unwrap();
+    feed.end_backfill(&gap, None);
+    assert!(feed.begin_backfill(10).is_none());
+    assert!(feed.begin_backfill(90).is_some());
+    feed.close_backfill();
+    assert!(feed.begin_backfill(90).is_none());
 }

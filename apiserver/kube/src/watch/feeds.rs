@@ -1,90 +1,123 @@
-//! The feeds of one core. Each starts with its resource's first watch and ends after the last.
+//! The watch cache: the feeds of all resources, partitioned over the cores. A feed starts with its
+//! resource's first watch, is filled by the core that has the fewest feeds, and ends with the last
+//! watch.
 
-use std::cell::RefCell;
+use std::cell::Cell;
 use std::collections::HashMap;
 use std::pin::pin;
-use std::rc::{Rc, Weak};
+use std::rc::Rc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
+use futures_channel::{mpsc, oneshot};
+use futures_util::StreamExt as _;
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{spawn_local, timer, yield_now};
-use mainstay_machinery::limits::{FEED_IDLE_INTERVAL, FEED_SLICE};
+use mainstay_engine::runtime::spawn_local;
 
-use super::feed::Feed;
+use super::feed::{Feed, SharedFeed};
+use super::reader::Reader;
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
-use crate::storage::{Change, Changes};
 
-/// By API version and plural.
+/// The feeds of all cores.
 #[derive(Default)]
-pub struct Feeds(RefCell<HashMap<String, Weak<Feed>>>);
+pub(crate) struct FeedTable(Mutex<Table>);
+
+#[derive(Default)]
+struct Table {
+    /// By resource and version, each with its partition.
+    feeds: HashMap<String, (Weak<SharedFeed>, Option<usize>)>,
+    /// Passes a new feed's reader to the core of each partition. It holds at most one per watch.
+    partitions: Vec<mpsc::UnboundedSender<Reader>>,
+}
+
+impl Table {
+    fn partition_sizes(&mut self) -> Vec<usize> {
+        self.feeds.retain(|_, (feed, _)| feed.strong_count() > 0);
+        let mut sizes = vec![0; self.partitions.len()];
+        self.feeds.values().filter_map(|(_, partition)| *partition).for_each(|one| sizes[one] += 1);
+        sizes
+    }
+}
+
+/// One core's access to the feeds.
+#[derive(Default)]
+pub struct Feeds {
+    table: Arc<FeedTable>,
+    /// This core's partition.
+    partition: Cell<Option<usize>>,
+    can_backfill: bool,
+}
 
 impl Feeds {
-    /// The feed of a resource. A new feed starts at the current revision.
+    /// A backfill needs a store that reports a watch's progress at once.
+    pub(crate) fn sharing(table: Arc<FeedTable>, can_backfill: bool) -> Feeds {
+        Feeds { table, partition: Cell::new(None), can_backfill }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Table> {
+        self.table.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn can_backfill(&self) -> bool {
+        self.can_backfill
+    }
+
+    /// The number of feeds in each partition.
+    pub(crate) fn partition_sizes(&self) -> Vec<usize> {
+        self.lock().partition_sizes()
+    }
+
+    /// Makes this core fill its share of the feeds.
+    pub(crate) fn start_partition(registry: &Rc<Registry>, shutdown: &Shutdown) {
+        let (sender, mut readers) = mpsc::unbounded::<Reader>();
+        let mut table = registry.feeds.lock();
+        registry.feeds.partition.set(Some(table.partitions.len()));
+        table.partitions.push(sender);
+        drop(table);
+        let (registry, shutdown) = (registry.clone(), shutdown.clone());
+        spawn_local(async move {
+            let serving = async {
+                while let Some(reader) = readers.next().await {
+                    reader.spawn(&registry, &shutdown);
+                }
+            };
+            select(pin!(serving), pin!(shutdown.requested())).await;
+        });
+    }
+
+    /// The feed of a resource. A new feed starts after `revision`.
     pub(super) fn of(
         &self,
         registry: &Rc<Registry>,
         entry: &Rc<Entry>,
+        revision: i64,
         shutdown: &Shutdown,
     ) -> Rc<Feed> {
-        let name = format!("{}/{}", entry.api_version, entry.resource.plural);
-        let mut feeds = self.0.borrow_mut();
-        // A definition that was changed has another entry.
-        let is_it = |feed: &Rc<Feed>| Rc::ptr_eq(&feed.entry, entry) && !feed.is_over();
-        if let Some(known) = feeds.get(&name).and_then(Weak::upgrade).filter(is_it) {
-            return known;
+        let (name, mut table) = (format!("{:?}", entry.identity()), self.lock());
+        let known = table.feeds.get(&name).and_then(|(feed, _)| feed.upgrade());
+        if let Some(shared) = known.filter(|feed| !feed.is_over()) {
+            return Rc::new(Feed { entry: entry.clone(), shared });
         }
-        feeds.retain(|_, feed| feed.strong_count() > 0);
-        let revision = registry.storage.revision(entry.directory("").as_bytes());
-        let feed = Rc::new(Feed::new(entry.clone(), revision));
-        feeds.insert(name, Rc::downgrade(&feed));
-        let (weak, registry, shutdown) = (Rc::downgrade(&feed), registry.clone(), shutdown.clone());
-        spawn_local(async move {
-            let running = pin!(run(&weak, &registry, revision + 1));
-            select(running, pin!(shutdown.requested())).await;
-            if let Some(feed) = weak.upgrade() {
-                feed.end();
-            }
-        });
-        feed
-    }
-}
-
-/// Reads changes from the store while the feed has subscribers.
-async fn run(feed: &Weak<Feed>, registry: &Registry, start_revision: i64) {
-    let Some(directory) = feed.upgrade().map(|feed| feed.entry.directory("")) else { return };
-    let watched = registry.storage.watch(directory.as_bytes(), false, start_revision).await;
-    let Ok(mut changes) = watched else { return };
-    loop {
-        let happened = timer::timeout(FEED_IDLE_INTERVAL, changes.next()).await;
-        let Some(feed) = feed.upgrade() else { return };
-        match happened {
-            Some(Ok(batch)) => take(&feed, registry, batch).await,
-            // The watches fall back to their own cursors and get the error there.
-            Some(Err(_)) => return,
-            None => {
-                if let Some(revision) = changes.synced_revision() {
-                    feed.reached(revision);
-                    feed.clear_recent();
-                }
-            }
+        let (running, stopped) = oneshot::channel();
+        let shared = Arc::new(SharedFeed::new(revision, Some(running)));
+        let (own, sizes) = (self.partition.get(), table.partition_sizes());
+        // Among equals this core is best, since it has a watch to wake anyway.
+        let partition = (0..sizes.len()).min_by_key(|one| (sizes[*one], Some(*one) != own));
+        table.feeds.insert(name, (Arc::downgrade(&shared), partition));
+        let reader =
+            Reader { feed: Arc::downgrade(&shared), entry: entry.detached(), revision, stopped };
+        let unassigned = match partition {
+            Some(partition) => table.partitions[partition]
+                .unbounded_send(reader)
+                .err()
+                .map(mpsc::TrySendError::into_inner),
+            None => Some(reader),
+        };
+        drop(table);
+        if let Some(reader) = unassigned {
+            reader.spawn(registry, shutdown);
         }
+        Rc::new(Feed { entry: entry.clone(), shared })
     }
-}
-
-/// Adds changes in slices, so that watches run before the ring evicts them.
-async fn take(feed: &Feed, registry: &Registry, batch: Changes) {
-    let mut changes = batch.changes.into_iter().peekable();
-    while changes.peek().is_some() {
-        let mut slice: Vec<Change> = Vec::new();
-        while let Some(change) = changes.next_if(|next| {
-            slice.len() < FEED_SLICE
-                || slice.last().is_some_and(|last| last.revision == next.revision)
-        }) {
-            slice.push(change);
-        }
-        feed.add(slice.into_iter(), registry);
-        yield_now().await;
-    }
-    feed.reached(batch.revision);
 }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use super::event::Event;
-use super::feed::Interest;
+use super::feed::Filter;
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 
@@ -15,33 +15,52 @@ type Buckets = HashMap<String, Vec<usize>>;
 pub(super) struct Index {
     /// By a field and its value: `spec.nodeName` of pods, most of all.
     fields: BTreeMap<String, Buckets>,
+    /// By the directory of a namespace, empty for all of them, and an object's name.
+    names: BTreeMap<String, Buckets>,
     /// By the directory of a namespace, empty for all of them, and a label: `key=value`, or empty for watches that
     /// need none.
     directories: BTreeMap<String, Buckets>,
+    /// How many watches require a label.
+    labelled: usize,
 }
 
 impl Index {
     /// A watch's table and the two keys of its bucket.
     fn address<'a>(
         &mut self,
-        interest: &'a Interest,
+        filter: &'a Filter,
     ) -> (&mut BTreeMap<String, Buckets>, &'a str, String) {
-        if let Some((field, value)) = interest.selection.exact_field() {
+        let directory = if filter.everywhere { "" } else { &filter.directory };
+        if !filter.selector.name.is_empty() {
+            return (&mut self.names, directory, filter.selector.name.clone());
+        }
+        if let Some((field, value)) = filter.selector.exact_field() {
             return (&mut self.fields, field, value.to_owned());
         }
-        let directory = if interest.everywhere { "" } else { &interest.directory };
-        let label = interest.selection.exact_label().map(|(key, value)| format!("{key}={value}"));
+        let label = filter.selector.exact_label().map(|(key, value)| format!("{key}={value}"));
         (&mut self.directories, directory, label.unwrap_or_default())
     }
 
-    pub(super) fn bucket(&mut self, interest: &Interest) -> &mut Vec<usize> {
-        let (table, name, value) = self.address(interest);
-        table.entry(name.to_owned()).or_default().entry(value).or_default()
+    /// Adds a watch, and returns its position in its bucket.
+    pub(super) fn insert(&mut self, slot: usize, filter: &Filter) -> usize {
+        self.labelled += usize::from(filter.selector.exact_label().is_some());
+        let (table, name, value) = self.address(filter);
+        let bucket = table.entry(name.to_owned()).or_default().entry(value).or_default();
+        // Most buckets hold the one watch of a kubelet.
+        bucket.reserve_exact(usize::from(bucket.is_empty()));
+        bucket.push(slot);
+        bucket.len() - 1
+    }
+
+    /// The fields that [`concerned`](Self::concerned) reads, and whether it reads labels.
+    pub(super) fn reads(&self) -> (Vec<String>, bool) {
+        (self.fields.keys().cloned().collect(), self.labelled > 0)
     }
 
     /// Removes the watch at this position of its bucket and returns the one moved into it, if any.
-    pub(super) fn remove(&mut self, at: usize, interest: &Interest) -> Option<usize> {
-        let (table, name, value) = self.address(interest);
+    pub(super) fn remove(&mut self, at: usize, filter: &Filter) -> Option<usize> {
+        self.labelled -= usize::from(filter.selector.exact_label().is_some());
+        let (table, name, value) = self.address(filter);
         let buckets = table.get_mut(name)?;
         let bucket = buckets.get_mut(&value)?;
         bucket.swap_remove(at);
@@ -63,8 +82,11 @@ impl Index {
         registry: &Registry,
     ) -> Vec<usize> {
         let mut found = Vec::new();
-        let name = memchr::memrchr(b'/', &event.key).map_or(0, |slash| slash + 1);
-        let directory = std::str::from_utf8(&event.key[..name]).unwrap_or("");
+        let (directory, name) = event.split_key();
+        let [directory, name] = [directory, name].map(|part| str::from_utf8(part).unwrap_or(""));
+        for buckets in ["", directory].into_iter().filter_map(|name| self.names.get(name)) {
+            found.extend(buckets.get(name).into_iter().flatten());
+        }
         for buckets in ["", directory].into_iter().filter_map(|name| self.directories.get(name)) {
             let unlabelled = buckets.get("");
             found.extend(unlabelled.into_iter().flatten());
@@ -80,10 +102,10 @@ impl Index {
     }
 }
 
-fn look_up(buckets: &Buckets, values: Option<Vec<String>>, found: &mut Vec<usize>) {
+fn look_up(buckets: &Buckets, values: Option<Vec<impl AsRef<str>>>, found: &mut Vec<usize>) {
     match values {
         Some(values) => {
-            found.extend(values.iter().filter_map(|value| buckets.get(value)).flatten())
+            found.extend(values.iter().filter_map(|value| buckets.get(value.as_ref())).flatten())
         }
         // On a decoding error, wake all watches so that each reports it.
         None => found.extend(buckets.values().flatten()),

@@ -1,7 +1,9 @@
 //! Watches: a resource's changes as a stream of events. `stream` drives one watch, `events` encodes
 //! its events and `bookmarks` schedules its bookmarks. A `feed` shares each `event` among a
-//! resource's watches, and `feeds` owns the feeds.
+//! resource's watches on all cores, `feeds` assigns each feed to a core, `reader` fills it there, and
+//! `backfill` extends it into the past.
 
+mod backfill;
 mod bookmarks;
 mod event;
 mod events;
@@ -10,8 +12,10 @@ mod feed;
 mod feed_tests;
 mod feeds;
 mod index;
+mod reader;
 mod stream;
 
 pub use feed::{Feed, Interest};
+pub(crate) use feeds::FeedTable;
 pub use feeds::Feeds;
 pub use stream::{WatchRequest, open};

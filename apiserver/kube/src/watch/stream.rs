@@ -5,8 +5,9 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 use std::time::Duration;
+use std::vec;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::{self, Stream};
@@ -19,12 +20,14 @@ use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxError;
 
+use super::backfill;
 use super::bookmarks::Bookmarks;
 use super::event::Event;
 use super::events::{EventWriter, write_error};
-use super::feed::{Interest, Step, Subscription};
+use super::feed::{Feed, Interest, Step, Subscription};
 use crate::fairness::Held;
 use crate::fairness::shared::Counted;
+use crate::metrics::watch_cache::{self, CHANGES};
 use crate::registry::list::ListReader;
 use crate::registry::selection::Selection;
 use crate::registry::{Registry, Target, storage_error};
@@ -50,7 +53,7 @@ struct Watch {
     request: WatchRequest,
     selection: Rc<Selection>,
     /// The state that the watch starts from, while it is being sent.
-    initial: Option<Initial>,
+    initial: Option<Box<Initial>>,
     source: Source,
     /// The first revision to watch.
     start_revision: i64,
@@ -65,8 +68,8 @@ struct Watch {
     /// it changes.
     woken: Option<Waker>,
     shutdown: Shutdown,
-    /// The unsent initial objects of the current chunk, in reverse order.
-    waiting: Vec<Stored>,
+    /// It has not looked for changes yet.
+    is_new: bool,
     /// Counts the watch in flow control's estimate of the cost of writes.
     counted: Option<Counted>,
     ended: bool,
@@ -75,7 +78,7 @@ struct Watch {
 /// Where changes come from.
 enum Source {
     Nothing,
-    /// Its own cursor, for a single object or while catching up.
+    /// Its own cursor, while it is behind the feed or needs a conversion webhook.
     Own(Box<dyn ChangeStream>),
     /// The resource's shared feed.
     Shared(Subscription),
@@ -91,6 +94,8 @@ enum Happened {
 
 struct Initial {
     reader: ListReader,
+    /// The unsent objects of the current chunk.
+    rest: vec::IntoIter<Stored>,
     /// Whether a bookmark marks the end of the initial events.
     bookmark: bool,
 }
@@ -117,7 +122,7 @@ pub async fn open(
         let reader = ListReader::open(registry.clone(), request.target.clone(), options).await?;
         start_revision = reader.revision() + 1;
         let bookmark = request.options.send_initial_events && request.options.allow_bookmarks;
-        initial = Some(Initial { reader, bookmark });
+        initial = Some(Box::new(Initial { reader, rest: vec::IntoIter::default(), bookmark }));
     }
     let now_ms = timer::monotonic_ms();
     let seconds = request.options.timeout_seconds.filter(|seconds| *seconds > 0);
@@ -142,7 +147,7 @@ pub async fn open(
             Box::pin(async move { shutdown.requested().await })
         },
         shutdown,
-        waiting: Vec::new(),
+        is_new: true,
         counted: None,
         ended: false,
     });
@@ -162,9 +167,9 @@ pub async fn open(
             Ok(None) => None,
             Err(error) => {
                 watch.ended = true;
-                let mut out = BytesMut::new();
+                let mut out = Vec::new();
                 write_error(&error, watch.request.representation.encoding, &mut out);
-                Some((Ok(out.freeze()), (watch, None)))
+                Some((Ok(out.into()), (watch, None)))
             }
         }
     }))
@@ -232,11 +237,17 @@ impl Watch {
 
     /// The next bytes to send; `None` when the watch's time is over or the server stops.
     async fn next_bytes(&mut self) -> Result<Option<Bytes>, ApiError> {
-        let mut out = BytesMut::new();
-        while self.initial.is_some() && out.len() < LIST_CHUNK_BYTES {
-            self.write_initial(&mut out).await?;
+        if self.initial.is_some() {
+            // Boxed, like other rare steps, to keep the future of every idle watch small.
+            let events = Box::pin(self.initial_events()).await?;
+            if !events.is_empty() {
+                return Ok(Some(events.into()));
+            }
         }
-        self.note_beginning();
+        if std::mem::take(&mut self.is_new) {
+            Box::pin(self.resume()).await;
+        }
+        let mut out = Vec::new();
         while out.is_empty() {
             let now_ms = timer::monotonic_ms();
             if now_ms >= self.deadline_ms {
@@ -248,7 +259,7 @@ impl Watch {
             }
             match happened {
                 Happened::Changes(Ok(mut batch)) => {
-                    self.bring_to_version(&mut batch).await?;
+                    Box::pin(self.bring_to_version(&mut batch)).await?;
                     self.write_changes(batch, &mut out)?;
                 }
                 Happened::Changes(Err(error)) => return Err(self.watch_error(error)),
@@ -262,7 +273,8 @@ impl Watch {
                 yield_now().await;
             }
         }
-        Ok(Some(out.freeze()))
+        // One event goes out as the bytes that all watches share.
+        Ok(if out.len() == 1 { out.pop() } else { Some(out.concat().into()) })
     }
 
     /// Waits for changes, but no longer than until something else is due.
@@ -312,23 +324,41 @@ impl Watch {
         .await
     }
 
+    /// Joins the feed without reading the store, if the feed has or can get the changes to resume
+    /// with.
+    async fn resume(&mut self) {
+        let (registry, entry) = (&self.registry, &self.request.target.entry);
+        if !registry.feeds.can_backfill() || entry.conversion().is_some() {
+            return;
+        }
+        let after = self.start_revision - 1;
+        let revision = registry.storage.revision(entry.directory("").as_bytes());
+        let feed = registry.feeds.of(registry, entry, revision, &self.shutdown);
+        backfill::request(&feed, registry, after, &self.shutdown).await;
+        self.join(&feed, after);
+    }
+
     /// Switches to the shared feed once this watch has caught up with the store.
     fn share(&mut self) {
         let Source::Own(changes) = &self.source else { return };
-        let entry = &self.request.target.entry;
-        if self.is_single() || entry.conversion().is_some() {
+        let (registry, entry) = (&self.registry, &self.request.target.entry);
+        let Some(revision) = changes.synced_revision().filter(|_| entry.conversion().is_none())
+        else {
             return;
-        }
-        let Some(revision) = changes.synced_revision() else { return };
-        let namespace = &self.request.target.namespace;
+        };
+        // The client's resourceVersion may be ahead of this member.
+        let known = revision.min(registry.storage.revision(entry.directory("").as_bytes()));
+        let feed = registry.feeds.of(registry, entry, known, &self.shutdown);
+        self.join(&feed, revision.max(self.start_revision - 1));
+    }
+
+    fn join(&mut self, feed: &Rc<Feed>, after: i64) {
+        let Target { entry, namespace, .. } = &self.request.target;
         let interest = Interest {
             selection: self.selection.clone(),
             directory: entry.directory(namespace),
             everywhere: namespace.is_empty() || !entry.resource.namespaced,
         };
-        let feed = self.registry.feeds.of(&self.registry, entry, &self.shutdown);
-        // The client's resourceVersion may be ahead of this member.
-        let after = revision.max(self.start_revision - 1);
         if let Some(subscription) = feed.join(interest, after, &self.registry) {
             self.source = Source::Shared(subscription);
         }
@@ -351,33 +381,28 @@ impl Watch {
         self.registry.bring_to_version(entry, values).await
     }
 
-    fn write_changes(&mut self, batch: Changes, out: &mut BytesMut) -> Result<(), ApiError> {
+    fn write_changes(&mut self, batch: Changes, out: &mut Vec<Bytes>) -> Result<(), ApiError> {
+        watch_cache::count(&CHANGES, &self.request.target.entry, batch.changes.len());
         let mut columns_sent = self.columns_sent;
         let mut writer = self.writer(&mut columns_sent);
-        let mut sent = 0;
         for change in batch.changes {
-            let before = out.len();
-            writer.event(&Event::new(change), out)?;
-            sent += u64::from(out.len() > before);
+            out.extend(writer.event(&Event::new(change))?);
         }
-        crate::metrics::watch_events(&self.request.target.entry, sent);
+        crate::metrics::watch_events(&self.request.target.entry, out.len() as u64);
         self.columns_sent = columns_sent;
         self.bookmarks.delivered(batch.revision);
         Ok(())
     }
 
-    async fn write_shared(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
+    async fn write_shared(&mut self, out: &mut Vec<Bytes>) -> Result<(), ApiError> {
         let Source::Shared(subscription) = &self.source else { return Ok(()) };
         let mut columns_sent = self.columns_sent;
-        let mut writer = self.writer(&mut columns_sent);
-        let mut sent = 0;
-        let step = subscription.deliver(&self.registry, |event| {
-            let before = out.len();
-            writer.event(event, out)?;
-            sent += u64::from(out.len() > before);
-            Ok(out.len() >= LIST_CHUNK_BYTES)
+        let (mut writer, mut bytes) = (self.writer(&mut columns_sent), 0);
+        let step = subscription.deliver(|event| {
+            out.extend(writer.event(event)?.inspect(|event| bytes += event.len()));
+            Ok(bytes >= LIST_CHUNK_BYTES)
         })?;
-        crate::metrics::watch_events(&self.request.target.entry, sent);
+        crate::metrics::watch_events(&self.request.target.entry, out.len() as u64);
         self.columns_sent = columns_sent;
         match step {
             Step::Delivered(revision) => self.bookmarks.delivered(revision),
@@ -403,48 +428,32 @@ impl Watch {
         }
     }
 
-    /// Writes some initial events.
-    async fn write_initial(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
-        if self.waiting.is_empty() {
-            let Some(initial) = &mut self.initial else { return Ok(()) };
-            match initial.reader.next_chunk().await? {
-                Some(mut chunk) => {
-                    chunk.reverse();
-                    self.waiting = chunk;
-                }
-                None => {
-                    let bookmark = initial.bookmark;
-                    // Free the chunk's buffer, which would otherwise last as long as the watch.
-                    (self.initial, self.waiting) = (None, Vec::new());
-                    if bookmark {
-                        let revision = self.start_revision - 1;
-                        let mut columns_sent = self.columns_sent;
-                        self.writer(&mut columns_sent).bookmark(revision, true, out);
-                        self.columns_sent = columns_sent;
-                    }
-                    return Ok(());
-                }
+    /// The next initial events, of about a chunk.
+    async fn initial_events(&mut self) -> Result<Vec<u8>, ApiError> {
+        let (mut out, mut columns_sent) = (Vec::new(), self.columns_sent);
+        while out.len() < LIST_CHUNK_BYTES
+            && let Some(mut initial) = self.initial.take()
+        {
+            if initial.rest.len() == 0 {
+                initial.rest = initial.reader.next_chunk().await?.unwrap_or_default().into_iter();
+            }
+            let mut writer = self.writer(&mut columns_sent);
+            if initial.rest.len() > 0 {
+                let bytes: usize = initial.rest.as_slice().iter().map(|one| one.value.len()).sum();
+                // With room for the object that fills it.
+                out.reserve(bytes.min(LIST_CHUNK_BYTES * 9 / 8 - out.len()));
+                writer.initial(&mut initial.rest, LIST_CHUNK_BYTES, &mut out)?;
+                self.initial = Some(initial);
+            } else if initial.bookmark {
+                out.extend(writer.encode_bookmark(&(self.start_revision - 1).to_string(), true));
             }
         }
-        // With room for the object that fills it.
-        out.reserve(
-            self.waiting
-                .iter()
-                .map(|stored| stored.value.len())
-                .sum::<usize>()
-                .min(LIST_CHUNK_BYTES * 9 / 8),
-        );
-        let mut columns_sent = self.columns_sent;
-        while out.len() < LIST_CHUNK_BYTES {
-            let Some(stored) = self.waiting.pop() else { break };
-            let mut writer = self.writer(&mut columns_sent);
-            writer.initial(&stored, out)?;
-        }
         self.columns_sent = columns_sent;
-        Ok(())
+        self.note_beginning();
+        Ok(out)
     }
 
-    fn write_bookmark_if_due(&mut self, out: &mut BytesMut) {
+    fn write_bookmark_if_due(&mut self, out: &mut Vec<Bytes>) {
         let synced = match &self.source {
             Source::Nothing => None,
             Source::Own(changes) => changes.synced_revision(),
@@ -452,7 +461,7 @@ impl Watch {
         };
         if let Some(revision) = self.bookmarks.due(timer::monotonic_ms(), synced) {
             let mut columns_sent = self.columns_sent;
-            self.writer(&mut columns_sent).bookmark(revision, false, out);
+            out.push(self.writer(&mut columns_sent).bookmark(revision));
             self.columns_sent = columns_sent;
         }
     }

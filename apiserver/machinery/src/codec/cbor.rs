@@ -39,6 +39,13 @@ pub fn encode(schema: &Schema, type_id: Option<TypeId>, document: &Value) -> Vec
     out.into_writer()
 }
 
+/// The bytes that begin an array of this many elements.
+pub fn array_head(length: usize) -> Vec<u8> {
+    let mut out = Encoder::new(Vec::new());
+    out.array(length as u64).expect("writing to memory works");
+    out.into_writer()
+}
+
 /// Encodes a watch event around an already encoded object.
 pub fn encode_watch_event(kind: &str, object: &[u8]) -> Vec<u8> {
     let mut out = Encoder::new(PREFIX.to_vec());

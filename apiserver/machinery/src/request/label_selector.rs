@@ -50,6 +50,15 @@ impl LabelSelector {
         })
     }
 
+    /// The labels that an object must have, each with its allowed values if they are listed.
+    pub fn required(&self) -> impl Iterator<Item = (&str, Option<&[String]>)> {
+        self.0.iter().filter_map(|Requirement { key, operator }| match operator {
+            Operator::In(values) => Some((key.as_str(), Some(&values[..]))),
+            Operator::DoesNotExist | Operator::NotIn(_) => None,
+            _ => Some((key.as_str(), None)),
+        })
+    }
+
     /// Whether the labels match the selector.
     pub fn matches_value(&self, labels: Option<&Map>) -> bool {
         self.0.iter().all(|requirement| {

@@ -1,7 +1,5 @@
 //! Whether an object is related to a node, which mostly means that a pod on the node uses it.
 
-use std::rc::Rc;
-
 use bytes::Bytes;
 use mainstay_machinery::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS};
 use mainstay_machinery::object::{self, Object};
@@ -10,7 +8,6 @@ use memchr::memmem;
 
 use super::super::Attributes;
 use crate::pod_references;
-use crate::registry::catalog::Entry;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::Stored;
 
@@ -156,25 +153,17 @@ async fn find_pod(
     let read = async |start: &[u8], limit: usize| {
         registry.storage.range(prefix, start, limit, 0).await.map_err(storage_error)
     };
-    let mut page = read(prefix, BY_NODE_FEW).await?;
-    if page.remaining > 0
-        && let Some(indexed) = indexed_pods(registry, pods, node).await?
+    if let Some(indexes) = &registry.by_node
+        && (indexes.has_nodes(pods) || read(prefix, BY_NODE_FEW).await?.remaining > 0)
+        && let Some(page) = indexes.on_node(pods, namespace, node).await.map_err(storage_error)?
     {
-        return search(&indexed);
+        return search(&page.items);
     }
+    let mut page = read(prefix, LIST_CHUNK_RECORDS).await?;
     loop {
         let found = search(&page.items)?;
         let last = page.items.last().filter(|_| found.is_none() && page.remaining > 0);
         let Some(last) = last else { return Ok(found) };
         page = read(&[&last.key[..], &[0]].concat(), LIST_CHUNK_RECORDS).await?;
     }
-}
-
-async fn indexed_pods(
-    registry: &Registry,
-    pods: &Rc<Entry>,
-    node: &str,
-) -> Result<Option<Vec<Stored>>, ApiError> {
-    let Some(index) = &registry.by_node else { return Ok(None) };
-    Ok(index.list(pods, node).await.map_err(storage_error)?.map(|page| page.items))
 }

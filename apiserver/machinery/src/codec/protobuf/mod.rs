@@ -114,6 +114,38 @@ pub fn encode_watch_event(event_type: &str, object: &[u8]) -> Vec<u8> {
     event
 }
 
+/// Appends one frame of a watch: a length, and what [`encode_watch_event`] gives
+/// for an [enclosed](enclose) message.
+pub fn put_watch_frame(
+    event_type: &str,
+    [api_version, kind]: [&str; 2],
+    message: &[u8],
+    out: &mut Vec<u8>,
+) {
+    let meta_bytes = wire::bytes_width(unknown::API_VERSION, api_version.len())
+        + wire::bytes_width(unknown::KIND, kind.len());
+    let object_bytes = PREFIX.len()
+        + wire::bytes_width(unknown::TYPE_META, meta_bytes)
+        + wire::bytes_width(unknown::RAW, message.len())
+        + wire::bytes_width(unknown::CONTENT_ENCODING, 0)
+        + wire::bytes_width(unknown::CONTENT_TYPE, 0);
+    let wrapper_bytes = wire::bytes_width(special::ONLY, object_bytes);
+    let event_bytes = wire::bytes_width(watch_event::TYPE, event_type.len())
+        + wire::bytes_width(watch_event::OBJECT, wrapper_bytes);
+    let length = u32::try_from(event_bytes).expect("an object is far smaller than 4 GiB");
+    out.reserve(size_of::<u32>() + event_bytes);
+    out.extend_from_slice(&length.to_be_bytes());
+    wire::put_bytes(out, watch_event::TYPE, event_type.as_bytes());
+    wire::put_head(out, watch_event::OBJECT, wrapper_bytes);
+    wire::put_head(out, special::ONLY, object_bytes);
+    out.extend_from_slice(PREFIX);
+    wire::put_head(out, unknown::TYPE_META, meta_bytes);
+    wire::put_bytes(out, unknown::API_VERSION, api_version.as_bytes());
+    wire::put_bytes(out, unknown::KIND, kind.as_bytes());
+    wire::put_bytes(out, unknown::RAW, message);
+    put_after_message(out);
+}
+
 mod watch_event {
     pub(super) const TYPE: u32 = 1;
     pub(super) const OBJECT: u32 = 2;

@@ -1,0 +1,171 @@
+//! The forms in which an object is sent when that is not its stored text. Each is made once per
+//! version of the object, and then comes from the
+//! [`FormCache`](crate::registry::form_cache::FormCache) for lists, gets and watches on all cores.
+
+mod json;
+mod template;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use mainstay_json::Value;
+use mainstay_machinery::codec::protobuf::encode_message;
+use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
+use mainstay_machinery::schema::Schema;
+use mainstay_machinery::status::ApiError;
+
+pub(crate) use self::template::render;
+use crate::encoding::{metadata_type, stored_message, stored_metadata_message};
+use crate::registry::Registry;
+use crate::registry::catalog::Entry;
+use crate::registry::form_cache::{FormId, Version};
+use crate::registry::selectable::SelectableFields;
+use crate::shape::{IncludeObject, partial};
+use crate::storage::Stored;
+
+/// A derived form.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Form {
+    /// The object's protobuf message.
+    Message,
+    /// The message of its `PartialObjectMetadata`.
+    MetadataMessage,
+    /// Its item in a compact JSON list, as a template to [`render`].
+    JsonItem(Shape, IncludeObject),
+}
+
+impl Form {
+    /// The protobuf form of a shape, if it has one.
+    pub(crate) fn message_of(shape: Shape) -> Option<Form> {
+        match shape {
+            Shape::Object => Some(Form::Message),
+            Shape::PartialMetadata(_) => Some(Form::MetadataMessage),
+            Shape::Table(_) => None,
+        }
+    }
+
+    fn id(self, registry: &Registry, entry: &Entry) -> FormId {
+        let code = match self {
+            Form::Message => (0, 0, 0),
+            Form::MetadataMessage => (1, 0, 0),
+            Form::JsonItem(shape, include) => (2, shape_code(shape), include as u8),
+        };
+        registry.kept.forms.id(entry, code)
+    }
+}
+
+/// A number that differs for each shape.
+pub(crate) fn shape_code(shape: Shape) -> u8 {
+    match shape {
+        Shape::Object => 0,
+        Shape::Table(version) => 1 + 2 * version as u8,
+        Shape::PartialMetadata(version) => 2 + 2 * version as u8,
+    }
+}
+
+/// Gives one form of the objects of one resource.
+#[derive(Clone, Copy)]
+pub(crate) struct Forms {
+    form: Form,
+    /// `None` if the forms are not cached.
+    id: Option<FormId>,
+}
+
+impl Forms {
+    /// What a conversion webhook returned is not cached, since it may differ next time.
+    pub(crate) fn new(registry: &Registry, entry: &Entry, form: Form) -> Forms {
+        Forms { form, id: entry.conversion().is_none().then(|| form.id(registry, entry)) }
+    }
+
+    /// For a version that was just written. Heartbeats and Events are too short-lived to cache.
+    pub(crate) fn of_write(registry: &Registry, entry: &Entry, form: Form) -> Forms {
+        match entry.pulse.is_some() || entry.strategy.expires {
+            true => Forms::uncached(form),
+            false => Forms::new(registry, entry, form),
+        }
+    }
+
+    pub(crate) fn uncached(form: Form) -> Forms {
+        Forms { form, id: None }
+    }
+
+    pub(crate) fn cached(self, registry: &Registry, version: Version<'_>) -> Option<Arc<[u8]>> {
+        registry.kept.forms.get(self.id?, version)
+    }
+
+    /// The form of a stored object.
+    pub(crate) fn get(
+        self,
+        registry: &Registry,
+        entry: &Entry,
+        stored: &Stored,
+    ) -> Result<Arc<[u8]>, ApiError> {
+        match self.cached(registry, Version::of(stored)) {
+            Some(form) => Ok(form),
+            None => self.make(registry, entry, &SelectableFields::of(stored)),
+        }
+    }
+
+    /// Makes the form of an object and caches it.
+    pub(crate) fn make(
+        self,
+        registry: &Registry,
+        entry: &Entry,
+        object: &SelectableFields,
+    ) -> Result<Arc<[u8]>, ApiError> {
+        let version @ Version { value, revision, .. } = object.version();
+        let message =
+            |type_id, tree| encode_message(Schema::builtin(), type_id, &Value::Object(tree));
+        let bytes = match self.form {
+            Form::Message => match stored_message(entry, value, revision) {
+                Some(message) => message,
+                None => message(
+                    entry.resource.type_id,
+                    object.for_shape(registry, entry, Shape::Object)?,
+                ),
+            },
+            Form::MetadataMessage => match stored_metadata_message(entry, value, revision) {
+                Some(message) => message,
+                None => {
+                    // Both versions have the same message.
+                    let shape = Shape::PartialMetadata(MetaVersion::V1);
+                    let tree = object.for_shape(registry, entry, shape)?;
+                    message(metadata_type(), partial(tree, MetaVersion::V1))
+                }
+            },
+            Form::JsonItem(shape, include) => json::item(registry, entry, object, shape, include)?,
+        };
+        Ok(self.put(registry, version, &bytes))
+    }
+
+    fn put(self, registry: &Registry, version: Version<'_>, bytes: &[u8]) -> Arc<[u8]> {
+        let form = Arc::<[u8]>::from(bytes);
+        if let Some(id) = self.id {
+            registry.kept.forms.put(id, version, form.clone());
+        }
+        form
+    }
+
+    fn transcoded(self, registry: &Registry, entry: &Entry, version: Version<'_>) -> Option<Bytes> {
+        let transcode = || stored_message(entry, version.value, version.revision);
+        if self.id.is_none() {
+            return transcode().map(Bytes::from);
+        }
+        let cached = self.cached(registry, version);
+        cached.or_else(|| Some(self.put(registry, version, &transcode()?))).map(Bytes::from_owner)
+    }
+}
+
+impl Registry {
+    /// An object's protobuf message, or `None` if the object must be decoded first.
+    pub fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
+        Forms::new(self, entry, Form::Message).transcoded(self, entry, Version::of(stored))
+    }
+
+    /// Like [`message`](Self::message), for the response to a write.
+    pub(crate) fn message_of_write(&self, entry: &Entry, version: Version<'_>) -> Option<Bytes> {
+        Forms::of_write(self, entry, Form::Message).transcoded(self, entry, version)
+    }
+}

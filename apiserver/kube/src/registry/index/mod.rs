@@ -1,0 +1,184 @@
+//! Label and field indexes, so that a selective list costs what it returns. Kubelets list the pods
+//! of their node, and controllers those with their labels.
+//!
+//! An index covers one label or field of one resource, and serves all cores. It is a task (`task`)
+//! that the first lookup starts on its own core, that keeps the `entries` current from a watch of
+//! the store, and that ends when idle. It is only an optimization: when it returns nothing, the list
+//! scans the store, and the selectors decide on every object that it does return.
+
+mod entries;
+mod task;
+
+use std::collections::HashMap;
+use std::rc::{Rc, Weak};
+use std::sync::atomic::AtomicUsize;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use futures_channel::{mpsc, oneshot};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_machinery::limits::{BY_NODE_WAITERS, LIST_CHUNK_RECORDS};
+
+pub(super) use self::entries::Scope;
+use self::task::Lookup;
+use super::Registry;
+use super::catalog::Entry;
+use crate::limits::{INDEXED_OBJECTS, LABEL_INDEXES};
+use crate::storage::{Page, StorageError};
+
+const NODE_FIELD: &str = "spec.nodeName";
+
+/// What an index is ordered by.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) enum IndexKey {
+    Field(String),
+    Label(String),
+}
+
+/// A requirement that an index can serve.
+#[derive(Debug, Clone)]
+pub(super) struct Term {
+    pub(super) key: IndexKey,
+    /// `None` for any value.
+    pub(super) values: Option<Vec<String>>,
+}
+
+impl Term {
+    pub(super) fn field(field: &str, value: &str) -> Term {
+        Term { key: IndexKey::Field(field.to_owned()), values: Some(vec![value.to_owned()]) }
+    }
+}
+
+/// The revision that a result must have.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Freshness {
+    /// At least that of this member.
+    Local,
+    Linearizable,
+    Exactly(i64),
+}
+
+/// The lookup queues of the running indexes, by resource and key.
+type Queues = HashMap<(String, IndexKey), mpsc::Sender<Lookup>>;
+
+/// The indexes of all cores.
+#[derive(Default)]
+pub(crate) struct IndexTable {
+    queues: Mutex<Queues>,
+    label_bytes: Arc<AtomicUsize>,
+}
+
+/// One core's access to the indexes.
+pub struct Indexes {
+    table: Arc<IndexTable>,
+    registry: Weak<Registry>,
+    shutdown: Shutdown,
+}
+
+fn name_of(entry: &Entry, key: &IndexKey) -> (String, IndexKey) {
+    (format!("{:?}", entry.identity()), key.clone())
+}
+
+impl Indexes {
+    /// Creates indexes that only `registry` uses.
+    pub fn new(registry: Weak<Registry>, shutdown: Shutdown) -> Indexes {
+        Indexes::sharing(Arc::default(), registry, shutdown)
+    }
+
+    pub(crate) fn sharing(
+        table: Arc<IndexTable>,
+        registry: Weak<Registry>,
+        shutdown: Shutdown,
+    ) -> Indexes {
+        Indexes { table, registry, shutdown }
+    }
+
+    fn queues(&self) -> MutexGuard<'_, Queues> {
+        self.table.queues.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether any of the terms has an index already.
+    pub(super) fn has(&self, entry: &Entry, terms: &[Term]) -> bool {
+        terms.iter().any(|term| {
+            let name = name_of(entry, &term.key);
+            self.queues().get(&name).is_some_and(|queue| !queue.is_closed())
+        })
+    }
+
+    /// Whether the index for [`on_node`](Self::on_node) exists already.
+    pub(crate) fn has_nodes(&self, entry: &Entry) -> bool {
+        self.has(entry, &[Term::field(NODE_FIELD, "")])
+    }
+
+    /// A node's objects in one namespace or all, as fresh as a linearizable read.
+    pub(crate) async fn on_node(
+        &self,
+        entry: &Rc<Entry>,
+        namespace: &str,
+        node: &str,
+    ) -> Result<Option<Page>, StorageError> {
+        let scope = Scope { prefix: entry.directory(namespace), start: Vec::new() };
+        self.select(entry, &[Term::field(NODE_FIELD, node)], scope, Freshness::Linearizable).await
+    }
+
+    /// The objects in `scope` that meet one of the terms, preferably a selective one. Builds the
+    /// indexes that it needs. Returns `None` if no index can serve the list.
+    pub(super) async fn select(
+        &self,
+        entry: &Rc<Entry>,
+        terms: &[Term],
+        scope: Scope,
+        freshness: Freshness,
+    ) -> Result<Option<Page>, StorageError> {
+        // A conversion webhook may change labels and fields.
+        let is_possible = !terms.is_empty() && entry.conversion().is_none();
+        let Some(registry) = self.registry.upgrade().filter(|_| is_possible) else {
+            return Ok(None);
+        };
+        // An empty read gives the revision that the index must reach, or fails if that is compacted.
+        let (storage, nothing) = (&registry.storage, entry.key("", "/").into_bytes());
+        let revision = match freshness {
+            Freshness::Local => storage.revision(&nothing),
+            Freshness::Linearizable => storage.range(&nothing, &nothing, 1, 0).await?.revision,
+            Freshness::Exactly(revision) => {
+                match storage.range_recent(&nothing, &nothing, 1, revision).await {
+                    Ok(_) => revision,
+                    Err(_reported_by_the_scan) => return Ok(None),
+                }
+            }
+        };
+        let is_exact = matches!(freshness, Freshness::Exactly(_));
+        let limits = [LIST_CHUNK_RECORDS, INDEXED_OBJECTS];
+        for limit in limits.into_iter().skip(usize::from(terms.len() == 1)) {
+            for Term { key, values } in terms {
+                let (reply, response) = oneshot::channel();
+                let (values, scope) = (values.clone(), scope.clone());
+                let lookup = Lookup { values, scope, limit, revision, is_exact, reply };
+                self.submit(&registry, entry, key, lookup);
+                if let Ok(page) = response.await {
+                    return Ok(Some(page));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Queues a lookup, or drops it if there are too many lookups or indexes.
+    fn submit(&self, registry: &Rc<Registry>, entry: &Rc<Entry>, key: &IndexKey, lookup: Lookup) {
+        let (name, mut queues) = (name_of(entry, key), self.queues());
+        if let Some(queue) = queues.get_mut(&name).filter(|queue| !queue.is_closed()) {
+            return drop(queue.try_send(lookup));
+        }
+        queues.retain(|_, queue| !queue.is_closed());
+        let is_label = |key: &IndexKey| matches!(key, IndexKey::Label(_));
+        if is_label(key) && queues.keys().filter(|(_, key)| is_label(key)).count() >= LABEL_INDEXES
+        {
+            return;
+        }
+        let (mut queue, lookups) = mpsc::channel(BY_NODE_WAITERS);
+        drop(queue.try_send(lookup));
+        queues.insert(name, queue);
+        drop(queues);
+        let total_bytes = is_label(key).then(|| self.table.label_bytes.clone());
+        task::spawn(registry, entry, key.clone(), total_bytes, lookups, &self.shutdown);
+    }
+}

@@ -1,0 +1,210 @@
+//! The task of one index: it follows the store and serves lookups until it is idle.
+
+use std::pin::pin;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_channel::{mpsc, oneshot};
+use futures_util::StreamExt as _;
+use futures_util::future::{Either, select};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{spawn_local, timer, yield_now};
+use mainstay_json::{Text, Value};
+use mainstay_machinery::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, LIST_DECODED_AT_ONCE};
+
+use super::IndexKey;
+use super::entries::{Entries, Scope};
+use crate::limits::{INDEX_RETRY, LABEL_INDEX_BYTES};
+use crate::registry::Registry;
+use crate::registry::catalog::Entry;
+use crate::registry::selectable::SelectableFields;
+use crate::storage::informer::{Event, Informer};
+use crate::storage::{Change, Page, StorageError, Stored};
+
+/// A request to an index, which drops it if it cannot serve it.
+pub(super) struct Lookup {
+    /// `None` for any value.
+    pub(super) values: Option<Vec<String>>,
+    pub(super) scope: Scope,
+    /// The most objects of a useful result.
+    pub(super) limit: usize,
+    /// The revision of the result, or unless `is_exact` its minimum.
+    pub(super) revision: i64,
+    pub(super) is_exact: bool,
+    pub(super) reply: oneshot::Sender<Page>,
+}
+
+/// Why an index ended. Its callers scan the store, and get any error there.
+enum Failure {
+    /// The next lookup starts it again.
+    Storage,
+    /// It is too large or has an undecodable object, and would fail again.
+    Content,
+}
+
+struct Index {
+    registry: Rc<Registry>,
+    entry: Rc<Entry>,
+    key: IndexKey,
+    entries: Entries,
+    informer: Informer,
+    /// The size of all indexes with a common limit, and this one's share.
+    total_bytes: Option<Arc<AtomicUsize>>,
+    counted_bytes: usize,
+}
+
+/// Starts an index on this core.
+pub(super) fn spawn(
+    registry: &Rc<Registry>,
+    entry: &Rc<Entry>,
+    key: IndexKey,
+    total_bytes: Option<Arc<AtomicUsize>>,
+    mut lookups: mpsc::Receiver<Lookup>,
+    shutdown: &Shutdown,
+) {
+    let informer = Informer::new(&registry.storage, &entry.directory(""));
+    let (registry, entry, entries) = (registry.clone(), entry.clone(), Entries::new());
+    let index = Index { registry, entry, key, entries, informer, total_bytes, counted_bytes: 0 };
+    let serving = async move {
+        if let Err(Failure::Content) = index.serve(&mut lookups).await {
+            timer::timeout(INDEX_RETRY, lookups.count()).await;
+        }
+    };
+    let shutdown = shutdown.clone();
+    spawn_local(async move {
+        select(pin!(serving), pin!(shutdown.requested())).await;
+    });
+}
+
+impl Index {
+    /// The revision that the index reflects.
+    fn revision(&self) -> i64 {
+        self.informer.synced_revision().unwrap_or(0)
+    }
+
+    async fn serve(mut self, lookups: &mut mpsc::Receiver<Lookup>) -> Result<(), Failure> {
+        while self.informer.synced_revision().is_none() {
+            let event = self.informer.try_next().await;
+            self.apply(event).await?;
+        }
+        self.entries.set_complete(self.revision());
+        loop {
+            let mut next_lookup = pin!(timer::timeout(BY_NODE_IDLE_TIMEOUT, lookups.next()));
+            let lookup = loop {
+                let event = match select(&mut next_lookup, pin!(self.informer.try_next())).await {
+                    Either::Left((lookup, _)) => break lookup.flatten(),
+                    Either::Right((event, _)) => event,
+                };
+                self.apply(event).await?;
+            };
+            let Some(lookup) = lookup else { return Ok(()) };
+            if !lookup.reply.is_canceled()
+                && self.reach(lookup.revision).await?
+                && let Some(page) = self.page(&lookup)
+            {
+                let _caller_may_be_gone = lookup.reply.send(page);
+            }
+            yield_now().await;
+        }
+    }
+
+    /// Waits for the index to reach `revision`. Returns false on timeout.
+    async fn reach(&mut self, revision: i64) -> Result<bool, Failure> {
+        /// Commits may still be on their way to this core, and changes of other keys do not wake
+        /// the watch.
+        const POLL_INTERVAL: Duration = Duration::from_millis(1);
+        let until_ms = timer::monotonic_ms() + BY_NODE_TIMEOUT_MS;
+        loop {
+            if self.revision() >= revision || timer::monotonic_ms() >= until_ms {
+                return Ok(self.revision() >= revision);
+            }
+            if let Some(event) = timer::timeout(POLL_INTERVAL, self.informer.try_next()).await {
+                self.apply(event).await?;
+            }
+        }
+    }
+
+    fn page(&self, lookup: &Lookup) -> Option<Page> {
+        let values = lookup.values.as_deref();
+        let revision = if lookup.is_exact { lookup.revision } else { self.revision() };
+        if lookup.is_exact && self.entries.has_changed(values, revision) {
+            return None;
+        }
+        let items = self.entries.select(values, &lookup.scope, lookup.limit)?;
+        Some(Page { revision, items, remaining: 0 })
+    }
+
+    async fn apply(&mut self, event: Result<Event, StorageError>) -> Result<(), Failure> {
+        match event.map_err(|_| Failure::Storage)? {
+            Event::Listing | Event::Synced => {}
+            Event::Listed(items) => {
+                let (registry, mut items) = (self.registry.clone(), items.into_iter());
+                while items.len() > 0 {
+                    let _slice = registry.slices.turn().await;
+                    for Stored { key, value, revision, .. } in
+                        items.by_ref().take(LIST_DECODED_AT_ONCE)
+                    {
+                        self.put(&key, value, revision)?;
+                    }
+                }
+                yield_now().await;
+            }
+            Event::Changed(changes) => {
+                for Change { key, revision, value, previous } in changes {
+                    let stayed =
+                        value.map_or(Ok(false), |value| self.put(&key, value, revision))?;
+                    if let Some(previous) = previous.filter(|_| !stayed)
+                        && let Some(under) = self.value_of(&key, previous)?
+                    {
+                        self.entries.remove(&under, key, revision);
+                    }
+                }
+                yield_now().await;
+            }
+        }
+        self.account()
+    }
+
+    /// Indexes an object, and returns whether it was under the same value before.
+    fn put(&mut self, key: &Bytes, value: Bytes, revision: i64) -> Result<bool, Failure> {
+        let under = self.value_of(key, value.clone())?;
+        Ok(under.is_some_and(|under| self.entries.put(&under, key.clone(), value, revision)))
+    }
+
+    /// An object's value in this index, or `None` if it lacks the label.
+    fn value_of(&self, key: &Bytes, value: Bytes) -> Result<Option<Text>, Failure> {
+        let object = SelectableFields::new(key.clone(), value, 0);
+        let value = match &self.key {
+            IndexKey::Field(field) => {
+                object.field_text(&self.registry, &self.entry, field).map(Some)
+            }
+            IndexKey::Label(label) => object
+                .labels(&self.registry, &self.entry)
+                .map(|labels| labels?.get(label).and_then(Value::as_str).map(Text::from)),
+        };
+        value.map_err(|_| Failure::Content)
+    }
+
+    /// Updates this index's share of the total. Fails if its growth exceeds the limit.
+    fn account(&mut self) -> Result<(), Failure> {
+        let Some(total) = &self.total_bytes else { return Ok(()) };
+        let bytes = self.entries.bytes();
+        let before = std::mem::replace(&mut self.counted_bytes, bytes);
+        let others = total.fetch_add(bytes.wrapping_sub(before), Ordering::Relaxed) - before;
+        if bytes > before && others + bytes > LABEL_INDEX_BYTES {
+            return Err(Failure::Content);
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Index {
+    fn drop(&mut self) {
+        if let Some(total) = &self.total_bytes {
+            total.fetch_sub(self.counted_bytes, Ordering::Relaxed);
+        }
+    }
+}
