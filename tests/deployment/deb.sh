@@ -1,58 +1,59 @@
 #!/usr/bin/env bash
-# Installs the Debian package over a copy-on-write view of this machine, and runs the unit's command
-# as the unit's user.
+# Installs the Debian package and runs its unit under systemd, which is the first process of a
+# container made of a copy-on-write view of this machine.
 # shellcheck source-path=SCRIPTDIR source=common.sh
 . "$(dirname "$0")/common.sh"
 
-if [ -z "${PACKAGE:-}" ]; then
-    PACKAGE=$(build_package deb) unshare --mount --net --pid --fork --mount-proc "$here/deb.sh" "$programs"
-    exit
-fi
-[ $$ = 1 ] || fail "not in a namespace"
-# The outer script removes this directory, once the mounts have gone with the namespace.
-trap - EXIT
-rmdir "$work"
-work=$(dirname "$PACKAGE")
-cd "$work"
-mount -t tmpfs tmpfs /run
-for directory in etc usr var lib; do
-    [ ! -L "/$directory" ] || continue
-    mkdir -p "upper/$directory" "scratch/$directory"
-    mount -t overlay overlay -o "lowerdir=/$directory,upperdir=$work/upper/$directory,workdir=$work/scratch/$directory" "/$directory"
-done
-ip link set lo up
-export PATH=/usr/sbin:/usr/bin:$PATH
+package=$(build_package deb)
+cgroup=$(findmnt -n -t cgroup2 -o TARGET | head -n1)$(sed -n 's/^0:://p' /proc/self/cgroup)/mainstay-deb-$$
+mkdir "$cgroup"
 
+stop_container() {
+    local status=$?
+    [ "$status" = 0 ] || { inside systemctl --no-pager status mainstay; tail -n 20 console log/*; } || true
+    # Its first process is killed with it, and all others with that.
+    kill -KILL "$container" 2>/dev/null || true
+    wait "$container" 2>/dev/null || true
+    retry 30 find "$cgroup" -depth -type d -delete
+    clean_up
+    return "$status"
+}
+trap stop_container EXIT
+unshare --mount --net --pid --uts --ipc --fork --kill-child --mount-proc "$here/systemd.sh" "$cgroup" >console 2>&1 &
+container=$!
+inside() { nsenter --all --target "$(tr -d ' ' <"/proc/$container/task/$container/children")" env -C "$work" "$@"; }
+retry 60 test -e prepared
+retry 60 inside systemctl is-system-running
+
+export PATH=/usr/sbin:/usr/bin:$PATH KUBECONFIG=/var/lib/mainstay/admin.kubeconfig KUBECACHEDIR=$work/cache
 # Container images tell dpkg to leave out documentation.
-show dpkg --path-include='*' --no-triggers --install "$PACKAGE"
-unit=/lib/systemd/system/mainstay.service
-show systemd-analyze verify $unit
-systemd-analyze security --offline=true --threshold=25 $unit | tail -n1
-zgrep -q 'advertise\\-address' /usr/share/man/man1/mainstay.1.gz || fail "the manual lacks the flags"
-bash -ec '. /usr/share/bash-completion/completions/mainstayctl; complete -p mainstayctl'
-show /usr/lib/mainstay/kube-apiserver --version
+show inside dpkg --path-include='*' --no-triggers --install "$package"
+show inside systemd-analyze verify --man=no mainstay.service
+inside systemd-analyze security --threshold=25 mainstay.service | tail -n1
+inside zgrep -q 'advertise\\-address' /usr/share/man/man1/mainstay.1.gz || fail "the manual lacks the flags"
+inside bash -ec '. /usr/share/bash-completion/completions/mainstayctl; complete -p mainstayctl'
+show inside /usr/lib/mainstay/kube-apiserver --version
 
-read -ra start < <(sed -n 's/^ExecStart=//p' $unit)
-python3 -uc '
-import socket
-listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-listener.bind("\0notify")
-print("listening")
-print(listener.recv(100).decode())' >notified &
-retry 30 grep -q listening notified
-echo "\$ ${start[*]}"
-NOTIFY_SOCKET=@notify env -C /var/lib/mainstay setpriv --reuid mainstay --regid mainstay --clear-groups \
-    --no-new-privs --bounding-set=-all "${start[@]}" &
-server=$!
-retry 60 grep -qx READY=1 notified
-export KUBECONFIG=/var/lib/mainstay/admin.kubeconfig KUBECACHEDIR=$work/cache
-show kubectl create configmap hello
+property() { inside systemctl show --value --property="$1" mainstay; }
+# With Type=notify this returns when the server is ready, so the next command needs no retry.
+show inside timeout 120 systemctl enable --now mainstay
+show inside kubectl create configmap hello
+show inside grep -E '^(CapBnd|NoNewPrivs|Seccomp):' "/proc/$(property MainPID)/status" | tee confinement
+grep -q '^Seccomp:.2' confinement || fail "the unit's system call filter is not in effect"
+inside find "/proc/$(property MainPID)/fd" -lname '*io_uring*' | grep . >/dev/null || fail "the unit denies io_uring"
+
 # Files that root writes there must stay readable to the service.
-show mainstayctl ca rotate start --data-dir /var/lib/mainstay
-[ -z "$(find /var/lib/mainstay ! -user mainstay)" ] || fail "some files do not belong to the service"
-kill $server
-wait $server
+show inside mainstayctl ca rotate start --data-dir /var/lib/mainstay
+[ -z "$(inside find /var/lib/mainstay ! -user mainstay)" ] || fail "some files do not belong to the service"
+show inside systemctl kill --signal=KILL mainstay
+is_restarted() { [ "$(property NRestarts) $(property SubState)" = "1 running" ]; }
+retry 60 is_restarted
+show inside kubectl get configmap hello
+show inside systemctl stop mainstay
+[ "$(property Result)" = success ] || fail "the server did not stop cleanly"
 
-show dpkg --no-triggers --purge mainstay
-[ ! -e /usr/bin/mainstay ] || fail "the program was not removed"
-[ -d /var/lib/mainstay/member ] || fail "the purge removed the data"
+show inside systemctl start mainstay
+show inside dpkg --no-triggers --purge mainstay
+[ "$(property SubState)" = dead ] || fail "the service was not stopped"
+inside test ! -e /usr/bin/mainstay || fail "the program was not removed"
+inside test -d /var/lib/mainstay/member || fail "the purge removed the data"

@@ -1,58 +1,72 @@
-//! Runs the scripts in `tests/deployment`. They need root, containerd and Kubernetes' programs, and
-//! take minutes, so they run only if `MAINSTAY_TEST_PACKAGES` is set.
+//! Runs the scripts in `tests/deployment`. They need root, and work in namespaces of their own.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Mutex;
 
-use mainstay_tests::process::{mainstay_bench, mainstayctl};
+use mainstay_tests::process::{binary, mainstay_bench, mainstayctl};
 
-fn script(name: &str) {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    if std::env::var_os("MAINSTAY_TEST_PACKAGES").is_none() {
-        return mainstay_tests::skip(
-            &format!("deployment/{name}"),
-            "MAINSTAY_TEST_PACKAGES is not set",
-        );
+const SYSTEMD: &str = "dpkg-deb kubectl setpriv strip systemd-analyze";
+const NODE: &str =
+    "busybox containerd etcd iptables kube-apiserver kube-proxy kubeadm kubectl kubelet strip";
+
+/// The scripts mostly wait, so two run at a time: one that builds a package and one of the guide.
+static PACKAGES: Mutex<()> = Mutex::new(());
+static GUIDE: Mutex<()> = Mutex::new(());
+
+fn script(name: &str, turn: &Mutex<()>, programs: &str) {
+    let what = format!("deployment/{name}");
+    let kubernetes = std::env::var_os("MAINSTAY_TEST_KUBE_BIN").map(PathBuf::from);
+    let own = std::env::var_os("PATH").unwrap();
+    let path: Vec<PathBuf> = kubernetes.into_iter().chain(std::env::split_paths(&own)).collect();
+    let is_missing = |program: &&str| !path.iter().any(|one| one.join(program).is_file());
+    if let Some(program) = programs.split(' ').find(is_missing) {
+        return mainstay_tests::skip(&what, format_args!("{program} is not on PATH"));
     }
-    let _turn = ONE_AT_A_TIME.lock();
-    let (_server, _bench) = (mainstay_tests::process::binary(), mainstay_bench());
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("deployment").join(name);
-    let kubernetes = std::env::var_os("MAINSTAY_TEST_KUBE_BIN").map(Into::into);
-    let path = std::env::var_os("PATH").unwrap();
-    let path = std::env::join_paths(kubernetes.into_iter().chain(std::env::split_paths(&path)));
+    let probe = Command::new("unshare").args(["--mount", "--net", "true"]).output();
+    if !probe.is_ok_and(|probe| probe.status.success()) {
+        return mainstay_tests::skip(&what, "namespaces need root");
+    }
+    let (_server, _bench) = (binary(), mainstay_bench());
+    let _turn = turn.lock();
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join(&what);
     let mut command = Command::new(script);
-    command.arg(mainstayctl().parent().unwrap()).env("PATH", path.unwrap());
-    assert!(command.status().unwrap().success());
+    command.arg(mainstayctl().parent().unwrap()).env("PATH", std::env::join_paths(path).unwrap());
+    let output = command.output().unwrap();
+    println!("{}{}", super::text(&output.stdout), super::text(&output.stderr));
+    assert!(output.status.success(), "{what}");
 }
 
 #[test]
-fn the_debian_package_installs_and_serves() {
-    // `cargo test --workspace` has built the example `manuals`, which the package needs.
-    script("deb.sh");
+fn the_debian_package_installs_and_serves_under_systemd() {
+    // `cargo test --workspace` builds it.
+    if !mainstayctl().with_file_name("examples").join("manuals").exists() {
+        return mainstay_tests::skip("deployment/deb.sh", "the example `manuals` is not built");
+    }
+    script("deb.sh", &PACKAGES, SYSTEMD);
 }
 
 #[test]
 fn the_image_serves_without_io_uring() {
-    script("image.sh");
+    script("image.sh", &PACKAGES, NODE);
 }
 
 #[test]
 fn the_guide_leads_to_a_running_pod() {
-    script("guide.sh");
+    script("guide.sh", &GUIDE, NODE);
 }
 
 #[test]
 fn the_guide_builds_three_members() {
-    script("members.sh");
+    script("members.sh", &GUIDE, NODE);
 }
 
 #[test]
 fn the_guide_moves_a_cluster_in_and_out() {
-    script("moving.sh");
+    script("moving.sh", &GUIDE, NODE);
 }
 
 #[test]
 fn kubeadm_builds_a_control_plane_from_the_image() {
-    script("kubeadm.sh");
+    script("kubeadm.sh", &PACKAGES, NODE);
 }
