@@ -43,10 +43,10 @@ pub(crate) const STORAGE_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 pub(crate) const REMOTE_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const REMOTE_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Bytes of changes that a core holds per watched resource of an external etcd, plus one etcd message.
+/// Bytes of changes that are held per watched resource of an external etcd, plus one etcd message.
 pub(crate) const REMOTE_HISTORY_BYTES: usize = 2 << 20;
 
-/// Additional etcd watches per core for watchers behind those changes, each with a history of that size.
+/// Additional etcd watches for watchers behind those changes, each with a history of that size.
 /// Further watchers get 410 Gone and relist.
 pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
 

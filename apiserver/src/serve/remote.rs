@@ -10,7 +10,7 @@ use futures_util::future::join;
 use mainstay_engine::runtime::{self, StorelessCore};
 use mainstay_kube::storage::prefix_router::PrefixRouter;
 use mainstay_kube::storage::prefixed::{self, Prefixed};
-use mainstay_kube::storage::remote::Remote;
+use mainstay_kube::storage::remote::{Remote, SharedWatches};
 use mainstay_kube::storage::{Storage, keys};
 use mainstay_kube::{Kube, compaction};
 use mainstay_machinery::schema::Schema;
@@ -35,6 +35,8 @@ struct CoreConfig {
     servers: Vec<http::Uri>,
     /// Key prefixes stored in separate clusters, with those clusters' members.
     parts: Vec<(String, Vec<http::Uri>)>,
+    /// Of `servers`, and then of each of `parts`.
+    watches: Vec<Arc<SharedWatches>>,
     route: Route,
     tls_paths: TlsPaths,
     banner: Arc<Banner>,
@@ -84,6 +86,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
         port,
         bounds: serve.store.bounds.of_kubernetes(),
         servers: flags.etcd_servers.clone(),
+        watches: (0..=parts.len()).map(|_| Arc::default()).collect(),
         parts,
         route: Route { address: None, tls: Arc::new(tls_options(flags)?) },
         tls_paths: tls_paths(flags),
@@ -148,6 +151,7 @@ async fn storage(
     post: &StorelessCore,
     config: &CoreConfig,
     servers: &[http::Uri],
+    watches: &Arc<SharedWatches>,
 ) -> Option<Rc<dyn Storage>> {
     // Each core starts with a different member.
     let calls = match Calls::new(servers, &config.route, post.number) {
@@ -159,7 +163,8 @@ async fn storage(
         }
     };
     let calls = calls.with_tls_files(TlsFiles::new(config.tls_paths.clone()));
-    let storage = Rc::new(Remote::with_root(calls, config.root.as_deref().unwrap_or(keys::ROOT)));
+    let root = config.root.as_deref().unwrap_or(keys::ROOT);
+    let storage = Rc::new(Remote::with_root(calls, root, watches.clone()));
     // Informers start from a known revision, so wait for one.
     while let Err(error) = storage.newest_revision(b"").await {
         if post.number == 0 {
@@ -177,10 +182,10 @@ async fn storage(
 
 /// Combines all clusters into one storage, and starts compaction for the override clusters.
 async fn all_storage(post: &StorelessCore, config: &CoreConfig) -> Option<Rc<dyn Storage>> {
-    let rest = storage(post, config, &config.servers).await?;
+    let rest = storage(post, config, &config.servers, &config.watches[0]).await?;
     let mut parts = Vec::new();
-    for (directory, servers) in &config.parts {
-        let part = storage(post, config, servers).await?;
+    for ((directory, servers), watches) in config.parts.iter().zip(&config.watches[1..]) {
+        let part = storage(post, config, servers, watches).await?;
         parts.push((directory.clone(), part.clone()));
         if let (0, Some(interval)) = (post.number, config.port.options.terms.history) {
             let shutdown = post.shutdown.clone();

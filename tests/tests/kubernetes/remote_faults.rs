@@ -8,9 +8,9 @@ use mainstay_tests::etcd::{self, Etcd};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::tls::{self, Authority};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::support::until;
+use crate::support::{read_events, until};
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
@@ -34,32 +34,6 @@ fn creates(client: &mut Connection) -> bool {
     client.post(MAPS, &json!({"metadata": {"generateName": "m-"}})).status == 201
 }
 
-/// Reads a chunked watch response from its first chunk on, until it has this many events.
-fn read_events(watch: &mut Connection, count: usize) -> Vec<Value> {
-    let line = |watch: &mut Connection| {
-        let mut bytes = Vec::new();
-        while !bytes.ends_with(b"\r\n") {
-            bytes.extend(watch.receive(1).unwrap());
-        }
-        String::from_utf8(bytes).unwrap().trim().to_owned()
-    };
-    while !line(watch).is_empty() {}
-    let (mut body, mut lines) = (Vec::new(), 0);
-    while lines < count {
-        let length = usize::from_str_radix(&line(watch), 16).unwrap();
-        assert!(length > 0, "the watch ended after {lines} events");
-        let chunk = watch.receive(length).unwrap();
-        lines += chunk.iter().filter(|byte| **byte == b'\n').count();
-        body.extend(chunk);
-        line(watch);
-    }
-    serde_json::Deserializer::from_slice(&body)
-        .into_iter()
-        .take(count)
-        .map(Result::unwrap)
-        .collect()
-}
-
 #[test]
 fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
     const WATCHERS: usize = 24;
@@ -69,7 +43,7 @@ fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
     }
     let directory = Directory::new();
     let etcd = Etcd::start(directory.path());
-    let server = frontend(&format!("http://{}", etcd.address), &["--cores=1", "--controllers=-*"]);
+    let server = frontend(&format!("http://{}", etcd.address), &["--cores=4", "--controllers=-*"]);
     let etcd_watches = || {
         let page = http::get(&etcd.address, "/metrics").body;
         let count =
@@ -87,8 +61,8 @@ fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
         watch
     };
     let mut watchers: Vec<Connection> = (0..2 * WATCHERS).map(|_| watch()).collect();
-    // The server's own informers have about twenty.
-    assert!(etcd_watches() < 2 * WATCHERS, "{} watches at etcd", etcd_watches());
+    // The server's own informers, which run on every core, have about twenty.
+    until("catch-up watches have ended", || etcd_watches() < WATCHERS);
     watchers.truncate(WATCHERS);
 
     let filler = "x".repeat(200_000);

@@ -45,3 +45,29 @@ pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {
         std::thread::sleep(Duration::from_millis(25));
     }
 }
+
+/// Reads a chunked watch response from its first chunk on, until it has this many events.
+pub(crate) fn read_events(watch: &mut Connection, count: usize) -> Vec<Value> {
+    let line = |watch: &mut Connection| {
+        let mut bytes = Vec::new();
+        while !bytes.ends_with(b"\r\n") {
+            bytes.extend(watch.receive(1).unwrap());
+        }
+        String::from_utf8(bytes).unwrap().trim().to_owned()
+    };
+    while !line(watch).is_empty() {}
+    let (mut body, mut lines) = (Vec::new(), 0);
+    while lines < count {
+        let length = usize::from_str_radix(&line(watch), 16).unwrap();
+        assert!(length > 0, "the watch ended after {lines} events");
+        let chunk = watch.receive(length).unwrap();
+        lines += chunk.iter().filter(|byte| **byte == b'\n').count();
+        body.extend(chunk);
+        line(watch);
+    }
+    serde_json::Deserializer::from_slice(&body)
+        .into_iter()
+        .take(count)
+        .map(Result::unwrap)
+        .collect()
+}

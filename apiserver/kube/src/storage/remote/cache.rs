@@ -1,15 +1,16 @@
-//! The watch cache in front of an external etcd: one etcd watch per resource serves all watchers of a core.
+//! The watch cache in front of an external etcd: one etcd watch per resource serves the watchers of all cores.
 //!
-//! A task drains each etcd watch into a bounded [`History`], so no watcher can exhaust the connection's
+//! A task on the core of its first watcher drains each etcd watch into a bounded [`History`], so no watcher can exhaust the connection's
 //! flow-control window. The live history of a resource evicts its oldest changes. A watcher that needs
 //! evicted changes reads a catch-up history, whose etcd watch is closed when it is full, and moves to the
 //! live history as soon as that covers its position. A history ends with its last watcher.
 
-use std::cell::RefCell;
 use std::collections::HashMap;
 use std::future::poll_fn;
 use std::pin::pin;
-use std::rc::{Rc, Weak};
+use std::rc::Rc;
+use std::sync::atomic::AtomicI64;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
@@ -23,42 +24,75 @@ use super::history::{History, Read, Scope};
 use crate::limits::{REMOTE_CATCH_UP_HISTORIES, REMOTE_HISTORY_BYTES};
 use crate::storage::{ChangeStream, Changes, LocalFuture, StorageError, keys};
 
-/// The histories of one core, by the key prefix of their resource.
+/// What the cores of one process share about one etcd cluster.
+#[derive(Default)]
+pub struct SharedWatches {
+    histories: Mutex<Histories>,
+    /// The latest revision that any response has reported.
+    pub(super) latest_revision: Arc<AtomicI64>,
+}
+
+/// By the key prefix of their resource.
+#[derive(Default)]
+struct Histories {
+    live: HashMap<Bytes, Weak<SharedHistory>>,
+    catching_up: Vec<(Bytes, Weak<SharedHistory>)>,
+}
+
+impl Histories {
+    fn live(&self, resource: &Bytes) -> Option<Arc<SharedHistory>> {
+        self.live.get(resource)?.upgrade().filter(|live| live.lock().is_open())
+    }
+}
+
+/// One core's access to the histories.
 pub(super) struct WatchCache {
     endpoints: Rc<Endpoints>,
     /// The directory of all resources.
     root: String,
-    live: RefCell<HashMap<Bytes, Weak<SharedHistory>>>,
-    catching_up: RefCell<Vec<(Bytes, Weak<SharedHistory>)>>,
+    shared: Arc<SharedWatches>,
 }
 
 struct SharedHistory {
-    history: RefCell<History>,
+    history: Mutex<History>,
     is_live: bool,
     /// Dropping it stops the task that fills the history.
     _running: oneshot::Sender<()>,
 }
 
-/// A watcher's place in a history, until it is dropped.
+/// A watcher's position in a history, until it is dropped.
 struct Subscription {
-    shared: Rc<SharedHistory>,
+    shared: Arc<SharedHistory>,
     slot: usize,
+}
+
+impl Subscription {
+    /// `None` if the history does not cover the revision.
+    fn new(shared: Arc<SharedHistory>, scope: &Scope, from: i64) -> Option<Subscription> {
+        let mut history = shared.lock();
+        let slot = history.covers(from).then(|| history.subscribe(scope.clone(), from))?;
+        drop(history);
+        Some(Subscription { shared, slot })
+    }
 }
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        self.shared.history.borrow_mut().unsubscribe(self.slot);
+        self.shared.lock().unsubscribe(self.slot);
     }
 }
 
 impl WatchCache {
-    pub(super) fn new(endpoints: Rc<Endpoints>, root: &str) -> Rc<WatchCache> {
-        Rc::new(WatchCache {
-            endpoints,
-            root: root.to_owned(),
-            live: RefCell::default(),
-            catching_up: RefCell::default(),
-        })
+    pub(super) fn new(
+        endpoints: Rc<Endpoints>,
+        root: &str,
+        shared: Arc<SharedWatches>,
+    ) -> Rc<WatchCache> {
+        Rc::new(WatchCache { endpoints, root: root.to_owned(), shared })
+    }
+
+    fn histories(&self) -> MutexGuard<'_, Histories> {
+        self.shared.histories.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Watches the changes from a revision on.
@@ -68,53 +102,47 @@ impl WatchCache {
         Ok(Cursor { cache: self.clone(), resource, scope, subscription })
     }
 
+    /// Subscribes to the live history, or else to a catch-up history. When there are too many of
+    /// those, the watcher has to relist.
     fn subscribe(
         &self,
         resource: &Bytes,
         scope: &Scope,
         from: i64,
     ) -> Result<Subscription, StorageError> {
-        let live = self.live(resource).unwrap_or_else(|| {
+        let mut all = self.histories();
+        let live = all.live(resource).unwrap_or_else(|| {
             // A client may name a future revision, which must not delay the others.
             let live = self.start(resource, from.min(self.endpoints.latest_revision() + 1), true);
-            let mut all = self.live.borrow_mut();
-            all.retain(|_, other| other.strong_count() > 0);
-            all.insert(resource.clone(), Rc::downgrade(&live));
+            all.live.retain(|_, other| other.strong_count() > 0);
+            all.live.insert(resource.clone(), Arc::downgrade(&live));
             live
         });
-        let is_covered = live.history.borrow().covers(from);
-        let shared = if is_covered { live } else { self.catch_up(resource, from)? };
-        let slot = shared.history.borrow_mut().subscribe(scope.clone(), from);
-        Ok(Subscription { shared, slot })
-    }
-
-    fn live(&self, resource: &Bytes) -> Option<Rc<SharedHistory>> {
-        self.live.borrow().get(resource)?.upgrade().filter(|live| live.history.borrow().is_open())
-    }
-
-    /// A catch-up history that covers a revision. When there are too many, the watcher has to relist.
-    fn catch_up(&self, resource: &Bytes, from: i64) -> Result<Rc<SharedHistory>, StorageError> {
-        let mut all = self.catching_up.borrow_mut();
-        all.retain(|(_, other)| other.strong_count() > 0);
-        let of_resource = all.iter().filter(|(prefix, _)| prefix == resource);
-        let mut existing = of_resource.filter_map(|(_, other)| other.upgrade());
-        if let Some(shared) = existing.find(|other| other.history.borrow().covers(from)) {
-            return Ok(shared);
+        let of_resource = all.catching_up.iter().filter(|(prefix, _)| prefix == resource);
+        let mut existing =
+            [live].into_iter().chain(of_resource.filter_map(|(_, other)| other.upgrade()));
+        if let Some(subscription) =
+            existing.find_map(|shared| Subscription::new(shared, scope, from))
+        {
+            return Ok(subscription);
         }
-        if all.len() >= REMOTE_CATCH_UP_HISTORIES {
+        drop(existing);
+        all.catching_up.retain(|(_, other)| other.strong_count() > 0);
+        if all.catching_up.len() >= REMOTE_CATCH_UP_HISTORIES {
             return Err(StorageError::Compacted { oldest: self.endpoints.latest_revision() });
         }
         let shared = self.start(resource, from, false);
-        all.push((resource.clone(), Rc::downgrade(&shared)));
-        Ok(shared)
+        all.catching_up.push((resource.clone(), Arc::downgrade(&shared)));
+        let slot = shared.lock().subscribe(scope.clone(), from);
+        Ok(Subscription { shared, slot })
     }
 
-    fn start(&self, resource: &Bytes, from: i64, is_live: bool) -> Rc<SharedHistory> {
+    fn start(&self, resource: &Bytes, from: i64, is_live: bool) -> Arc<SharedHistory> {
         let (running, stopped) = oneshot::channel();
-        let history = RefCell::new(History::new(from));
-        let shared = Rc::new(SharedHistory { history, is_live, _running: running });
+        let history = Mutex::new(History::new(from));
+        let shared = Arc::new(SharedHistory { history, is_live, _running: running });
         let watch = EtcdWatch::new(self.endpoints.clone(), resource.clone(), from);
-        let weak = Rc::downgrade(&shared);
+        let weak = Arc::downgrade(&shared);
         spawn_local(async move {
             select(pin!(fill(watch, weak)), stopped).await;
         });
@@ -129,15 +157,19 @@ async fn fill(mut watch: EtcdWatch, shared: Weak<SharedHistory>) {
         if !shared.upgrade().is_some_and(|shared| shared.append(batch)) {
             return;
         }
-        // The woken watchers read before the next batch can evict this one.
+        // The woken watchers of this core read before the next batch can evict this one.
         yield_now().await;
     }
 }
 
 impl SharedHistory {
+    fn lock(&self) -> MutexGuard<'_, History> {
+        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Returns whether the history is still open.
     fn append(&self, batch: Result<Changes, StorageError>) -> bool {
-        let mut history = self.history.borrow_mut();
+        let mut history = self.lock();
         if self.is_live {
             history.evict(REMOTE_HISTORY_BYTES);
         }
@@ -171,12 +203,12 @@ impl Cursor {
     fn poll_next(&mut self, context: &Context<'_>) -> Poll<Result<Changes, StorageError>> {
         loop {
             let Subscription { shared, slot } = &self.subscription;
-            let position = shared.history.borrow().position(*slot);
-            let is_covered = |live: Rc<SharedHistory>| live.history.borrow().covers(position);
-            let has_caught_up =
-                !shared.is_live && self.cache.live(&self.resource).is_some_and(is_covered);
+            let position = shared.lock().position(*slot);
+            let is_covered = |live: Arc<SharedHistory>| live.lock().covers(position);
+            let has_caught_up = !shared.is_live
+                && self.cache.histories().live(&self.resource).is_some_and(is_covered);
             if !has_caught_up {
-                let read = shared.history.borrow_mut().read(*slot, context.waker());
+                let read = shared.lock().read(*slot, context.waker());
                 match read {
                     Read::Changes(changes) => return Poll::Ready(Ok(changes)),
                     Read::Failed(error) => return Poll::Ready(Err(error)),
@@ -184,7 +216,7 @@ impl Cursor {
                     Read::Gone => {}
                 }
             }
-            let position = shared.history.borrow().position(*slot);
+            let position = shared.lock().position(*slot);
             self.subscription = self.cache.subscribe(&self.resource, &self.scope, position)?;
         }
     }
@@ -197,7 +229,7 @@ impl ChangeStream for Cursor {
 
     fn synced_revision(&self) -> Option<i64> {
         let Subscription { shared, slot } = &self.subscription;
-        let history = shared.history.borrow();
+        let history = shared.lock();
         (!history.has_pending(*slot)).then(|| history.position(*slot) - 1)
     }
 }

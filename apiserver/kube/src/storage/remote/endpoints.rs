@@ -6,6 +6,8 @@
 use std::cell::Cell;
 use std::pin::pin;
 use std::rc::{Rc, Weak};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicI64, Ordering};
 
 use http::{HeaderName, HeaderValue};
 use mainstay_engine::runtime::{spawn_local, timer};
@@ -27,8 +29,8 @@ pub(super) struct Endpoints {
     /// The member that the round robin tries next.
     next: Cell<usize>,
     is_probing: Cell<bool>,
-    /// The latest revision that any response has reported.
-    latest_revision: Cell<i64>,
+    /// The latest revision that any response has reported, on any core.
+    latest_revision: Arc<AtomicI64>,
 }
 
 pub(super) struct Member {
@@ -40,7 +42,7 @@ pub(super) struct Member {
 }
 
 impl Endpoints {
-    pub(super) fn new(calls: &Calls) -> Rc<Endpoints> {
+    pub(super) fn new(calls: &Calls, latest_revision: Arc<AtomicI64>) -> Rc<Endpoints> {
         let member = |local: Calls| Member {
             with_leader: local.with_metadata(
                 HeaderName::from_static("hasleader"),
@@ -53,18 +55,18 @@ impl Endpoints {
             members: calls.per_server().into_iter().map(member).collect(),
             next: Cell::new(0),
             is_probing: Cell::new(false),
-            latest_revision: Cell::new(0),
+            latest_revision,
         })
     }
 
     pub(super) fn latest_revision(&self) -> i64 {
-        self.latest_revision.get()
+        self.latest_revision.load(Ordering::Relaxed)
     }
 
     /// Records a response header's revision and returns it.
     pub(super) fn observe(&self, header: Option<&ResponseHeader>) -> i64 {
         let revision = header.map_or(0, |header| header.revision);
-        self.latest_revision.set(self.latest_revision.get().max(revision));
+        self.latest_revision.fetch_max(revision, Ordering::Relaxed);
         revision
     }
 

@@ -8,6 +8,7 @@ mod history;
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use mainstay_engine::runtime::timer;
@@ -22,6 +23,7 @@ use mainstay_proto::kv::{
 };
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
 
+pub use self::cache::SharedWatches;
 use self::cache::WatchCache;
 use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
 use self::history::Scope;
@@ -43,14 +45,15 @@ pub struct Remote {
 
 impl Remote {
     pub fn new(calls: Calls) -> Remote {
-        Remote::with_root(calls, super::keys::ROOT)
+        Remote::with_root(calls, super::keys::ROOT, Arc::default())
     }
 
-    /// For a cluster that holds the objects below `root` (`--etcd-prefix`).
-    pub fn with_root(calls: Calls, root: &str) -> Remote {
-        let endpoints = Endpoints::new(&calls);
+    /// For a cluster that holds the objects below `root` (`--etcd-prefix`). All cores pass the same
+    /// `shared` for one cluster.
+    pub fn with_root(calls: Calls, root: &str, shared: Arc<SharedWatches>) -> Remote {
+        let endpoints = Endpoints::new(&calls, shared.latest_revision.clone());
         Remote {
-            watches: WatchCache::new(endpoints.clone(), root),
+            watches: WatchCache::new(endpoints.clone(), root, shared),
             endpoints,
             shared_lease: RefCell::default(),
         }
