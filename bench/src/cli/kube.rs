@@ -47,7 +47,7 @@ pub struct KubeOptions {
     /// pods, watch. Reads: get, list, list-gzip, list-node, list-label, list-metadata, list-stream,
     /// page, table. lease, lease-watched, get and list also exist with the suffix -protobuf.
     /// Everyday requests: pod-create, pod-status, apply-deployment, apply-custom, pods-by-label,
-    /// pods-table, pods-metadata, pods-protobuf, pods-json, pod-watch, lease-rebuilt.
+    /// pods-table, pods-metadata, pods-protobuf, pods-json, pod-watch, pod-events, lease-rebuilt.
     #[arg(long, default_value = "lease")]
     pub mix: String,
     /// Clients, each with one request in flight.

@@ -315,6 +315,9 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
         "kube-pod-watch" => {
             "From when a pod’s status patch is due to its arrival at each of 100 protobuf watchers"
         }
+        "kube-pod-events" => {
+            "From when a pod’s status patch is due to its arrival at a controller and at its kubelet"
+        }
         "kube-lease-rebuilt" => {
             "Updates of Leases by clients that do not send back the stored object"
         }

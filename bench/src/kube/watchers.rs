@@ -62,13 +62,14 @@ impl Watch {
     /// # Errors
     /// As [`Watch::open`].
     pub async fn config_maps(client: &Client, timeout: Duration) -> Result<Self, CallError> {
-        Self::from_now(client, CONFIG_MAPS, JSON, timeout).await
+        Self::from_now(client, CONFIG_MAPS, "", JSON, timeout).await
     }
 
     /// Opens a watch of a collection that skips the existing objects.
     pub(crate) async fn from_now(
         client: &Client,
         collection: &str,
+        field_selector: &str,
         accept: HeaderValue,
         timeout: Duration,
     ) -> Result<Self, CallError> {
@@ -76,13 +77,21 @@ impl Watch {
         let list = client.fetch_json(ApiRequest::get(&first), timeout).await?;
         let revision = list["metadata"]["resourceVersion"].as_str();
         let revision = revision.ok_or(CallError::Protocol("a list without a resourceVersion"))?;
-        let path = format!("{collection}?watch=true&resourceVersion={revision}");
+        let mut path = format!("{collection}?watch=true&resourceVersion={revision}");
+        if !field_selector.is_empty() {
+            path += &format!("&fieldSelector={}", objects::query_value(field_selector));
+        }
         Self::open_as(client, &path, Some(accept), timeout).await
     }
 
     /// Sets the text that precedes the timestamp in each event.
     pub(crate) fn with_stamp_marker(self, stamp_marker: &'static [u8]) -> Self {
         Self { stamp_marker, ..self }
+    }
+
+    /// Makes it one of several watches that together receive each event once.
+    pub(crate) fn counting_in(self, received: &Rc<Cell<u64>>) -> Self {
+        Self { received: received.clone(), ..self }
     }
 
     /// Reads and discards events; the watch exists to load the server. Its end counts as a failure,
@@ -127,7 +136,8 @@ pub(crate) async fn run_measured(
     watches: Vec<Watch>,
     clients: impl Iterator<Item = impl Future<Output = ()> + 'static>,
 ) {
-    let counts: Vec<_> = watches.iter().map(|watch| watch.received.clone()).collect();
+    let mut counts: Vec<_> = watches.iter().map(|watch| watch.received.clone()).collect();
+    counts.dedup_by(|one, other| Rc::ptr_eq(one, other));
     let mut measuring = tokio::task::JoinSet::new();
     for watch in watches {
         measuring.spawn_local(watch.measure(context.clone()));

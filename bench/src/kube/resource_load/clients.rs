@@ -1,7 +1,7 @@
 //! Sends the requests of a [`ResourceLoad`], and creates and removes its objects.
 
 use super::file::{Request, ResourceLoad, Verb, type_of};
-use super::template::{DUE_MARKER, Template, Values, object_name};
+use super::template::{DUE_MARKER, GROUP_SIZE, Template, Values, object_name};
 use crate::kube::cleanup::{Housekeeper, is_ours};
 use crate::kube::client::{ApiRequest, Client, JSON, tolerate};
 use crate::kube::discovery::{self, Resource};
@@ -77,12 +77,23 @@ async fn prepare(
     let workers = concurrently(usize::MAX, workers).await?;
     // Watches must not see the objects that other threads are still creating.
     barrier.wait().await;
+    let open = async |number: usize, selector: &str| {
+        let client = &connections[number % connections.len()];
+        let accept = HeaderValue::from_static(load.watch_accept.media_type());
+        let watch = Watch::from_now(client, &collection, selector, accept, plan.request_timeout);
+        Ok::<_, CallError>(watch.await?.with_stamp_marker(DUE_MARKER.as_bytes()))
+    };
     let mut watches = Vec::new();
     for watcher in (thread..load.watchers).step_by(plan.threads) {
-        let client = &connections[watcher / plan.threads % connections.len()];
-        let accept = HeaderValue::from_static(load.watch_accept.media_type());
-        let watch = Watch::from_now(client, &collection, accept, plan.request_timeout).await?;
-        watches.push(watch.with_stamp_marker(DUE_MARKER.as_bytes()));
+        watches.push(open(watcher / plan.threads, "").await?);
+    }
+    if let Some(selector) = load.group_watch.as_ref().filter(|_| thread == 0) {
+        let received = Rc::default();
+        for group in 0..plan.key_space.div_ceil(GROUP_SIZE) {
+            let values = Values { number: group * GROUP_SIZE, due: 0, resource_version: "" };
+            let selector = selector.render(&values, &mut Random::new(group));
+            watches.push(open(group as usize, &selector).await?.counting_in(&received));
+        }
     }
     Ok((workers, watches))
 }

@@ -12,7 +12,7 @@ const POD: &str = include_str!("built_in/pod.yaml");
 
 /// The everyday requests of controllers, GitOps tools and people. Each load is the concatenation
 /// of its parts.
-pub(crate) const EVERYDAY: [(&str, [&str; 2]); 11] = [
+pub(crate) const EVERYDAY: [(&str, [&str; 2]); 12] = [
     ("pod-create", [POD, "requests: [{verb: create}]"]),
     ("pod-status", [POD, include_str!("built_in/pod-status.yaml")]),
     ("apply-deployment", [include_str!("built_in/apply-deployment.yaml"), ""]),
@@ -23,6 +23,7 @@ pub(crate) const EVERYDAY: [(&str, [&str; 2]); 11] = [
     ("pods-protobuf", [POD, "requests: [{verb: list, accept: protobuf}]"]),
     ("pods-json", [POD, "requests: [{verb: list}]"]),
     ("pod-watch", [POD, include_str!("built_in/pod-watch.yaml")]),
+    ("pod-events", [POD, include_str!("built_in/pod-events.yaml")]),
     ("lease-rebuilt", [include_str!("built_in/lease-rebuilt.yaml"), ""]),
 ];
 
@@ -37,6 +38,7 @@ struct LoadFile {
     requests: Vec<RequestEntry>,
     #[serde(default)]
     watchers: usize,
+    group_watch: Option<String>,
     watch_accept: Option<Accept>,
 }
 
@@ -114,6 +116,8 @@ pub(crate) struct ResourceLoad {
     pub(super) status: Option<Template>,
     pub(super) requests: Vec<Request>,
     pub(super) watchers: usize,
+    /// The field selector of one more watch for each group of objects.
+    pub(super) group_watch: Option<Template>,
     pub(super) watch_accept: Accept,
 }
 
@@ -183,6 +187,7 @@ impl ResourceLoad {
             requests: requests.collect::<Result<_, _>>()?,
             status: file.status.map(|status| json!({"status": status})).map(parse).transpose()?,
             watchers: file.watchers,
+            group_watch: file.group_watch.as_deref().map(Template::parse).transpose()?,
             watch_accept: file.watch_accept.unwrap_or_default(),
             setup,
             api_version,
@@ -206,12 +211,17 @@ impl ResourceLoad {
         let needs_json = |request: &Request| {
             self.tracks_versions() && request.verb != Verb::List && request.accept != Accept::Json
         };
+        let creates = self.requests.iter().any(|request| request.verb == Verb::Create);
         let problem = if self.requests.is_empty() {
             "requests is empty"
         } else if self.watchers > limits::WATCHERS_MAX {
             "watchers is over the limit"
         } else if self.watchers > 0 && !watchers_can_time {
             "with watchers, there must be writes, each with {{due}} in its body, and no delete"
+        } else if self.group_watch.is_some() && (self.watchers == 0 || creates) {
+            "groupWatch needs watchers, and no create"
+        } else if self.group_watch.as_ref().is_some_and(|selector| !selector.has_group()) {
+            "groupWatch must contain {{group}}"
         } else if !matches!(self.watch_accept, Accept::Json | Accept::Protobuf) {
             "watchAccept must be json or protobuf"
         } else if self.requests.iter().any(needs_json) {
@@ -325,6 +335,7 @@ mod tests {
             ("requests: [{verb: patch}]", "takes patch"),
             ("requests: [{verb: get, weight: 0}]", "at least 1"),
             ("requests: [{verb: update}]\nwatchers: 2", "{{due}}"),
+            ("requests: [{verb: get}]\ngroupWatch: a=b", "groupWatch needs watchers"),
             ("requests: [{verb: get}]\nwatchAccept: json", "no effect"),
             ("requests: [{verb: get}]\nsetup: [{kind: A}]", "setup: apiVersion is missing"),
             ("requests: [{verb: get}]\nsetup: [{metadata: 3}]", "must be maps"),

@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 /// Precedes the timestamp of `{{due}}`, so that watchers find it in any encoding.
 pub(super) const DUE_MARKER: &str = "due-";
 /// Objects that share one value of `{{group}}`.
-const GROUP_SIZE: u64 = 20;
+pub(super) const GROUP_SIZE: u64 = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Part {
@@ -76,6 +76,10 @@ impl Template {
 
     pub(super) fn has_due(&self) -> bool {
         self.0.contains(&Part::Due)
+    }
+
+    pub(super) fn has_group(&self) -> bool {
+        self.0.contains(&Part::Group)
     }
 
     pub(super) fn has_resource_version(&self) -> bool {
