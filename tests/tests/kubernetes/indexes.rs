@@ -1,8 +1,9 @@
-//! The pods-by-node index returns the same results as the store, whichever member is written to or
+//! Label and field indexes return the same results as the store, whichever member is written to or
 //! read from.
 
 use std::collections::BTreeMap;
 
+use futures_util::future::join_all;
 use mainstay_proto::kv::{DeleteRangeRequest, DeleteRangeResponse, PutRequest, PutResponse};
 use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::cluster::{Cluster, Kind, Options};
@@ -12,10 +13,12 @@ use mainstay_tests::history::seed;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-/// Writes a pod through the etcd API, which can even change its node. Returns the revision.
+/// Writes a pod through the etcd API, which can even change its node. The label `node` repeats
+/// that. Returns the revision.
 async fn put(store: &Client, path: &str, spec: Value) -> i64 {
     let (namespace, name) = path.split_once('/').expect("a namespace");
-    let metadata = json!({"name": name, "namespace": namespace});
+    let metadata =
+        json!({"name": name, "namespace": namespace, "labels": {"node": spec["nodeName"]}});
     let value =
         format!(r#"{{"kind":"Pod","apiVersion":"v1","metadata":{metadata},"spec":{spec}}}"#);
     let key = format!("/registry/pods/{path}").into();
@@ -66,6 +69,12 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
     let mut model = BTreeMap::<String, (&str, i64)>::new();
     block_on(async {
         let store = Client::connect(cluster.client(leader)).await;
+        // A few pods would be scanned.
+        for namespace in ["default", "kube-system"] {
+            let paths: Vec<_> = (0..101).map(|number| format!("{namespace}/z{number}")).collect();
+            join_all(paths.iter().map(|path| put(&store, path, json!({"nodeName": "other"}))))
+                .await;
+        }
         for step in 0..STEPS {
             let path =
                 format!("{}/p{}", ["default", "kube-system"][random.below(2)], random.below(20));
@@ -79,15 +88,28 @@ fn a_write_at_one_member_is_in_the_next_list_of_another() {
             }
             let (scope, prefix) = [("", ""), ("namespaces/default/", "default/")][random.below(2)];
             let (api, node) = (&mut apis[random.below(3)], ["a", "ab"][random.below(2)]);
-            let path = format!("/api/v1/{scope}pods?fieldSelector=spec.nodeName%3D{node}");
+            let selector = match random.below(3) {
+                0 => format!("fieldSelector=spec.nodeName%3D{node}"),
+                1 => format!("labelSelector=node%3D{node}"),
+                _ => format!("labelSelector=node,node+in+({node},absent)"),
+            };
+            let path = format!("/api/v1/{scope}pods?{selector}");
             let list = api.get(&path).json();
             let own =
                 model.iter().filter(|(path, (on, _))| *on == node && path.starts_with(prefix));
             let expected: Vec<i64> = own.map(|(_, (_, revision))| *revision).collect();
             assert_eq!(versions(&list), expected, "step {step}");
-            // Compare with the store at the list's resource version.
+            // Compare with a scan of the store at the list's resource version.
             let version = list["metadata"]["resourceVersion"].as_str().unwrap();
-            let exact = format!("{path}&resourceVersionMatch=Exact&resourceVersion={version}");
+            let exact = format!(
+                "/api/v1/{scope}pods?fieldSelector={}&resourceVersionMatch=Exact&resourceVersion={version}",
+                ["", "a", "ab", "other"]
+                    .iter()
+                    .filter(|other| **other != node)
+                    .map(|other| format!("spec.nodeName!%3D{other}"))
+                    .collect::<Vec<_>>()
+                    .join(","),
+            );
             assert_eq!(api.get(&exact).json(), list, "step {step}");
         }
     });
@@ -118,13 +140,19 @@ fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
         let token = first["metadata"]["continue"].as_str().unwrap();
         let second = admin.get(&of(&format!("a&limit=1&continue={token}"))).json();
         assert_eq!([versions(&first), versions(&second)].concat(), own);
-        assert_eq!(indexed(&mut admin), 0);
+        assert_eq!(indexed(&mut admin), 3);
+
+        // A later page shows the first page's revision, which the index no longer has.
+        let added = put(&store, "kube-system/y", pulling("a", "late")).await;
+        let again = admin.get(&of(&format!("a&limit=1&continue={token}"))).json();
+        assert_eq!((again, indexed(&mut admin)), (second, 3), "after revision {added}");
+        delete(&store, "kube-system/y").await;
 
         assert_eq!(versions(&kubelet.get(&of("a&limit=2")).json()), own);
         assert!(versions(&kubelet.get(&of("a&labelSelector=absent")).json()).is_empty());
         let events = kubelet.get(&of("a&watch=true&timeoutSeconds=1")).text();
         assert_eq!(events.matches("ADDED").count(), 2, "{events}");
-        assert_eq!(indexed(&mut admin), 3);
+        assert_eq!(indexed(&mut admin), 6);
 
         // The Secrets do not exist, so an authorized read gets 404.
         let mut read =

@@ -1,0 +1,123 @@
+//! The watch cache does its work once per process, however many cores and watches there are.
+
+use mainstay_tests::api::Connection;
+use serde_json::{Value, json};
+
+use crate::support::{MERGE, Server, patch, read_events, until};
+
+const FLAGS: [&str; 2] = ["--cores=4", "--controllers=-*"];
+const MAPS: &str = "/api/v1/namespaces/default/configmaps";
+/// Enough connections that every core has some.
+const WATCHES: usize = 24;
+const UPDATES: usize = 20;
+
+/// The values of the series whose name and labels contain both texts.
+fn samples(client: &mut Connection, name: &str, label: &str) -> Vec<usize> {
+    let page = client.get("/metrics").text();
+    let lines = page.lines().filter(|line| line.starts_with(name) && line.contains(label));
+    lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
+}
+
+/// The changes, encodings and wake-ups of ConfigMaps.
+fn work(client: &mut Connection) -> [usize; 3] {
+    ["changes", "encodings", "wakeups"].map(|name| {
+        let name = format!("mainstay_watch_cache_{name}_total");
+        samples(client, &name, r#"resource="configmaps""#).iter().sum()
+    })
+}
+
+fn watch(server: &Server, path: &str, accept: &str) -> Connection {
+    let mut watch = server.api.connect();
+    watch.begin("GET", path, &format!("Accept: {accept}\r\n"), 0).unwrap();
+    watch.send("").unwrap();
+    assert_eq!(watch.receive(12).unwrap(), b"HTTP/1.1 200");
+    watch
+}
+
+fn version(object: &Value) -> &str {
+    object["metadata"]["resourceVersion"].as_str().unwrap()
+}
+
+/// Creates a ConfigMap and updates it. Returns the resourceVersion before each update.
+fn write(client: &mut Connection, before_updates: impl FnOnce(&str)) -> Vec<String> {
+    let mut map = client.create(MAPS, &json!({"metadata": {"name": "m", "labels": {"a": "b"}}}));
+    before_updates(version(&map));
+    let mut versions = Vec::new();
+    for turn in 0..UPDATES {
+        versions.push(version(&map).to_owned());
+        let change = json!({"data": {"turn": turn.to_string()}});
+        map = patch(client, &format!("{MAPS}/m"), MERGE, &change).json();
+    }
+    versions
+}
+
+/// Checks that a watch gets the updates from `first` on, in order.
+fn expect_updates(watch: &mut Connection, first: usize) {
+    let events = read_events(watch, UPDATES - first);
+    let turn = |event: &Value| event["object"]["data"]["turn"].as_str().unwrap().parse().unwrap();
+    assert_eq!(events.iter().map(turn).collect::<Vec<usize>>(), Vec::from_iter(first..UPDATES));
+}
+
+#[test]
+fn change_is_read_once_and_encoded_once_per_format_on_four_cores() {
+    let server = Server::start(&FLAGS);
+    let mut client = server.api.connect();
+    let (mut watches, mut in_protobuf) = (Vec::new(), Vec::new());
+    write(&mut client, |version| {
+        let path = |selector| format!("{MAPS}?watch=1&resourceVersion={version}&{selector}");
+        let selectors = ["", "labelSelector=a%3Db", "fieldSelector=metadata.name%3Dm"];
+        for selector in selectors.into_iter().cycle().take(WATCHES) {
+            watches.push(watch(&server, &path(selector), "application/json"));
+            let protobuf = "application/vnd.kubernetes.protobuf;stream=watch";
+            in_protobuf.push(watch(&server, &path(selector), protobuf));
+        }
+    });
+    watches.iter_mut().for_each(|watch| expect_updates(watch, 0));
+    until("all events are sent", || {
+        let sent = samples(&mut client, "apiserver_watch_events_total", "configmaps");
+        sent == [2 * WATCHES * UPDATES]
+    });
+    assert_eq!(work(&mut client)[..2], [UPDATES, 2 * UPDATES]);
+}
+
+#[test]
+fn resources_are_spread_over_the_cores_and_a_change_wakes_no_other_watch() {
+    let server = Server::start(&FLAGS);
+    let mut client = server.api.connect();
+    let others = "secrets pods services endpoints nodes namespaces serviceaccounts".split(' ');
+    let paths = others.map(|plural| format!("/api/v1/{plural}?watch=1"));
+    let mut idle: Vec<_> = paths.map(|path| watch(&server, &path, "application/json")).collect();
+    write(&mut client, |version| {
+        let selectors =
+            ["labelSelector=a%3Dc", "labelSelector=absent", "fieldSelector=metadata.name%3Dn"];
+        for selector in selectors.into_iter().cycle().take(WATCHES) {
+            let path = format!("{MAPS}?watch=1&resourceVersion={version}&{selector}");
+            idle.push(watch(&server, &path, "application/json"));
+        }
+    });
+    until("all changes are read", || work(&mut client)[0] == UPDATES);
+    assert_eq!(work(&mut client), [UPDATES, 0, 0]);
+    let mut sizes = || samples(&mut client, "mainstay_watch_cache_resources", "");
+    until("each core has two resources", || sizes() == [2; 4]);
+    drop(idle);
+    until("the cache is empty", || sizes() == [0; 4]);
+}
+
+#[test]
+fn watches_that_resume_after_a_restart_share_one_read_of_the_log() {
+    let server = Server::start(&FLAGS);
+    let versions = write(&mut server.api.connect(), |_| ());
+    server.process.kill();
+    let server = Server::start_in(server.directory, &FLAGS);
+    // The first ones extend the cache step by step, and the others find their changes in it.
+    let firsts = (0..UPDATES).rev().chain(0..UPDATES);
+    let mut watches: Vec<_> = firsts
+        .map(|first| {
+            let selector = ["", "fieldSelector=metadata.name%3Dm"][first % 2];
+            let path = format!("{MAPS}?watch=1&resourceVersion={}&{selector}", versions[first]);
+            (watch(&server, &path, "application/json"), first)
+        })
+        .collect();
+    watches.iter_mut().for_each(|(watch, first)| expect_updates(watch, *first));
+    assert_eq!(work(&mut server.api.connect())[..2], [UPDATES, UPDATES]);
+}
