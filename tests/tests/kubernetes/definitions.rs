@@ -212,6 +212,7 @@ fn a_terminating_definition_reports_its_progress() {
     };
     api.delete(&path);
     wait_for("InstanceDeletionInProgress");
+    assert_eq!(api.merge(&path, &json!({"metadata": {"labels": {"a": "b"}}})).status, 200);
     assert_eq!(api.merge(&format!("{THINGS}/a"), &finalizers(Value::Null)).status, 200);
     let ended = wait_for("InstanceDeletionCompleted").body;
     assert_eq!(ended["metadata"]["finalizers"], json!(["example.com/a"]));

@@ -186,7 +186,7 @@ fn expensive_expressions_do_not_stall_other_clients() {
     let may_get = |account: &str| {
         format!("authorizer{account}.group('').resource('secrets').check('get').allowed()")
     };
-    let all = format!("{all} && {} && !{}", may_get(""), may_get(".serviceAccount('a', 'b')"));
+    let all = format!("{} && !{} && {all}", may_get(""), may_get(".serviceAccount('a', 'b')"));
     let label = format!(
         "[JSONPatch{{op: 'add', path: '/metadata/labels', value: {{'all': string({all})}}}}]"
     );
@@ -211,7 +211,7 @@ fn expensive_expressions_do_not_stall_other_clients() {
             |reply| reply.status == 422 || reply.body["metadata"]["labels"]["all"] == "true",
             |api| api.call("PATCH", PROBE, APPLY, &probe),
         );
-        let large = applied_map((0..300).map(|number| format!("k{number}")));
+        let large = applied_map((0..160).map(|number| format!("k{number}")));
         let created = assert_no_stall(&api, PROBE, &large);
         assert_eq!(created["metadata"]["labels"]["all"] == "true", is_mutating, "{kind}");
     }

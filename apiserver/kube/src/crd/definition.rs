@@ -2,6 +2,7 @@
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
+use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Subresource};
@@ -37,6 +38,8 @@ pub fn strategy() -> Strategy {
             }
         },
         generation: true,
+        // The cleanup finalizer has no slash.
+        metadata_rules: MetadataRules::Plain,
         unconditional_update: false,
         validate_new: super::rules::definition,
         validate_update: super::rules::change,
