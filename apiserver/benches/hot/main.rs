@@ -5,6 +5,7 @@
 
 mod shared_path;
 mod work;
+mod writes;
 
 use std::time::Duration;
 

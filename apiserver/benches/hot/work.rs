@@ -37,7 +37,7 @@ pub(crate) type Work = Box<dyn FnMut()>;
 type Make = fn(&World) -> Work;
 
 /// All workloads by name.
-pub(crate) const ALL: [(&str, Make); 19] = [
+pub(crate) const ALL: [(&str, Make); 23] = [
     ("decode-lease", decode_lease),
     ("update-lease", update_lease),
     ("update-config-map", update_config_map),
@@ -61,6 +61,10 @@ pub(crate) const ALL: [(&str, Make); 19] = [
     }),
     ("lease-protobuf", lease_protobuf),
     ("create-pod", create_pod),
+    ("patch-pod-status", super::writes::patch_pod_status),
+    ("apply-deployment", super::writes::apply_deployment),
+    ("apply-custom", super::writes::apply_custom),
+    ("update-rebuilt-lease", super::writes::update_rebuilt_lease),
     ("match-event", match_event),
     ("log-entry", log_entry),
     ("http2-request", |_| super::shared_path::http2_request()),
@@ -71,14 +75,14 @@ pub(crate) const ALL: [(&str, Make); 19] = [
 const PODS: usize = 100;
 
 /// A cluster with one namespace.
-pub(crate) struct World(Rc<Registry>);
+pub(crate) struct World(pub(crate) Rc<Registry>);
 
 /// Runs a future that is always ready.
-fn ready<T>(future: impl Future<Output = T>) -> T {
+pub(crate) fn ready<T>(future: impl Future<Output = T>) -> T {
     future.now_or_never().expect("storage in memory is always ready")
 }
 
-fn at(seconds: u64) -> Now {
+pub(crate) fn at(seconds: u64) -> Now {
     Now::new(SystemTime::UNIX_EPOCH + Duration::from_secs(1_800_000_000 + seconds))
 }
 
@@ -108,14 +112,14 @@ impl World {
         world
     }
 
-    fn target(&self, group: &str, plural: &str, name: &str) -> Target {
+    pub(crate) fn target(&self, group: &str, plural: &str, name: &str) -> Target {
         let entry = self.0.catalog.entry(group, "v1", plural).expect("a resource").clone();
         let namespace = if entry.resource.namespaced { "ns" } else { "" };
         Target { entry, namespace: namespace.into(), name: name.into(), subresource: "".into() }
     }
 
     /// Creates an object as a request would, and returns the response body.
-    fn create(&self, target: &Target, body: &str) -> Bytes {
+    pub(crate) fn create(&self, target: &Target, body: &str) -> Bytes {
         let context = context(0);
         let decoded = target.entry.decode_body(Format::Json, body.as_bytes()).expect("an object");
         let object = decoded.value.as_object().expect("an object").clone();
@@ -124,7 +128,7 @@ impl World {
     }
 }
 
-fn context(seconds: u64) -> WriteContext {
+pub(crate) fn context(seconds: u64) -> WriteContext {
     WriteContext {
         options: WriteOptions::default(),
         field_manager: "kubelet".to_owned(),
@@ -134,7 +138,7 @@ fn context(seconds: u64) -> WriteContext {
     }
 }
 
-fn response_body(registry: &Registry, target: &Target, stored: &Stored) -> Bytes {
+pub(crate) fn response_body(registry: &Registry, target: &Target, stored: &Stored) -> Bytes {
     let (representation, include) = (Representation::default(), IncludeObject::default());
     let response = lists::stored(registry, &target.entry, stored, representation, include, at(0));
     let response = response.expect("it can be shown");
