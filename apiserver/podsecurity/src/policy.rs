@@ -120,6 +120,9 @@ impl Policy {
     /// invalid label is returned as an error; it makes `enforce` restricted, and `audit` or `warn`
     /// privileged.
     pub fn of_labels(labels: Option<&Map>, defaults: Policy) -> (Policy, Vec<BadLabel>) {
+        if !labels.is_some_and(|labels| labels.keys().any(|key| key.starts_with(PREFIX))) {
+            return (defaults, Vec::new());
+        }
         let mut labels = Labels { labels, bad: Vec::new() };
         let mut policy = defaults;
         let enforced = labels.level("enforce");

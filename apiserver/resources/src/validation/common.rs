@@ -270,8 +270,11 @@ pub fn quantity(field: &FieldRef<'_>) -> Option<Quantity> {
 
 /// Compares a quantity with zero. An absent one is zero.
 pub fn sign(field: &FieldRef<'_>) -> Ordering {
-    let zero = Quantity::parse("0").expect("zero is a quantity");
-    quantity(field).map_or(Ordering::Equal, |quantity| quantity.compare(&zero))
+    match quantity(field) {
+        Some(quantity) if quantity.is_positive() => Ordering::Greater,
+        Some(quantity) if !quantity.is_zero() => Ordering::Less,
+        _ => Ordering::Equal,
+    }
 }
 
 pub fn non_negative_quantity(field: &FieldRef<'_>, errors: &mut Errors) {

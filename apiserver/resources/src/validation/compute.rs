@@ -169,7 +169,6 @@ fn requirements(
     errors: &mut Errors,
 ) {
     let (limits, requests) = (field.child("limits"), field.child("requests"));
-    let entries = [limits.entries(), requests.entries()].concat();
     for (name, limit_amount) in limits.entries() {
         rule(name, &limit_amount, errors);
         amount(name, &limit_amount, errors);
@@ -188,7 +187,12 @@ fn requirements(
         }
         huge_pages(name, &requested, errors);
     }
-    let any = |predicate: fn(&str) -> bool| entries.iter().any(|(name, _)| predicate(name));
+    let any = |predicate: fn(&str) -> bool| {
+        [&limits, &requests]
+            .into_iter()
+            .filter_map(FieldRef::map)
+            .any(|amounts| amounts.keys().any(|name| predicate(name)))
+    };
     if any(|name| name.starts_with(HUGE_PAGES)) && !any(|name| matches!(name, "cpu" | "memory")) {
         errors.push(field.forbidden("HugePages require cpu or memory"));
     }
@@ -206,13 +210,12 @@ fn compare(
         return;
     };
     let order = amount.compare(&most);
-    let formatted = amount.to_string();
     if order != Ordering::Equal && !may_be_overcommitted(name) {
         let detail = format!("must be equal to {name} limit of {most}");
-        errors.push(requests.invalid_as(formatted, detail));
+        errors.push(requests.invalid_as(amount.to_string(), detail));
     } else if order == Ordering::Greater {
         let detail = format!("must be less than or equal to {name} limit of {most}");
-        errors.push(requests.invalid_as(formatted, detail));
+        errors.push(requests.invalid_as(amount.to_string(), detail));
     }
 }
 

@@ -59,8 +59,9 @@ fn generation(owner: &FieldRef<'_>, errors: &mut Errors) {
 fn conditions(list: &FieldRef<'_>, errors: &mut Errors) {
     for condition in list.items() {
         generation(&condition, errors);
-        let kind = condition.child("type").with_path(format!("{}.Type", condition.path()));
-        common::named(&kind, names::qualified_name, errors);
+        let kind = condition.child("type").text();
+        let details = names::qualified_name(kind).into_iter();
+        errors.extend(details.map(|detail| condition.child("Type").invalid_as(kind, detail)));
     }
 }
 

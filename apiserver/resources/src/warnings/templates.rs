@@ -217,12 +217,12 @@ fn of_container(
     warnings: &mut Vec<String>,
 ) {
     let (name, security) = (container.child("name").text(), container.child("securityContext"));
-    let seccomp = format!("container.seccomp.security.alpha.kubernetes.io/{name}");
+    let seccomp = ["container.seccomp.security.alpha.kubernetes.io/", name].concat();
     if !security.child("seccompProfile").is_set() && annotations.child(&seccomp).is_set() {
         warnings.push(format!("{}[{seccomp}]: {SECCOMP}", annotations.path()));
     }
     if let Some(spec) = template {
-        let key = format!("container.apparmor.security.beta.kubernetes.io/{name}");
+        let key = ["container.apparmor.security.beta.kubernetes.io/", name].concat();
         let old = annotations.child(&key);
         let profile = spec.descend(&["securityContext", "appArmorProfile"]);
         let has_profile_field =
@@ -233,7 +233,7 @@ fn of_container(
     }
     for kind in ["memory", "ephemeral-storage"] {
         for amounts in ["limits", "requests"] {
-            warn_of_fraction(&container.child("resources").child(amounts), kind, warnings);
+            warn_of_fraction(&container.descend(&["resources", amounts]), kind, warnings);
         }
     }
     warn_of_hidden_variables(&container.child("env"), warnings);
@@ -259,9 +259,8 @@ fn warn_of_fractional_bytes(amounts: &FieldRef<'_>, warnings: &mut Vec<String>) 
 
 /// Warns about a fractional number of bytes.
 pub(super) fn warn_of_fraction(amounts: &FieldRef<'_>, name: &str, warnings: &mut Vec<String>) {
-    let text = amounts.child(name).text();
-    let is_whole = Quantity::parse(text).is_ok_and(|quantity| quantity.is_whole());
-    if !text.is_empty() && !is_whole {
+    let text = amounts.value()[name].as_str().unwrap_or("");
+    if !text.is_empty() && !Quantity::parse(text).is_ok_and(|quantity| quantity.is_whole()) {
         let field = format!("{}[{name}]", amounts.path());
         warnings.push(format!(
             "{field}: fractional byte value \"{text}\" is invalid, must be an integer"
@@ -271,12 +270,13 @@ pub(super) fn warn_of_fraction(amounts: &FieldRef<'_>, name: &str, warnings: &mu
 
 /// Warns about a redefined variable, unless its value refers to the previous one.
 fn warn_of_hidden_variables(variables: &FieldRef<'_>, warnings: &mut Vec<String>) {
-    let mut seen: HashSet<&str> = HashSet::new();
+    let mut seen: HashSet<&str> = HashSet::with_capacity(variables.len());
     for variable in variables.items() {
-        let (name, value) = (variable.child("name").text(), variable.child("value").text());
+        let name = variable.child("name").text();
         if seen.insert(name) {
             continue;
         }
+        let value = variable.child("value").text();
         let before = format!("$({name})");
         let builds_on = value != before && value.contains(&before);
         if variable.child("valueFrom").is_set() || !builds_on {

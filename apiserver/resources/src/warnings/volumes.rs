@@ -26,11 +26,11 @@ const OLD_PERSISTENT_KINDS: [&str; 6] =
     ["cephfs", "photonPersistentDisk", "scaleIO", "storageos", "glusterfs", "rbd"];
 
 fn old_kind(volume: &FieldRef<'_>, kind: &str) -> Option<String> {
+    volume.value().get(kind).filter(|source| !source.is_null())?;
     let (_, detail) = OLD_KINDS.iter().find(|(name, _)| *name == kind)?;
     // kube-apiserver spells this source differently in warnings.
     let describe = if kind == "storageos" { "storageOS" } else { kind };
-    let path = volume.path();
-    volume.child(kind).is_set().then(|| format!("{path}.{describe}: {detail}"))
+    Some(format!("{}.{describe}: {detail}", volume.path()))
 }
 
 pub(super) fn of_pod(volumes: &FieldRef<'_>) -> Vec<String> {
@@ -39,7 +39,9 @@ pub(super) fn of_pod(volumes: &FieldRef<'_>) -> Vec<String> {
         let (before, after) = OLD_KINDS.split_at(7);
         warnings.extend(before.iter().filter_map(|(kind, _)| old_kind(&volume, kind)));
         let template = volume.descend(&["ephemeral", "volumeClaimTemplate", "spec"]);
-        warnings.extend(claim_spec(&template));
+        if template.is_set() {
+            warnings.extend(claim_spec(&template));
+        }
         warnings.extend(after.iter().filter_map(|(kind, _)| old_kind(&volume, kind)));
     }
     warnings.extend(volumes.items().iter().flat_map(overlaps));
@@ -98,10 +100,12 @@ impl File {
 
     /// Whether the paths are equal or one contains the other.
     fn overlaps(&self, other: &File) -> bool {
-        let (here, there) = (format!("{}/", self.path), format!("{}/", other.path));
+        let is_within = |inner: &str, outer: &str| {
+            inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
         !self.path.is_empty()
             && !other.path.is_empty()
-            && (here.starts_with(&there) || there.starts_with(&here))
+            && (is_within(&self.path, &other.path) || is_within(&other.path, &self.path))
     }
 }
 
@@ -126,6 +130,9 @@ fn overlaps(volume: &FieldRef<'_>) -> Vec<String> {
         ("downwardAPI", "DownwardAPI", ""),
     ] {
         let source = volume.child(field);
+        if !source.is_set() {
+            continue;
+        }
         let kind = match name_field {
             "" => title.to_owned(),
             _ => format!("{title} {:?}", source.child(name_field).text()),

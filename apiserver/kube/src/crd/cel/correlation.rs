@@ -54,7 +54,7 @@ impl<'a> Pair<'a> {
 /// The items of an old map list, indexed by key. Empty for other list types.
 pub struct OldElements<'a> {
     keys: Vec<&'a str>,
-    elements: HashMap<String, &'a Value>,
+    elements: HashMap<Vec<u8>, &'a Value>,
 }
 
 impl<'a> OldElements<'a> {
@@ -84,14 +84,15 @@ impl<'a> OldElements<'a> {
 }
 
 /// Joins the key values of an item; `None` if one is missing or not a scalar.
-fn key(element: &Value, keys: &[&str]) -> Option<String> {
-    let mut text = String::new();
+fn key(element: &Value, keys: &[&str]) -> Option<Vec<u8>> {
+    let mut text = Vec::with_capacity(64);
     for key in keys {
         let value = element.get(*key)?;
         if value.is_array() || value.is_object() || value.is_null() {
             return None;
         }
-        text.push_str(&format!("{value}\0"));
+        value.write(&mut text);
+        text.push(0);
     }
     Some(text)
 }

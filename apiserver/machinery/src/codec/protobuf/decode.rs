@@ -293,6 +293,12 @@ fn raw(message: &[u8]) -> Result<Value, DecodeError> {
             bytes = wire.bytes()?;
         }
     }
+    // A client's update repeats the field sets of the stored object.
+    if let Some(fields) =
+        bytes.starts_with(b"{\"f:").then(|| mainstay_json::intern(bytes)).flatten()
+    {
+        return Ok(Value::Object(fields));
+    }
     match bytes.is_empty() {
         true => Ok(Value::Null),
         false => Ok(parser::parse_value(bytes)?),

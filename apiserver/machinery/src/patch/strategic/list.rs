@@ -1,10 +1,10 @@
 //! Merges two lists: scalars as sets, objects by their merge key.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 
 use mainstay_json::Value;
 
-use super::order::{arrange, key_text};
+use super::order::{Key, arrange, key_of};
 use super::{DIRECTIVE, ListRule, Merger, StrategicError, no_merge_key, unknown_patch_type};
 use crate::patch::go_format::{go_type, go_value};
 
@@ -46,15 +46,15 @@ impl<'a> Merger<'a> {
         merge_key: &str,
         element: &'a crate::schema::FieldKind,
     ) -> Result<Vec<Value>, StrategicError> {
-        let mut positions: HashMap<String, usize> = HashMap::with_capacity(original.len());
+        let mut positions: BTreeMap<Key, usize> = BTreeMap::new();
         for (position, item) in original.iter().enumerate() {
             if let Some(key) = item.get(merge_key) {
-                positions.entry(key_text(key)).or_insert(position);
+                positions.entry(key_of(key)).or_insert(position);
             }
         }
         for change in patch {
             let key = match change.get(merge_key) {
-                Some(key) => key_text(key),
+                Some(key) => key_of(key),
                 None => return Err(no_merge_key(&change, merge_key)),
             };
             let Some(&position) = positions.get(&key) else {
@@ -102,13 +102,13 @@ pub(super) fn element_type(lists: &[&Vec<Value>]) -> Result<ElementType, Strateg
 
 fn merge_scalars(original: Vec<Value>, patch: Vec<Value>, deletes: bool) -> Vec<Value> {
     if deletes {
-        let removed: BTreeSet<String> = patch.iter().map(key_text).collect();
-        return original.into_iter().filter(|item| !removed.contains(&key_text(item))).collect();
+        let removed: BTreeSet<Key> = patch.iter().map(key_of).collect();
+        return original.into_iter().filter(|item| !removed.contains(&key_of(item))).collect();
     }
     let mut seen = BTreeSet::new();
     let mut merged = original.clone();
     merged.extend(patch.iter().cloned());
-    merged.retain(|item| seen.insert(key_text(item)));
+    merged.retain(|item| seen.insert(key_of(item)));
     // Scalars are their own keys, so arranging them cannot fail.
     arrange(merged, &patch, &original, None).expect("scalars can be arranged")
 }
@@ -133,7 +133,7 @@ fn take_directives(
         match directive.as_str() {
             Some("delete") => match fields.get(merge_key) {
                 Some(key) => {
-                    deleted.insert(key_text(key));
+                    deleted.insert(key_of(key));
                 }
                 None => return Err(no_merge_key(&element, merge_key)),
             },
@@ -151,7 +151,7 @@ fn take_directives(
     }
     if !deleted.is_empty() {
         original
-            .retain(|item| item.get(merge_key).is_none_or(|key| !deleted.contains(&key_text(key))));
+            .retain(|item| item.get(merge_key).is_none_or(|key| !deleted.contains(&key_of(key))));
     }
     Ok((original, plain))
 }

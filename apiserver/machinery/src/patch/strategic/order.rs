@@ -1,28 +1,38 @@
 //! The order of the elements of a merged list: the order the patch gives, then that of the live
 //! list, interleaved so that neither is broken.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
-use mainstay_json::Value;
+use mainstay_json::{Text, Value};
 
 use super::{DIRECTIVE, StrategicError, no_merge_key, wrong_type};
 use crate::patch::go_format::go_value;
 
-/// A string that is equal for two scalars exactly when their types and values are.
-pub(super) fn key_text(value: &Value) -> String {
-    value.to_string()
+/// Equal for two values exactly when their types and contents are.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Key {
+    String(Text),
+    Integer(i64),
+    Json(String),
+}
+
+pub(super) fn key_of(value: &Value) -> Key {
+    match value {
+        Value::String(text) => Key::String(text.clone()),
+        other => other.as_i64().map_or_else(|| Key::Json(other.to_string()), Key::Integer),
+    }
 }
 
 /// The identity of an item: the value of its merge key, or the item itself.
-fn element_key(element: &Value, merge_key: Option<&str>) -> Result<String, StrategicError> {
+fn element_key(element: &Value, merge_key: Option<&str>) -> Result<Key, StrategicError> {
     let Some(merge_key) = merge_key else {
-        return Ok(key_text(element));
+        return Ok(key_of(element));
     };
     if !element.is_object() {
         return Err(wrong_type("map[string]interface {}", element));
     }
     match element.get(merge_key) {
-        Some(key) => Ok(key_text(key)),
+        Some(key) => Ok(key_of(key)),
         None => Err(no_merge_key(element, merge_key)),
     }
 }
@@ -31,8 +41,8 @@ fn element_key(element: &Value, merge_key: Option<&str>) -> Result<String, Strat
 fn positions(
     list: &[Value],
     merge_key: Option<&str>,
-) -> Result<HashMap<String, usize>, StrategicError> {
-    let mut positions = HashMap::with_capacity(list.len());
+) -> Result<BTreeMap<Key, usize>, StrategicError> {
+    let mut positions = BTreeMap::new();
     for (position, element) in list.iter().enumerate() {
         positions.entry(element_key(element, merge_key)?).or_insert(position);
     }
