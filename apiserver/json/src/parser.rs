@@ -7,6 +7,7 @@ use super::DecodeError;
 use super::node::Node;
 use crate::Value;
 
+mod brackets;
 mod glance;
 mod pull;
 mod tree;

@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use super::{Parser, plain_length};
+use super::{Parser, brackets, plain_length};
 
 /// A skipped value.
 #[derive(Debug, PartialEq, Eq)]
@@ -101,22 +101,23 @@ impl<'a> Parser<'a> {
     /// Skips a value, checking only its brackets and strings.
     pub fn skip(&mut self) -> Option<Skipped<'a>> {
         let start = self.offset;
-        let (mut depth, mut is_compact) = (0_usize, true);
+        let mut is_compact = true;
         loop {
             match self.peek()? {
                 b'"' => is_compact &= self.skip_string()?,
+                b'{' | b'[' => {
+                    let (length, is_plain) = brackets::measure(&self.bytes[self.offset..])?;
+                    self.offset += length;
+                    is_compact &= is_plain;
+                }
+                b'}' | b']' => return None,
+                // Numbers and literals.
                 byte => {
-                    match byte {
-                        b'{' | b'[' => depth += 1,
-                        b'}' | b']' => depth = depth.checked_sub(1)?,
-                        // Numbers, literals and separators.
-                        _ => is_compact &= byte > b' ',
-                    }
+                    is_compact &= byte > b' ';
                     self.offset += 1;
                 }
             }
-            let ends = || matches!(self.peek(), None | Some(b',' | b'}' | b']' | b' ' | b'\n'));
-            if depth == 0 && ends() {
+            if matches!(self.peek(), None | Some(b',' | b'}' | b']' | b' ' | b'\n')) {
                 return Some(Skipped { json: &self.bytes[start..self.offset], is_compact });
             }
         }
