@@ -608,9 +608,8 @@ impl ResourceRequest<'_> {
         let deletion =
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: true };
         registry
-            .delete_listed(&self.target, reader.clone(), &options, deletion, self.now())
+            .delete_and_keep_listed(&self.target, &mut reader, &options, deletion, self.now())
             .await?;
-        // The response streams the same list again, since the objects may not fit in memory.
         let style = lists::Style {
             representation,
             include: IncludeObject::read(&self.call.query),

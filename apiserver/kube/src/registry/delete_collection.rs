@@ -37,6 +37,32 @@ impl Registry {
         Ok(reader.revision())
     }
 
+    /// Deletes the objects of an unread list, which then still yields them for the response.
+    ///
+    /// An external etcd is read again. The embedded store would have to find each deleted object in
+    /// its WAL, so the list keeps them instead, which only delays the release of their memory.
+    pub(crate) async fn delete_and_keep_listed(
+        &self,
+        target: &Target,
+        list: &mut ListReader,
+        options: &DeleteOptions,
+        deletion: Deletion<'_>,
+        now: Now,
+    ) -> Result<(), ApiError> {
+        let mut reader = list.clone();
+        let mut deleted = self.storage.is_embedded().then(Vec::new);
+        while let Some(chunk) = reader.next_chunk().await? {
+            self.delete_chunk(target, &chunk, options, deletion, now).await?;
+            if let Some(deleted) = &mut deleted {
+                deleted.extend(chunk);
+            }
+        }
+        if let Some(deleted) = deleted {
+            list.continue_from(deleted);
+        }
+        Ok(())
+    }
+
     /// Deletes the objects of a list, a chunk at a time.
     pub(crate) async fn delete_listed(
         &self,

@@ -123,6 +123,11 @@ impl ListReader {
         Ok(true)
     }
 
+    /// Takes all further chunks from `selected`, which holds the whole list, instead of the store.
+    pub(super) fn continue_from(&mut self, selected: Vec<Stored>) {
+        self.indexed = Some(selected.into());
+    }
+
     pub fn revision(&self) -> i64 {
         self.revision
     }

@@ -192,6 +192,10 @@ impl Storage for Embedded {
         })
     }
 
+    fn is_embedded(&self) -> bool {
+        true
+    }
+
     fn disk_is_stalled(&self) -> bool {
         self.store.disk_is_stalled()
     }

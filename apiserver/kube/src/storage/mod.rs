@@ -192,6 +192,11 @@ pub trait Storage {
     /// Compacts history up to `revision`. A router compacts only its default store.
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>>;
 
+    /// Whether the store is in this process, with all current objects in its memory.
+    fn is_embedded(&self) -> bool {
+        false
+    }
+
     /// Whether the store is in this process and its disk does not complete writes.
     fn disk_is_stalled(&self) -> bool {
         false

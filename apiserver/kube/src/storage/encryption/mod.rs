@@ -297,6 +297,10 @@ impl Storage for Encrypted {
         self.inner.compact(revision)
     }
 
+    fn is_embedded(&self) -> bool {
+        self.inner.is_embedded()
+    }
+
     fn disk_is_stalled(&self) -> bool {
         self.inner.disk_is_stalled()
     }
