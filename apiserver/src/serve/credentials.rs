@@ -12,7 +12,8 @@ use mainstay_net::pki::signing::Signer;
 use mainstay_net::pki::{self, Pki};
 use time::OffsetDateTime;
 
-use super::{ServeError, all_urls, reachable};
+use super::banner::reachable;
+use super::{ServeError, all_urls};
 use crate::cli::certificates::parse_name;
 use crate::cli::{ListenUrl, ServeFlags, StoreFlags};
 use crate::host;

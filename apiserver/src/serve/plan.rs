@@ -12,8 +12,10 @@ use mainstay_net::pki;
 use mainstay_net::pki::{PkiError, Shared};
 use time::OffsetDateTime;
 
+use super::banner::{Banner, banner, reachable};
+use super::kubernetes::kube_port;
 use super::ports::{self, EtcdPort, KubePort};
-use super::{Banner, ServeError, Started, banner, kube_port, reachable};
+use super::{ServeError, Started};
 use crate::cli::{ServeFlags, StoreFlags};
 
 /// The replicated document, outside the key space, that holds the cluster's signing keys.

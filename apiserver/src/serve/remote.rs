@@ -20,11 +20,11 @@ use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::{Bounds, Server, held, listener, open_files, pki};
 use time::OffsetDateTime;
 
+use super::banner::{Banner, banner_end};
+use super::kubernetes::{choose_api, kube_port};
+use super::per_core::{listen, wait_for_bootstrap};
 use super::ports::{self, Endpoint, KubePort};
-use super::{
-    Banner, ServeError, banner_end, choose_api, credentials, kube_port, listen, log_notices,
-    wait_for_bootstrap,
-};
+use super::{ServeError, credentials, log_notices};
 use crate::cli::{ApiserverFlags, ServersOverride};
 
 /// What every core needs.

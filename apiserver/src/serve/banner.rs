@@ -1,0 +1,116 @@
+//! The announcement that the server is ready.
+
+use std::io::Write as _;
+use std::net::SocketAddr;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::Sender;
+
+use mainstay_net::listen_url::{ListenAddress, ListenUrl};
+use mainstay_net::log;
+
+use super::ports::KubePort;
+use super::{Started, notify};
+use crate::cli::StoreFlags;
+
+/// Announces readiness once all cores are serving.
+#[derive(Default)]
+pub(super) struct Banner {
+    ready_cores: AtomicUsize,
+    pub(super) failure: OnceLock<String>,
+    /// Replaces the announcement, for a server that is embedded in another program.
+    on_ready: Option<Sender<Started>>,
+}
+
+impl Banner {
+    pub(super) fn new(on_ready: Option<Sender<Started>>) -> Banner {
+        Banner { on_ready, ..Banner::default() }
+    }
+
+    pub(super) fn core_is_ready(
+        &self,
+        cores: usize,
+        text: &str,
+        started: impl FnOnce() -> Option<Started>,
+    ) {
+        if self.ready_cores.fetch_add(1, Ordering::AcqRel) + 1 != cores {
+            return;
+        }
+        if let Some(sender) = &self.on_ready {
+            let _abandoned = started().map(|started| sender.send(started));
+            return;
+        }
+        tracing::info!(version = env!("CARGO_PKG_VERSION"), cores, "serving client requests");
+        // Whoever waits for the banner then finds the startup's warnings in the log.
+        log::flush();
+        // A closed standard output must not stop the server.
+        let mut output = std::io::stdout().lock();
+        let _lost = output.write_all(text.as_bytes()).and_then(|()| output.flush());
+        notify::notify(notify::READY);
+    }
+}
+
+pub(super) fn banner(
+    flags: &StoreFlags,
+    kubernetes: Option<&KubePort>,
+    kubeconfig: Option<&Path>,
+) -> String {
+    let version = env!("CARGO_PKG_VERSION");
+    let listed = |urls: &[ListenUrl]| -> String {
+        urls.iter().map(ListenUrl::to_string).collect::<Vec<_>>().join(", ")
+    };
+    let endpoint = |url: &ListenUrl| match url.tcp() {
+        Some(address) => {
+            let address = ListenAddress::Tcp(reachable(address));
+            ListenUrl { address, ..*url }.to_string()
+        }
+        None => url.to_string(),
+    };
+    let endpoints: Vec<String> = flags.listen_client_urls.iter().map(endpoint).collect();
+    let mut text =
+        format!("mainstay {version}\n  etcd v3:        {}\n", listed(&flags.listen_client_urls));
+    if !flags.listen_client_http_urls.is_empty() {
+        text += &format!("  etcd HTTP:      {}\n", listed(&flags.listen_client_http_urls));
+    }
+    text += &format!("  data directory: {}\n", absolute(&flags.data_dir).display());
+    text += &banner_end(kubernetes, kubeconfig);
+    if kubeconfig.is_none() {
+        text += "Try:\n";
+    }
+    text += &format!(
+        "  etcdctl --endpoints={} get --prefix /registry/ --keys-only\n",
+        endpoints.join(","),
+    );
+    text
+}
+
+/// The lines about the Kubernetes API, and the one that announces readiness.
+pub(super) fn banner_end(kubernetes: Option<&KubePort>, kubeconfig: Option<&Path>) -> String {
+    let mut text = String::new();
+    if let Some(port) = kubernetes {
+        text += &format!("  Kubernetes:     https://{}\n", reachable(port.address));
+    }
+    let Some(kubeconfig) = kubeconfig.map(absolute) else {
+        return text + "ready to serve client requests\n\n";
+    };
+    format!(
+        "{text}  kubeconfig:     {0}\nready to serve client requests\n\nTry:\n  \
+         export KUBECONFIG={0}\n  kubectl get namespaces\n",
+        kubeconfig.display()
+    )
+}
+
+/// Maps a wildcard address to loopback, for use by local clients.
+pub(super) fn reachable(address: SocketAddr) -> SocketAddr {
+    let ip = match address.ip() {
+        ip if !ip.is_unspecified() => ip,
+        std::net::IpAddr::V4(_) => std::net::Ipv4Addr::LOCALHOST.into(),
+        std::net::IpAddr::V6(_) => std::net::Ipv6Addr::LOCALHOST.into(),
+    };
+    SocketAddr::new(ip, address.port())
+}
+
+fn absolute(path: &Path) -> PathBuf {
+    std::path::absolute(path).unwrap_or_else(|_| path.to_owned())
+}

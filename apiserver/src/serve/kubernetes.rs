@@ -1,0 +1,121 @@
+//! The options of the Kubernetes API, from its flags.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::thread;
+
+use mainstay_kube::controllers::names::{Controller, Selected};
+use mainstay_kube::controllers::{ControllerOptions, names};
+use mainstay_kube::options::RegistryOptions;
+use mainstay_kube::{KubeOptions, admission, authn};
+use mainstay_machinery::gates::Gates;
+use mainstay_machinery::schema::{RuntimeConfig, Schema};
+use mainstay_net::listener::ConnectionLimiter;
+use mainstay_net::pki::Pki;
+use mainstay_resources::address_range::ServiceRanges;
+use mainstay_resources::validation::security::refuse_privileged;
+
+use super::banner::reachable;
+use super::ports::{self, KubePort};
+use super::{ServeError, access, credentials, outbound, requests};
+use crate::cli::ServeFlags;
+
+/// Applies the feature gates and `--runtime-config`, and starts loading the schema.
+pub(super) fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
+    let (gates, unknown) =
+        Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
+    for name in unknown {
+        tracing::warn!("--feature-gates: {name} changes nothing here");
+    }
+    gates.choose();
+    Schema::choose(RuntimeConfig::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
+    // Loads concurrently with log recovery. An earlier user blocks until it is done.
+    let reading = thread::Builder::new().name("schema".to_owned());
+    let _detached = reading.spawn(|| {
+        let _read = Schema::builtin();
+    });
+    Ok(())
+}
+
+pub(super) fn kube_port(flags: &ServeFlags, pki: Option<&Pki>) -> Result<KubePort, ServeError> {
+    let address = SocketAddr::new(flags.bind_address, flags.secure_port);
+    let advertise_address = match flags.advertise_address {
+        Some(advertised) => SocketAddr::new(advertised, address.port()),
+        None => reachable(address),
+    };
+    for (name, reason) in flags.kubernetes.without_effect.reasons() {
+        tracing::warn!("--{name} has no effect: {reason}");
+    }
+    if !flags.kubernetes.allow_privileged {
+        refuse_privileged();
+    }
+    outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
+    let external_address = match &flags.kubernetes.external_hostname {
+        Some(name) if credentials::without_port(name) != name => name.clone(),
+        Some(name) if name.contains(':') => format!("[{name}]:{}", address.port()),
+        Some(name) => format!("{name}:{}", address.port()),
+        None => advertise_address.to_string(),
+    };
+    let authentication = access::authentication(flags, pki, &external_address)?;
+    let authentication = Arc::new(authentication);
+    let ranges = flags.service_cluster_ip_range.iter();
+    let ranges: Vec<String> = ranges.map(ToString::to_string).collect();
+    let options = KubeOptions {
+        advertise_address,
+        service_addresses: ServiceRanges::parse(&ranges.join(","))?,
+        choices: RegistryOptions {
+            node_ports: flags.kubernetes.service_node_port_range,
+            event_seconds: i64::try_from(flags.kubernetes.event_ttl.as_secs()).unwrap_or(i64::MAX),
+            own_node_port: Some(flags.kubernetes.kubernetes_service_node_port)
+                .filter(|port| *port > 0),
+        },
+        told_to_others: access::told_to_others(flags, pki),
+        kubelets: outbound::kubelets(&flags.kubelet, pki),
+        controllers: controllers(flags, pki, &authentication)?,
+        aggregation: outbound::aggregation(&flags.aggregation, pki),
+        aggregated: Arc::default(),
+        bootstrapped: Arc::default(),
+        admission: Arc::new(
+            admission::Settings::read(&flags.admission).map_err(ServeError::Admission)?,
+        ),
+        authentication,
+        terms: requests::terms(flags)?,
+        fairness: requests::fairness(&flags.requests),
+        authorization: access::authorization(&flags.authorization)?,
+        audit: requests::audit(&flags.audit)?,
+        encryption: requests::encryption(&flags.encryption)?,
+    };
+    let gate = ConnectionLimiter::new(flags.store.bounds.max_connections);
+    Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options })
+}
+
+fn controllers(
+    flags: &ServeFlags,
+    pki: Option<&Pki>,
+    authentication: &Arc<authn::Settings>,
+) -> Result<ControllerOptions, ServeError> {
+    let selected = Selected::read(&flags.controllers)
+        .map_err(|reason| ServeError::Controllers(format!("--controllers: {reason}")))?;
+    for name in names::unavailable(&flags.controllers) {
+        tracing::warn!("--controllers: {name} is not part of this server");
+    }
+    let (root, signer) = (credentials::root(flags, pki)?, credentials::signer(flags, pki)?);
+    if root.is_none() && selected.has(Controller::RootCertificate) {
+        tracing::warn!(
+            "kube-root-ca.crt is not published: the CA of --tls-cert-file is unknown; set \
+             --root-ca-file"
+        );
+    }
+    if signer.is_none() && selected.has(Controller::CertificateSigning) {
+        tracing::warn!(
+            "certificate requests are not signed here: the cluster has an external CA; set \
+                    --cluster-signing-cert-file and --cluster-signing-key-file"
+        );
+    }
+    Ok(ControllerOptions {
+        selected,
+        root_certificate: root.unwrap_or_default().into(),
+        signer: signer.map(Arc::new),
+        authentication: Some(authentication.clone()),
+    })
+}

@@ -1,0 +1,183 @@
+//! What runs on each core: the listeners and, on some, the background tasks.
+
+use std::pin::Pin;
+use std::sync::Arc;
+
+use futures_util::future::{join, join_all};
+use mainstay_engine::runtime::net::Listener;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{self, Core};
+use mainstay_etcd::auto_compaction::Retention;
+use mainstay_etcd::backup::Schedule;
+use mainstay_etcd::{EtcdServer, EtcdServerOptions, auto_compaction, metrics};
+use mainstay_kube::Kube;
+use mainstay_net::listen_url::ListenAddress;
+use mainstay_net::tls::Acceptor;
+use mainstay_net::{Bounds, Server, listener};
+
+use super::banner::Banner;
+use super::plan::Plan;
+use super::ports::{Endpoint, Serves};
+use super::{cluster, credentials, requests};
+
+/// What every core needs to start its listeners.
+#[derive(Clone)]
+pub(super) struct CoreConfig {
+    pub(super) plan: Arc<Plan>,
+    pub(super) retention: Option<Retention>,
+    pub(super) backups: Option<Schedule>,
+    pub(super) etcd_bounds: Bounds,
+    pub(super) kubernetes_bounds: Bounds,
+    pub(super) options: EtcdServerOptions,
+    pub(super) banner: Arc<Banner>,
+}
+
+/// Starts the listeners on one core and serves until shutdown.
+pub(super) async fn open(core: Core, config: CoreConfig) {
+    if let Some(flags) = &config.plan.kubernetes {
+        requests::configure_shutdown(&core.shutdown, &flags.requests);
+    }
+    let mut serving = Vec::new();
+    let mut bootstrapping = None;
+    config.options.alarms.load(&core.store).await;
+    if core.number == 0 {
+        start_etcd_background(&core, &config);
+    }
+    let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
+    for port in made.etcd {
+        let Some(listener) = listen(&core.shutdown, &config.banner, &port.endpoint) else { return };
+        let etcd = EtcdServer::with_access(
+            core.store.clone(),
+            config.options.clone(),
+            port.access,
+            core.shutdown.clone(),
+            metrics::of_core(core.number),
+        );
+        let serve = listener::serve(
+            Server::new(core.shutdown.clone(), config.etcd_bounds),
+            listener,
+            port.gate,
+            port.tls.map(Acceptor::new),
+            move |request, connection| {
+                let (etcd, refused) = (etcd.clone(), port.serves.refuse(&request));
+                async move {
+                    match refused {
+                        Some(response) => response,
+                        None if port.serves == Serves::Monitoring => {
+                            Box::pin(etcd.monitor(request)).await
+                        }
+                        None => etcd.handle(request, connection).await,
+                    }
+                }
+            },
+        );
+        serving.push(Box::pin(serve) as Pin<Box<dyn Future<Output = ()>>>);
+    }
+    if let Some(port) = made.kubernetes {
+        let position = Endpoint::new(ListenAddress::Tcp(port.address), 0);
+        let Some(listener) = listen(&core.shutdown, &config.banner, &position) else { return };
+        let kube = Kube::new(core.store.clone(), core.shutdown.clone(), port.options);
+        mainstay_kube::metrics::set_store_page(metrics::render);
+        if config.options.election.is_some() {
+            kube.registry.admission.charges.expect_others();
+        }
+        kube.start_informers(core.number == 0);
+        if core.number == 0 {
+            kube.start_system_tasks();
+        }
+        // Core 0 orders every write, so the controllers run on another core if there is one.
+        if core.number == core.cores - 1 {
+            kube.start_controllers();
+        }
+        bootstrapping = Some(kube.clone()).filter(|_| core.number == 0);
+        serving.push(Box::pin(listener::serve(
+            Server::new(core.shutdown.clone(), config.kubernetes_bounds),
+            listener,
+            port.gate,
+            Some(port.tls),
+            move |request, connection| kube.clone().handle(request, connection),
+        )));
+    }
+    if core.number == 0 {
+        start_shared_background(&core, &config);
+    }
+    let kube = bootstrapping.clone();
+    let ready = async {
+        if core.number == 0 && config.options.election.is_some() {
+            cluster::wait_until_ready(&core.store, &core.shutdown).await;
+        }
+        if let Some(kube) = bootstrapping {
+            wait_for_bootstrap(&kube).await;
+        }
+        config
+            .banner
+            .core_is_ready(core.cores, &made.banner, || config.plan.started(&core.shutdown));
+    };
+    join(ready, join_all(serving)).await;
+    if let Some(kube) = kube {
+        kube.finish().await;
+    }
+}
+
+/// Delays the ready message until `/livez` passes. If the system objects cannot be created (on a
+/// full disk, for example), the server starts anyway.
+pub(super) async fn wait_for_bootstrap(kube: &Kube) {
+    if !kube.wait_for_bootstrap().await {
+        tracing::warn!(
+            "the system objects have not been created yet; /livez and /readyz fail until they are"
+        );
+    }
+}
+
+/// Background tasks that core 0 runs for all listeners.
+fn start_shared_background(core: &Core, config: &CoreConfig) {
+    let files = credentials::monitored(&config.plan.flags, config.plan.kubernetes.as_ref());
+    runtime::spawn_local(credentials::maintain(config.plan.pki.clone(), files));
+    if config.options.election.is_some() {
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        runtime::spawn_local(config.plan.clone().share_authority(store, shutdown));
+    }
+}
+
+/// Background tasks that core 0 runs for the etcd API.
+fn start_etcd_background(core: &Core, config: &CoreConfig) {
+    let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+    let alarms = config.options.alarms.clone();
+    runtime::spawn_local(async move { alarms.watch_quota(&store, &shutdown).await });
+    if config.options.election.is_some() {
+        let (name, client_urls) = (config.options.name.clone(), config.options.client_urls.clone());
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        runtime::spawn_local(cluster::publish(store, name, client_urls, shutdown));
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        let alarms = config.options.alarms.clone();
+        runtime::spawn_local(async move { alarms.sync(&store, &shutdown).await });
+    }
+    if let Some(backups) = config.backups.clone() {
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        let options = config.options.clone();
+        runtime::spawn_local(async move { backups.run(&store, &options, &shutdown).await });
+    }
+    if let Some(retention) = config.retention {
+        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+        runtime::spawn_local(async move {
+            auto_compaction::run(retention, &store, &shutdown).await;
+        });
+    }
+}
+
+/// Listens on this core. A failure shuts down all cores.
+pub(super) fn listen(
+    shutdown: &Shutdown,
+    banner: &Banner,
+    position: &Endpoint,
+) -> Option<Listener> {
+    match position.listen() {
+        Ok(listener) => Some(listener),
+        Err(error) => {
+            // Another core may already have recorded the same failure.
+            let _first = banner.failure.set(error.to_string());
+            shutdown.request();
+            None
+        }
+    }
+}
