@@ -73,12 +73,18 @@ impl Watcher {
                 self.log_bytes = next_log_bytes(self.log_bytes, &batch, max_bytes);
                 return Poll::Ready(Ok(batch));
             }
-            match self.core.with_hub(|hub| hub.next(self.id, max_bytes)) {
+            if self.core.wait_if_synced(self.id, context.waker()) {
+                return Poll::Pending;
+            }
+            let (step, synced) = self
+                .core
+                .with_hub(|hub| (hub.next(self.id, max_bytes), hub.synced_revision(self.id)));
+            if synced.is_some() {
+                self.core.mark_synced(self.id);
+            }
+            match step {
                 Step::Batch(batch) => return Poll::Ready(Ok(batch)),
-                Step::Wait => {
-                    self.core.wake_for(self.id, context.waker());
-                    return Poll::Pending;
-                }
+                Step::Wait => assert!(synced.is_some(), "a watcher that waits has no events"),
                 Step::Behind { from_revision } => {
                     let read = read_log(
                         self.core.clone(),

@@ -22,9 +22,9 @@ pub struct WatcherId {
 }
 
 impl WatcherId {
-    /// Unique among this core's current watchers.
-    pub(crate) fn number(self) -> u64 {
-        u64::from(self.generation) << 32 | u64::from(self.index)
+    /// A small index that is unique among this core's current watchers.
+    pub(crate) fn slot(self) -> usize {
+        self.index as usize
     }
 }
 

@@ -26,10 +26,16 @@ impl CoreState {
     /// batch.
     pub(super) async fn pump_batches(self: Rc<Self>) {
         let wal = self.wal.as_ref().expect("started on core 0");
+        let uncommitted = || self.shared.taken_revision() - self.shared.committed_revision();
+        let mut was_alone = false;
         loop {
             self.pump.lowered().await;
             yield_now().await;
-            poller::gather(wal.gathering_us(), || self.shared.taken_revision()).await;
+            // A single client has no further request to gather, and looking costs a system call.
+            if !was_alone || uncommitted() > 1 {
+                poller::gather(wal.gathering_us(), || self.shared.taken_revision()).await;
+            }
+            was_alone = uncommitted() <= 1;
             self.drive_log(wal, |replica, out| replica.pump(wal.depth(), out));
         }
     }
@@ -42,9 +48,9 @@ impl CoreState {
             self.receive_messages();
             self.drive_log(wal, |replica, out| {
                 replica.written(durable, monotonic_ms(), out);
-                match wal.gathering_us() {
-                    0 => replica.pump(wal.depth(), out),
-                    _ => out.pump = true,
+                // Otherwise `written` has requested a pump if there is work, which gathers first.
+                if wal.gathering_us() == 0 {
+                    replica.pump(wal.depth(), out);
                 }
             });
         }

@@ -1,7 +1,8 @@
 //! Drives one core's replica and carries out its output.
 //!
 //! `requests` come from this core's tasks, `exchange` connects the cores, `shard_reads` and
-//! `lookups` serve reads, `log` runs on core 0, and `background` does the rest.
+//! `lookups` serve reads, `watchers` wait for events, `log` runs on core 0, and `background` does
+//! the rest.
 
 mod background;
 mod exchange;
@@ -9,18 +10,19 @@ mod log;
 mod lookups;
 mod requests;
 mod shard_reads;
+mod watchers;
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::mem::take;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::task::Waker;
 use std::time::Duration;
 
 pub(super) use exchange::Envelope;
 use mainstay_raft::{EntriesWanted, Install, SnapshotWanted};
 use requests::Slot;
+use watchers::WatcherTask;
 
 use super::cluster_config::Connected;
 use super::disk::HistoryReader;
@@ -35,7 +37,6 @@ use crate::mvcc::Lookup;
 use crate::peer::PeerMessage;
 use crate::replica::{Member, Output, Replica};
 use crate::shared::Shared;
-use crate::watch::{WatchHub, WatcherId};
 
 /// Default Raft heartbeat interval, as in etcd.
 const HEARTBEAT: Duration = Duration::from_millis(100);
@@ -79,7 +80,8 @@ pub(super) struct CoreState {
     pub(super) history: HistoryReader,
     slots: RefCell<ByToken<Slot>>,
     next_token: Cell<Token>,
-    watchers: RefCell<ByToken<Waker>>,
+    /// By [slot](crate::watch::WatcherId::slot).
+    watchers: RefCell<Vec<WatcherTask>>,
     /// Queued history lookups, with the replica's lookup ids.
     lookups: RefCell<VecDeque<(u64, Vec<Lookup>)>>,
     pump: Flag,
@@ -252,8 +254,7 @@ impl CoreState {
             out.answers.drain(..).for_each(|(token, outcome)| self.complete(token, outcome));
         }
         if !out.watchers.is_empty() {
-            let waker = |watcher: WatcherId| self.watchers.borrow_mut().remove(&watcher.number());
-            out.watchers.drain(..).filter_map(waker).for_each(Waker::wake);
+            self.wake_watchers(out.watchers.drain(..));
         }
         if !out.heavy.is_empty() {
             out.heavy.drain(..).for_each(|heavy| spawn_local(Rc::clone(self).evaluate(heavy)));
@@ -287,22 +288,6 @@ impl CoreState {
         if let Some(members) = members {
             peers.set_members(members, self.with_member(Member::removed_members));
         }
-    }
-
-    /// Gives access to the watch hub for cursor operations, which produce no output.
-    pub(super) fn with_hub<R>(&self, act: impl FnOnce(&mut WatchHub) -> R) -> R {
-        let _guard = AbortOnPanic;
-        act(self.replica.borrow_mut().hub())
-    }
-
-    /// Registers the waker of a pending `watcher`.
-    pub(super) fn wake_for(&self, watcher: WatcherId, waker: &Waker) {
-        self.watchers.borrow_mut().insert(watcher.number(), waker.clone());
-    }
-
-    pub(super) fn forget_watcher(self: &Rc<Self>, watcher: WatcherId) {
-        self.watchers.borrow_mut().remove(&watcher.number());
-        self.drive(|replica, _| replica.unsubscribe(watcher));
     }
 
     /// The WAL. Only core 0 has it.

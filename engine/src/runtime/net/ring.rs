@@ -99,7 +99,8 @@ impl Ring {
 
     /// Performs up to [`SOCKETS_AT_ONCE`] transfers.
     pub(super) fn transfer(&mut self, direction: Direction, transfers: &mut [Transfer]) {
-        let Some(ring) = &mut self.0 else {
+        // A plain call is cheaper than the ring for one transfer.
+        let Some(ring) = self.0.as_mut().filter(|_| transfers.len() > 1) else {
             for transfer in transfers {
                 let result = transfer.perform(direction);
                 transfer.complete(direction, result);
