@@ -189,6 +189,11 @@ impl Mainstay {
         self.stderr.lock().expect("no panic while held").clone()
     }
 
+    /// Its process id.
+    pub fn pid(&self) -> u32 {
+        self.child.id()
+    }
+
     /// Its resident memory.
     pub fn memory_bytes(&self) -> usize {
         self.proc_bytes("status", "VmRSS:")

@@ -93,7 +93,14 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
     };
     let mut report =
         Report { facts, peer: peer_facts(&peer, 1), clients: options.clients, loads: Vec::new() };
+    let most = cores.iter().chain(&options.instructions).max().map_or(1, |&most| most.into());
+    let sets_connections =
+        options.load_options.iter().any(|word| word.starts_with("--connections"));
     for mut job in jobs {
+        if !sets_connections {
+            // Every executor needs a connection, and all steps must carry the same load.
+            job.plan.connections = job.plan.connections.max(options.clients.min(most));
+        }
         (job.plan.end, job.plan.warm_up) = (End::After(options.duration), options.warmup);
         let mut load = LoadResult { name: job.name, ..LoadResult::default() };
         measure_steps(options, &peer, &job, &cores, &mut load)?;

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod cores;
 mod data_directory;
 mod durability;
 mod etcd_migration;
