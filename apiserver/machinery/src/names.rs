@@ -123,9 +123,13 @@ pub fn qualified_name(key: &str) -> Vec<String> {
             if prefix.is_empty() {
                 errors.push("prefix part must be non-empty".to_owned());
             } else {
-                errors.extend(
-                    dns_subdomain(prefix).iter().map(|reason| format!("prefix part {reason}")),
-                );
+                for reason in dns_subdomain(prefix) {
+                    let is_length = reason == too_long(SUBDOMAIN_BYTES);
+                    errors.push(format!(
+                        "prefix part {}",
+                        if is_length { too_many_bytes(SUBDOMAIN_BYTES) } else { reason }
+                    ));
+                }
             }
             name
         }

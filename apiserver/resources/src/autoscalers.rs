@@ -26,7 +26,11 @@ pub(super) fn default(autoscaler: &mut Object) {
             object::default(object::map_mut(autoscaler, "spec"), PERCENTAGE, DEFAULT_PERCENTAGE);
         }
         // Every read reports the current utilization in an annotation, too.
-        if object::at(autoscaler, &["status", CURRENT_PERCENTAGE]).is_some_and(Value::is_number) {
+        let has_annotation =
+            object::at(autoscaler, &["metadata", "annotations", CURRENT_METRICS]).is_some();
+        if has_annotation
+            || object::at(autoscaler, &["status", CURRENT_PERCENTAGE]).is_some_and(Value::is_number)
+        {
             to_v2(autoscaler);
             to_v1(autoscaler);
         }

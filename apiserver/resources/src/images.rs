@@ -2,6 +2,7 @@
 
 /// The maximum length of an image's path.
 const MAX_PATH_BYTES: usize = 255;
+const DEFAULT_HOST: &str = "docker.io";
 const MAX_TAG_BYTES: usize = 128;
 
 /// The default pull policy: `Always` if the tag is `latest`, explicitly or by default. An invalid reference has no tag.
@@ -21,13 +22,14 @@ fn tag_and_digest(image: &str) -> Option<(Option<&str>, Option<&str>)> {
     let looks_like_host = |host: &str| {
         host == "localhost" || host.contains(|one: char| ".:".contains(one) || one.is_uppercase())
     };
-    let path = match name.split_once('/') {
-        Some((host, path)) if looks_like_host(host) && is_host(host) => path,
-        _ => name,
+    let (host, path) = match name.split_once('/') {
+        Some((host, path)) if looks_like_host(host) && is_host(host) => (host, path),
+        _ => (DEFAULT_HOST, name),
     };
+    let implied = if host == DEFAULT_HOST && !path.contains('/') { "library/" } else { "" };
     // Sixty-four hexadecimal digits are an image ID, not a name.
     let is_valid = !is_hex(image, 64)
-        && path.len() <= MAX_PATH_BYTES
+        && implied.len() + path.len() <= MAX_PATH_BYTES
         && path.split('/').all(is_path_component)
         && tag.is_none_or(is_tag)
         && digest.is_none_or(is_digest);
@@ -99,5 +101,11 @@ mod tests {
         ] {
             assert_eq!(default_pull_policy(image) == "Always", expected, "{image}");
         }
+    }
+
+    #[test]
+    fn the_implied_namespace_counts_towards_the_length() {
+        assert_eq!(default_pull_policy(&"a".repeat(247)), "Always");
+        assert_eq!(default_pull_policy(&"a".repeat(248)), "IfNotPresent");
     }
 }

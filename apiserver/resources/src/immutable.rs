@@ -45,7 +45,7 @@ pub fn check(group: &str, plural: &str, new: &Object, old: &Object) -> Vec<Field
     let mut errors = Vec::new();
     for (path, name, refusal) in rules(group, plural) {
         let (now, before) = (object::at(new, path), object::at(old, path));
-        if object::same(now, before) {
+        if now.unwrap_or(&Value::Null) == before.unwrap_or(&Value::Null) {
             continue;
         }
         errors.push(match refusal {

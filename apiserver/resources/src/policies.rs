@@ -101,8 +101,9 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             Strategy { generation: true, returns_deleted: true, ..base }
         }
         ("resource.k8s.io", "resourceslices") => Strategy {
-            prepare_create: prepare_slice,
-            prepare_update: update_slice,
+            defaults: default_slice,
+            prepare_create: drop_disabled_devices,
+            prepare_update: |new, _| drop_disabled_devices(new),
             generation: true,
             returns_deleted: true,
             ..base
@@ -263,10 +264,11 @@ fn default_role_binding(binding: &mut Object) {
     });
 }
 
-/// Drops disabled fields and sets `timeAdded` on device taints.
-fn prepare_slice(slice: &mut Object) {
-    drop_disabled_devices(slice);
-    let now = object::meta_text(slice, "creationTimestamp").to_owned();
+/// A device taint without `timeAdded` gets the current time.
+fn default_slice(slice: &mut Object) {
+    let seconds =
+        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs() as i64);
+    let now = Timestamp { seconds, nanos: 0 }.format(Precision::Seconds);
     each(object::map_mut(slice, "spec"), "devices", |device| {
         each(device, "taints", |taint| object::default(taint, "timeAdded", now.as_str()));
     });
@@ -301,30 +303,6 @@ fn default_devices(spec: &mut Object) {
             exact(exactly);
         }
         each(request, "firstAvailable", exact);
-    });
-}
-
-/// Drops disabled fields. A device taint without `timeAdded` gets the stored time, or else the current one.
-fn update_slice(slice: &mut Object, old: &Object) {
-    drop_disabled_devices(slice);
-    let seconds =
-        SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs() as i64);
-    let now = Value::from(Timestamp { seconds, nanos: 0 }.format(Precision::Seconds));
-    each(object::map_mut(slice, "spec"), "devices", |device| {
-        let stored = object::list_at(old, &["spec", "devices"])
-            .iter()
-            .find(|one| one.get("name") == device.get("name"));
-        let stored = stored.and_then(|one| one["taints"].as_array()).map_or(&[][..], Vec::as_slice);
-        each(device, "taints", |taint| {
-            let same = stored.iter().find(|one| {
-                ["key", "effect"].iter().all(|field| one.get(*field) == taint.get(field))
-            });
-            object::default(
-                taint,
-                "timeAdded",
-                same.and_then(|one| one.get("timeAdded")).unwrap_or(&now).clone(),
-            );
-        });
     });
 }
 

@@ -157,8 +157,11 @@ fn needs_health_port(service: &Object) -> bool {
 
 const HEALTH_PORT: [&str; 2] = ["spec", "healthCheckNodePort"];
 
-/// The node ports that a service has.
+/// The node ports that a Service holds. An ExternalName Service may name some, without holding them.
 pub(super) fn ports_of(service: &Object) -> Vec<i64> {
+    if !has_node_ports(service) {
+        return Vec::new();
+    }
     let ports = object::list_at(service, &["spec", "ports"]).iter();
     let numbers = ports.filter_map(|port| port.get("nodePort").and_then(Value::as_i64));
     let health = object::integer_at(service, &HEALTH_PORT);
@@ -173,13 +176,11 @@ pub(super) fn ports_of(service: &Object) -> Vec<i64> {
 pub(super) async fn assign(
     registry: &Registry,
     old: Option<&Object>,
-    mut new: Option<&mut Object>,
+    new: Option<&mut Object>,
     dry_run: bool,
 ) -> Result<Option<SideWrite>, ApiError> {
     let had = old.map(ports_of).unwrap_or_default();
-    if let Some(new) = new.as_deref_mut().filter(|new| !has_node_ports(new)) {
-        drop_ports(new);
-    }
+
     if had.is_empty() && !new.as_deref().is_some_and(has_node_ports) {
         return Ok(None);
     }
@@ -215,7 +216,7 @@ impl Bitmap {
     /// Allocates a free port, if there is one.
     fn take_free(&mut self, start: Start, taken: &[i64]) -> Option<i64> {
         let Start::At(start) = start else {
-            return Some(taken.iter().copied().max().unwrap_or(DRY_RUN_BASE) + 1);
+            return Some(taken.iter().copied().max().unwrap_or(DRY_RUN_BASE).max(0) + 1);
         };
         let (band, count) = (self.range.static_band().min(start), self.taken.len());
         let offset =
@@ -266,9 +267,13 @@ fn take(
         let kind = mainstay_machinery::status::Named { group: "", kind: "Service" };
         ApiError::invalid(kind, &name, &[FieldError::invalid(field, port, detail)])
     };
-    let full = || ApiError::internal("failed to allocate a nodePort: range is full");
+    let full = || ApiError::internal_error("failed to allocate a nodePort: range is full");
     let (wants_ports, allocates_ports) = (has_node_ports(service), allocates_node_ports(service));
     let wants_health_port = needs_health_port(service);
+    // A dry run does not check the range.
+    let is_checked = |bitmap: &Bitmap, port: i64| {
+        matches!(start, Start::At(_)) || bitmap.range.offset(port).is_some()
+    };
     let mut taken = Vec::new();
     let spec = object::map_mut(service, "spec");
     let requested_ports = requested_by_port(spec);
@@ -292,8 +297,7 @@ fn take(
             } else {
                 if !had.contains(&requested) && !taken.contains(&requested) {
                     let field = format!("spec.ports[{index}].nodePort");
-                    // A dry run does not check the range.
-                    if matches!(start, Start::At(_)) || bitmap.range.offset(requested).is_some() {
+                    if is_checked(bitmap, requested) {
                         bitmap
                             .take(requested)
                             .map_err(|detail| refused(field, requested, detail))?;
@@ -312,9 +316,9 @@ fn take(
             let number = bitmap.take_free(start, &taken).ok_or_else(full)?;
             spec.insert(HEALTH_PORT[1].to_owned(), number.into());
             taken.push(number);
-        } else if !had.contains(&requested) {
+        } else if !had.contains(&requested) && is_checked(bitmap, requested) {
             bitmap.take(requested).map_err(|detail| {
-                ApiError::internal(format!(
+                ApiError::internal_error(&format!(
                     "failed to allocate requested HealthCheck NodePort {requested}: {detail}"
                 ))
             })?;
@@ -322,19 +326,6 @@ fn take(
         }
     }
     Ok(taken)
-}
-
-/// Removes node ports from a Service whose type has none.
-fn drop_ports(service: &mut Object) {
-    if object::text_at(service, &["spec", "type"]) == "LoadBalancer" {
-        return;
-    }
-    let spec = object::map_mut(service, "spec");
-    if let Some(Value::Array(ports)) = spec.get_mut("ports") {
-        for port in ports.iter_mut().filter_map(Value::as_object_mut) {
-            port.remove("nodePort");
-        }
-    }
 }
 
 /// A `RangeAllocation` in protobuf, as kube-apiserver stores it.

@@ -5,6 +5,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use super::catalog::Entry;
+use super::context::WriteContext;
 use super::hooks::Allocator as _;
 use super::{Registry, storage_error};
 use crate::storage::{Attempts, Stored, Write, Written};
@@ -67,6 +68,25 @@ impl Registry {
             }
             return Ok(commit.result(value, written));
         }
+    }
+
+    /// A copy of an invalid Service with the node ports that it would get. kube-apiserver allocates before it
+    /// validates, so it reports an unavailable port first, and the shared ports of duplicates.
+    pub(super) async fn with_node_ports(
+        &self,
+        entry: &Entry,
+        old: Option<&Object>,
+        new: &Object,
+        context: &WriteContext,
+    ) -> Result<Option<Object>, ApiError> {
+        if !self.changes_allocations(entry, old, Some(new))
+            || self.allocation_queue(None, Some(new)).is_none()
+        {
+            return Ok(None);
+        }
+        let mut trial = new.clone();
+        Box::pin(self.allocate(old, Some(&mut trial), context.options.dry_run)).await?;
+        Ok(Some(trial))
     }
 
     /// Gives `new` the allocations that a dry run shows.

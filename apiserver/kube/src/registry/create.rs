@@ -97,6 +97,11 @@ impl Registry {
         let access = super::admin_access::check(self, plural, &object).await?;
         let mut errors: Vec<FieldError> = access.into_iter().collect();
         errors.extend(self.compute(target, context, false, [&object], validate).await);
+        if !errors.is_empty()
+            && let Some(trial) = self.with_node_ports(entry, None, &object, context).await?
+        {
+            errors = validate(target, context, [&trial]);
+        }
         errors = self.check_rules(target, &object, None, errors, context).await;
         let name = object::name(&object).to_owned();
         if errors.is_empty() {

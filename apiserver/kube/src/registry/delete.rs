@@ -28,6 +28,8 @@ pub enum Deleted {
 pub(super) enum Plan {
     Remove(Object),
     Store(Object),
+    /// Watchers see the end of the grace period before the removal.
+    StoreAndRemove(Object),
     /// The object is already being deleted.
     Nothing,
 }
@@ -52,19 +54,37 @@ impl Registry {
         deletion: Option<Deletion<'_>>,
     ) -> Result<Deleted, ApiError> {
         let mut attempts = Attempts::new(&*self.storage);
+        let mut marked = None;
         loop {
             attempts.next(|| target.key()).await?;
-            let (old, stored) = self.load(target).await?;
-            let kind = Named { kind: &target.entry.resource.kind, ..target.resource() };
-            check_preconditions(kind, options, &old)?;
+            let (old, stored) = match (self.find(target).await?, marked.take()) {
+                // Any other write to the marked object completes the deletion.
+                (None, Some(object)) => return Ok(Deleted::Gone(object)),
+                (found, _) => found.ok_or_else(|| target.not_found())?,
+            };
+            check_preconditions_of(target, options, &old)?;
             if let Some(deletion) = deletion {
                 self.admit_delete(target, &old, options, deletion).await?;
             }
             let done = match plan(target, options, &old, now) {
                 Plan::Nothing => Some(Deleted::Marked(old)),
                 Plan::Store(new) if options.dry_run => Some(Deleted::Marked(new)),
-                Plan::Remove(object) if options.dry_run => Some(Deleted::Gone(object)),
-                Plan::Store(new) => self.store_marked(target, new, &stored).await?,
+                Plan::Remove(object) | Plan::StoreAndRemove(object) if options.dry_run => {
+                    Some(Deleted::Gone(object))
+                }
+                Plan::Store(mut new) => self
+                    .store_marked(target, &mut new, &stored)
+                    .await?
+                    .map(|_| Deleted::Marked(new)),
+                Plan::StoreAndRemove(mut new) => {
+                    match self.store_marked(target, &mut new, &stored).await? {
+                        Some(revision) => {
+                            marked = Some(new.clone());
+                            self.remove(target, new, &Stored { revision, ..stored }).await?
+                        }
+                        None => None,
+                    }
+                }
                 Plan::Remove(object) => self.remove(target, object, &stored).await?,
             };
             if let Some(done) = done {
@@ -73,20 +93,16 @@ impl Registry {
         }
     }
 
+    /// Returns the new revision, or `None` on a conflict.
     async fn store_marked(
         &self,
         target: &Target,
-        mut new: Object,
+        new: &mut Object,
         stored: &Stored,
-    ) -> Result<Option<Deleted>, ApiError> {
-        let bytes = self.encode(&target.entry, &new).await?;
-        match self.write_over(target, stored, Some(bytes)).await? {
-            Some(revision) => {
-                value::set_revision(&mut new, revision);
-                Ok(Some(Deleted::Marked(new)))
-            }
-            None => Ok(None),
-        }
+    ) -> Result<Option<i64>, ApiError> {
+        let bytes = self.encode(&target.entry, new).await?;
+        let revision = self.write_over(target, stored, Some(bytes)).await?;
+        Ok(revision.inspect(|revision| value::set_revision(new, *revision)))
     }
 
     async fn remove(
@@ -122,6 +138,31 @@ impl Registry {
     }
 }
 
+/// Checks the preconditions of a deletion, with the wording that kube-apiserver has for the resource.
+fn check_preconditions_of(
+    target: &Target,
+    options: &DeleteOptions,
+    old: &Object,
+) -> Result<(), ApiError> {
+    let row = &target.entry.resource;
+    if row.group.is_empty() && row.plural == "namespaces" {
+        for (what, expected, field) in [
+            ("UID", &options.uid, "uid"),
+            ("ResourceVersion", &options.resource_version, "resourceVersion"),
+        ] {
+            let found = object::meta_text(old, field);
+            if let Some(expected) = expected.as_ref().filter(|expected| *expected != found) {
+                let reason = format!(
+                    "Precondition failed: {what} in precondition: {expected}, {what} in object meta: {found}"
+                );
+                return Err(ApiError::conflict(target.resource(), &target.name, &reason));
+            }
+        }
+    }
+    let group = if row.group == "events.k8s.io" { "" } else { &row.group };
+    check_preconditions(Named { group, kind: &row.kind }, options, old)
+}
+
 pub(super) fn check_preconditions(
     resource: Named<'_>,
     options: &DeleteOptions,
@@ -148,56 +189,82 @@ pub(super) fn check_preconditions(
 }
 
 fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Plan {
-    if let Some(plan) = super::lifecycle::of(&target.entry).plan_deletion(old, now) {
+    let strategy = &target.entry.strategy;
+    if let Some(plan) = super::lifecycle::of(&target.entry).plan_deletion(old, options, now) {
         return plan;
     }
     let mut new = old.clone();
-    let grace_seconds = (target.entry.strategy.grace_seconds)(old, options.grace_period_seconds);
-    let graceful = match grace_seconds {
-        Some(seconds) => match mark_graceful(&mut new, seconds, now) {
-            Graceful::Pending => return Plan::Nothing,
-            Graceful::Marked => seconds > 0,
+    let requested =
+        options.grace_period_seconds.map(|seconds| if seconds < 0 { 1 } else { seconds });
+    let remaining = object::integer_at(old, &["metadata", "deletionGracePeriodSeconds"]);
+    // The grace period that this request begins or shortens, if it does.
+    let grace_seconds = match (strategy.grace_seconds)(old, requested) {
+        Some(seconds) if !object::is_being_deleted(old) => {
+            mark(&mut new, seconds, &now.seconds_after(seconds));
+            Some(seconds)
+        }
+        Some(_) if remaining != 0 => match requested.filter(|seconds| *seconds < remaining) {
+            Some(seconds) => Some(shorten(&mut new, remaining, seconds, now)),
+            None => return Plan::Nothing,
         },
-        None => false,
+        _ => None,
     };
-    let by_default = target.entry.strategy.orphans_by_default.then_some(Propagation::Orphan);
     // Events cannot own anything.
-    if !target.entry.strategy.expires {
+    if !strategy.expires {
+        let has_policy = object::finalizers(old).iter().any(|name| is_policy(name));
+        let by_default =
+            (strategy.orphans_by_default && !has_policy).then_some(Propagation::Orphan);
         set_finalizers(&mut new, options.propagation.or(by_default));
     }
-    if object::finalizers(&new).is_empty() {
-        return if graceful { Plan::Store(new) } else { Plan::Remove(new) };
+    match (object::finalizers(&new).is_empty(), grace_seconds) {
+        (true, None) => Plan::Remove(new),
+        (true, Some(0)) => Plan::StoreAndRemove(new),
+        (_, Some(_)) => Plan::Store(new),
+        (false, None) => {
+            mark(&mut new, 0, &now.seconds());
+            object::metadata_mut(&mut new).insert("deletionGracePeriodSeconds", 0.into());
+            if new == *old { Plan::Nothing } else { Plan::Store(new) }
+        }
     }
-    if grace_seconds.is_none() {
-        mark(&mut new, 0, &now.seconds());
-    }
-    if new == *old { Plan::Nothing } else { Plan::Store(new) }
 }
 
-enum Graceful {
-    /// Already marked with an equal or shorter grace period.
-    Pending,
-    Marked,
-}
-
-fn mark_graceful(new: &mut Object, seconds: i64, now: Now) -> Graceful {
-    if !object::is_being_deleted(new) {
-        mark(new, seconds, &now.seconds_after(seconds));
-        return Graceful::Marked;
-    }
-    let before = object::integer_at(new, &["metadata", "deletionGracePeriodSeconds"]);
-    if before == 0 && object::finalizers(new).is_empty() {
-        return Graceful::Marked;
-    }
-    if seconds >= before {
-        return Graceful::Pending;
-    }
-    let deadline = parse_time(object::meta_text(new, "deletionTimestamp"));
-    let from_now = deadline.unwrap_or(now.unix_seconds()) - before + seconds - now.unix_seconds();
+/// Shortens a grace period from `before` to `seconds`, counted from its start. Returns the new period.
+fn shorten(new: &mut Object, before: i64, seconds: i64, now: Now) -> i64 {
+    let deadline =
+        parse_time(object::meta_text(new, "deletionTimestamp")).unwrap_or(now.unix_seconds());
+    let from_now = (deadline - now.unix_seconds()).saturating_sub(before - seconds);
+    // A period that is already over leaves the kubelet one second.
+    let seconds = if from_now < 0 { seconds.min(1) } else { seconds };
     let metadata = object::metadata_mut(new);
-    metadata.insert("deletionTimestamp", now.seconds_after(from_now).into());
+    metadata.insert("deletionTimestamp", now.seconds_after(from_now.max(0)).into());
     metadata.insert("deletionGracePeriodSeconds", seconds.into());
-    Graceful::Marked
+    seconds
+}
+
+fn is_policy(finalizer: &str) -> bool {
+    finalizer == ORPHAN_FINALIZER || finalizer == FOREGROUND_FINALIZER
+}
+
+/// Sets the finalizer that selects the garbage collector's propagation policy.
+pub(super) fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
+    let required = match propagation {
+        None => return,
+        Some(Propagation::Background) => None,
+        Some(Propagation::Orphan) => Some(ORPHAN_FINALIZER),
+        Some(Propagation::Foreground) => Some(FOREGROUND_FINALIZER),
+    };
+    let mut finalizers = object::finalizers(object);
+    if finalizers.iter().map(String::as_str).find(|name| is_policy(name)) == required {
+        return;
+    }
+    finalizers.retain(|name| !is_policy(name));
+    finalizers.extend(required.map(str::to_owned));
+    let metadata = object::metadata_mut(object);
+    if finalizers.is_empty() {
+        metadata.remove("finalizers");
+    } else {
+        metadata.insert("finalizers", json!(finalizers));
+    }
 }
 
 /// Marks an object as being deleted, once.
@@ -212,25 +279,6 @@ fn mark(object: &mut Object, grace_seconds: i64, time: &str) {
         && generation > 0
     {
         metadata.insert("generation", (generation + 1).into());
-    }
-}
-
-/// Sets the finalizer that selects the garbage collector's propagation policy.
-fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
-    let required = match propagation {
-        None => return,
-        Some(Propagation::Background) => None,
-        Some(Propagation::Orphan) => Some(ORPHAN_FINALIZER),
-        Some(Propagation::Foreground) => Some(FOREGROUND_FINALIZER),
-    };
-    let mut finalizers = object::finalizers(object);
-    finalizers.retain(|name| name != ORPHAN_FINALIZER && name != FOREGROUND_FINALIZER);
-    finalizers.extend(required.map(str::to_owned));
-    let metadata = object::metadata_mut(object);
-    if finalizers.is_empty() {
-        metadata.remove("finalizers");
-    } else {
-        metadata.insert("finalizers", json!(finalizers));
     }
 }
 

@@ -33,7 +33,7 @@ impl Edit {
         mut object: Object,
         context: &WriteContext,
     ) -> Result<Edit, ApiError> {
-        check_name(target, &mut object)?;
+        check_name(target, &object)?;
         check_namespace(target, &mut object)?;
         warn_of_repeated_owners(&mut object, context);
         Ok(Edit::Replace(target.entry.completed_for(&target.subresource, object)))
@@ -129,7 +129,7 @@ impl Registry {
     ) -> Result<Change, ApiError> {
         let new = Registry::edited(target, edit, old, context)?;
         match edit {
-            Edit::Replace(_) => check_preconditions(target, &new, old)?,
+            Edit::Replace(_) => check_preconditions(target, &new, old, context)?,
             _ => check_version(target, requested_version(&new)?, old)?,
         }
         Ok(if edit.is_apply() { Change::Tracked(new) } else { Change::Untracked(new) })
@@ -148,7 +148,7 @@ impl Registry {
             Edit::Apply(applied) => Registry::applied(target, Some(old), applied, context)?,
         };
         dedup_owners_after_admission(&mut new, context);
-        check_name(target, &mut new)?;
+        check_name(target, &new)?;
         Ok(new)
     }
 
@@ -199,12 +199,19 @@ impl Registry {
 }
 
 /// Checks the UID and resourceVersion preconditions in the object of a PUT.
-fn check_preconditions(target: &Target, new: &Object, old: &Object) -> Result<(), ApiError> {
+fn check_preconditions(
+    target: &Target,
+    new: &Object,
+    old: &Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
     let uid = object::uid(new);
     if !uid.is_empty() && uid != object::uid(old) {
+        // kube-apiserver checks a dry run before it adds the storage prefix.
+        let key = target.key();
+        let key = key.strip_prefix("/registry").filter(|_| context.options.dry_run).unwrap_or(&key);
         let reason = format!(
-            "StorageError: invalid object, Code: 4, Key: {}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: {uid}, UID in object meta: {}",
-            target.key(),
+            "StorageError: invalid object, Code: 4, Key: {key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: {uid}, UID in object meta: {}",
             object::uid(old)
         );
         return Err(ApiError::conflict(target.resource(), &target.name, &reason));
@@ -226,12 +233,6 @@ fn check_new(target: &Target, new: &mut Object) -> Result<(), ApiError> {
             "uid mismatch: the provided object specified uid {uid}, and no existing object was found"
         );
         return Err(ApiError::conflict(target.resource(), &target.name, &reason));
-    }
-    if object::name(new).is_empty() {
-        return Err(ApiError::bad_request(format!(
-            "the name of the object ({} based on URL) was undeterminable: name must be provided",
-            target.name
-        )));
     }
     object::metadata_mut(new).remove("resourceVersion");
     check_name(target, new)?;

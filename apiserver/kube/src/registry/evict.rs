@@ -49,6 +49,9 @@ impl Registry {
                     continue;
                 };
                 options.resource_version = options.resource_version.map(|_| revision.to_string());
+                super::strategy::status_warnings(&pod.entry, &found)
+                    .into_iter()
+                    .for_each(|warning| context.warnings.add(warning));
             }
             drop(attempts);
             return self.delete(pod, &DeleteOptions { uid, ..options }, context.now).await;

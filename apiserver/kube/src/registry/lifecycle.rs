@@ -2,6 +2,7 @@
 
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_resources as resources;
 
 use super::catalog::Entry;
@@ -18,8 +19,13 @@ pub(super) trait Lifecycle {
 
     fn prepare_status_update(&self, _new: &mut Object, _old: &Object, _now: Now) {}
 
+    /// Whether fields that the strategy drops from an update increment the generation all the same.
+    fn counts_dropped_fields(&self) -> bool {
+        false
+    }
+
     /// Replaces the generic handling of grace periods and finalizers.
-    fn plan_deletion(&self, _old: &Object, _now: Now) -> Option<Plan> {
+    fn plan_deletion(&self, _old: &Object, _options: &DeleteOptions, _now: Now) -> Option<Plan> {
         None
     }
 
@@ -35,6 +41,7 @@ pub(super) fn of(entry: &Entry) -> &'static dyn Lifecycle {
         ("", "persistentvolumes") => &PersistentVolumes,
         ("", "pods") => &Pods,
         ("apiregistration.k8s.io", _) => &ApiServices,
+        ("discovery.k8s.io", "endpointslices") | ("resource.k8s.io", "resourceslices") => &Slices,
         (crd::GROUP, _) => &Definitions,
         _ if resources::certificates::are_of(&entry.resource) => &SigningRequests,
         _ => &Generic,
@@ -48,16 +55,16 @@ impl Lifecycle for Generic {}
 struct Namespaces;
 
 impl Lifecycle for Namespaces {
-    fn plan_deletion(&self, old: &Object, now: Now) -> Option<Plan> {
-        let held = self.blocks_removal(old) || !object::finalizers(old).is_empty();
-        let mut new = old.clone();
-        if !object::is_being_deleted(&new) {
-            object::metadata_mut(&mut new).insert("deletionTimestamp", now.seconds().into());
-            object::map_mut(&mut new, "status").insert("phase", "Terminating".into());
-        } else if held {
-            return Some(Plan::Nothing);
+    /// The first deletion only marks a namespace, even one without finalizers.
+    fn plan_deletion(&self, old: &Object, options: &DeleteOptions, now: Now) -> Option<Plan> {
+        if object::is_being_deleted(old) {
+            return self.blocks_removal(old).then_some(Plan::Nothing);
         }
-        Some(if held { Plan::Store(new) } else { Plan::Remove(new) })
+        let mut new = old.clone();
+        object::metadata_mut(&mut new).insert("deletionTimestamp", now.seconds().into());
+        object::map_mut(&mut new, "status").insert("phase", "Terminating".into());
+        super::delete::set_finalizers(&mut new, options.propagation);
+        Some(Plan::Store(new))
     }
 
     /// The namespace controller clears `spec.finalizers` after it has emptied the namespace.
@@ -84,6 +91,14 @@ impl Lifecycle for Pods {
     }
 }
 
+struct Slices;
+
+impl Lifecycle for Slices {
+    fn counts_dropped_fields(&self) -> bool {
+        true
+    }
+}
+
 struct ApiServices;
 
 impl Lifecycle for ApiServices {
@@ -102,7 +117,7 @@ impl Lifecycle for ApiServices {
 struct Definitions;
 
 impl Lifecycle for Definitions {
-    fn plan_deletion(&self, old: &Object, now: Now) -> Option<Plan> {
+    fn plan_deletion(&self, old: &Object, _: &DeleteOptions, now: Now) -> Option<Plan> {
         (!object::is_being_deleted(old))
             .then(|| Plan::Store(crd::definition::marked_for_deletion(old, now)))
     }

@@ -37,7 +37,8 @@ fn with_request<T>(
     let filter: &FieldFilter = match target.subresource.as_str() {
         // A certificate request's spec and status belong to the server and the signer.
         "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
-        "approval" | "status" => super::status::field_filter(entry),
+        name @ ("approval" | "status") => super::status::field_filter(entry, name),
+        "finalize" => &NO_STATUS,
         "" if entry.has_subresource("status") && !entry.strategy.whole_updates => &NO_STATUS,
         _ => &EVERYTHING,
     };

@@ -16,6 +16,8 @@ pub(crate) mod form_cache;
 mod heartbeat;
 pub(crate) mod hooks;
 pub mod index;
+#[cfg(test)]
+mod kind_tests;
 mod lengths;
 pub(crate) mod lifecycle;
 pub mod list;

@@ -45,7 +45,7 @@ impl Registry {
         mut scale: Object,
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        check_name(target, &mut scale)?;
+        check_name(target, &scale)?;
         check_namespace(target, &mut scale)?;
         self.modify_scale(target, &Edit::Replace(self.catalog.scale().completed(scale)), context)
             .await

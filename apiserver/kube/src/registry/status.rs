@@ -59,7 +59,14 @@ pub(super) fn restore_metadata(entry: &Entry, new: &mut Object, old: &Object) {
 }
 
 /// The fields that a status write can own in `managedFields`.
-pub(super) fn field_filter(entry: &Entry) -> &'static FieldFilter {
+pub(super) fn field_filter(entry: &Entry, subresource: &str) -> &'static FieldFilter {
+    static OF_REQUESTS: LazyLock<[FieldFilter; 2]> = LazyLock::new(|| {
+        ["conditions", "certificate"]
+            .map(|other| FieldFilter::except_fields(&[&["spec"], &["status", other]]))
+    });
+    if mainstay_resources::certificates::are_of(&entry.resource) {
+        return &OF_REQUESTS[usize::from(subresource == "approval")];
+    }
     static FILTERS: LazyLock<[FieldFilter; 4]> = LazyLock::new(|| {
         [
             FieldFilter::except_fields(&[&["spec"]]),

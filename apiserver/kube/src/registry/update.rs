@@ -81,6 +81,11 @@ impl Registry {
         }
         let mut errors =
             self.compute(target, context, false, [&new, old], Registry::validate_update).await;
+        if !errors.is_empty()
+            && let Some(trial) = self.with_node_ports(entry, Some(old), &new, context).await?
+        {
+            errors = Registry::validate_update(target, context, [&trial, old]);
+        }
         errors = self.check_rules(target, &new, Some(old), errors, context).await;
         if target.subresource == "status"
             && entry.resource.plural == "resourceclaims"
@@ -94,7 +99,7 @@ impl Registry {
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
         }
         let warnings = match target.subresource.as_str() {
-            "" => super::strategy::warnings(entry, &new, Some(old)),
+            "" | "scale" => super::strategy::warnings(entry, &new, Some(old)),
             "status" => super::strategy::status_warnings(entry, &new),
             _ => Vec::new(),
         };
@@ -104,7 +109,8 @@ impl Registry {
         object::copy_field(before, object::metadata_mut(&mut new), "resourceVersion");
         let _until_stored = self.admit_update(target, &new, old, context).await?;
         let writes_anyway = stored.stale || (stored.first && entry.strategy.first_update_writes);
-        if !writes_anyway && same_but_for_times(old, &new) {
+        let is_removed = is_finished(&new) && !super::lifecycle::of(entry).blocks_removal(&new);
+        if !writes_anyway && !is_removed && same_but_for_times(old, &new) {
             return Ok(Some(Saved::changed(old.clone())));
         }
         if context.options.dry_run {
@@ -113,7 +119,6 @@ impl Registry {
         }
         let commit =
             Commit { entry, key: Bytes::from(target.key()), old: Some((old, stored.revision)) };
-        let is_removed = is_finished(&new) && !super::lifecycle::of(entry).blocks_removal(&new);
         let Committed::Done(stored) =
             self.commit(commit, (!is_removed).then_some(&mut new)).await?
         else {
@@ -145,10 +150,14 @@ impl Registry {
         if target.subresource == "status" {
             super::status::restore_metadata(entry, &mut new, old);
         }
-        if !tracked && target.subresource != "finalize" {
+        if !tracked {
             managed::track_update(entry.schema(), target, Some(old), &mut new, context);
         }
         metadata::carry_over(&mut new, old);
+        let is_counted_first = super::lifecycle::of(entry).counts_dropped_fields();
+        if is_counted_first {
+            set_generation(target, &mut new, old);
+        }
         match target.subresource.as_str() {
             "status" => {
                 (entry.strategy.prepare_status_update)(&mut new, old);
@@ -161,7 +170,9 @@ impl Registry {
             }
             _ => (entry.strategy.prepare_update)(&mut new, old),
         }
-        set_generation(target, &mut new, old);
+        if !is_counted_first {
+            set_generation(target, &mut new, old);
+        }
         entry.canonicalize_to_store(&mut new);
         Ok(new)
     }
@@ -242,13 +253,12 @@ pub(super) fn check_version(
     }
 }
 
-pub(super) fn check_name(target: &Target, object: &mut Object) -> Result<(), ApiError> {
-    let metadata = object::metadata_mut(object);
-    match object::text(metadata, "name") {
-        "" => {
-            metadata.insert("name", target.name.as_str().into());
-            Ok(())
-        }
+pub(super) fn check_name(target: &Target, object: &Object) -> Result<(), ApiError> {
+    match object::name(object) {
+        "" => Err(ApiError::bad_request(format!(
+            "the name of the object ({} based on URL) was undeterminable: name must be provided",
+            target.name
+        ))),
         own if own == target.name => Ok(()),
         own => Err(ApiError::bad_request(format!(
             "the name of the object ({own}) does not match the name on the URL ({})",
@@ -266,16 +276,6 @@ fn separate_status(target: &Target, new: &mut Object, old: &Object) {
                 if !matches!(name.as_str(), "status" | "metadata" | "kind" | "apiVersion") {
                     object::copy_field(old, new, &name);
                 }
-            }
-        }
-        "finalize" => {
-            let finalizers = object::at(new, &["spec", "finalizers"]).cloned();
-            let managed = object::at(new, &["metadata", "managedFields"]).cloned();
-            *new = old.clone();
-            let spec = object::map_mut(new, "spec");
-            spec.insert("finalizers", finalizers.unwrap_or_default());
-            if let Some(managed) = managed {
-                object::metadata_mut(new).insert("managedFields", managed);
             }
         }
         _ if target.entry.has_subresource("status") && !target.entry.strategy.whole_updates => {

@@ -158,7 +158,7 @@ fn completion_mode(spec: &FieldRef<'_>, errors: &mut Errors) {
                 many_completions(&parallelism, &most, errors);
             }
         }
-        "" | "NonIndexed" => {
+        text if text == "NonIndexed" || !mode.is_set() => {
             for field in ["backoffLimitPerIndex", "maxFailedIndexes"] {
                 if spec.child(field).is_set() {
                     errors.push(spec.child(field).invalid("requires indexed completion mode"));

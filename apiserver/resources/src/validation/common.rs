@@ -115,9 +115,9 @@ pub(crate) fn distinct(list: &FieldRef<'_>, errors: &mut Errors) {
     errors.extend(repeated.map(|(item, _)| item.duplicate()));
 }
 
-/// Requires a value to be unchanged.
+/// Requires a value to be unchanged. Objects are canonical, so an empty structure differs from an absent one.
 pub fn immutable(new: &FieldRef<'_>, old: &FieldRef<'_>, errors: &mut Errors) {
-    if !mainstay_machinery::object::same(Some(new.value()), Some(old.value())) {
+    if new.value() != old.value() {
         errors.push(new.invalid(IMMUTABLE));
     }
 }
@@ -129,7 +129,7 @@ pub fn immutable_formatted(
     old: &FieldRef<'_>,
     errors: &mut Errors,
 ) {
-    if !mainstay_machinery::object::same(Some(new.value()), Some(old.value())) {
+    if new.value() != old.value() {
         errors.push(new.invalid_struct(kind, IMMUTABLE));
     }
 }

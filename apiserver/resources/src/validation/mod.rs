@@ -212,7 +212,7 @@ fn other(group: &str, plural: &str) -> Option<Rules> {
             Rules { new: devices::claim, change: devices::claim_change, ..NONE }
         }
         ("resource.k8s.io", "resourceclaimtemplates") => {
-            Rules { new: devices::template, change: devices::template_change, ..NONE }
+            Rules { every: devices::template, change: devices::template_change, ..NONE }
         }
         ("resource.k8s.io", "resourceslices") => {
             Rules { new: devices::slice, change: devices::slice_change, ..NONE }

@@ -273,7 +273,9 @@ fn traffic(spec: &FieldRef<'_>, errors: &mut Errors) {
         }
     }
     let policy = spec.child("internalTrafficPolicy");
-    if !policy.is_set() && spec.child("type").text() != "ExternalName" {
+    if !policy.is_set()
+        && matches!(spec.child("type").text(), "ClusterIP" | "NodePort" | "LoadBalancer")
+    {
         errors.push(policy.required(""));
     }
     common::one_of_if_set(&policy, &["Cluster", "Local"], errors);

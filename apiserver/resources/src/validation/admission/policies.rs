@@ -210,11 +210,7 @@ pub fn mutating_policy(policy: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(policy, "spec");
     policy_basics(&spec, &mut errors);
-    let rules = spec.descend(&["matchConstraints", "resourceRules"]);
-    for operation in rules.items().iter().flat_map(|rule| rule.child("operations").items()) {
-        let field = operation.with_path(format!("{}.operations", rules.path()));
-        common::listed(&field, &MUTATING_OPERATIONS, &mut errors);
-    }
+    mutating_operations(&spec.child("matchConstraints"), &mut errors);
     let of_conditions = CelEnvironment::of_policy(spec.child("paramKind").is_set());
     conditions(&spec.child("matchConditions"), &of_conditions, &mut errors);
     let language = language(&spec, &mut errors).with_patches();
@@ -228,6 +224,14 @@ pub fn mutating_policy(policy: &Object) -> Errors {
     let again = spec.child("reinvocationPolicy");
     common::one_of(&again, &REINVOCATION_POLICIES, &mut errors);
     errors
+}
+
+fn mutating_operations(resources: &FieldRef<'_>, errors: &mut Errors) {
+    let rules = resources.child("resourceRules");
+    for operation in rules.items().iter().flat_map(|rule| rule.child("operations").items()) {
+        let field = operation.with_path(format!("{}.operations", rules.path()));
+        common::listed(&field, &MUTATING_OPERATIONS, errors);
+    }
 }
 
 fn mutation(mutation: &FieldRef<'_>, language: &CelEnvironment, errors: &mut Errors) {
@@ -315,7 +319,9 @@ pub fn validating_binding(binding: &Object) -> Errors {
 /// Validates a MutatingAdmissionPolicyBinding.
 pub fn mutating_binding(binding: &Object) -> Errors {
     let mut errors = Errors::new();
-    binding_basics(&FieldRef::of(binding, "spec"), &mut errors);
+    let spec = FieldRef::of(binding, "spec");
+    binding_basics(&spec, &mut errors);
+    mutating_operations(&spec.child("matchResources"), &mut errors);
     errors
 }
 

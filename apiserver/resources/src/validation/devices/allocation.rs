@@ -28,7 +28,7 @@ pub fn claim_status(new: &Object, old: &Object) -> Errors {
             common::required(&consumer.child(field), errors);
         }
     });
-    unique_by(&consumers, "uid", &mut errors);
+    unique_by(&consumers, "uid", MAX_CONSUMERS, &mut errors);
     devices(&status.child("devices"), &allocation, &mut errors);
     let known: HashSet<&Value> = object::list_at(old, &["status", "reservedFor"]).iter().collect();
     let has_new = consumers.items().iter().any(|consumer| !known.contains(consumer.value()));

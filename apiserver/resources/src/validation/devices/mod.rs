@@ -48,7 +48,7 @@ fn claim_spec(spec: &FieldRef<'_>, errors: &mut Errors) {
     let devices = spec.child("devices");
     let requests = devices.child("requests");
     each(&requests, MAX_REQUESTS, errors, request);
-    unique_by(&requests, "name", errors);
+    unique_by(&requests, "name", MAX_REQUESTS, errors);
     let names = request_names(&requests);
     each(&devices.child("constraints"), MAX_CONSTRAINTS, errors, |constraint, errors| {
         request_references(&constraint.child("requests"), &names, errors);
@@ -80,8 +80,11 @@ fn each(
     list.items().iter().for_each(|item| rule(item, errors));
 }
 
-/// Requires `field` to be unique across the elements.
-fn unique_by(list: &FieldRef<'_>, field: &str, errors: &mut Errors) {
+/// Requires `field` to be unique across the elements, unless the list has more than `limit` and is refused for that.
+fn unique_by(list: &FieldRef<'_>, field: &str, limit: usize, errors: &mut Errors) {
+    if list.len() > limit {
+        return;
+    }
     let mut seen: HashSet<&str> = HashSet::new();
     for item in list.items() {
         let name = item.child(field).text();
@@ -149,7 +152,7 @@ fn request(request: &FieldRef<'_>, errors: &mut Errors) {
                 common::named(&part.child("name"), names::dns_label, errors);
                 exact_request(part, errors);
             });
-            unique_by(&first, "name", errors);
+            unique_by(&first, "name", MAX_SUBREQUESTS, errors);
         }
     }
 }

@@ -21,6 +21,8 @@ const MAX_PROPERTIES: usize = 32;
 const MAX_TAINTS: usize = 16;
 const MAX_CONDITIONS: usize = 4;
 const MAX_VALUE_BYTES: usize = 64;
+/// A domain, a slash and an identifier.
+const MAX_KEY_BYTES: usize = 63 + 1 + 32;
 const MAX_POOL_BYTES: usize = 253;
 
 pub fn slice(object: &Object) -> Errors {
@@ -85,12 +87,12 @@ fn contents(object: &Object, errors: &mut Errors) {
     let is_rich = devices.items().iter().any(is_rich);
     let most = if is_rich { MAX_RICH_DEVICES } else { MAX_DEVICES };
     each(&devices, most, errors, |field, errors| device(field, each_device, errors));
-    unique_by(&devices, "name", errors);
+    unique_by(&devices, "name", most, errors);
     each(&counters, MAX_COUNTER_SETS, errors, |set, errors| {
         common::required_name(&set.child("name"), names::dns_label, errors);
         counter_map(&set.child("counters"), errors);
     });
-    unique_by(&counters, "name", errors);
+    unique_by(&counters, "name", MAX_COUNTER_SETS, errors);
 }
 
 /// Validates a flag that must be true or absent. Returns whether it is true.
@@ -125,9 +127,9 @@ fn counter_map(counters: &FieldRef<'_>, errors: &mut Errors) {
     if counters.is_empty() {
         errors.push(counters.required(""));
     } else if counters.len() > MAX_COUNTERS {
-        errors.push(counters.too_many(MAX_COUNTERS));
+        return errors.push(counters.too_many(MAX_COUNTERS));
     }
-    for (name, _) in counters.entries().iter().take(MAX_COUNTERS) {
+    for (name, _) in &counters.entries() {
         let detail = names::dns_label(name);
         errors.extend(detail.into_iter().map(|detail| counters.invalid_as(*name, detail)));
     }
@@ -143,12 +145,12 @@ fn device(device: &FieldRef<'_>, per_device: bool, errors: &mut Errors) {
         );
         errors.push(device.invalid_as(properties, detail));
     }
-    for (name, value) in attributes.entries() {
+    for (name, value) in properties_of(&attributes) {
         qualified(&attributes, name, errors);
         attribute(&value, errors);
     }
     let is_shared = device.child("allowMultipleAllocations").is_true();
-    for (name, value) in capacity.entries() {
+    for (name, value) in properties_of(&capacity) {
         qualified(&capacity, name, errors);
         let policy = value.child("requestPolicy");
         if policy.is_set() && !is_shared {
@@ -163,9 +165,23 @@ fn device(device: &FieldRef<'_>, per_device: bool, errors: &mut Errors) {
         common::required_name(&set.child("counterSet"), names::dns_label, errors);
         counter_map(&set.child("counters"), errors);
     });
-    unique_by(&consumed, "counterSet", errors);
+    unique_by(&consumed, "counterSet", MAX_CONSUMED_SETS, errors);
     device_node_selection(device, per_device, errors);
     binding(device, errors);
+}
+
+/// The attributes or capacities of a device. The middle of an overlong name is left out of its path.
+fn properties_of<'a>(map: &FieldRef<'a>) -> Vec<(&'a str, FieldRef<'a>)> {
+    let shortened = |(name, value): (&'a str, FieldRef<'a>)| {
+        let (head, tail) = ((MAX_KEY_BYTES - 2) / 2, (MAX_KEY_BYTES - 3) / 2);
+        match (name.get(..head), name.get(name.len().saturating_sub(tail)..)) {
+            (Some(head), Some(tail)) if name.len() > MAX_KEY_BYTES => {
+                (name, value.with_path(format!("{}[{head}...{tail}]", map.path())))
+            }
+            _ => (name, value),
+        }
+    };
+    map.entries().into_iter().map(shortened).collect()
 }
 
 fn device_node_selection(device: &FieldRef<'_>, per_device: bool, errors: &mut Errors) {
