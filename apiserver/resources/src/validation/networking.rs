@@ -360,7 +360,7 @@ pub fn service_ranges_change(new: &Object, old: &Object) -> Errors {
 pub(super) fn address_change(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec").child("parentRef"));
-    common::immutable(&now, &before, &mut errors);
+    common::immutable_formatted("?networking.ParentReference", &now, &before, &mut errors);
     errors
 }
 
@@ -416,5 +416,18 @@ mod tests {
         }
         assert!(address_name("10.0.0.1").is_empty());
         assert_eq!(address_name("x"), [addresses::ADDRESS]);
+    }
+
+    #[test]
+    fn a_changed_parent_is_quoted_with_its_internal_names() {
+        let address = |name: &str| {
+            mainstay_machinery::object::into_object(
+                mainstay_json::json!({"spec": {"parentRef": {"resource": "pods", "name": name}}}),
+            )
+        };
+        assert_eq!(
+            address_change(&address("a"), &address("b"))[0].message(),
+            r#"Invalid value: {"Group":"","Resource":"pods","Namespace":"","Name":"a"}: field is immutable"#
+        );
     }
 }

@@ -2,7 +2,10 @@
 
 use std::collections::HashSet;
 
-use mainstay_json::{Value, json};
+use mainstay_json::Value;
+use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::status::FieldError;
+use mainstay_machinery::{go_format, names};
 
 use super::slices::{binding, pool_name};
 use super::{
@@ -11,8 +14,6 @@ use super::{
 };
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, common, selectors, statuses, storage};
-use mainstay_machinery::names;
-use mainstay_machinery::object::{self, Object};
 
 const MAX_CONSUMERS: usize = 256;
 const MAX_CONDITIONS: usize = 8;
@@ -108,12 +109,11 @@ fn devices(list: &FieldRef<'_>, allocation: &FieldRef<'_>, errors: &mut Errors) 
     let mut seen = HashSet::new();
     for device in list.items() {
         let id = id_of(&device);
-        let described: Value =
-            json!({"Driver": id[0], "Pool": id[1], "Device": id[2], "ShareID": id[3]});
+        let described = || go_format::text("resource.SharedDeviceID", device.value());
         device_id(&device, errors);
         if !allocated.contains(&id) {
             let detail = "must be an allocated device in the claim";
-            errors.push(device.invalid_as(described.clone(), detail));
+            errors.push(FieldError::invalid_raw(device.path(), &described(), detail));
         }
         let conditions = device.child("conditions");
         if conditions.len() > MAX_CONDITIONS {
@@ -125,7 +125,7 @@ fn devices(list: &FieldRef<'_>, allocation: &FieldRef<'_>, errors: &mut Errors) 
         }
         network_data(&device.child("networkData"), errors);
         if !seen.insert(id) {
-            errors.push(device.duplicate_of(described));
+            errors.push(FieldError::duplicate_raw(device.path(), &described(), ""));
         }
     }
 }
@@ -142,6 +142,8 @@ fn network_data(data: &FieldRef<'_>, errors: &mut Errors) {
 
 #[cfg(test)]
 mod tests {
+    use mainstay_json::json;
+
     use super::*;
     use mainstay_machinery::object::into_object;
 
