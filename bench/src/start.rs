@@ -56,15 +56,18 @@ pub fn run(options: &StartOptions) -> Result<ExitCode, String> {
     }
     let mut api_server = fresh()?;
     fill(&api_server, options.leases)?;
-    for (signal, how) in [(libc::SIGKILL, "kill"), (libc::SIGTERM, "stop")] {
-        let mut starts = Vec::new();
-        for _ in (0..options.rounds).progress() {
-            api_server = api_server.restart(&peer, signal)?;
+    // The two kinds take turns, so that drift of the machine affects them equally.
+    let mut kinds = [(libc::SIGKILL, "kill", Vec::new()), (libc::SIGTERM, "stop", Vec::new())];
+    for _ in (0..options.rounds).progress() {
+        for (signal, _, starts) in &mut kinds {
+            api_server = api_server.restart(&peer, *signal)?;
             api_server
                 .check(&format!("{OWN_LEASES}/{}", objects::node_name(options.leases - 1)))?;
             starts.push(Start::of(&api_server)?);
         }
-        report(&format!("{} Leases, after a {how}", options.leases), &starts);
+    }
+    for (_, how, starts) in &kinds {
+        report(&format!("{} Leases, after a {how}", options.leases), starts);
     }
     Ok(ExitCode::SUCCESS)
 }
