@@ -54,6 +54,10 @@ pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
 /// and spare a list of this size its second read.
 pub(crate) const LIST_SHARED_BYTES: usize = 16 << 20;
 
+/// A cached form is freed when it was unused for between one and two of these intervals. Clients that list
+/// again do so sooner, and others should not cost memory.
+pub(crate) const FORM_SWEEP_INTERVAL: Duration = Duration::from_secs(60);
+
 /// The most objects that a list takes from an index, at about 100 bytes each. A larger list scans the store.
 pub(crate) const INDEXED_OBJECTS: usize = 10_000;
 

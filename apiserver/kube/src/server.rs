@@ -329,6 +329,8 @@ impl Kube {
             fairness::bootstrap::keep(&kube.registry, &kube.shutdown).await;
         });
         let kube = self.clone();
+        spawn_local(async move { kube.registry.kept.forms.run_sweeps(&kube.shutdown).await });
+        let kube = self.clone();
         spawn_local(async move { allocator::repair::run(&kube.registry, &kube.shutdown).await });
         let kube = self.clone();
         let (announcing, deregistration) = detached::detach(async move {

@@ -5,10 +5,13 @@ use std::hash::{BuildHasher, Hash, RandomState};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hashbrown::HashTable;
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_machinery::limits::CACHED_MESSAGE_BYTES;
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use super::catalog::Entry;
+use crate::limits::FORM_SWEEP_INTERVAL;
 use crate::storage::Stored;
 
 /// Independently locked parts, so that cores rarely meet and an eviction is short.
@@ -67,6 +70,8 @@ struct Slot {
     /// An external etcd that was restored from a backup reuses revisions.
     value_bytes: usize,
     form: Arc<[u8]>,
+    /// It was made or read since the last sweep.
+    is_used: bool,
 }
 
 impl Slot {
@@ -98,9 +103,10 @@ impl FormCache {
     }
 
     pub(crate) fn get(&self, id: FormId, version: Version<'_>) -> Option<Arc<[u8]>> {
-        let (hash, shard) = self.locate(id, version.key);
-        let slot = shard.slots.find(hash as u64, |slot| slot.hash == hash)?;
+        let (hash, mut shard) = self.locate(id, version.key);
+        let slot = shard.slots.find_mut(hash as u64, |slot| slot.hash == hash)?;
         let is_same = slot.revision == version.revision && slot.value_bytes == version.value.len();
+        slot.is_used |= is_same;
         is_same.then(|| slot.form.clone())
     }
 
@@ -112,7 +118,7 @@ impl FormCache {
             shard.bytes -= old.remove().0.bytes();
         }
         let Version { revision, value, .. } = version;
-        let slot = Slot { hash, revision, value_bytes: value.len(), form };
+        let slot = Slot { hash, revision, value_bytes: value.len(), form, is_used: true };
         if slot.bytes() > self.shard_bytes {
             return;
         }
@@ -122,19 +128,38 @@ impl FormCache {
         shard.bytes += slot.bytes();
         shard.slots.insert_unique(hash as u64, slot, |slot| slot.hash as u64);
     }
+
+    /// Frees unused forms, such as those of deleted objects, until shutdown.
+    pub(crate) async fn run_sweeps(&self, shutdown: &Shutdown) {
+        while timer::timeout(FORM_SWEEP_INTERVAL, shutdown.requested()).await.is_none() {
+            for shard in &self.shards {
+                shard.lock().unwrap_or_else(PoisonError::into_inner).sweep();
+                yield_now().await;
+            }
+        }
+    }
 }
 
 impl Shard {
+    fn retain(&mut self, mut stays: impl FnMut(&mut Slot) -> bool) {
+        let dropped = self.slots.extract_if(|slot| !stays(slot));
+        self.bytes -= dropped.map(|slot| slot.bytes()).sum::<usize>();
+    }
+
+    /// Drops the forms that were not used since the last sweep.
+    fn sweep(&mut self) {
+        self.retain(|slot| std::mem::take(&mut slot.is_used));
+        self.slots.shrink_to_fit(|slot| slot.hash as u64);
+    }
+
     /// Drops a part of the forms that differs from one eviction to the next.
     fn evict(&mut self) {
         const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
         self.evictions += 1;
         let salt = self.evictions.wrapping_mul(GOLDEN_RATIO);
-        self.slots.retain(|slot| {
+        self.retain(|slot| {
             let draw = (slot.hash as u64 ^ salt).wrapping_mul(GOLDEN_RATIO) >> 32;
-            let stays = !draw.is_multiple_of(EVICTED_ONE_IN);
-            self.bytes -= if stays { 0 } else { slot.bytes() };
-            stays
+            !draw.is_multiple_of(EVICTED_ONE_IN)
         });
     }
 }
@@ -171,6 +196,18 @@ mod tests {
         cache.put(FORM, version("a", 2), Arc::from(*b"two"));
         assert_eq!(cache.get(FORM, version("a", 1)), None);
         assert_eq!(bytes_held(&cache), 3 + OVERHEAD_BYTES);
+    }
+
+    #[test]
+    fn sweep_frees_what_was_not_read_since_the_last_one() {
+        let cache = FormCache::default();
+        let sweep = || cache.shards.iter().for_each(|shard| shard.lock().unwrap().sweep());
+        ["a", "b"].into_iter().for_each(|key| cache.put(FORM, version(key, 1), Arc::from([0])));
+        sweep();
+        assert!(cache.get(FORM, version("a", 1)).is_some());
+        sweep();
+        assert_eq!(["a", "b"].map(|key| cache.get(FORM, version(key, 1)).is_some()), [true, false]);
+        assert_eq!(bytes_held(&cache), 1 + OVERHEAD_BYTES);
     }
 
     #[test]
