@@ -10,7 +10,7 @@ use futures_util::FutureExt as _;
 use mainstay_engine::Record;
 use mainstay_engine::effect::{self, Batch, Effect, Item};
 use mainstay_kube::authn::User;
-use mainstay_kube::encoding::stored_message;
+use mainstay_kube::encoding::{stored_message, stored_metadata_message};
 use mainstay_kube::lists;
 use mainstay_kube::lists::Style;
 use mainstay_kube::random::Random;
@@ -25,6 +25,7 @@ use mainstay_kube::storage::{Change, Stored};
 use mainstay_kube::watch::{Feed, Interest};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::codec::Format;
+use mainstay_machinery::codec::protobuf::put_watch_frame;
 use mainstay_machinery::request::negotiation::{Encoding, MetaVersion, Representation, Shape};
 use mainstay_machinery::request::options::{ListOptions, WriteOptions};
 use mainstay_machinery::request::query::Query;
@@ -37,7 +38,7 @@ pub(crate) type Work = Box<dyn FnMut()>;
 type Make = fn(&World) -> Work;
 
 /// All workloads by name.
-pub(crate) const ALL: [(&str, Make); 23] = [
+pub(crate) const ALL: [(&str, Make); 26] = [
     ("decode-lease", decode_lease),
     ("update-lease", update_lease),
     ("update-config-map", update_config_map),
@@ -59,6 +60,9 @@ pub(crate) const ALL: [(&str, Make); 23] = [
     ("list-table", |world| {
         list_pods(world, "limit=10", Encoding::Json, Shape::Table(MetaVersion::V1))
     }),
+    ("list-protobuf", |world| list_pods(world, "", Encoding::Protobuf, Shape::Object)),
+    ("encode-pod-event", encode_pod_event),
+    ("encode-pod-metadata", encode_pod_metadata),
     ("lease-protobuf", lease_protobuf),
     ("create-pod", create_pod),
     ("patch-pod-status", super::writes::patch_pod_status),
@@ -320,6 +324,35 @@ fn read_pod(world: &World, encoding: Encoding) -> Work {
     })
 }
 
+fn stored_pod(world: &World) -> (Target, Stored) {
+    world.create(&world.target("", "pods", ""), &pod("one"));
+    let target = world.target("", "pods", "one");
+    let stored = ready(world.0.get_stored(&target, None)).expect("it is there");
+    (target, stored)
+}
+
+/// The work of a protobuf watch event that is done once for all watchers.
+fn encode_pod_event(world: &World) -> Work {
+    let (target, stored) = stored_pod(world);
+    Box::new(move || {
+        let message = stored_message(&target.entry, &stored.value, stored.revision);
+        let mut frame = Vec::new();
+        put_watch_frame("MODIFIED", ["v1", "Pod"], &message.expect("it needs no tree"), &mut frame);
+        black_box(frame);
+    })
+}
+
+/// An item of a metadata list that is not cached.
+fn encode_pod_metadata(world: &World) -> Work {
+    let (target, stored) = stored_pod(world);
+    Box::new(move || {
+        let message = stored_metadata_message(&target.entry, &stored.value, stored.revision);
+        black_box(message.expect("it needs no tree"));
+    })
+}
+
+/// Lists whose derived forms are cached after the first time. Selectors scan, since an index needs an
+/// executor.
 fn list_pods(world: &World, query: &'static str, encoding: Encoding, shape: Shape) -> Work {
     let target = world.target("", "pods", "");
     for number in 0..PODS {
