@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::parser::{Parser, parse_value};
+use crate::parser::{Parser, parse_exact, parse_value};
 use crate::{Map, Value};
 
 /// With [`TEXT_BYTES`], bounds a thread's cache to 2 MiB of text. A cluster has about one shape of
@@ -21,6 +21,8 @@ const PREFIX_BYTES: usize = 48;
 struct Interned {
     text: Box<[u8]>,
     object: Map,
+    /// Whether [`parse_exact`] accepts the text.
+    is_exact: bool,
 }
 
 thread_local! {
@@ -57,16 +59,20 @@ fn parse(text: &[u8]) -> Option<Map> {
 fn find_or_add(text: &[u8]) -> Option<Rc<Interned>> {
     let slot = slot(text);
     cached(slot).filter(|found| *found.text == *text).or_else(|| {
-        let interned = Rc::new(Interned { text: text.into(), object: parse(text)? });
+        let (object, is_exact) = match parse_exact(text, None) {
+            Some(Value::Object(object)) => (object, true),
+            _ => (parse(text)?, false),
+        };
+        let interned = Rc::new(Interned { text: text.into(), object, is_exact });
         interned.object.retain_json();
         store(slot, &interned);
         Some(interned)
     })
 }
 
-/// Like [`intern`], for the object that `input` begins with. Also returns the length of its text.
-/// `None` leaves the object to the caller's parser.
-pub(crate) fn intern_first(input: &[u8]) -> Option<(Map, usize)> {
+/// Like [`intern`], for the object that `input` begins with. Also returns the length of its text,
+/// and whether [`parse_exact`] accepts that. `None` leaves the object to the caller's parser.
+pub(crate) fn intern_first(input: &[u8]) -> Option<(Map, usize, bool)> {
     let input = &input[..input.len().min(TEXT_BYTES)];
     let hint = slot(&input[..input.len().min(PREFIX_BYTES)]);
     // The text of one object is never a proper prefix of that of another.
@@ -77,5 +83,5 @@ pub(crate) fn intern_first(input: &[u8]) -> Option<(Map, usize)> {
         store(hint, &interned);
         Some(interned)
     })?;
-    Some((interned.object.clone(), interned.text.len()))
+    Some((interned.object.clone(), interned.text.len(), interned.is_exact))
 }

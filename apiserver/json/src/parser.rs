@@ -28,13 +28,20 @@ pub fn parse(bytes: &[u8]) -> Result<Node<'_>, DecodeError> {
 
 /// Like [`parse`], but builds a value directly.
 pub fn parse_value(bytes: &[u8]) -> Result<Value, DecodeError> {
-    value::read(bytes, None).map_or_else(|| read(bytes), Ok)
+    value::read(bytes, None, false).map_or_else(|| read(bytes), Ok)
 }
 
 /// Like [`parse_value`], and [interns](crate::intern) the objects that are the value of a member
 /// `name` at nesting level `level`, where the members of the document are at level 1.
 pub fn parse_value_interning(bytes: &[u8], level: usize, name: &str) -> Result<Value, DecodeError> {
-    value::read(bytes, Some((level, name))).map_or_else(|| read(bytes), Ok)
+    value::read(bytes, Some((level, name)), false).map_or_else(|| read(bytes), Ok)
+}
+
+/// The value of a document that loses nothing but the order of its members by being one: valid UTF-8,
+/// without duplicate names, and with 64-bit integers as its only numbers. For any other, use [`parse`].
+/// `interned` is the level and name of [`parse_value_interning`].
+pub fn parse_exact(bytes: &[u8], interned: Option<(usize, &str)>) -> Option<Value> {
+    value::read(bytes, interned, true)
 }
 
 fn read<'a, T: Tree<'a>>(bytes: &'a [u8]) -> Result<T, DecodeError> {

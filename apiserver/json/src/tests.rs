@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use serde_json::Value as Theirs;
 
-use crate::parser::{DEPTH, parse, parse_value, parse_value_interning};
+use crate::parser::{DEPTH, parse, parse_exact, parse_value, parse_value_interning};
 use crate::{Extent, Map, Text, Value, intern, json};
 
 /// An operation on an object.
@@ -108,6 +108,7 @@ proptest! {
             for bytes in [text.as_bytes(), &damaged, text.as_bytes(), &damaged[..position.index(text.len())]] {
                 let expected = parse(bytes).map(|node| node.into_value());
                 prop_assert_eq!(&parse_value(bytes), &expected);
+                prop_assert!(parse_exact(bytes, Some((1, "a"))).is_none_or(|value| Ok(value) == expected));
                 prop_assert_eq!(&parse_value_interning(bytes, 1, "a"), &expected);
             }
         }
@@ -203,4 +204,22 @@ fn interned_objects_are_shared_and_stay_within_the_depth_limit() {
     let nested = |levels: usize| format!("{}1{}", r#"{"a":"#.repeat(levels), "}".repeat(levels));
     assert!(read(&nested(DEPTH)).is_ok());
     assert_eq!(read(&nested(DEPTH + 1)).unwrap_err().to_string(), "exceeded max depth");
+}
+
+#[test]
+fn exact_parsing_refuses_what_a_value_would_lose() {
+    for (inner, is_exact) in [
+        (r#"{"y":[-1,true,null,"\u00e9"],"x":9223372036854775807}"#, true),
+        (r#"{"x":1,"y":2,"x":1}"#, false),
+        (r#"{"x":1.0}"#, false),
+        (r#"{"x":1e999}"#, false),
+        (r#"{"x":9223372036854775808}"#, false),
+    ] {
+        let text = format!(r#"{{"a":{inner}}}"#);
+        // The last round finds the object in the cache.
+        for interned in [None, Some((1, "a")), Some((1, "a"))] {
+            let expected = parse_value(text.as_bytes()).ok().filter(|_| is_exact);
+            assert_eq!(parse_exact(text.as_bytes(), interned), expected, "{text}");
+        }
+    }
 }

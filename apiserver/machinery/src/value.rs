@@ -13,9 +13,6 @@ use crate::{codec, object};
 /// What stored protobuf begins with.
 pub const PROTOBUF_PREFIX: &[u8] = b"k8s\0";
 
-/// The nesting level of `metadata.managedFields[].fieldsV1`.
-const FIELD_SET_LEVEL: usize = 4;
-
 /// Holds most objects without growing, and is small enough for the allocator's per-core cache.
 const ENCODE_BUFFER_BYTES: usize = 8 << 10;
 
@@ -89,7 +86,7 @@ pub fn decode(key: &[u8], value: &[u8], revision: i64) -> Result<Object, ValueEr
     // resources as CBOR.
     let parsed = match value.starts_with(&codec::cbor::PREFIX) {
         true => codec::cbor::parse(value).map(Node::into_value),
-        false => parse_value_interning(value, FIELD_SET_LEVEL, "fieldsV1"),
+        false => parse_value_interning(value, codec::FIELD_SETS.0, codec::FIELD_SETS.1),
     };
     match parsed {
         Ok(Value::Object(mut object)) => {

@@ -118,7 +118,7 @@ fn default_pod_spec(spec: &mut Object) {
     object::default_text(spec, "restartPolicy", "Always");
     object::default_text(spec, "schedulerName", "default-scheduler");
     object::default(spec, "terminationGracePeriodSeconds", DEFAULT_GRACE_SECONDS);
-    object::default(spec, "securityContext", json!({}));
+    object::default(spec, "securityContext", Object::new());
     sync_service_account(spec);
     for field in ["initContainers", "containers", "ephemeralContainers"] {
         for_each(spec, field, default_container);
@@ -162,8 +162,10 @@ fn default_host_port(port: &mut Object) {
 }
 
 fn default_container(container: &mut Object) {
-    let policy = images::default_pull_policy(object::text(container, "image"));
-    object::default_text(container, "imagePullPolicy", policy);
+    if object::text(container, "imagePullPolicy").is_empty() {
+        let policy = images::default_pull_policy(object::text(container, "image"));
+        object::default_text(container, "imagePullPolicy", policy);
+    }
     quantities::round_all(container, "resources", &["limits", "requests"]);
     object::default_text(container, "terminationMessagePath", "/dev/termination-log");
     object::default_text(container, "terminationMessagePolicy", "File");

@@ -4,12 +4,13 @@ use super::{DEPTH, Parser, plain_length};
 use crate::intern::intern_first;
 use crate::{Map, Text, Value};
 
-/// `interned` is the level and the name of the members whose objects are interned.
-pub(super) fn read(bytes: &[u8], interned: Option<(usize, &str)>) -> Option<Value> {
+/// `interned` is the level and the name of the members whose objects are interned. `is_exact` refuses
+/// what a value cannot represent as it was written.
+pub(super) fn read(bytes: &[u8], interned: Option<(usize, &str)>, is_exact: bool) -> Option<Value> {
     let mut parser = Parser::new(bytes);
     let text = parser.text?;
     parser.members.reserve(bytes.len().min(1024) / 16);
-    let mut reader = Reader { parser, text, interned };
+    let mut reader = Reader { parser, text, interned, is_exact };
     let value = reader.value()?;
     reader.parser.skip_space();
     reader.parser.peek().is_none().then_some(value)
@@ -19,6 +20,7 @@ struct Reader<'a> {
     parser: Parser<'a, Value>,
     text: &'a str,
     interned: Option<(usize, &'a str)>,
+    is_exact: bool,
 }
 
 impl Reader<'_> {
@@ -28,8 +30,16 @@ impl Reader<'_> {
             b'"' => self.string().map(Value::String),
             b'{' => self.object().map(Value::Object),
             b'[' => self.list().map(Value::Array),
-            _ => self.parser.value().ok(),
+            _ => self.scalar(),
         }
+    }
+
+    fn scalar(&mut self) -> Option<Value> {
+        let start = self.parser.offset;
+        let value = self.parser.value().ok()?;
+        let text = self.text.get(start..self.parser.offset)?;
+        (!self.is_exact || text.starts_with(['t', 'f', 'n']) || text.parse::<i64>().is_ok())
+            .then_some(value)
     }
 
     /// The next byte that is not white space.
@@ -111,15 +121,21 @@ impl Reader<'_> {
             };
             self.parser.members.push((name, value));
             if !self.goes_on(b'}')? {
-                return Some(Map::of_list(take_from(&mut self.parser.members, first)));
+                let members = take_from(&mut self.parser.members, first);
+                let count = members.len();
+                return Some(Map::of_list(members))
+                    .filter(|map| !self.is_exact || map.len() == count);
             }
         }
     }
 
     fn interned(&mut self) -> Option<Map> {
         let input = &self.parser.bytes[self.parser.offset..];
-        let (object, length) = input.starts_with(b"{").then(|| intern_first(input))??;
+        let (object, length, is_exact) = input.starts_with(b"{").then(|| intern_first(input))??;
         if self.parser.depth + object.extent(usize::MAX)?.depth > DEPTH {
+            return None;
+        }
+        if self.is_exact && !is_exact {
             return None;
         }
         self.parser.offset += length;

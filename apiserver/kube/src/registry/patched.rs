@@ -25,6 +25,9 @@ pub(super) struct Patch {
 
 impl Patch {
     pub(super) fn read(kind: PatchKind, body: &[u8]) -> Result<Patch, ApiError> {
+        if let Some(value) = mainstay_json::parser::parse_exact(body, None) {
+            return Ok(Patch { kind, value, problems: Vec::new() });
+        }
         let node = mainstay_json::parser::parse(body).map_err(|error| {
             let error = ApiError::bad_request(error.to_string());
             if kind == PatchKind::Merge { error.prefixed("error decoding patch") } else { error }

@@ -12,6 +12,9 @@ use super::typed::{Decoded, decode_node, decode_value};
 use super::{cbor, protobuf, yaml};
 use crate::schema::{GroupVersionKind, Schema, TypeId};
 
+/// The nesting level and name of `metadata.managedFields[].fieldsV1`, whose objects are interned.
+pub(crate) const FIELD_SETS: (usize, &str) = (4, "fieldsV1");
+
 /// The encoding of a body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
@@ -101,6 +104,15 @@ pub fn decode_object(
     format: Format,
     bytes: &[u8],
 ) -> Result<Decoded, ObjectError> {
+    // Most of a usual body is in its decoded form once it is parsed. Messages need the order of the
+    // document, so a body that causes any is read again.
+    if format == Format::Json
+        && let Some(tree) = parser::parse_exact(bytes, Some(FIELD_SETS))
+        && let Ok(decoded) = decode_tree(schema, type_id, expected, &tree)
+        && decoded.strict_errors.is_empty()
+    {
+        return Ok(decoded);
+    }
     let document = read(format, bytes)
         .map_err(|problem| ObjectError::unrecognized(&expected.kind, problem, bytes))?;
     decode_document(schema, type_id, expected, document)

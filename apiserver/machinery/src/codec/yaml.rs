@@ -2,7 +2,6 @@
 //! and octal numbers, scalar keys as text, merge keys, and a bound on what aliases may add.
 
 use crate::patch::limits::MAX_DUPLICATE_FIELDS;
-use crate::patch::repeated_keys;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 
@@ -60,12 +59,8 @@ pub fn parse_untyped(bytes: &[u8]) -> Result<Value, DecodeError> {
 
 /// Parses an apply patch. Returns its value and its [strict error](Document::strict_error).
 pub fn parse_patch(bytes: &[u8]) -> Result<(Value, Option<String>), DecodeError> {
-    if let Some(node) = as_json(bytes) {
-        let mut duplicates = Vec::new();
-        repeated_keys(&node, "", &mut duplicates);
-        if duplicates.is_empty() {
-            return Ok((node.into_value(), None));
-        }
+    if let Some(value) = as_json(bytes) {
+        return Ok((value, None));
     }
     let document = parse(bytes)?;
     let strict_error = document.strict_error();
@@ -74,18 +69,16 @@ pub fn parse_patch(bytes: &[u8]) -> Result<(Value, Option<String>), DecodeError>
 
 /// Fast path for JSON that means the same as YAML, which is what client-go sends for apply. The two
 /// differ in non-ASCII characters, surrogates and out-of-range numbers.
-fn as_json(bytes: &[u8]) -> Option<Node<'_>> {
-    fn has_whole_numbers(node: &Node<'_>) -> bool {
-        match node {
-            Node::Number(digits) => digits.parse::<i64>().is_ok(),
-            Node::List(elements) => elements.iter().all(has_whole_numbers),
-            Node::Object(members) => members.iter().all(|(_, value)| has_whole_numbers(value)),
-            Node::Null | Node::Boolean(_) | Node::String(_) => true,
-        }
+fn as_json(bytes: &[u8]) -> Option<Value> {
+    // Without an early exit, the scan is vectorized.
+    let (mut is_plain, mut has_escapes) = (true, false);
+    for byte in bytes.trim_ascii_end() {
+        is_plain &= matches!(byte, b' '..=b'~');
+        has_escapes |= *byte == b'\\';
     }
-    let is_plain = bytes.trim_ascii_end().iter().all(|byte| matches!(byte, b' '..=b'~'))
-        && [b"\\ud", b"\\uD"].iter().all(|half| memmem::find(bytes, *half).is_none());
-    is_plain.then(|| parser::parse(bytes).ok())?.filter(has_whole_numbers)
+    let has_surrogates =
+        has_escapes && [b"\\ud", b"\\uD"].iter().any(|half| memmem::find(bytes, *half).is_some());
+    (is_plain && !has_surrogates).then(|| parser::parse_exact(bytes, None))?
 }
 
 /// Decodes UTF-8, or UTF-16 with a byte order mark, which PowerShell writes.
@@ -485,8 +478,8 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn json_fast_path_agrees_with_yaml(text in json_texts()) {
-            let as_yaml = parse(text.as_bytes()).map(|document| document.node.into_value());
-            proptest::prop_assert_eq!(as_json(text.as_bytes()).map(Node::into_value), as_yaml.ok());
+            let as_yaml = parse(text.as_bytes()).ok().filter(|document| document.duplicates.is_empty());
+            proptest::prop_assert_eq!(as_json(text.as_bytes()), as_yaml.map(|document| document.node.into_value()));
         }
 
         #[test]

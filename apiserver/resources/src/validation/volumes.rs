@@ -218,10 +218,10 @@ fn source(volume: &FieldRef<'_>, pod: &str, errors: &mut Errors) {
         }
     }
     for kind in SOURCES {
-        let field = volume.child(kind);
-        if !field.is_set() {
+        if volume.value()[kind].is_null() {
             continue;
         }
+        let field = volume.child(kind);
         count += 1;
         let portal = field.child("targetPortal").text();
         let name = volume.child("name");

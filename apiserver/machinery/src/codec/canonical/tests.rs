@@ -3,13 +3,15 @@
 
 use std::sync::LazyLock;
 
-use mainstay_json::json;
 use mainstay_json::node::Node;
+use mainstay_json::{json, parser};
 use proptest::prelude::*;
 use proptest::test_runner::TestRng;
 
 use super::*;
-use crate::codec::{canonicalize_to_store, decode_node, decode_value, normalize};
+use crate::codec::{
+    Format, api_version, canonicalize_to_store, decode_node, decode_object, decode_value, normalize,
+};
 use crate::patch::strategic::conversion_problem;
 
 static PLAIN: LazyLock<Schema> =
@@ -89,6 +91,17 @@ fn assert_same_results(id: TypeId, value: &Value) {
     assert_eq!(results(Schema::builtin()), results(&PLAIN), "{value}");
     let expected = decode_node(&PLAIN, id, Node::from_value(value));
     assert_eq!(decode_value(Schema::builtin(), id, value), expected, "{value}");
+
+    let Some(kind) = &PLAIN.type_def(id).gvk else { return };
+    let mut typed = value.as_object().cloned().unwrap_or_default();
+    typed.extend([
+        ("kind".into(), json!(kind.kind)),
+        ("apiVersion".into(), json!(api_version(kind))),
+    ]);
+    let text = Value::from(typed).to_string();
+    let expected = decode_node(&PLAIN, id, parser::parse(text.as_bytes()).unwrap());
+    let decoded = decode_object(Schema::builtin(), id, kind, Format::Json, text.as_bytes());
+    assert_eq!(decoded.ok(), expected.ok(), "{text}");
 }
 
 proptest! {
