@@ -10,7 +10,7 @@ use super::{Strategy, disabled, volumes};
 pub(super) fn strategy(plural: &str) -> Strategy {
     let workload = Strategy {
         prepare_create: |object| disabled::drop_from_template(object, &TEMPLATE),
-        prepare_update: |new, _| disabled::drop_from_template(new, &TEMPLATE),
+        prepare_update: |new, old| disabled::drop_from_updated(new, old, &TEMPLATE),
         generation: true,
         ..Strategy::default()
     };
@@ -62,7 +62,7 @@ fn drop_max_unavailable(new: &mut Object, old: &Object) {
     {
         disabled::drop_fields(strategy, "rollingUpdate", &["maxUnavailable"]);
     }
-    disabled::drop_from_template(new, &TEMPLATE);
+    disabled::drop_from_updated(new, old, &TEMPLATE);
 }
 
 fn default_template(spec: &mut Object) {
@@ -149,7 +149,7 @@ fn set_template_generation(set: &mut Object, generation: i64) {
 
 /// Increments the template generation annotation when the template changes.
 fn update_template_generation(new: &mut Object, old: &Object) {
-    disabled::drop_from_template(new, &TEMPLATE);
+    disabled::drop_from_updated(new, old, &TEMPLATE);
     let changed = !object::same(object::at(new, &TEMPLATE), object::at(old, &TEMPLATE));
     set_template_generation(new, template_generation(old).saturating_add(changed.into()));
 }

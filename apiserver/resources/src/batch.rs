@@ -16,7 +16,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
                 generate_selector(job);
                 disabled::drop_from_template(job, &JOB_TEMPLATE);
             },
-            prepare_update: |new, _| disabled::drop_from_template(new, &JOB_TEMPLATE),
+            prepare_update: |new, old| disabled::drop_from_updated(new, old, &JOB_TEMPLATE),
             prepare_status_update: |new, _| default_labels(new),
             orphans_by_default: true,
             ..base
@@ -24,7 +24,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         "cronjobs" => Strategy {
             defaults: default_cron_job,
             prepare_create: |cron_job| disabled::drop_from_template(cron_job, &CRON_JOB_TEMPLATE),
-            prepare_update: |new, _| disabled::drop_from_template(new, &CRON_JOB_TEMPLATE),
+            prepare_update: |new, old| disabled::drop_from_updated(new, old, &CRON_JOB_TEMPLATE),
             ..base
         },
         _ => base,

@@ -40,7 +40,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         "nodes" => Strategy {
             defaults: default_node,
             prepare_create: prepare_node,
-            prepare_update: keep_node_configuration,
+            prepare_update: |new, old| disabled::drop_unused(new, old, &["configSource"]),
             prepare_status_update: |new, old| {
                 if !disabled::in_use(old, &["status", "config"]) {
                     disabled::drop_fields(new, "status", &["config"]);
@@ -72,7 +72,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         "podtemplates" => Strategy {
             defaults: |object| default_pod_template(object::map_mut(object, "template")),
             prepare_create: |object| disabled::drop_from_template(object, &["template"]),
-            prepare_update: |new, _| disabled::drop_from_template(new, &["template"]),
+            prepare_update: |new, old| disabled::drop_from_updated(new, old, &["template"]),
             generation: true,
             returns_deleted: true,
             ..base
@@ -80,7 +80,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         "replicationcontrollers" => Strategy {
             defaults: default_replication_controller,
             prepare_create: |object| disabled::drop_from_template(object, &["spec", "template"]),
-            prepare_update: |new, _| disabled::drop_from_template(new, &["spec", "template"]),
+            prepare_update: |new, old| disabled::drop_from_updated(new, old, &["spec", "template"]),
             generation: true,
             prepare_status_update: |new, _| batch::default_labels(new),
             orphans_by_default: true,
@@ -293,13 +293,6 @@ fn default_node(object: &mut Object) {
             spec.insert("podCIDR", first);
         }
         _ => {}
-    }
-}
-
-/// Drops `configSource`, a leftover of dynamic kubelet configuration, unless it is already in use.
-fn keep_node_configuration(new: &mut Object, old: &Object) {
-    if !disabled::in_use(old, &["spec", "configSource"]) {
-        disabled::drop_fields(new, "spec", &["configSource"]);
     }
 }
 

@@ -5,58 +5,86 @@ use mainstay_machinery::gates::Gate;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{gates, object};
 
-use super::pods::for_each;
+/// The gates of fields in a pod spec, and the paths of those fields. `*` stands for each element of a list.
+const POD_FIELDS: [(Gate, &[&[&str]]); 4] = [
+    (Gate::GenericWorkload, &[&["schedulingGroup"]]),
+    (
+        Gate::ContainerStopSignals,
+        &[
+            &["containers", "*", "lifecycle", "stopSignal"],
+            &["initContainers", "*", "lifecycle", "stopSignal"],
+            &["ephemeralContainers", "*", "lifecycle", "stopSignal"],
+        ],
+    ),
+    (
+        Gate::ClusterTrustBundleProjection,
+        &[&["volumes", "*", "projected", "sources", "*", "clusterTrustBundle"]],
+    ),
+    (
+        Gate::PodCertificateRequest,
+        &[&["volumes", "*", "projected", "sources", "*", "podCertificate"]],
+    ),
+];
 
-fn is_disabled(gate: Gate) -> bool {
-    !gates::is_on(gate)
+fn is_set(value: &Value, path: &[&str]) -> bool {
+    match path.split_first() {
+        None => !value.is_null(),
+        Some((&"*", rest)) => {
+            value.as_array().is_some_and(|list| list.iter().any(|one| is_set(one, rest)))
+        }
+        Some((name, rest)) => value.get(*name).is_some_and(|child| is_set(child, rest)),
+    }
 }
 
-/// Drops disabled fields from the spec of a pod or pod template.
-pub(super) fn drop_from_pod_spec(spec: &mut Object) {
-    if is_disabled(Gate::GenericWorkload) {
-        spec.remove("schedulingGroup");
-    }
-    for field in ["containers", "initContainers", "ephemeralContainers"] {
-        for_each(spec, field, |container| {
-            if is_disabled(Gate::ContainerStopSignals)
-                && let Some(Value::Object(lifecycle)) = container.get_mut("lifecycle")
-                && lifecycle.remove("stopSignal").is_some()
-                && lifecycle.is_empty()
-            {
-                container.remove("lifecycle");
+fn remove(value: &mut Value, path: &[&str]) {
+    match (path, value) {
+        (["*", rest @ ..], Value::Array(list)) => list.iter_mut().for_each(|one| remove(one, rest)),
+        ([name], Value::Object(owner)) => drop(owner.remove(name)),
+        ([name, rest @ ..], Value::Object(owner)) => {
+            let Some(child) = owner.get_mut(name).filter(|child| is_set(child, rest)) else {
+                return;
+            };
+            remove(child, rest);
+            if *name == "lifecycle" && child.as_object().is_some_and(Object::is_empty) {
+                owner.remove(name);
             }
-        });
-    }
-    for_each(spec, "volumes", |volume| {
-        if let Some(Value::Object(projected)) = volume.get_mut("projected") {
-            for_each(projected, "sources", |source| {
-                if is_disabled(Gate::ClusterTrustBundleProjection) {
-                    source.remove("clusterTrustBundle");
-                }
-                if is_disabled(Gate::PodCertificateRequest) {
-                    source.remove("podCertificate");
-                }
-            });
         }
-    });
+        _ => {}
+    }
 }
 
-/// Drops disabled fields from the pod template at `path`.
+/// Drops disabled fields from the pod template at `path` in a new object. An empty path stands for a Pod.
 pub(super) fn drop_from_template(object: &mut Object, path: &[&str]) {
-    let mut current = object;
-    for name in path.iter().chain(&["spec"]) {
-        match current.get_mut(name) {
-            Some(Value::Object(next)) => current = next,
-            _ => return,
+    drop_from_updated(object, &Object::new(), path);
+}
+
+/// Like [`drop_from_template`], but keeps the fields of a feature that the stored object already uses.
+pub(super) fn drop_from_updated(new: &mut Object, old: &Object, path: &[&str]) {
+    let owner = path.iter().try_fold(new, |owner, name| owner.get_mut(name)?.as_object_mut());
+    let Some(spec) = owner.and_then(|owner| owner.get_mut("spec")) else { return };
+    let stored = path
+        .iter()
+        .try_fold(old, |owner, name| object::map(owner, name))
+        .and_then(|owner| owner.get("spec"));
+    for (gate, fields) in POD_FIELDS {
+        let uses = |spec: &Value| fields.iter().any(|field| is_set(spec, field));
+        if !gates::is_on(gate) && uses(spec) && !stored.is_some_and(uses) {
+            fields.iter().for_each(|field| remove(spec, field));
         }
     }
-    drop_from_pod_spec(current);
 }
 
 /// Removes fields from the optional structure `owner`.
 pub(super) fn drop_fields(object: &mut Object, owner: &str, fields: &[&str]) {
     if let Some(Value::Object(owner)) = object.get_mut(owner) {
         fields.iter().for_each(|field| drop(owner.remove(field)));
+    }
+}
+
+/// Removes the fields of `spec` that the stored object does not set.
+pub(super) fn drop_unused(new: &mut Object, old: &Object, fields: &[&str]) {
+    for field in fields.iter().filter(|field| !in_use(old, &["spec", field])) {
+        drop_fields(new, "spec", &[field]);
     }
 }
 
@@ -88,5 +116,17 @@ mod tests {
             })
         );
         drop_from_template(&mut Object::new(), &["spec", "template"]);
+    }
+
+    #[test]
+    fn a_feature_in_use_is_kept() {
+        let old = into_object(json!({"spec": {"schedulingGroup": {"podGroupName": "g"}}}));
+        let mut new = old.clone();
+        new["spec"]["containers"] = json!([{"lifecycle": {"stopSignal": "SIGTERM"}}]);
+        drop_from_updated(&mut new, &old, &[]);
+        assert_eq!(
+            new["spec"],
+            json!({"schedulingGroup": {"podGroupName": "g"}, "containers": [{}]})
+        );
     }
 }

@@ -16,7 +16,7 @@ pub(super) fn strategy() -> Strategy {
     Strategy {
         defaults: default_pod,
         prepare_create: prepare_pod,
-        prepare_update: |pod, _| disabled::drop_from_pod_spec(object::map_mut(pod, "spec")),
+        prepare_update: |new, old| disabled::drop_from_updated(new, old, &[]),
         prepare_subresource,
         prepare_status_update,
         generation: true,
@@ -227,7 +227,7 @@ fn default_requests(container: &mut Object) {
 }
 
 fn prepare_pod(pod: &mut Object) {
-    disabled::drop_from_pod_spec(object::map_mut(pod, "spec"));
+    disabled::drop_from_template(pod, &[]);
     match_label_keys::merge_into_selectors(pod);
     let class = quality_of_service(pod);
     let mut status = json!({"phase": "Pending", "qosClass": class});
@@ -286,7 +286,6 @@ fn prepare_subresource(subresource: &str, new: &mut Object, old: &Object) {
     let mut spec = object::map(old, "spec").cloned().unwrap_or_default();
     if subresource == "ephemeralcontainers" {
         object::copy_field(&sent, &mut spec, "ephemeralContainers");
-        disabled::drop_from_pod_spec(&mut spec);
     } else {
         object::copy_field(&sent, &mut spec, "resources");
         for field in ["initContainers", "containers"] {
@@ -294,7 +293,14 @@ fn prepare_subresource(subresource: &str, new: &mut Object, old: &Object) {
         }
     }
     new.insert("spec", Value::Object(spec));
+    disabled::drop_from_updated(new, old, &[]);
     object::copy_field(old, new, "status");
+    if let Some(stored) = object::metadata(old) {
+        for field in ["labels", "annotations", "finalizers", "ownerReferences", "deletionTimestamp"]
+        {
+            object::copy_field(stored, object::metadata_mut(new), field);
+        }
+    }
 }
 
 /// Copies the resources of a list of containers. A list with other names is copied whole, for validation to refuse.
@@ -399,6 +405,21 @@ mod tests {
         {
             prepare_subresource("resize", &mut new, &pod("c", "a", "1"));
             assert_eq!(new, expected);
+        }
+    }
+
+    #[test]
+    fn subresources_for_containers_keep_the_metadata() {
+        let pod = |metadata: Value| {
+            object::into_object(
+                json!({"metadata": metadata, "spec": {"containers": [{"name": "a"}]}}),
+            )
+        };
+        let old = pod(json!({"labels": {"a": "a"}, "finalizers": ["example.com/a"]}));
+        for subresource in ["resize", "ephemeralcontainers"] {
+            let mut new = pod(json!({"labels": {"a": "b"}, "annotations": {"a": "b"}}));
+            prepare_subresource(subresource, &mut new, &old);
+            assert_eq!(new, old, "{subresource}");
         }
     }
 }

@@ -39,8 +39,8 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             Strategy { prepare_update: |new, old| object::copy_field(old, new, "spec"), ..base }
         }
         ("coordination.k8s.io", "leases") => Strategy {
-            prepare_create: drop_election,
-            prepare_update: |new, _| drop_election(new),
+            prepare_create: |lease| drop_election(lease, &Object::new()),
+            prepare_update: drop_election,
             create_on_update: true,
             unconditional_update: false,
             renewed: &[["spec", "renewTime"]],
@@ -135,9 +135,9 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
 }
 
 /// Drops the fields of coordinated leader election unless its gate is on.
-fn drop_election(lease: &mut Object) {
+fn drop_election(lease: &mut Object, old: &Object) {
     if !gates::is_on(Gate::CoordinatedLeaderElection) {
-        disabled::drop_fields(lease, "spec", &["strategy", "preferredHolder"]);
+        disabled::drop_unused(lease, old, &["strategy", "preferredHolder"]);
     }
 }
 

@@ -68,8 +68,8 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             prepare_create: |driver| {
                 disabled::drop_fields(driver, "spec", &["preventPodSchedulingIfMissing"]);
             },
-            prepare_update: |new, _| {
-                disabled::drop_fields(new, "spec", &["preventPodSchedulingIfMissing"]);
+            prepare_update: |new, old| {
+                disabled::drop_unused(new, old, &["preventPodSchedulingIfMissing"])
             },
             unconditional_update: false,
             generation: true,
