@@ -378,8 +378,7 @@ mod tests {
 
     #[test]
     fn images_may_change_and_little_else() {
-        let toleration =
-            |seconds: i64| json!({"tolerations": [{"key": "a", "tolerationSeconds": seconds}]});
+        let toleration = |seconds: i64| json!({"tolerations": [{"key": "a", "effect": "NoExecute", "tolerationSeconds": seconds}]});
         for (new, old, expected) in [
             (json!({"containers": [{"name": "c", "image": "b"}]}), json!({}), &[][..]),
             (json!({"nodeName": "n"}), json!({}), &["spec"]),
