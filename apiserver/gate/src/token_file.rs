@@ -8,11 +8,14 @@ use crate::User;
 
 /// Users by token hash. The tokens themselves are not retained.
 #[derive(Default)]
-pub struct TokenFile(HashMap<Vec<u8>, User>);
+pub struct TokenFile {
+    users: HashMap<Vec<u8>, User>,
+    warnings: Vec<String>,
+}
 
 impl std::fmt::Debug for TokenFile {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "TokenFile({} tokens)", self.0.len())
+        write!(formatter, "TokenFile({} tokens)", self.users.len())
     }
 }
 
@@ -23,33 +26,46 @@ fn hash(token: &str) -> Vec<u8> {
 impl TokenFile {
     /// Parses the file. Errors never include its content.
     pub fn read(text: &str) -> Result<TokenFile, String> {
-        let mut users = HashMap::new();
+        let (mut users, mut warnings) = (HashMap::new(), Vec::new());
         // Spreadsheets and Windows editors begin a file with a byte order mark.
-        for record in records(text.strip_prefix('\u{feff}').unwrap_or(text))? {
+        for (line, record) in records(text.strip_prefix('\u{feff}').unwrap_or(text))? {
             let [token, name, uid, rest @ ..] = record.as_slice() else {
                 return Err(format!(
-                    "it must have at least 3 columns (token, user name, user uid), found {}",
+                    "line {line}: it must have at least 3 columns (token, user name, user uid), \
+                     found {}; columns are separated by commas",
                     record.len()
                 ));
             };
             if token.is_empty() {
+                warnings.push(format!("line {line} is ignored: its token is empty"));
                 continue;
+            }
+            // As in kube-apiserver, they are part of the value, which is rarely what was meant.
+            if record.iter().flat_map(|field| field.split(',')).any(|value| value != value.trim()) {
+                warnings.push(format!("line {line}: a value begins or ends with a space"));
             }
             let groups = rest.first().map(|groups| groups.split(',').map(str::to_owned).collect());
             let (name, uid) = (name.clone(), uid.clone());
             let user = User { name, uid, groups: groups.unwrap_or_default(), ..User::default() };
-            users.insert(hash(token), user);
+            if users.insert(hash(token), user).is_some() {
+                warnings.push(format!("line {line} replaces an earlier one with the same token"));
+            }
         }
-        Ok(TokenFile(users))
+        Ok(TokenFile { users, warnings })
+    }
+
+    /// Likely mistakes in the file. They never include its content.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
     }
 
     pub fn user(&self, token: &str) -> Option<&User> {
-        self.0.get(&hash(token))
+        self.users.get(&hash(token))
     }
 }
 
-/// Parses CSV (RFC 4180).
-fn records(text: &str) -> Result<Vec<Vec<String>>, String> {
+/// Parses CSV (RFC 4180) into records, each with the line that it ends on. Skips blank lines.
+fn records(text: &str) -> Result<Vec<(usize, Vec<String>)>, String> {
     let mut records = Vec::new();
     let mut record = Vec::new();
     let mut field = String::new();
@@ -57,7 +73,8 @@ fn records(text: &str) -> Result<Vec<Vec<String>>, String> {
     let mut quoted = false;
     let mut line = 1;
     while let Some(character) = characters.next() {
-        line += usize::from(character == '\n');
+        let ends_line =
+            character == '\n' || (character == '\r' && characters.peek() != Some(&'\n'));
         match character {
             '"' if quoted && characters.peek() == Some(&'"') => {
                 characters.next();
@@ -73,21 +90,23 @@ fn records(text: &str) -> Result<Vec<Vec<String>>, String> {
             '"' => return Err(format!("line {line}: a quote within a field without quotes")),
             ',' if !quoted => record.push(std::mem::take(&mut field)),
             '\r' if !quoted && characters.peek() == Some(&'\n') => {}
-            '\n' if !quoted => {
-                if !(record.is_empty() && field.is_empty()) {
-                    record.push(std::mem::take(&mut field));
-                    records.push(std::mem::take(&mut record));
+            _ if ends_line && !quoted => {
+                let field = std::mem::take(&mut field);
+                if !(record.is_empty() && field.trim().is_empty()) {
+                    record.push(field);
+                    records.push((line, std::mem::take(&mut record)));
                 }
             }
             other => field.push(other),
         }
+        line += usize::from(ends_line);
     }
     if quoted {
         return Err(format!("line {line}: a quote has no end"));
     }
-    if !(record.is_empty() && field.is_empty()) {
+    if !(record.is_empty() && field.trim().is_empty()) {
         record.push(field);
-        records.push(record);
+        records.push((line, record));
     }
     Ok(records)
 }
@@ -109,6 +128,21 @@ mod tests {
         for unknown in ["", "t", "t1 ", "alice"] {
             assert_eq!(file.user(unknown), None, "{unknown}");
         }
+    }
+
+    #[test]
+    fn likely_mistakes_are_reported_by_line() {
+        let file =
+            TokenFile::read("t1,a,1,\"x,y\"\r  \rt2, b,2\r\n,c,3\nt1,d,4\n ").expect("good lines");
+        assert_eq!(file.user("t2").expect("a user").name, " b");
+        let expected = [
+            "line 3: a value begins or ends with a space",
+            "line 4 is ignored: its token is empty",
+            "line 5 replaces an earlier one with the same token",
+        ];
+        assert_eq!(file.warnings(), expected);
+        let error = TokenFile::read("t,a,1\nt;b;2").expect_err("semicolons");
+        assert!(error.starts_with("line 2: ") && error.ends_with("by commas"), "{error}");
     }
 
     #[test]

@@ -91,6 +91,10 @@ pub(crate) fn parse_leniently(
     let document = yaml::parse(content).map_err(|error| error.to_string())?;
     let mut problems: Vec<String> = document.strict_error().into_iter().collect();
     let mut value = document.node.into_value();
+    // Text that was copied from a web page may have no-break spaces, which do not separate keys.
+    if value.as_str().is_some_and(|text| text.contains(":\u{a0}")) {
+        return Err("a colon is followed by a no-break space instead of a space".to_owned());
+    }
     shape.visit(&value, "", &mut problems)?;
     drop_nulls(&mut value);
     Ok((value, problems))
@@ -143,6 +147,7 @@ mod tests {
             ("rules: [{user: [a]}]", "strict decoding error: unknown field \"rules[0].user\""),
             ("rules: [{users: a}]", "rules[0].users: must be a list"),
             ("rules: []\nrules: []", "key \"rules\" already set in map"),
+            ("rules:\u{a0}[]", "no-break space"),
             ("- a", "the document: must be an object"),
         ] {
             let error = parse(text.as_bytes(), SHAPE).unwrap_err();
