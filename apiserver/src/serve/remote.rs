@@ -96,9 +96,9 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
         monitored,
         root,
     };
-    let (banner, data_dir) = (config.banner.clone(), serve.store.data_dir.clone());
+    let banner = config.banner.clone();
     runtime::run_without_store(serve.store.cores, move |post| open(post, config.clone()))
-        .map_err(|error| ServeError::Store { data_dir, error })?;
+        .map_err(|error| ServeError::Flag(format!("cannot start the cores: {error}")))?;
     match banner.failure.get() {
         Some(failure) => Err(ServeError::Door(failure.clone())),
         None => Ok(()),
