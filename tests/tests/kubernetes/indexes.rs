@@ -122,19 +122,20 @@ fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1", "--cores=2"]);
     let api = ApiServer::of(&server, directory.path());
-    let (mut admin, mut kubelet) =
-        (api.connect(), api.connect_as("system:node:a", &["system:nodes"]));
     let of = |node: &str| format!("/api/v1/pods?fieldSelector=spec.nodeName%3D{node}");
     let pulling = |node, secret| json!({"nodeName": node, "imagePullSecrets": [{"name": secret}]});
     block_on(async {
         let store = Client::connect(&server.etcd).await;
-        for number in 0..501 {
-            put(&store, &format!("default/p{number}"), pulling("crowded", "theirs")).await;
+        let paths: Vec<_> = (0..501).map(|number| format!("default/p{number}")).collect();
+        for paths in paths.chunks(100) {
+            join_all(paths.iter().map(|path| put(&store, path, pulling("crowded", "theirs"))))
+                .await;
         }
         let own = [
             put(&store, "default/z", pulling("a", "own")).await,
             put(&store, "kube-system/z", pulling("a", "elsewhere")).await,
         ];
+        let mut admin = api.connect();
         assert_eq!(versions(&admin.get(&of("crowded")).json()).len(), 501);
         let first = admin.get(&of("a&limit=1")).json();
         let token = first["metadata"]["continue"].as_str().unwrap();
@@ -148,6 +149,7 @@ fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
         assert_eq!((again, indexed(&mut admin)), (second, 3), "after revision {added}");
         delete(&store, "kube-system/y").await;
 
+        let mut kubelet = api.connect_as("system:node:a", &["system:nodes"]);
         assert_eq!(versions(&kubelet.get(&of("a&limit=2")).json()), own);
         assert!(versions(&kubelet.get(&of("a&labelSelector=absent")).json()).is_empty());
         let events = kubelet.get(&of("a&watch=true&timeoutSeconds=1")).text();

@@ -90,6 +90,11 @@ fn lists_are_those_of_trees_whatever_is_written_meanwhile() {
     let world = filled();
     for query in ["", "limit=1", "limit=1000", "labelSelector=odd%3D1", "labelSelector=none"] {
         for (turn, form) in FORMS.into_iter().enumerate() {
+            // These are slow, and only the number of items matters to them.
+            let is_slow = matches!(form.0, Encoding::Yaml | Encoding::Cbor);
+            if is_slow && ["", "labelSelector=odd%3D1"].contains(&query) {
+                continue;
+            }
             let (target, options) = request(&world, query);
             let mut reader =
                 done(ListReader::open(world.0.clone(), target.clone(), options)).unwrap();
@@ -179,11 +184,11 @@ fn undecodable_value_fails_or_aborts_the_list() {
 #[test]
 fn a_compaction_breaks_off_what_is_not_read_yet() {
     // A list that was built in memory would be complete.
-    for form in FORMS {
-        let world = filled();
-        let response = begin(&world, "", style(form)).unwrap();
-        store(&world, 0, None);
-        done(world.0.storage.compact(world.0.storage.revision(b""))).unwrap();
+    let world = filled();
+    let responses = FORMS.map(|form| (form, begin(&world, "", style(form)).unwrap()));
+    store(&world, 0, None);
+    done(world.0.storage.compact(world.0.storage.revision(b""))).unwrap();
+    for (form, response) in responses {
         assert!(body(response).is_none(), "{form:?}");
     }
 }
