@@ -32,7 +32,7 @@ pub(crate) fn admin(path: &Path, port: u16, authority: &str) -> Kubectl {
     kubectl_with(path, "client", &format!("# YAML\n{kubeconfig}"))
 }
 
-pub(crate) const ACCOUNTS: &str = "--service-account-key-file=admin.key --service-account-signing-key-file=admin.key \
+pub(crate) const ACCOUNTS: &str = "--service-account-key-file=admin.crt --service-account-signing-key-file=admin.key \
     --service-account-issuer=https://kubernetes.default.svc.cluster.local";
 
 #[test]

@@ -1,7 +1,7 @@
 //! How `--etcd-servers` and `--etcd-prefix` may name an external etcd.
 
 use std::path::Path;
-use std::process::{Child, Stdio};
+use std::process::Child;
 
 use mainstay_tests::cluster::free_port;
 use mainstay_tests::etcdctl::{self, Etcdctl};
@@ -100,9 +100,14 @@ fn kube_apiserver_and_mainstay_decrypt_each_other_under_another_prefix() {
     };
     let (real_port, own_port) = (free_port(), free_port());
     let mut real = command(&Path::new(&programs).join("kube-apiserver"), path, &flags(real_port));
-    let _real = KilledOnDrop(real.stderr(Stdio::null()).spawn().unwrap());
+    let log = path.join("kube-apiserver.log");
+    let _real = KilledOnDrop(real.stderr(std::fs::File::create(&log).unwrap()).spawn().unwrap());
     let real = drop_in::admin(path, real_port, "ca.crt");
-    wait_for("kube-apiserver", || real.run_with(&["get", "namespace", "default"], "").success);
+    wait_for("kube-apiserver", || {
+        let log = std::fs::read_to_string(&log).unwrap();
+        assert!(!log.contains("command failed"), "{log}");
+        real.run_with(&["get", "namespace", "default"], "").success
+    });
     let _own = start(&path.join("bin/kube-apiserver"), path, &flags(own_port));
     let servers = [real_port, own_port].map(|port| format!("--server=https://127.0.0.1:{port}"));
     for (name, writer, reader) in [("a", &servers[0], &servers[1]), ("b", &servers[1], &servers[0])]

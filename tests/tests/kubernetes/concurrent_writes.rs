@@ -38,6 +38,8 @@ fn pod(name: &str) -> Value {
 
 fn every_verb_succeeds(servers: &[ApiServer]) {
     let mut client = servers[0].connect();
+    // The handshake is lazy, and on a busy machine would time out before the first use.
+    assert_eq!(client.get("/version").status, 200);
     let maps = format!("{DEFAULT}/configmaps");
     let shared = format!("{maps}/shared");
     let applied = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "shared"}});
