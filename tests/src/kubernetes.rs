@@ -18,6 +18,7 @@ pub struct Api {
     address: String,
     authority: String,
     identity: Identity,
+    response_timeout: Duration,
 }
 
 /// A response.
@@ -46,7 +47,13 @@ impl Api {
             address: url.strip_prefix("https://").expect("a URL").to_owned(),
             authority: read("pki/ca.crt"),
             identity: Identity { certificate: read("pki/admin.crt"), key: read("pki/admin.key") },
+            response_timeout: TIMEOUT,
         }
+    }
+
+    /// A client that waits this long for a response.
+    pub fn with_timeout(&self, response_timeout: Duration) -> Api {
+        Api { response_timeout, ..self.clone() }
     }
 
     #[track_caller]
@@ -110,6 +117,7 @@ impl Api {
         let versions = rustls::ALL_VERSIONS;
         let stream = tls::connect(&self.address, &self.authority, Some(&self.identity), versions);
         let mut stream = stream.expect("a connection");
+        stream.sock.set_read_timeout(Some(self.response_timeout)).expect("a socket");
         let length = body.len();
         let request = format!(
             "{method} {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\naccept: \

@@ -42,8 +42,9 @@ fn thing(name: &str, spec: &Value) -> Value {
     json!({"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"name": name}, "spec": spec})
 }
 
-fn start(directory: &Directory) -> (Mainstay, Api) {
-    (Mainstay::serve(directory.path(), &["--cores=1"]), Api::new(directory.path()))
+pub(crate) fn start(directory: &Directory) -> (Mainstay, Api) {
+    let flags = ["--cores=1", "--request-timeout=5m"];
+    (Mainstay::serve(directory.path(), &flags), Api::new(directory.path()))
 }
 
 #[test]
@@ -125,9 +126,11 @@ fn expensive_objects_do_not_stall_other_clients() {
 
 /// Creates an object by apply while another client measures how long the server takes to respond.
 pub(crate) fn assert_no_stall(api: &Api, path: &str, object: &Value) -> Value {
+    // Background threads have a low priority, and get little time on a busy machine.
+    let patient = api.with_timeout(Duration::from_secs(300));
     thread::scope(|scope| {
         let (begun, mut longest) = (Instant::now(), Duration::ZERO);
-        let write = scope.spawn(|| api.call("PATCH", path, APPLY, object));
+        let write = scope.spawn(|| patient.call("PATCH", path, APPLY, object));
         while !write.is_finished() {
             let sent = Instant::now();
             assert_eq!(api.get("/livez/ping").status, 200);

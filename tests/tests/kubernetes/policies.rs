@@ -5,7 +5,7 @@ use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
 use crate::custom_resources::APPLY;
-use crate::definitions::assert_no_stall;
+use crate::definitions::{self, assert_no_stall};
 
 const GROUP: &str = "/apis/admissionregistration.k8s.io/v1";
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
@@ -202,8 +202,7 @@ fn expensive_expressions_do_not_stall_other_clients() {
         ("validating", validating, json!({"validationActions": ["Deny"]})),
     ] {
         let directory = Directory::new();
-        let _server = Mainstay::serve(directory.path(), &["--cores=1"]);
-        let api = Api::new(directory.path());
+        let (_server, api) = definitions::start(&directory);
         configure(&api, kind, "a", ("", "configmaps"), spec, bound);
         let is_mutating = kind == "mutating";
         let probe = applied_map([if is_mutating { "y" } else { "x" }.to_owned()].into_iter());
