@@ -64,10 +64,10 @@ pub(crate) const INDEXED_OBJECTS: usize = 10_000;
 /// The requirements of one selector that are tried against indexes.
 pub(crate) const INDEXED_TERMS: usize = 3;
 
-/// The number and total size of label indexes, whose keys clients choose. The size fits three labels of
-/// 150,000 pods.
-pub(crate) const LABEL_INDEXES: usize = 64;
-pub(crate) const LABEL_INDEX_BYTES: usize = 128 << 20;
+/// The number and total size of the indexes that clients choose: all but those by node. The size fits three
+/// labels of 150,000 pods.
+pub(crate) const INDEXES: usize = 64;
+pub(crate) const INDEX_BYTES: usize = 128 << 20;
 
 /// How long lists scan the store after an index outgrew its limit or met an undecodable object.
 pub(crate) const INDEX_RETRY: Duration = Duration::from_secs(60);

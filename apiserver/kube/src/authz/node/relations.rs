@@ -153,13 +153,21 @@ async fn find_pod(
     let read = async |start: &[u8], limit: usize| {
         registry.storage.range(prefix, start, limit, 0).await.map_err(storage_error)
     };
-    if let Some(indexes) = &registry.by_node
-        && (indexes.has_nodes(pods) || read(prefix, BY_NODE_FEW).await?.remaining > 0)
-        && let Some(page) = indexes.on_node(pods, namespace, node).await.map_err(storage_error)?
+    let indexed = async || match &registry.by_node {
+        Some(indexes) => indexes.on_node(pods, namespace, node).await.map_err(storage_error),
+        None => Ok(None),
+    };
+    let has_index = registry.by_node.as_ref().is_some_and(|indexes| indexes.has_nodes(pods));
+    if has_index && let Some(page) = indexed().await? {
+        return search(&page.items);
+    }
+    let mut page = read(prefix, BY_NODE_FEW).await?;
+    if !has_index
+        && page.remaining > 0
+        && let Some(page) = indexed().await?
     {
         return search(&page.items);
     }
-    let mut page = read(prefix, LIST_CHUNK_RECORDS).await?;
     loop {
         let found = search(&page.items)?;
         let last = page.items.last().filter(|_| found.is_none() && page.remaining > 0);

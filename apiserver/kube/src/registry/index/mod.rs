@@ -22,7 +22,7 @@ pub(super) use self::entries::Scope;
 use self::task::Lookup;
 use super::Registry;
 use super::catalog::Entry;
-use crate::limits::{INDEXED_OBJECTS, LABEL_INDEXES};
+use crate::limits::{INDEXED_OBJECTS, INDEXES};
 use crate::storage::{Page, StorageError};
 
 const NODE_FIELD: &str = "spec.nodeName";
@@ -32,6 +32,13 @@ const NODE_FIELD: &str = "spec.nodeName";
 pub(super) enum IndexKey {
     Field(String),
     Label(String),
+}
+
+impl IndexKey {
+    /// Whether it counts towards the limits. Kubelets need the index by node whatever others list.
+    fn is_limited(&self) -> bool {
+        !matches!(self, IndexKey::Field(field) if field == NODE_FIELD)
+    }
 }
 
 /// A requirement that an index can serve.
@@ -64,7 +71,7 @@ type Queues = HashMap<(String, IndexKey), mpsc::Sender<Lookup>>;
 #[derive(Default)]
 pub(crate) struct IndexTable {
     queues: Mutex<Queues>,
-    label_bytes: Arc<AtomicUsize>,
+    limited_bytes: Arc<AtomicUsize>,
 }
 
 /// One core's access to the indexes.
@@ -169,8 +176,7 @@ impl Indexes {
             return drop(queue.try_send(lookup));
         }
         queues.retain(|_, queue| !queue.is_closed());
-        let is_label = |key: &IndexKey| matches!(key, IndexKey::Label(_));
-        if is_label(key) && queues.keys().filter(|(_, key)| is_label(key)).count() >= LABEL_INDEXES
+        if key.is_limited() && queues.keys().filter(|(_, key)| key.is_limited()).count() >= INDEXES
         {
             return;
         }
@@ -178,7 +184,7 @@ impl Indexes {
         drop(queue.try_send(lookup));
         queues.insert(name, queue);
         drop(queues);
-        let total_bytes = is_label(key).then(|| self.table.label_bytes.clone());
+        let total_bytes = key.is_limited().then(|| self.table.limited_bytes.clone());
         task::spawn(registry, entry, key.clone(), total_bytes, lookups, &self.shutdown);
     }
 }

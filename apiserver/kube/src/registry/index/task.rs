@@ -17,7 +17,7 @@ use mainstay_machinery::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, LIST_
 
 use super::IndexKey;
 use super::entries::{Entries, Scope};
-use crate::limits::{INDEX_RETRY, LABEL_INDEX_BYTES};
+use crate::limits::{INDEX_BYTES, INDEX_RETRY};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::selectable::SelectableFields;
@@ -194,7 +194,7 @@ impl Index {
         let bytes = self.entries.bytes();
         let before = std::mem::replace(&mut self.counted_bytes, bytes);
         let others = total.fetch_add(bytes.wrapping_sub(before), Ordering::Relaxed) - before;
-        if bytes > before && others + bytes > LABEL_INDEX_BYTES {
+        if bytes > before && others + bytes > INDEX_BYTES {
             return Err(Failure::Content);
         }
         Ok(())
