@@ -11,8 +11,12 @@ use mainstay_tests::process::{Directory, binary};
 use super::{command, drop_in, has_kubectl, start, wait_for};
 
 const STORE: &str = "store --listen-client-urls=http://127.0.0.1:0";
-const ENCRYPTION: &str = "{kind: EncryptionConfiguration, apiVersion: apiserver.config.k8s.io/v1, resources: \
-        [{resources: [secrets], providers: [{aesgcm: {keys: [{name: a, secret: MDEyMzQ1Njc4OWFiY2RlZg==}]}}]}]}";
+const ENCRYPTION: &str = "kind: EncryptionConfiguration
+apiVersion: apiserver.config.k8s.io/v1
+resources:
+- resources: [secrets]
+  providers: [{aesgcm: {keys: [{name: a, secret: MDEyMzQ1Njc4OWFiY2RlZg==}]}}]
+";
 
 #[test]
 fn an_external_etcd_may_be_a_unix_socket_and_have_another_prefix() {
