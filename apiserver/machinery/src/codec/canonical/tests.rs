@@ -92,7 +92,9 @@ fn assert_same_results(id: TypeId, value: &Value) {
     let expected = decode_node(&PLAIN, id, Node::from_value(value));
     assert_eq!(decode_value(Schema::builtin(), id, value), expected, "{value}");
 
-    let Some(kind) = &PLAIN.type_def(id).gvk else { return };
+    // A WatchEvent has a kind, but no field for it.
+    let type_def = PLAIN.type_def(id);
+    let (Some(kind), Some(_)) = (&type_def.gvk, type_def.field("kind")) else { return };
     let mut typed = value.as_object().cloned().unwrap_or_default();
     typed.extend([
         ("kind".into(), json!(kind.kind)),
