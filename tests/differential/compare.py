@@ -16,6 +16,7 @@ TOKEN_VOLUME = re.compile(r"kube-api-access-\w{5}")
 GENERATED_SUFFIX = re.compile(r"(?<=\b[gG]en-)\w{5}\b")
 # In a message that quotes a patched object.
 QUOTED_VERSION = re.compile(r"""(?<=resourceVersion\\":\\")\d+|(?<=resourceVersion:)\d+""")
+QUOTED_PATCH = re.compile(r'patch: Invalid value: ("\{.*\}"): (.*)')
 AGE = re.compile(r"^\d+(s|m|m\d+s)$")
 # A Go structure in a message, with the names of kube-apiserver's internal types.
 GO_VALUE = re.compile(r"^((?:Invalid|Unsupported|Duplicate) value): (?:\[?\{.*?\}\]?)(: [^{\[\"]|: \"|$)")
@@ -64,7 +65,20 @@ def set_differences(what, reference, ours):
 def by_manager(entries):
     """The order of managed fields depends on the second in which each was written."""
     names = ("manager", "operation", "subresource", "apiVersion")
-    return {"/".join(entry.get(name, "") for name in names): entry for entry in entries}
+    result = {}
+    for entry in entries:
+        key = "/".join(entry.get(name, "") for name in names)
+        result[f"{key} again" if key in result else key] = entry
+    return result
+
+
+def is_reordered(*causes):
+    """Whether two causes are equal but for the order of members in the JSON that they quote."""
+    found = [QUOTED_PATCH.fullmatch(cause) for cause in causes]
+    try:
+        return all(found) and found[0][2] == found[1][2] and json.loads(json.loads(found[0][1])) == json.loads(json.loads(found[1][1]))
+    except ValueError:
+        return False
 
 
 @dataclass(frozen=True)
@@ -136,6 +150,8 @@ class Comparison:
         causes = [self.causes(body) if code >= 400 else [] for code, body in zip(codes, bodies)]
         if codes[0] == codes[1] or (422 in codes and min(codes) < 300):
             found = self.lists("cause", *causes)
+            if found and len(causes[0]) == len(causes[1]) == 1 and is_reordered(causes[0][0], causes[1][0]):
+                return ["order of members in the quoted result of a patch"]
             if found:
                 return found
         if codes[0] != codes[1]:

@@ -6,6 +6,7 @@ import time
 from urllib.parse import quote, urlencode
 
 from . import protobuf, values
+from .compare import by_manager
 from .edits import Edit, Generator, edited, json_patch, merge_patch, strategic_patch
 from .seeds import STATUS_SEEDS
 from .servers import Request
@@ -32,6 +33,11 @@ CONTROLLER_TIMEOUT_S = 20
 
 class Diverged(Exception):
     """The stored objects may differ, so later comparisons would only repeat that."""
+
+
+def repeats_a_manager(objects):
+    lists = (one.get("metadata", {}).get("managedFields", []) for one in objects)
+    return any(key.endswith(" again") for entries in lists for key in by_manager(entries))
 
 
 class Sequence:
@@ -90,10 +96,11 @@ class Sequence:
         label = f"{self.resource.plural}{path.removeprefix(self.path) if path.startswith(self.path) else ''} {action}{user}"
         self.report.record(self.number, label, responses[0].code, found, {
             "responses": [one.get("message", "") for one in decoded],
+            "repeats_a_manager": repeats_a_manager(decoded[:1]) if found else False,
             "method": method, "path": url, "headers": headers, "body": bodies[0], "stored": self.stored and self.stored[0],
         })
-        stored_differ = is_write and any(succeeded) and any("warning" not in line.split(":")[0] for line in found)
-        if stored_differ or (method == "GET" and succeeded[0] != succeeded[1]):
+        shows_stored = is_write or action == "get"
+        if shows_stored and any(succeeded) and any("warning" not in line.split(":")[0] for line in found):
             raise Diverged
         return decoded if all(succeeded) else None
 
@@ -259,7 +266,9 @@ class Sequence:
             return self.report.count(200)
         kinds = [[event.get("type") for event in events] for events in histories]
         compared = kinds if kinds[0] != kinds[1] else histories
-        self.report.record(self.number, f"{self.resource.plural} watch", 200, list(self.report.comparison.values(*compared, "events")), {})
+        self.report.record(self.number, f"{self.resource.plural} watch", 200, list(self.report.comparison.values(*compared, "events")), {
+            "repeats_a_manager": repeats_a_manager(event["object"] for event in histories[0]),
+        })
 
     def clean_up(self):
         patch = {"Content-Type": PATCH_TYPES["merge patch"]}
