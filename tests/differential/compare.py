@@ -73,11 +73,15 @@ def by_manager(entries):
 
 
 def is_reordered(*causes):
-    """Whether two causes are equal but for the order of members in the JSON that they quote."""
+    """Whether two causes are equal but for the order of members and field managers in the JSON that they quote."""
+    def parts(found):
+        quoted = json.loads(json.loads(found[1]))
+        return by_manager(quoted["metadata"].pop("managedFields", [])), quoted, found[2]
+
     found = [QUOTED_PATCH.fullmatch(cause) for cause in causes]
     try:
-        return all(found) and found[0][2] == found[1][2] and json.loads(json.loads(found[0][1])) == json.loads(json.loads(found[1][1]))
-    except ValueError:
+        return all(found) and parts(found[0]) == parts(found[1])
+    except (ValueError, KeyError):
         return False
 
 

@@ -525,7 +525,9 @@ impl ResourceRequest<'_> {
         admission::evict(&self.kube.registry, &self.target, &self.user).await?;
         admission::admit_unstored(&self.kube.registry, &self.target, &mut eviction, &context)
             .await?;
-        self.kube.registry.evict(&self.target, &eviction, options, &context).await?;
+        let evicted = self.kube.registry.evict(&self.target, &eviction, options, &context).await;
+        self.pass_on_warnings(&context);
+        evicted?;
         self.plain(StatusCode::CREATED, created())
     }
 

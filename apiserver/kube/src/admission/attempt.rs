@@ -31,7 +31,7 @@ impl WriteRequest<'_> {
     }
 
     pub(super) fn forbidden(&self, object: &Object, reason: &str) -> ApiError {
-        let name = match object::name(object) {
+        let name = match name_or_prefix(object) {
             "" => self.target.name.as_str(),
             name => name,
         };
@@ -82,5 +82,13 @@ impl WriteRequest<'_> {
         let storage = &self.registry.storage;
         let page = storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
         page.items.iter().map(|stored| self.registry.decode_cached(entry, stored)).collect()
+    }
+}
+
+/// How a denial names an object. Mutating admission runs before a name is generated.
+pub(super) fn name_or_prefix(object: &Object) -> &str {
+    match object::name(object) {
+        "" => object::meta_text(object, "generateName"),
+        name => name,
     }
 }

@@ -31,12 +31,16 @@ pub(super) async fn create(
     // A mirror pod represents a static pod, which its kubelet runs regardless.
     if pod_references::is_mirror(pod) {
         return match reference_of_mirror(pod) {
-            Some(reason) => Err(ApiError::forbidden(target.resource(), object::name(pod), reason)),
+            Some(reason) => Err(ApiError::forbidden(
+                target.resource(),
+                super::attempt::name_or_prefix(pod),
+                reason,
+            )),
             None => Ok(()),
         };
     }
     let namespace = object::namespace(pod).to_owned();
-    let pod_name = object::name(pod).to_owned();
+    let pod_name = super::attempt::name_or_prefix(pod).to_owned();
     let spec = object::map_mut(pod, "spec");
     let named = object::text(spec, "serviceAccountName").to_owned();
     let name = if named.is_empty() { DEFAULT_ACCOUNT } else { &named };

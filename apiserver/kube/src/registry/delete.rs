@@ -217,7 +217,7 @@ fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Pla
         set_finalizers(&mut new, options.propagation.or(by_default));
     }
     match (object::finalizers(&new).is_empty(), grace_seconds) {
-        (true, None) => Plan::Remove(new),
+        (true, None) => Plan::Remove(old.clone()),
         (true, Some(0)) => Plan::StoreAndRemove(new),
         (_, Some(_)) => Plan::Store(new),
         (false, None) => {

@@ -156,3 +156,21 @@ fn an_empty_selector_differs_from_none() {
         "{refused}"
     );
 }
+
+#[test]
+fn a_field_that_admission_restores_is_no_new_generation() {
+    let world = World::new();
+    let (target, created) = bound_pod(&world);
+    let patched = merge(&world, &target, json!({"spec": {"preemptionPolicy": null}})).unwrap();
+    assert_eq!(patched["spec"], created["spec"]);
+    assert_eq!(patched["metadata"]["generation"], 1);
+}
+
+#[test]
+fn a_denial_names_a_pod_by_its_prefix() {
+    let spec = json!({"serviceAccountName": "absent", "containers": [{"name": "c", "image": "i"}]});
+    let refused = World::new()
+        .create("", "pods", json!({"metadata": {"generateName": "p-"}, "spec": spec}))
+        .unwrap_err();
+    assert!(refused.to_string().starts_with("pods \"p-\" is forbidden"), "{refused}");
+}

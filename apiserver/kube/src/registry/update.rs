@@ -75,6 +75,9 @@ impl Registry {
             check_namespace(target, &mut new)?;
             dedup_owners_after_admission(&mut new, context);
             new = Registry::prepare(target, Change::Tracked(new), old, context)?;
+        } else if entry.resource.kind == "Pod" && generation(&new) != generation(old) {
+            // Plugins restore fields that a client omits, such as the priority.
+            set_generation(target, &mut new, old);
         }
         if target.subresource.is_empty() {
             self.prepare_allocations(entry, &mut new, Some(old)).await?;
@@ -310,13 +313,17 @@ fn set_generation(target: &Target, new: &mut Object, old: &Object) {
         || old.iter().any(|(name, value)| {
             is_desired_state(name) && !object::same(Some(value), new.get(name))
         });
-    let generation = object::integer_at(before, &["generation"]) + i64::from(changed);
+    let generation = generation(old) + i64::from(changed);
     let metadata = object::metadata_mut(new);
     if generation == 0 {
         metadata.remove("generation");
     } else {
         metadata.insert("generation", generation.into());
     }
+}
+
+fn generation(object: &Object) -> i64 {
+    object::integer_at(object, &["metadata", "generation"])
 }
 
 fn is_desired_state(field: &str) -> bool {
