@@ -35,12 +35,16 @@ impl Registry {
 async fn wait_for(storage: &dyn Storage, directory: &[u8], revision: i64) -> Result<(), ApiError> {
     use mainstay_engine::runtime::timer;
     const STEP: std::time::Duration = std::time::Duration::from_millis(20);
-    let steps = FRESHNESS_WAIT.as_millis() / STEP.as_millis();
-    for _ in 0..steps {
+    let mut until_ms = None;
+    loop {
         if storage.revision(directory) >= revision
             || storage.newest_revision(directory).await.map_err(storage_error)? >= revision
         {
             return Ok(());
+        }
+        let now_ms = timer::monotonic_ms();
+        if now_ms >= *until_ms.get_or_insert(now_ms + FRESHNESS_WAIT.as_millis() as u64) {
+            break;
         }
         timer::sleep(STEP).await;
     }
