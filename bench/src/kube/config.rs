@@ -127,9 +127,7 @@ pub(crate) fn read_context(paths: &Path, context: Option<&str>) -> Result<Target
 }
 
 fn parse(text: &str) -> Result<Kubeconfig, String> {
-    // The lines after the first quote the file, which holds secrets.
-    serde_saphyr::from_str(text)
-        .map_err(|error| error.to_string().lines().next().unwrap_or_default().to_owned())
+    super::yaml::from_str(text)
 }
 
 /// Each file comes with the directory that its relative paths start from.
@@ -293,9 +291,9 @@ mod tests {
     #[test]
     fn tokens_come_from_the_first_file_that_defines_the_user_or_from_a_plugin() {
         assert_eq!(headers(&[COMPLETE])[AUTHORIZATION], "Bearer x");
-        let first = "users: [{name: u, user: {token: y, as: bob, as-groups: [g]}}]";
+        let first = "users: [{name: u, user: {token: w, as: bob, as-groups: [g]}}]";
         let merged = headers(&[first, COMPLETE]);
-        assert_eq!(merged[AUTHORIZATION], "Bearer y");
+        assert_eq!(merged[AUTHORIZATION], "Bearer w");
         assert!(merged[IMPERSONATE_USER] == "bob" && merged[IMPERSONATE_GROUP] == "g");
         let plugin = r#"users: [{name: u, user: {exec: {apiVersion: v, command: sh,
             env: [{name: T, value: z}], args: [-c, 'echo "{\"status\":{\"token\":\"$T\"}}"']}}}]"#;

@@ -20,6 +20,7 @@ pub mod objects;
 pub mod protobuf;
 pub(crate) mod resource_load;
 pub mod watchers;
+mod yaml;
 
 #[doc(hidden)]
 pub use crate::compat::kube::*;

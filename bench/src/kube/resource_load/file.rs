@@ -163,7 +163,7 @@ impl ResourceLoad {
     }
 
     fn parse(default_name: &str, text: &str) -> Result<Self, String> {
-        let file: LoadFile = serde_saphyr::from_str(text).map_err(|error| error.to_string())?;
+        let file: LoadFile = crate::kube::yaml::from_str(text)?;
         let (mut object, mut setup) = (file.object, file.setup);
         let (api_version, kind) = type_of(&object).map_err(|error| format!("object: {error}"))?;
         if !object["metadata"]["name"].is_null() || !object["metadata"]["namespace"].is_null() {
@@ -332,6 +332,8 @@ mod tests {
             ("requests: [{verb: dance}]", "dance"),
             ("requests: [{verb: get, wieght: 2}]", "wieght"),
             ("requests: [{verb: get, limit: 2}]", "limit applies only to list"),
+            ("requests: [{verb: get, weight: many}]", "requests[0].weight: invalid type"),
+            ("requests: []\nrequests: []", "already set"),
             ("requests: [{verb: patch}]", "takes patch"),
             ("requests: [{verb: get, weight: 0}]", "at least 1"),
             ("requests: [{verb: update}]\nwatchers: 2", "{{due}}"),
