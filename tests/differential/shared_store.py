@@ -122,9 +122,12 @@ def main(mainstay, kube_apiserver):
         for namespace in NAMESPACES:
             servers[0].call("POST", "/api/v1/namespaces", {"metadata": {"name": namespace}})
             servers[0].call("POST", f"/api/v1/namespaces/{namespace}/serviceaccounts", {"metadata": {"name": "default"}})
+        minor = int(servers[0].call("GET", "/version").json()["gitVersion"].split(".")[1])
+        served = [one for one in RESOURCES if one.since_minor <= minor]
         for writer, reader in (servers, servers[::-1]):
-            for resource in [*RESOURCES, *custom_resources(f"{writer.name.lower()}.example.com")]:
-                for seed in resource.seeds:
+            for resource in [*served, *custom_resources(f"{writer.name.lower()}.example.com")]:
+                # 1.34 writes null for the devices of a slice that has only counters, where 1.36 omits them.
+                for seed in (one for one in resource.seeds if minor >= 36 or "sharedCounters" not in one.get("spec", {})):
                     number += 1
                     if problem := check(writer, reader, resource, seed, resource.name.format(n=number)):
                         problems.append(f"{resource.api_version} {resource.kind} from {writer.name}: {problem}")

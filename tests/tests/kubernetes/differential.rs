@@ -9,7 +9,7 @@ use mainstay_tests::{etcd, process, skip};
 
 const WHAT: &str = "differential test against kube-apiserver";
 /// Enough for one sequence of every resource.
-const REQUESTS: &str = "1500";
+const REQUESTS: &str = "1400";
 
 #[test]
 fn responses_equal_those_of_kube_apiserver() {

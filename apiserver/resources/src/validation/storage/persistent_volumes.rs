@@ -110,7 +110,7 @@ fn volume_spec(spec: &FieldRef<'_>, name: &str, errors: &mut Errors) {
     } else if affinity.is_set() {
         errors.push(required.required("must specify required node constraints"));
     }
-    volume_source(spec, name, errors);
+    volume_source(spec, name, affinity.is_set(), errors);
     let root = spec.descend(&["hostPath", "path"]).text();
     let is_root = root.starts_with('/') && root.split('/').all(|part| matches!(part, "" | "."));
     if is_root && policy.text() == "Recycle" {
@@ -131,7 +131,7 @@ fn volume_spec(spec: &FieldRef<'_>, name: &str, errors: &mut Errors) {
     }
 }
 
-fn volume_source(spec: &FieldRef<'_>, name: &str, errors: &mut Errors) {
+fn volume_source(spec: &FieldRef<'_>, name: &str, has_affinity: bool, errors: &mut Errors) {
     let mut count = 0;
     for kind in SOURCES {
         let field = spec.child(kind);
@@ -149,7 +149,7 @@ fn volume_source(spec: &FieldRef<'_>, name: &str, errors: &mut Errors) {
         sources::source(kind, &field, sources::Owner::Volume(name), errors);
         if kind == "csi" {
             csi_source(&field, errors);
-        } else if kind == "local" && !spec.child("nodeAffinity").is_set() {
+        } else if kind == "local" && !has_affinity {
             let detail = "Local volume requires node affinity";
             errors.push(spec.child("nodeAffinity").required(detail));
         }
@@ -196,7 +196,7 @@ pub(super) fn inline_volume(spec: &FieldRef<'_>, errors: &mut Errors) {
         let detail = format!("may not be specified {context}");
         errors.push(spec.child("nodeAffinity").forbidden(detail));
     }
-    volume_source(spec, "", errors);
+    volume_source(spec, "", false, errors);
     if !spec.child("storageClassName").is_empty() {
         let detail = format!("may not be specified {context}");
         errors.push(spec.child("storageClassName").forbidden(detail));
