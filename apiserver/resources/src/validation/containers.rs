@@ -171,10 +171,8 @@ fn ports(field: &FieldRef<'_>, errors: &mut Errors) {
         if !name.is_empty() {
             let before = errors.len();
             common::named(&name, common::port_name, errors);
-            if errors.len() == before {
-                if !seen.insert(name.text()) {
-                    errors.push(name.duplicate());
-                }
+            if errors.len() == before && !seen.insert(name.text()) {
+                errors.push(name.duplicate());
             }
         }
         let number = port.child("containerPort");

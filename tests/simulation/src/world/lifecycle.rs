@@ -140,7 +140,8 @@ impl World {
                 let (process, shutdown) = (Rc::clone(&machine.process), machine.shutdown.clone());
                 let name = name.clone().filter(|_| number == 0);
                 machine.process.spawn(Box::pin(async move {
-                    if let Err(error) = serve(&process, number, start, &shutdown, name).await {
+                    let served = Box::pin(serve(&process, number, start, &shutdown, name));
+                    if let Err(error) = served.await {
                         process.exit(error.to_string());
                     }
                 }));
@@ -244,7 +245,7 @@ async fn serve(
     shutdown: &Shutdown,
     name: Option<String>,
 ) -> Result<(), StartError> {
-    let core = start.start(shutdown).await?;
+    let core = Box::pin(start.start(shutdown)).await?;
     process.notify(Notice::Started(number, core.clone()));
     if let Some(name) = name {
         process.spawn(Box::pin(publish(core.clone(), name, shutdown.clone())));
