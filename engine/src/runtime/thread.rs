@@ -11,7 +11,6 @@ use futures_channel::oneshot;
 
 use super::affinity::unpin_and_lower_priority;
 use super::local::AbortOnPanic;
-use super::simulated::{self, JobKind};
 use crate::limits::BLOCKING_THREADS;
 
 /// How long an idle pool thread waits for a job before it exits.
@@ -101,10 +100,7 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
         static POOL: Arc<Pool> = Pool::new("blocking", BLOCKING_THREADS);
     }
     let (job, result) = job(work);
-    match simulated::host() {
-        Some(host) => host.run_job(JobKind::Disk, job),
-        None => POOL.with(|pool| pool.submit(job)),
-    }
+    POOL.with(|pool| pool.submit(job));
     result.await
 }
 
@@ -128,14 +124,10 @@ pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {
     let (job, result) = job(work);
-    if let Some(host) = simulated::host() {
-        host.run_job(JobKind::Computation, job);
-    } else {
-        thread::Builder::new().name("heavy".to_owned()).spawn(move || {
-            unpin_and_lower_priority();
-            job();
-        })?;
-    }
+    thread::Builder::new().name("heavy".to_owned()).spawn(move || {
+        unpin_and_lower_priority();
+        job();
+    })?;
     Ok(result.await)
 }
 

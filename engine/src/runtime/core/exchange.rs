@@ -20,7 +20,6 @@ use crate::message::Message;
 use crate::record::Revision;
 use crate::replica::Replica;
 use crate::runtime::mesh::cores_in;
-use crate::runtime::simulated;
 use crate::runtime::timer::monotonic_ms;
 use crate::watch::Summary;
 
@@ -116,8 +115,7 @@ impl CoreState {
         let origins = self.mesh.origins();
         if origins != 0 {
             let now_ms = monotonic_ms();
-            let most = simulated::at_most(MESSAGES_AT_ONCE);
-            cores_in(origins).for_each(|from| self.receive_from(from, most, now_ms));
+            cores_in(origins).for_each(|from| self.receive_from(from, MESSAGES_AT_ONCE, now_ms));
         }
     }
 

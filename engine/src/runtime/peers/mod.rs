@@ -14,7 +14,6 @@ mod metrics;
 mod network;
 #[cfg(test)]
 mod tests;
-pub(super) mod transport;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
