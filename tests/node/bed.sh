@@ -121,6 +121,8 @@ first() {
     for dir in port0 port1 node0; do ip link set $dir up; done
     ip route add default via 10.200.0.254 dev node0 # no host has this address
     echo 1 >/proc/sys/net/ipv4/ip_forward
+    # Otherwise the bridge drops node port traffic that is redirected to the node that it came from.
+    [ ! -d /proc/sys/net/bridge ] || echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables
 
     touch "$BED/entered"
     while :; do sleep 3600 & wait $! || true; done

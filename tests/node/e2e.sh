@@ -4,6 +4,8 @@
 #   e2e.sh images            assemble and import substitutes for the suite's images
 #   e2e.sh run [FLAG...]     run the suite with these flags of ginkgo; the report is $BED/log/e2e.json
 #
+#   E2E_SHELL   /bin/sh of the images: bash (default) or busybox
+#
 # Needs on PATH, besides what bed.sh needs: e2e.test, ginkgo and agnhost of one Kubernetes version, coredns,
 # bash, dig, getent and OpenBSD's nc. The tests of aggregation also need sample-apiserver and etcd.
 set -euo pipefail
@@ -57,7 +59,7 @@ images() {
 
     # Debian's busybox shell prefers its own nc, and drops variables with a dash in the name.
     add bash curl dig getent nc printenv
-    ln -sf bash "$root/bin/sh"
+    ln -sf "${E2E_SHELL:-bash}" "$root/bin/sh"
     import 'busybox|glibc-dns-testing' '{"Cmd": ["sh"]}'
 
     install -m 4755 "$root/bin/bash" "$root/setuid"
