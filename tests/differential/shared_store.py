@@ -127,7 +127,7 @@ def main(mainstay, kube_apiserver):
         for writer, reader in (servers, servers[::-1]):
             for resource in [*served, *custom_resources(f"{writer.name.lower()}.example.com")]:
                 # 1.34 writes null for the devices of a slice that has only counters, where 1.36 omits them.
-                for seed in (one for one in resource.seeds if minor >= 36 or "sharedCounters" not in one.get("spec", {})):
+                for seed in (one for one in resource.seeds if minor >= 36 or "sharedCounters" not in str(one)):
                     number += 1
                     if problem := check(writer, reader, resource, seed, resource.name.format(n=number)):
                         problems.append(f"{resource.api_version} {resource.kind} from {writer.name}: {problem}")
