@@ -9,6 +9,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use super::thresholds::Threshold;
 use super::{Outbox, owner};
 use crate::effect::{Batch, Change, Control, Deleted, Deletion, Item, SharedBatch};
 use crate::message::Message;
@@ -19,10 +20,10 @@ use crate::sequencer::{LogEntry, Own};
 const JOBS_MAX: usize = 64;
 
 /// Records in one message to a shard: some hundred microseconds' worth.
-const SLICE_RECORDS: usize = if cfg!(test) { 2 } else { 512 };
+const SLICE_RECORDS: Threshold = Threshold { normal: 512, small: 2 };
 
 /// Deletions of more keys than this are published as one bulk deletion.
-const MANY_KEYS: usize = if cfg!(test) { 1 } else { 1024 };
+const MANY_KEYS: Threshold = Threshold { normal: 1024, small: 1 };
 
 /// An applied entry.
 #[derive(Debug)]
@@ -178,7 +179,7 @@ impl Job {
     fn send_slice(&mut self, part: usize, mail: &mut Outbox<'_>) {
         let Content::Foreign(batch) = &self.content else { return };
         let part = &mut self.parts[part];
-        let end = (part.sent + SLICE_RECORDS).min(part.positions.len());
+        let end = (part.sent + SLICE_RECORDS.get()).min(part.positions.len());
         let record = |&(item, change): &(u32, u32)| match &batch.items[item as usize] {
             Item::Effect(effect) => effect.changes[change as usize].record.clone(),
             Item::Deletion(_) | Item::Control(_) => unreachable!("positions refer to changes"),
@@ -192,7 +193,7 @@ impl Job {
 /// Converts a batch that deletes very many keys into one [`Deletion`], as on the leader.
 fn with_deletion(mut batch: Batch) -> Batch {
     let [Item::Effect(effect)] = &mut batch.items[..] else { return batch };
-    let many = effect.changes.len() > MANY_KEYS;
+    let many = effect.changes.len() > MANY_KEYS.get();
     let ends = |change: &Change| change.record.is_tombstone() && change.previous.is_some();
     if !many || !effect.changes.iter().all(ends) {
         return batch;

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::heavy::{Heavy, HeavyDone};
+use super::thresholds::Threshold;
 use super::{Outbox, Ticket, owner};
 use crate::effect::{Change, Deletion, Effect};
 use crate::error::StoreError;
@@ -101,7 +102,7 @@ pub(super) struct Coordinator {
 const JOBS_MAX: usize = 64;
 
 /// The most records evaluated on this core: about half a millisecond of work.
-const RECORDS_HERE: usize = if cfg!(test) { 3 } else { 1024 };
+const RECORDS_HERE: Threshold = Threshold { normal: 1024, small: 3 };
 
 impl Coordinator {
     pub(super) fn new(cores: usize) -> Coordinator {
@@ -232,7 +233,7 @@ impl Coordinator {
                 let records: usize = gathered.iter().map(|(_, part)| part.records()).sum();
                 let view = view(Footprint::of(transaction), gathered, leases, shared);
                 let committed = shared.committed_revision();
-                if records > RECORDS_HERE {
+                if records > RECORDS_HERE.get() {
                     let transaction = std::mem::take(transaction);
                     self.heavy.push_back(Heavy { job, transaction, view, committed });
                     return self.start_heavy(mail);

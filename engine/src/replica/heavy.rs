@@ -4,6 +4,7 @@
 //! long. It runs before the transaction has a revision, so that later writes need not wait for it;
 //! the revision is filled in afterwards.
 
+use super::thresholds::Threshold;
 use crate::effect::{Change, Deleted};
 use crate::error::StoreError;
 use crate::log::encode::encode_deletion;
@@ -17,7 +18,7 @@ const PLACEHOLDER_REVISION: Revision = Revision::MAX / 2;
 
 /// Deletions of more keys than this are installed and logged as a
 /// [`Deletion`](crate::effect::Deletion).
-const MANY_KEYS: usize = if cfg!(test) { 1 } else { 1024 };
+const MANY_KEYS: Threshold = Threshold { normal: 1024, small: 1 };
 
 /// An evaluation to be run on some other thread.
 #[derive(Debug)]
@@ -66,7 +67,7 @@ impl Heavy {
         let mut done = HeavyDone { job, result, visible_at, changes, deletion: None };
         let ended = |change: &Change| change.record.is_tombstone() && change.previous.is_some();
         if let Ok(response) = &done.result
-            && done.changes.len() > MANY_KEYS
+            && done.changes.len() > MANY_KEYS.get()
             && done.changes.iter().all(ended)
             && !puts(&transaction, response)
         {

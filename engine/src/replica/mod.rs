@@ -5,8 +5,6 @@
 //! ordering, leases and cross-shard coordination.
 
 mod applying;
-#[cfg(test)]
-mod cluster_tests;
 mod collect;
 mod committing;
 mod coordinator;
@@ -39,6 +37,7 @@ mod state_hash;
 mod stopping;
 #[cfg(test)]
 mod tests;
+pub(crate) mod thresholds;
 mod usage;
 mod work;
 
@@ -59,6 +58,7 @@ pub use raft_driver::Rules;
 use read_barrier::{BarrierWaiter, ReadBarrier};
 use read_path::PendingLookup;
 use responses::PendingResponse;
+pub(crate) use state_hash::StateHash;
 use usage::UsageByPrefix;
 
 use crate::effect::{Control, Deleted, Item, SharedBatch};

@@ -9,7 +9,7 @@ use crate::record::Record;
 
 /// The hash of the records so far.
 #[derive(Default)]
-pub(super) struct StateHash {
+pub(crate) struct StateHash {
     state: Xxh3,
 }
 
@@ -21,7 +21,7 @@ impl std::fmt::Debug for StateHash {
 
 impl StateHash {
     /// Takes the next record, by key.
-    pub(super) fn add(&mut self, record: &Record) {
+    pub(crate) fn add(&mut self, record: &Record) {
         let numbers = [
             record.key().len() as i64,
             record.value().len() as i64,
@@ -35,7 +35,7 @@ impl StateHash {
         self.state.update(record.value());
     }
 
-    pub(super) fn value(&self) -> u64 {
+    pub(crate) fn value(&self) -> u64 {
         self.state.digest()
     }
 }

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 
 use super::collect::Collecting;
 use super::heavy::HeavyDone;
+use super::thresholds::Threshold;
 use super::{Outbox, Output, Replica, Ticket, owner};
 use crate::effect::Deleted;
 use crate::message::{Gather, Message};
@@ -14,14 +15,14 @@ use crate::request::Transaction;
 use crate::shard::{self, Resumed};
 
 /// Keys in the ranges of a transaction that one turn of a core may look at.
-const LARGE_KEYS: usize = if cfg!(test) { 4 } else { 512 };
+const LARGE_KEYS: Threshold = Threshold { normal: 512, small: 4 };
 
 /// Keys that one slice collects for the coordinator.
-const COLLECT_KEYS: usize = if cfg!(test) { 2 } else { 512 };
+const COLLECT_KEYS: Threshold = Threshold { normal: 512, small: 2 };
 
 /// Keys that one slice marks as ended, and records that one slice drops: each about 100
 /// microseconds' worth.
-const END_KEYS: usize = if cfg!(test) { 1 } else { 128 };
+const END_KEYS: Threshold = Threshold { normal: 128, small: 1 };
 
 const DROP_RECORDS: usize = 1024;
 
@@ -64,7 +65,7 @@ impl Replica {
     }
 
     fn end_slice(&mut self, out: &mut Output) {
-        let completed = self.shard.end_slice(END_KEYS);
+        let completed = self.shard.end_slice(END_KEYS.get());
         self.note_usage();
         if let Some(token) = completed {
             self.release(token, out);
@@ -97,7 +98,7 @@ impl Replica {
     /// Collects one slice, and sends the result to the coordinator when it is complete.
     pub(super) fn collect(&mut self, mut collecting: Collecting, out: &mut Output) {
         let committed = self.shared.committed_revision();
-        if collecting.slice(&self.shard, committed, COLLECT_KEYS) {
+        if collecting.slice(&self.shard, committed, COLLECT_KEYS.get()) {
             let job = collecting.job();
             let gathered = collecting.gathered();
             self.send(0, Message::Gathered { job, gathered }, out);
@@ -138,7 +139,7 @@ impl Replica {
     pub(super) fn is_large(&self, transaction: &Transaction) -> bool {
         let mut large = false;
         owner::visit_ranges(transaction, &mut |range| {
-            large |= self.shard.mvcc().is_larger_than(range, LARGE_KEYS);
+            large |= self.shard.mvcc().is_larger_than(range, LARGE_KEYS.get());
         });
         large
     }

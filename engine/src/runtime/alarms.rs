@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use slab::Slab;
 
+use super::simulated;
 use super::timer::monotonic_us;
 
 /// Maximum number of unsorted alarms. Sorting that many takes about a millisecond.
@@ -111,6 +112,13 @@ impl Future for Alarm {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
+        if let Some(host) = simulated::host() {
+            if host.monotonic_us() >= self.due_us {
+                return Poll::Ready(());
+            }
+            host.wake_at(self.due_us, context.waker().clone());
+            return Poll::Pending;
+        }
         // Skip the clock read on the first poll: the alarm was just created.
         if self.number.is_some() && monotonic_us() >= self.due_us {
             return Poll::Ready(());

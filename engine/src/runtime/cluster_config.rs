@@ -11,9 +11,10 @@ use super::bootstrap::incarnation_after;
 use super::core::{CoreState, PeerLinks};
 use super::disk::{Identity, IdentityFile};
 use super::executor::StartError;
+use super::peers::transport::Transport;
 use super::peers::{Handler, PeerMetrics, PeerNetwork, Peers};
 use super::signal::Shutdown;
-use super::{blocking, spawn_local, timer};
+use super::{blocking, simulated, spawn_local, timer};
 use crate::cluster::{ClusterOptions, MemberInfo};
 use crate::peer::{JoinResponse, PeerMessage};
 use crate::replica::Rules;
@@ -78,7 +79,10 @@ impl ClusterConfig {
             cluster_id: identity.cluster_id,
             removal: removal.clone(),
         });
-        let peers = Peers::start(own, self.network, handler, self.metrics)?;
+        let peers: Rc<dyn Transport> = match simulated::host() {
+            Some(host) => host.connect(own, handler),
+            None => Rc::new(Peers::start(own, self.network, handler, self.metrics)?),
+        };
         let initial = identity.members.iter().map(|member| (member.id, member.clone()));
         core.set_peers(Rc::new(Links {
             peers: peers.clone(),
@@ -122,7 +126,7 @@ async fn recover_from_rollbacks(core: Rc<CoreState>, mut identity: Identity, fil
 
 /// Open peer connections.
 pub(super) struct Connected {
-    peers: Peers,
+    peers: Rc<dyn Transport>,
 }
 
 impl Connected {
@@ -134,7 +138,7 @@ impl Connected {
 
 /// The outgoing side of the peer transport.
 struct Links {
-    peers: Peers,
+    peers: Rc<dyn Transport>,
     own_id: u64,
     /// Every member that is not known to be removed. Absence from the current membership proves
     /// nothing: that may be uncommitted, or an old one that this member is replaying.
@@ -161,8 +165,7 @@ impl PeerLinks for Links {
             known.retain(|id, _| *id == self.own_id || !removed.contains(id));
             known.values().cloned().collect()
         };
-        self.peers.set_members(&known);
-        self.peers.note_removed(removed);
+        self.peers.set_members(&known, removed);
     }
 }
 

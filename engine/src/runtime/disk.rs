@@ -53,7 +53,7 @@ mod entries;
 mod error;
 mod file;
 mod frames;
-mod fs;
+pub(super) mod fs;
 mod history;
 mod history_index;
 #[cfg(test)]
@@ -64,14 +64,14 @@ mod keys;
 mod lookup;
 #[cfg(test)]
 mod lookup_tests;
+mod newest;
 pub mod offline;
 mod prepare;
 mod priority;
 mod probe;
 mod recovery;
 mod ring;
-#[cfg(test)]
-mod simulation_tests;
+mod simulated_writer;
 #[cfg(test)]
 mod skipped_segments_tests;
 mod snapshot;

@@ -24,6 +24,9 @@ pub(super) fn allow_for(bytes: u64) -> bool {
 
 /// The resident size of this process; 0 if unknown.
 pub(super) fn resident_bytes() -> u64 {
+    if super::simulated::is_entered() {
+        return 0;
+    }
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
     let kib = line.and_then(|line| line.split_whitespace().next()?.parse::<u64>().ok());

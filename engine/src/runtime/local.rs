@@ -4,6 +4,8 @@ use std::cell::{Cell, RefCell};
 use std::future::poll_fn;
 use std::task::{Poll, Waker};
 
+use super::simulated;
+
 /// A flag that one task waits for and other tasks on the same core raise.
 #[derive(Default)]
 pub(super) struct Flag {
@@ -43,9 +45,18 @@ pub(super) struct AbortOnPanic;
 
 impl Drop for AbortOnPanic {
     fn drop(&mut self) {
-        if std::thread::panicking() {
+        if std::thread::panicking() && !simulated::is_entered() {
             eprintln!("the store's state is no longer certain: stopping at once");
             std::process::abort();
         }
+    }
+}
+
+/// Logs why the store cannot continue, and ends the process.
+pub(super) fn exit_after(reason: String) -> ! {
+    tracing::error!("{reason}");
+    match simulated::host() {
+        Some(host) => host.exit(reason),
+        None => std::process::exit(1),
     }
 }

@@ -1,6 +1,7 @@
 //! The only module that uses glommio, io_uring, files, sockets and clocks. `executor` starts the
 //! cores, `core` drives one replica, `disk` holds the WAL and snapshots, and the `poller` waits
-//! when none of a core's `tasks` is runnable. `io_backend` chooses between io_uring and threads.
+//! when none of a core's `tasks` is runnable. `io_backend` chooses between io_uring and threads,
+//! and `simulated` lets a simulator take the place of both.
 
 mod affinity;
 mod alarms;
@@ -26,6 +27,7 @@ mod restore;
 mod run_queue;
 mod scheduler;
 pub mod signal;
+pub mod simulated;
 mod snapshots;
 mod start;
 pub mod store;
@@ -65,6 +67,9 @@ where
 /// A random number from the kernel.
 pub fn random() -> std::io::Result<u64> {
     use std::io::Read;
+    if let Some(host) = simulated::host() {
+        return Ok(host.random());
+    }
     let mut bytes = [0; 8];
     std::fs::File::open("/dev/urandom")?.read_exact(&mut bytes)?;
     Ok(u64::from_le_bytes(bytes))

@@ -51,7 +51,7 @@ impl Replicas {
 
     /// The replica of any core; `None` if it is busy or has not started.
     pub(super) fn try_borrow(&self, core: usize) -> Option<RwLockReadGuard<'_, Replica>> {
-        let lock = self.slots[core].0.get()?;
+        let lock = self.slots[core].0.get().filter(|_| !super::simulated::is_contended())?;
         for _ in 0..READ_ATTEMPTS {
             if let Ok(replica) = lock.try_read() {
                 return Some(replica);

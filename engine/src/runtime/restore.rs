@@ -119,6 +119,7 @@ impl Restored {
         let log = recovery.start(options)?;
         self.check_intact(&log.replayed)?;
         self.compact_foreign_history();
+        self.compact_released_history(log.history.begins_after_index());
         Ok((log, bytes))
     }
 
@@ -211,6 +212,15 @@ impl Restored {
     fn compact_foreign_history(&mut self) {
         if let Some(newest) = self.retained.last().filter(|newest| newest.layout().is_foreign()) {
             self.state.forget_history_before(newest.layout().footer.end.revision);
+        }
+    }
+
+    /// A member may not know yet that the compaction which released its WAL is committed. It has no
+    /// history before the end of the oldest snapshot that the WAL continues.
+    fn compact_released_history(&mut self, begins_after: u64) {
+        let base = self.retained.iter().find(|file| file.kept().index >= begins_after);
+        if let Some(base) = base.filter(|_| begins_after > 0 && self.damaged.is_empty()) {
+            self.state.forget_history_before(base.kept().end);
         }
     }
 

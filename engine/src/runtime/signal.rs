@@ -205,6 +205,9 @@ impl Signals {
 
 /// Handles stop signals on this core. Only one core needs to.
 pub(super) fn handle_signals(shutdown: &Shutdown) {
+    if super::simulated::is_entered() {
+        return;
+    }
     let shutdown = shutdown.clone();
     super::spawn_local(async move {
         if let Err(error) = watch_signals(shutdown.clone()).await {

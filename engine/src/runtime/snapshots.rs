@@ -6,7 +6,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use mainstay_raft::{self as raft, Install, Membership};
@@ -15,10 +15,11 @@ use super::core::CoreState;
 use super::disk::{
     Base, Draft, Incoming, Partial, SnapshotFile, SnapshotFolder, SnapshotThread, Verification,
 };
+use super::local::exit_after;
 use super::restore::load_incoming;
 use super::start::SnapshotSetup;
 use super::thread::on_a_thread;
-use super::timer::{monotonic_ms, sleep};
+use super::timer::{monotonic_ms, monotonic_us, sleep};
 use super::transfers::{SnapshotSet, serve};
 use super::wal::WalHandle;
 use super::{blocking, huge_pages, spawn_local};
@@ -94,8 +95,7 @@ impl SnapshotManager {
             not_before_ms: 0,
             has_huge_pages: false,
         };
-        let (_, Retention { base, .. }) = manager.retention();
-        manager.set_base(base);
+        manager.update_base();
         let (core, shelf) = (Rc::clone(&manager.core), Rc::clone(&manager.shelf));
         spawn_local(serve(core, shelf, manager.folder.clone()));
         spawn_local(manager.run());
@@ -153,7 +153,9 @@ impl SnapshotManager {
             newest_end: self.shelf.retained.borrow().last().map(|newest| newest.kept().end),
         };
         let due = self.shelf.needed.get() || self.pace.is_due(&situation);
-        due && now_ms >= self.not_before_ms
+        // The WAL also grows by entries that are not committed, and no snapshot covers those.
+        let newest = self.shelf.retained.borrow().last().map_or(0, |newest| newest.kept().index);
+        due && now_ms >= self.not_before_ms && self.core.shared().committed_index() > newest
     }
 
     /// Takes a snapshot and verifies it.
@@ -209,7 +211,7 @@ impl SnapshotManager {
             Ok(())
         };
         self.thread.run(begin).await?;
-        let started = Instant::now();
+        let started_us = monotonic_us();
         let mut taking = Taking::new(header);
         loop {
             self.check_stop()?;
@@ -222,7 +224,7 @@ impl SnapshotManager {
                         draft.as_mut().expect("it was begun").add(run as u32, slice)
                     };
                     let written = self.thread.run(add).await?;
-                    self.pause(written, started).await;
+                    self.pause(written, started_us).await;
                 }
                 Step::End => taking.end(self.core.drive(|replica, _| replica.snapshot_end())),
                 Step::AwaitDurable(_) => sleep(PAUSE_MIN).await,
@@ -259,7 +261,7 @@ impl SnapshotManager {
 
     /// Rereads the snapshot, because older data is released in reliance on it.
     async fn verify(&mut self, file: &Arc<SnapshotFile>) -> Result<(), Ended> {
-        let started = Instant::now();
+        let started_us = monotonic_us();
         let mut verification = Verification::new(Arc::clone(file));
         let mut bytes = 0;
         loop {
@@ -280,12 +282,12 @@ impl SnapshotManager {
                     return Err(Ended::Failed(error.to_string()));
                 }
             }
-            self.pause(bytes, started).await;
+            self.pause(bytes, started_us).await;
         }
     }
 
-    async fn pause(&self, bytes: u64, started: Instant) {
-        let pause = self.pace.pause(bytes, started.elapsed());
+    async fn pause(&self, bytes: u64, started_us: u64) {
+        let pause = self.pace.pause(bytes, Duration::from_micros(monotonic_us() - started_us));
         if pause >= PAUSE_MIN {
             sleep(pause).await;
         }
@@ -308,9 +310,12 @@ impl SnapshotManager {
         (compacted, Retention::of(&kept, compacted))
     }
 
-    fn set_base(&self, index: Option<u64>) {
-        let kept = self.shelf.retained.borrow();
-        let base = kept.iter().find(|file| Some(file.kept().index) == index);
+    /// Lets lookups end in the newest snapshot that is exact at every readable revision. A received
+    /// one ends at the compaction revision itself, and no WAL precedes it.
+    fn update_base(&self) {
+        let (kept, compacted) =
+            (self.shelf.retained.borrow(), self.core.shared().compacted_revision());
+        let base = kept.iter().rfind(|file| file.kept().end <= compacted);
         self.core.history.set_base(base.map(|file| Arc::clone(file) as Arc<dyn Base>));
     }
 
@@ -328,7 +333,7 @@ impl SnapshotManager {
             None => true,
         };
         if released {
-            self.set_base(base);
+            self.update_base();
         } else {
             let oldest = self.shelf.retained.borrow().first().map(|file| file.kept().index);
             delete.retain(|&index| Some(index) != oldest);
@@ -366,7 +371,7 @@ impl SnapshotManager {
             return false;
         }
         // Set the base before releasing the segments that it covers.
-        self.set_base(Some(base));
+        self.update_base();
         self.wal().release_before(base + 1);
         true
     }
@@ -377,11 +382,10 @@ impl SnapshotManager {
         let index = install.snapshot.index;
         tracing::info!("installing a snapshot from the leader, up to entry {index}");
         if let Err(error) = self.try_to_install(install).await {
-            tracing::error!(
+            exit_after(format!(
                 "cannot install a snapshot from another member: {error}; \
                  stopping: the next start fetches it again"
-            );
-            std::process::exit(1);
+            ));
         }
         tracing::info!("installed the snapshot up to entry {index}");
     }
@@ -403,11 +407,13 @@ impl SnapshotManager {
         let (incoming, file, (state, reached)) = match read {
             Ok(read) => read,
             Err(error) => {
-                partial.clear()?;
+                blocking(move || partial.clear()).await?;
                 return Err(error);
             }
         };
         let begins_with = file.layout().header;
+        // The history is about to leave the WAL, so reads of it must fail as compacted from now on.
+        self.core.shared().set_compacted(reached.revision);
         if install.keeps_tail {
             self.repair(incoming).await?;
         } else {
@@ -422,9 +428,9 @@ impl SnapshotManager {
             kept.dedup_by_key(|file| file.kept().index);
         }
         self.obsolete.retain(|&index| index != begins_with.index);
-        self.set_base(Some(begins_with.index));
+        self.update_base();
         self.wal().release_before(begins_with.index + 1);
-        partial.clear()?;
+        let partial = blocking(move || partial.clear().map(|()| partial)).await?;
         self.wal().return_partial(partial);
         self.bytes_before = self.wal().bytes();
         self.retained = None;
@@ -485,6 +491,9 @@ fn read_incoming(
 ) -> io::Result<Read> {
     let incoming = Incoming::open(partial)?;
     let incoming = incoming.ok_or_else(|| io::Error::other("it is not complete"))?;
+    // A start relies on the entries of a snapshot that has its name, so verify them first.
+    let mut entries = incoming.entries();
+    while entries.next_entry()?.is_some() {}
     let file = incoming.install_file(folder)?;
     let layout = file.layout();
     if (layout.footer.end.index, layout.fingerprint()) != (expected.index, expected.fingerprint) {

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::Bytes;
 use mainstay_raft::Membership;
@@ -24,9 +24,10 @@ use super::signal::{Shutdown, handle_signals};
 use super::snapshots::SnapshotManager;
 use super::store::Store;
 use super::wal::WalHandle;
-use super::{bootstrap, random, spawn_local, timer};
+use super::{bootstrap, random, simulated, spawn_local, timer};
 use crate::cluster::bootstrap::BootstrapError;
 use crate::cluster::{IDENTITY_DOCUMENT, MEMBER_PREFIX};
+use crate::limits::WATCH_RING_BYTES;
 use crate::log;
 use crate::log::replay::{Commitment, Reached};
 use crate::message::Request;
@@ -131,7 +132,11 @@ pub(super) fn replay(
         None => Commitment::EveryEntry,
     };
     let mut partial = Partial::open(&folder)?;
-    let (log, log_bytes) = restored.open_log(directory, commitment, &mut partial, tuning.log)?;
+    let (mut log, log_bytes) =
+        restored.open_log(directory, commitment, &mut partial, tuning.log)?;
+    if let Some(host) = simulated::host() {
+        host.recovered(&mut restored.state, &mut log);
+    }
     let problems = restored.problems.iter().map(|problem| {
         format!("{problem}. It is not used: there is another, or the log has everything")
     });
@@ -177,6 +182,9 @@ pub(super) fn replay(
             restart.config.seed = random()?;
             if let Some(cluster_config) = &cluster_config {
                 restart.config.options = cluster_config.options.raft_options();
+            }
+            if let Some(host) = simulated::host() {
+                host.tune_raft(&mut restart.config.options);
             }
             rest.into_member(cores, restart)
         }
@@ -291,7 +299,8 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
     };
     let leads = leader.is_some();
     let compacted = setup.shard.mvcc().compacted_revision();
-    let hub = WatchHub::new(setup.reached.revision, compacted);
+    let ring_bytes = simulated::host().map_or(WATCH_RING_BYTES, |host| host.watch_ring_bytes());
+    let hub = WatchHub::with_ring_bytes(setup.reached.revision, compacted, ring_bytes);
     let cores = setup.shared.cores();
     let replica = Replica::new(setup.number, cores, setup.shared, setup.shard, hub, leader, index);
     let core = CoreState::new(
@@ -368,13 +377,13 @@ impl Identity {
 
 /// Stops this core, after all servers have returned and pending requests have finished.
 pub(super) async fn stop_core(store: Store) -> Result<(), StartError> {
-    let started = Instant::now();
+    let until_ms = timer::monotonic_ms() + STOP_WAIT.as_millis() as u64;
     store.running_servers().fetch_sub(1, Ordering::SeqCst);
     store.core().hand_over().await;
     store.core().stop_snapshots();
     // Servers on other cores may still need this core's shard, and all need core 0.
     while store.running_servers().load(Ordering::SeqCst) > 0
-        || (!store.core().is_quiet() && started.elapsed() < STOP_WAIT)
+        || (!store.core().is_quiet() && timer::monotonic_ms() < until_ms)
     {
         timer::sleep(Duration::from_millis(2)).await;
     }

@@ -15,7 +15,7 @@ use std::{io, ptr};
 
 use rustix::event::{EventfdFlags, eventfd};
 
-use super::scheduler;
+use super::{scheduler, simulated};
 
 thread_local! {
     static INBOX: OnceCell<Arc<Inbox>> = const { OnceCell::new() };
@@ -189,7 +189,9 @@ pub(super) fn is_stopped() -> bool {
 
 /// Spawns `future` on this core and polls it once before returning.
 pub fn spawn_local<F: Future<Output = ()> + 'static>(future: F) {
-    if !is_stopped() {
+    if let Some(host) = simulated::host() {
+        host.spawn(Box::pin(future));
+    } else if !is_stopped() {
         scheduler::spawn(task(future));
     }
 }

@@ -11,6 +11,7 @@ use futures_channel::oneshot;
 
 use super::affinity::unpin_and_lower_priority;
 use super::local::AbortOnPanic;
+use super::simulated::{self, JobKind};
 use crate::limits::BLOCKING_THREADS;
 
 /// How long an idle pool thread waits for a job before it exits.
@@ -100,7 +101,10 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
         static POOL: Arc<Pool> = Pool::new("blocking", BLOCKING_THREADS);
     }
     let (job, result) = job(work);
-    POOL.with(|pool| pool.submit(job));
+    match simulated::host() {
+        Some(host) => host.run_job(JobKind::Disk, job),
+        None => POOL.with(|pool| pool.submit(job)),
+    }
     result.await
 }
 
@@ -124,10 +128,14 @@ pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {
     let (job, result) = job(work);
-    thread::Builder::new().name("heavy".to_owned()).spawn(move || {
-        unpin_and_lower_priority();
-        job();
-    })?;
+    if let Some(host) = simulated::host() {
+        host.run_job(JobKind::Computation, job);
+    } else {
+        thread::Builder::new().name("heavy".to_owned()).spawn(move || {
+            unpin_and_lower_priority();
+            job();
+        })?;
+    }
     Ok(result.await)
 }
 

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant, SystemTime};
 use futures_util::future::{Either, select};
 
 use super::alarms::Alarm;
+use super::simulated;
 
 /// Monotonic milliseconds since the first call.
 pub fn monotonic_ms() -> u64 {
@@ -21,12 +22,15 @@ pub fn monotonic_us() -> u64 {
 
 fn since_start() -> Duration {
     static START: OnceLock<Instant> = OnceLock::new();
+    if let Some(host) = simulated::host() {
+        return Duration::from_micros(host.monotonic_us());
+    }
     START.get_or_init(Instant::now).elapsed()
 }
 
 /// The time of day.
 pub fn wall_clock() -> SystemTime {
-    SystemTime::now()
+    simulated::host().map_or_else(SystemTime::now, |host| host.wall_clock())
 }
 
 /// Resolves when `duration` has passed.

@@ -14,7 +14,7 @@ use mainstay_raft::SnapshotPart;
 
 use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, RingOptions, Stager};
 use super::io_backend::{self, IoBackend};
-use super::local::Flag;
+use super::local::{Flag, exit_after};
 use super::timer::{monotonic_us, sleep};
 use super::{blocking, scheduler, spawn_local};
 use crate::limits;
@@ -122,6 +122,9 @@ impl WalHandle {
     /// Moves the writing from threads to io_uring, if that is the calling core's back end.
     pub(super) fn use_core_backend(&self) -> std::io::Result<()> {
         let mut writer = self.writer.borrow_mut();
+        if writer.as_ref().is_some_and(LogWriter::start_simulated) {
+            return Ok(());
+        }
         let Some(writer) = writer.as_mut().filter(|_| scheduler::backend() == IoBackend::IoUring)
         else {
             return Ok(());
@@ -208,10 +211,9 @@ impl WalHandle {
             match select(log, side).await {
                 Either::Left((Ok(number), _)) => self.durable_number.set(number),
                 Either::Left((Err(failure), _)) => {
-                    tracing::error!(
+                    exit_after(format!(
                         "{failure}; nothing more can be made durable: stopping at once"
-                    );
-                    std::process::exit(1);
+                    ));
                 }
                 Either::Right(_) => {}
             }
@@ -334,6 +336,11 @@ impl WalHandle {
         self.durable_index.get()
     }
 
+    /// Overrides [`durable_index`](Self::durable_index), for a bug that the simulator plants.
+    pub(super) fn assume_durable(&self, index: u64) {
+        self.durable_index.set(index);
+    }
+
     /// The durable hard state.
     pub(super) fn hard_state(&self) -> HardState {
         self.hard_state.get()
@@ -390,10 +397,9 @@ impl SideQueue {
                 Work::Repair(entry) => {
                     let (history, index) = (self.history.clone(), entry.index);
                     if let Err(error) = blocking(move || history.repair_blocking(&entry)).await {
-                        tracing::error!(
-                            "{error}; a damaged entry can't be mended: stopping at once"
-                        );
-                        std::process::exit(1);
+                        exit_after(format!(
+                            "{error}; a damaged entry cannot be repaired: stopping at once"
+                        ));
                     }
                     tracing::info!(
                         "entry {index} was damaged, and is mended: another member had a copy"

@@ -155,8 +155,12 @@ async fn read_log(
     let batches = read.map_err(|error| {
         // A compacted revision may have left the WAL; report that as `Compacted`.
         let compacted = core.shared().compacted_revision();
-        match from_revision < compacted {
-            true => StoreError::Compacted { requested: 0, compacted },
+        // A received snapshot lacks the events of the compaction revision too.
+        let is_released = matches!(error, HistoryError::Released { .. });
+        match from_revision < compacted + Revision::from(is_released) {
+            true => {
+                StoreError::Compacted { requested: 0, compacted: compacted.max(from_revision + 1) }
+            }
             false => unreadable(error),
         }
     })?;

@@ -1,28 +1,24 @@
-//! Deterministic simulation of one store. The production code of the engine (except its `runtime`)
-//! runs on virtual cores with a virtual clock and a faulty disk.
+//! Deterministic simulation of the engine. Each member runs the production code, from its start-up
+//! checks, WAL, recovery and snapshots up to its cores, on a simulated operating system. A seed
+//! decides when each task runs, when each disk operation completes, and which faults strike.
 //!
-//! `disk` defines the fault model. `model` and `responses` define the invariants. `bugs` are
-//! planted to check that they are detected. `run` runs one history.
+//! There is one simulator, `world`. [`run`] runs a history of a single node in it, as a cluster of
+//! one, and [`cluster`] runs those of several members. `host` and `world::network` define the fault
+//! model, and `checks` the invariants. Bugs are `planted` to check that they are detected.
 
 pub mod bugs;
+mod checks;
+mod clients;
 pub mod cluster;
 mod compat;
-mod damage;
-mod disk;
-mod evaluate;
-mod keeper;
+mod drills;
+mod host;
 pub mod linearizability;
-mod log;
-mod model;
+mod planted;
 pub mod random;
-mod recovery;
 pub mod report;
-mod requests;
-mod responses;
-mod start;
 mod swarm;
 pub mod watch_history;
-mod watches;
 mod world;
 
 use std::cell::RefCell;
@@ -30,7 +26,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 
 pub use bugs::Bug;
+use planted::Plant;
+use random::Random;
 pub use report::Report;
+use swarm::Swarm;
 use world::World;
 
 /// A failed history and how to reproduce it.
@@ -64,11 +63,45 @@ thread_local! {
 /// The store, or the simulation, found a contradiction.
 pub fn run(seed: u64, requests: usize, bug: Option<Bug>) -> Result<Report, Failure> {
     let history = move || {
-        let mut world = World::new(seed, requests, bug);
+        let mut random = Random::new(seed);
+        let swarm = Swarm::of_single_node(&mut random, requests, bug.map(Plant::from));
+        let mut world = World::new(random, swarm, false);
         world.run();
-        world.report
+        single_node_report(&world)
     };
     caught(history).map_err(|reason| Failure { seed, requests, bug, reason })
+}
+
+fn single_node_report(world: &World) -> Report {
+    let World { report, faults, single, truth, .. } = world;
+    Report {
+        histories: report.histories,
+        steps: report.events,
+        simulated_ms: report.simulated_ms as u64,
+        operations: world.clients.submitted,
+        events: report.watch_events,
+        hashes: report.hashes,
+        leases_ended: truth.ended.len(),
+        deletions: truth.model.deletions,
+        compactions: report.compactions,
+        snapshots: report.snapshots,
+        starts: report.starts,
+        released: report.released,
+        faults: report::Faults {
+            crashes: faults.crashes,
+            resized: faults.resized,
+            lost: faults.writes_lost,
+            torn: faults.writes_torn,
+            late: faults.writes_late,
+            slow: faults.slow_disks,
+            full: faults.full_disks,
+            clock_jumps: faults.clock_jumps,
+            log_bits: faults.bits_flipped,
+            misdirected: faults.misdirected,
+            ..single.faults
+        },
+        ..*single
+    }
 }
 
 /// Runs a history on its own thread, and returns a panic's message as the error.

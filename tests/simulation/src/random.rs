@@ -18,6 +18,16 @@ impl Random {
         ((u128::from(drawn) * limit as u128) >> 64) as usize
     }
 
+    /// An independent generator.
+    pub(crate) fn fork(&mut self) -> Random {
+        Random::new(self.below(usize::MAX) as u64)
+    }
+
+    /// One of these.
+    pub(crate) fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.below(choices.len())]
+    }
+
     /// A number from `least` to `most`.
     pub fn between(&mut self, least: usize, most: usize) -> usize {
         least + self.below(most - least + 1)

@@ -30,6 +30,22 @@ fn fresh_seeds_find_no_contradiction() {
     assert!(total.histories > 0 && total.answers > 0 && total.faults.crashes > 0);
 }
 
+/// Fixed seeds, so that the counts do not depend on chance.
+#[test]
+fn histories_of_a_single_node_reach_every_path_and_fault() {
+    let mut total = Report::default();
+    for seed in 0..340 {
+        total += simulation::run(seed, 400, None)
+            .unwrap_or_else(|failure| panic!("{}\nagain: {}", failure.reason, failure.command()));
+    }
+    for (what, count) in total.rows() {
+        assert!(count > 0, "{what}: none in {total:?}");
+    }
+    assert!(total.deletions > 400, "only {} deletions of many keys", total.deletions);
+    assert!(total.looked_up > 1_000, "only {} older versions were looked up", total.looked_up);
+    assert!(total.transactions > 10_000, "only {} transactions", total.transactions);
+}
+
 #[test]
 fn every_planted_bug_is_detected() {
     /// Fixed seeds, so that detection does not depend on chance.
@@ -126,6 +142,53 @@ mod clusters {
             1,
             &[Drill::AddVoter, Drill::AddVoter, Drill::Replace, Drill::Remove, Drill::Remove],
         );
+    }
+
+    #[test]
+    fn single_member_adds_members_and_is_removed() {
+        use Drill::{AddLearnerAndPromote, AddVoter, HandOver, RefusedChanges, Remove, RestartAll};
+        scripted(
+            1,
+            &[AddLearnerAndPromote, AddVoter, RefusedChanges, HandOver, Remove, RestartAll],
+        );
+    }
+
+    #[test]
+    fn no_request_times_out_without_faults() {
+        scripted(3, &[Drill::Traffic]);
+    }
+
+    #[test]
+    fn last_member_stops_promptly() {
+        scripted(3, &[Drill::StopLastMember]);
+    }
+
+    #[test]
+    fn forced_and_restored_clusters_restart_and_grow() {
+        use Drill::{AddVoter, ForceNewCluster, RestartAll, Restore};
+        scripted(3, &[ForceNewCluster, RestartAll, AddVoter, Restore, RestartAll]);
+    }
+
+    #[test]
+    fn acknowledged_writes_survive_a_power_cut_at_any_operation() {
+        for members in [1, 3] {
+            scripted(members, &[Drill::SnapshotAfter(20_000), Drill::PowerCuts, Drill::PowerCuts]);
+        }
+    }
+
+    /// Each read is sent when core 0 has published the snapshot's revision and another core still
+    /// has its old shard, and is checked against the committed log.
+    #[test]
+    fn reads_during_a_snapshot_installation_return_no_old_data() {
+        let script = [Drill::Traffic, Drill::SnapshotAfter(20_000), Drill::LoseDisk];
+        let mut reads = 0;
+        for seed in 1..=6 {
+            let scenario = Scenario { seed, members: Some(3), ..Scenario::default() };
+            let (_, _, counts) = cluster::run_drills(scenario, &script, None)
+                .unwrap_or_else(|failure| panic!("seed {seed}: {}", failure.reason));
+            reads += counts.reads_during_installations;
+        }
+        assert!(reads > 0, "no member with several cores installed a snapshot");
     }
 
     /// `MAINSTAY_TEST_SEED` replaces the first seed; `simulate --drills` runs fresh ones.

@@ -20,6 +20,7 @@ use crate::message::Message;
 use crate::record::Revision;
 use crate::replica::Replica;
 use crate::runtime::mesh::cores_in;
+use crate::runtime::simulated;
 use crate::runtime::timer::monotonic_ms;
 use crate::watch::Summary;
 
@@ -115,7 +116,8 @@ impl CoreState {
         let origins = self.mesh.origins();
         if origins != 0 {
             let now_ms = monotonic_ms();
-            cores_in(origins).for_each(|from| self.receive_from(from, MESSAGES_AT_ONCE, now_ms));
+            let most = simulated::at_most(MESSAGES_AT_ONCE);
+            cores_in(origins).for_each(|from| self.receive_from(from, most, now_ms));
         }
     }
 

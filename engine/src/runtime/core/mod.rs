@@ -29,8 +29,8 @@ use super::disk::HistoryReader;
 use super::local::{AbortOnPanic, Flag};
 use super::mesh::Mesh;
 use super::replicas::Replicas;
-use super::spawn_local;
 use super::wal::WalHandle;
+use super::{simulated, spawn_local};
 use crate::cluster::MemberInfo;
 use crate::message::{ByToken, Message, Token};
 use crate::mvcc::Lookup;
@@ -167,6 +167,10 @@ impl CoreState {
         self.replica.borrow().member().map(Member::members).unwrap_or_default()
     }
 
+    pub(super) fn with_replica<R>(&self, read: impl FnOnce(&Replica) -> R) -> R {
+        read(&self.replica.borrow())
+    }
+
     /// Reads the store-wide state. Core 0 only.
     pub(super) fn with_member<R>(&self, read: impl FnOnce(&Member) -> R) -> R {
         read(self.replica.borrow().member().expect("only core 0 has it"))
@@ -216,6 +220,9 @@ impl CoreState {
         let result = act(&mut replica, &mut out);
         let interest_rose = replica.take_interest_rose();
         drop(replica);
+        if let Some(host) = simulated::host() {
+            host.stepped(self.number, &self.shared, &mut out);
+        }
         self.apply_output(&mut out);
         self.spare_output.set(Some(out));
         if interest_rose && self.number != 0 {

@@ -530,7 +530,8 @@ fn a_directory_with_memberships_is_not_opened_by_older_programs() {
         payload: Membership::of_voters(&[MEMBER, 8]).encode(),
         staged: None,
     };
-    log.writer.append_entry(entry).unwrap();
+    let number = log.writer.append_entry(entry).unwrap();
+    log.writer.wait_blocking(number).unwrap();
     assert!(format().starts_with("mainstay-format 3\n"));
     drop(log);
     assert!(DataDirectory::open(&directory.0).unwrap().has_members());

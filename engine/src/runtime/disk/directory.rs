@@ -5,6 +5,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use super::error::DiskError;
 use super::fs::{self, Access, File};
@@ -195,6 +196,9 @@ fn create_format(path: &Path, file: &Path) -> io::Result<u64> {
 
 /// Durably raises the format to `version`, unless it is already at least that.
 pub(super) fn raise_format(path: &Path, salt: u64, version: u32) -> io::Result<()> {
+    // The WAL and the snapshots raise it from different threads.
+    static RAISING: Mutex<()> = Mutex::new(());
+    let _raising = RAISING.lock().unwrap_or_else(PoisonError::into_inner);
     let file = path.join("FORMAT");
     let text = fs::read_to_string(&file)?;
     if (version..=FORMAT_NEWEST).any(|version| text == format_text(version, salt)) {

@@ -1,7 +1,7 @@
 //! Creates, opens, reads and writes segment files in whole blocks, with direct or buffered I/O.
 
 use std::io;
-use std::os::fd::RawFd;
+use std::os::fd::{AsRawFd, RawFd};
 use std::path::{Path, PathBuf};
 
 use super::buffer::AlignedBuffer;
@@ -62,7 +62,7 @@ impl SegmentFile {
 
     /// The descriptor, for io_uring.
     pub(super) fn raw_fd(&self) -> io::Result<RawFd> {
-        self.file.raw_fd().ok_or_else(|| io::ErrorKind::Unsupported.into())
+        self.file.os_file().map(AsRawFd::as_raw_fd).ok_or_else(|| io::ErrorKind::Unsupported.into())
     }
 
     /// Syncs the file, including writes by other processes.
@@ -130,7 +130,7 @@ pub(super) fn create_zeroed(
 ) -> io::Result<()> {
     assert!(capacity.is_multiple_of(BLOCK_BYTES as u64));
     let file = fs::open(path, Access { direct, ..Access::CREATE })?;
-    let zeros = AlignedBuffer::zeroed(FILL_BYTES);
+    let zeros = AlignedBuffer::zeroed(FILL_BYTES.min(capacity as usize));
     let mut offset = 0;
     while offset < capacity {
         let done = offset as f64 / capacity as f64;

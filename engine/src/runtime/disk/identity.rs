@@ -2,12 +2,11 @@
 //! synced and renamed.
 
 use std::fmt::Write as _;
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::io;
 use std::path::{Path, PathBuf};
 
 use super::error::DiskError;
-use super::fs::sync_directory;
+use super::fs::{self, sync_directory};
 use crate::cluster::MemberInfo;
 
 /// The only supported file version.
@@ -44,17 +43,17 @@ impl IdentityFile {
     /// Whether the member has learned that it was removed. Without that record, removed members
     /// could form a quorum among themselves while the one that refuses them is down.
     pub(in crate::runtime) fn is_removed(&self) -> bool {
-        self.marker().exists()
+        fs::exists(&self.marker())
     }
 
     pub(in crate::runtime) fn mark_removed(&self) -> Result<(), DiskError> {
         let failed = DiskError::directory(&self.root, "writing member/removed");
-        put(&self.marker(), "").map_err(failed)
+        fs::replace(&self.marker(), b"").map_err(failed)
     }
 
     pub(in crate::runtime) fn clear_removed(&self) -> Result<(), DiskError> {
         let failed = DiskError::directory(&self.root, "removing member/removed");
-        match fs::remove_file(self.marker()) {
+        match fs::remove_file(&self.marker()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             removed => {
                 removed.and_then(|()| sync_directory(&self.root.join("member"))).map_err(failed)
@@ -86,16 +85,7 @@ pub(super) fn read(root: &Path, salt: u64) -> Result<Option<Identity>, DiskError
 pub(super) fn write(root: &Path, salt: u64, identity: &Identity) -> Result<(), DiskError> {
     let failed = DiskError::directory(root, "writing member/identity");
     let text = text(identity, salt).map_err(&failed)?;
-    put(&file(root), &text).map_err(failed)
-}
-
-fn put(path: &Path, text: &str) -> io::Result<()> {
-    let draft = path.with_extension("tmp");
-    let mut output = File::create(&draft)?;
-    output.write_all(text.as_bytes())?;
-    output.sync_all()?;
-    fs::rename(&draft, path)?;
-    sync_directory(path.parent().unwrap_or(Path::new(".")))
+    fs::replace(&file(root), text.as_bytes()).map_err(failed)
 }
 
 /// One field per line. The last line is a checksum of the others, seeded with the directory's salt.
@@ -165,6 +155,8 @@ fn parse(whole: &str, salt: u64) -> Option<Identity> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
     use crate::runtime::disk::DataDirectory;
     use crate::runtime::disk::tests::TestDirectory;

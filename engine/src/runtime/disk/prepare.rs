@@ -1,5 +1,5 @@
-//! The thread that preallocates segments, writes the key indexes of full ones and removes released
-//! ones.
+//! The thread that preallocates segments, writes the key indexes of full ones, removes released
+//! ones and raises the format of the directory.
 //!
 //! A released segment becomes a spare (`NAME.spare`) and is later renamed to be the next segment.
 //! Its blocks are already allocated, and its old frames are invalid under the new sequence number.
@@ -13,12 +13,14 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError};
 use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
+use super::directory::{FORMAT_MEMBERS, raise_format};
 use super::error::LogFailure;
 use super::file::{OpenMode, SegmentFile, create_zeroed, install};
 use super::fs::{self, free_bytes, sync_directory};
 use super::history::HistoryReader;
 use super::keys::key_file;
-use super::state::Shared;
+use super::newest;
+use super::state::{Shared, State};
 use crate::log::segment::file_name;
 use crate::runtime::local::AbortOnPanic;
 
@@ -39,9 +41,8 @@ pub(super) enum Command {
     },
     /// Recycle or delete a segment that left the WAL.
     Release(Arc<SegmentFile>),
-    /// Release what can be released, then drop the sender.
-    #[cfg(test)]
-    Flush(Sender<()>),
+    /// Raise the directory to the format of a cluster member.
+    RaiseFormat,
     Stop,
 }
 
@@ -51,46 +52,79 @@ pub(super) struct Preparer {
     thread: Option<JoinHandle<()>>,
 }
 
-impl Preparer {
-    pub(super) fn spawn(
-        shared: Arc<Shared>,
-        commands: (Sender<Command>, Receiver<Command>),
-        mut files: Files,
-        history: HistoryReader,
-    ) -> io::Result<Preparer> {
-        let (sender, receiver) = commands;
-        let thread = Builder::new().name("log-prepare".to_owned()).spawn(move || {
-            let _guard = AbortOnPanic;
-            while let Some(command) = files.next_command(&receiver) {
-                match command {
-                    Command::Prepare { sequence, capacity } => {
-                        match files.prepare(sequence, capacity, &shared) {
-                            Ok(segment) => shared.change(|state| state.add_prepared(segment)),
-                            Err(failure) => shared.change(|state| state.prepare_failed(failure)),
-                        }
-                    }
-                    Command::IndexKeys { sequence } => history.write_keys(sequence),
-                    Command::Release(segment) => files.released.push_back(segment),
-                    #[cfg(test)]
-                    Command::Flush(_done) => {
-                        while !files.released.is_empty() && files.release_next() {}
-                    }
-                    Command::Stop => {
-                        while !files.released.is_empty() && files.release_next() {}
-                        return;
+/// What the thread works with.
+pub(super) struct Work {
+    pub(super) shared: Arc<Shared>,
+    pub(super) commands: Receiver<Command>,
+    pub(super) files: Files,
+    pub(super) history: HistoryReader,
+    /// The data directory.
+    pub(super) root: PathBuf,
+}
+
+impl Work {
+    fn run(mut self) {
+        while let Some(command) = self.files.next_command(&self.commands) {
+            if matches!(command, Command::Stop) {
+                return self.carry_out_and_release(command);
+            }
+            self.carry_out(command);
+        }
+    }
+
+    fn carry_out(&mut self, command: Command) {
+        let shared = &self.shared;
+        match command {
+            Command::Prepare { sequence, capacity } => {
+                match self.files.prepare(sequence, capacity, shared) {
+                    Ok(segment) => shared.change(|state| state.add_prepared(segment)),
+                    Err(failure) => shared.change(|state| state.prepare_failed(failure)),
+                }
+            }
+            Command::IndexKeys { sequence } => self.history.write_keys(sequence),
+            Command::Release(segment) => self.files.released.push_back(segment),
+            Command::RaiseFormat => {
+                match raise_format(&self.root, self.history.salt, FORMAT_MEMBERS) {
+                    Ok(()) => shared.change(State::format_raised),
+                    Err(error) => {
+                        let path = self.root.join("FORMAT");
+                        let failure = LogFailure::new(&path, 0, "raising the format", &error);
+                        shared.change(|state| state.fail(failure));
                     }
                 }
             }
-        })?;
-        Ok(Preparer { commands: sender, thread: Some(thread) })
+            Command::Stop => {}
+        }
     }
 
-    /// Waits until all earlier commands have been carried out.
-    #[cfg(test)]
-    pub(super) fn wait_until_idle(&self) {
-        let (sender, done) = std::sync::mpsc::channel();
-        let _ = self.commands.send(Command::Flush(sender));
-        let _ = done.recv();
+    /// Carries out a command, then releases every segment that can be released.
+    pub(super) fn carry_out_and_release(&mut self, command: Command) {
+        self.carry_out(command);
+        while !self.files.released.is_empty() && self.files.release_next() {}
+    }
+
+    pub(super) fn try_receive(&self) -> Option<Command> {
+        self.commands.try_recv().ok()
+    }
+
+    /// Carries out the next command. Returns false if there is none.
+    pub(super) fn carry_out_next(&mut self) -> bool {
+        self.try_receive().map(|command| self.carry_out_and_release(command)).is_some()
+    }
+}
+
+impl Preparer {
+    pub(super) fn spawn(commands: Sender<Command>, work: Work) -> io::Result<Preparer> {
+        let thread = Builder::new().name("log-prepare".to_owned()).spawn(move || {
+            let _guard = AbortOnPanic;
+            work.run();
+        })?;
+        Ok(Preparer { commands, thread: Some(thread) })
+    }
+
+    /// The handle of a preparer whose [`Work`] the simulated writer does.
+    pub(super) fn without_thread(commands: Sender<Command>) -> Preparer {
+        Preparer { commands, thread: None }
     }
 
     pub(super) fn release(&self, segments: Vec<Arc<SegmentFile>>) {
@@ -202,7 +236,9 @@ impl Files {
             let is = |extension| path.extension().is_some_and(|found| found == extension);
             if is("spare") {
                 files.keep_or_delete(path)?;
-            } else if is("tmp") || (is("keys") && !fs::exists(&path.with_extension("log"))) {
+            } else if (is("tmp") && !newest::is_marker(&path))
+                || (is("keys") && !fs::exists(&path.with_extension("log")))
+            {
                 fs::remove_file(&path)?;
             }
         }
@@ -242,6 +278,7 @@ impl Files {
             }
         };
         install(&draft, &self.wal, sequence)?;
+        newest::record(&self.wal, sequence)?;
         SegmentFile::open(&self.wal, sequence, self.mode)
     }
 

@@ -13,13 +13,14 @@ use super::file::{
 use super::fs::{self, sync_directory};
 use super::history::HistoryReader;
 use super::history_index::HistoryIndex;
-use super::prepare::{Files, Preparer};
+use super::prepare::{Files, Preparer, Work};
 use super::priority::realtime_is_permitted;
 use super::probe::{Free, synced_writes_are_faster};
+use super::simulated_writer::SimulatedWriter;
 use super::staged::Stager;
 use super::state::{Shared, Start, State};
 use super::writer::{Durability, LogOptions, LogWriter};
-use super::{stopped, worker};
+use super::{newest, stopped, worker};
 use crate::effect::Batch;
 use crate::limits;
 use crate::log::LogError;
@@ -27,9 +28,10 @@ use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
 use crate::log::outline::{damaged, read_start};
 use crate::log::raw::RawBatch;
 use crate::log::replay::{Behind, Commitment, Reached, Replay, Replayed};
-use crate::log::scan::{CutTail, LogEnd, Scanner};
+use crate::log::scan::{CutTail, KnownEnd, LogEnd, Scanner};
 use crate::log::segment::{SegmentBytes, file_name};
 use crate::record::Revision;
+use crate::runtime::simulated;
 
 /// The revision of an empty store, as in etcd.
 pub(super) const FIRST_REVISION: Revision = 1;
@@ -49,6 +51,8 @@ pub struct Recovery {
     behind_index: u64,
     bytes_behind: u64,
     sequences: Vec<u64>,
+    /// The end of the WAL according to a clean shutdown.
+    known_end: Option<KnownEnd>,
 }
 
 /// A log that is open for writing.
@@ -91,6 +95,7 @@ impl Recovery {
             behind_index: behind.index,
             bytes_behind: 0,
             sequences,
+            known_end,
         })
     }
 
@@ -134,18 +139,27 @@ impl Recovery {
     /// Opens the WAL for writing: reads any remaining batches, discards a torn tail and syncs the
     /// rest.
     pub fn start(mut self, options: LogOptions) -> Result<Log, DiskError> {
+        let options = simulated::host().map_or(options, |host| host.log_options());
         assert!((1..=limits::LOG_FRAMES_IN_FLIGHT).contains(&options.depth));
         while self.next_raw()?.is_some() {}
         let mut replayed = self.replay.finish();
+        let LogEnd { position, crc, .. } = replayed.end;
+        if position == 0 && self.directory.has_snapshots() {
+            return Err(DiskError::NoLog { wal: self.directory.wal().to_owned() });
+        }
+        if self.known_end != Some(KnownEnd { position, crc }) {
+            newest::check(self.directory.wal(), &self.sequences, replayed.reached)?;
+        }
         if self.is_clustered && replayed.end.position > 0 {
             self.directory.begin_to_have_members()?;
         }
         let wal = self.directory.wal();
         let failed = DiskError::directory(wal, "preparing the log");
-        if replayed.end.position == 0 && self.directory.has_snapshots() {
-            return Err(DiskError::NoLog { wal: wal.to_owned() });
-        }
         let mut warnings: Vec<String> = replayed.cut.iter().map(cut_text).collect();
+        // An unused segment may be missing after a clean shutdown.
+        if let Some(&last) = self.sequences.last().filter(|_| self.known_end.is_some()) {
+            newest::record(wal, last).map_err(&failed)?;
+        }
         stopped::remove(wal).map_err(&failed)?;
         let direct = use_direct_io(wal, &options, &mut warnings).map_err(&failed)?;
         if replayed.end.position == 0 {
@@ -184,10 +198,21 @@ impl Recovery {
         let commands = mpsc::channel();
         let state = State::new(start, commands.0.clone());
         let shared = Arc::new(Shared::new(state, history));
-        let preparer = Preparer::spawn(Arc::clone(&shared), commands, files, reader.clone())
-            .map_err(&failed)?;
+        let work = Work {
+            shared: Arc::clone(&shared),
+            commands: commands.1,
+            files,
+            history: reader.clone(),
+            root: self.directory.path().to_owned(),
+        };
         let preferred = options.prefer_threads && realtime_is_permitted();
-        let threads = worker::spawn(&shared, options.depth, preferred).map_err(&failed)?;
+        let (preparer, threads, simulated) = if simulated::is_entered() {
+            let simulated = SimulatedWriter::new(Arc::clone(&shared), work, options.depth);
+            (Preparer::without_thread(commands.0), Vec::new(), Some(simulated))
+        } else {
+            let preparer = Preparer::spawn(commands.0, work).map_err(&failed)?;
+            (preparer, worker::spawn(&shared, options.depth, preferred).map_err(&failed)?, None)
+        };
         let stager = Stager { shared: Arc::clone(&shared), wal: wal.to_owned(), mode };
         let newest_index = replayed.reached.index;
         let directory = self.directory;
@@ -196,6 +221,8 @@ impl Recovery {
             shared,
             threads,
             ring: None,
+            simulated,
+            has_member_format: directory.has_members(),
             depth: options.depth,
             realtime: preferred,
             preparer,
@@ -271,6 +298,7 @@ fn use_direct_io(wal: &Path, options: &LogOptions, warnings: &mut Vec<String>) -
 
 /// Creates the first segment of an empty WAL, removing any existing segments.
 fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<()> {
+    newest::remove(wal)?;
     // Newest first, so that a crash leaves a WAL that still starts with segment 1.
     for &sequence in sequences.iter().rev() {
         fs::remove_file(&wal.join(file_name(sequence)))?;
@@ -282,7 +310,8 @@ fn begin(wal: &Path, sequences: &[u64], bytes: u64, direct: bool) -> io::Result<
 
 /// Removes the only segment of a WAL that was created but never written.
 pub(crate) fn remove_unused_log(wal: &Path) -> Result<(), DiskError> {
-    fs::remove_file(&wal.join(file_name(1)))
+    newest::remove(wal)
+        .and_then(|()| fs::remove_file(&wal.join(file_name(1))))
         .and_then(|()| sync_directory(wal))
         .map_err(DiskError::directory(wal, "removing a log that was not used"))
 }
@@ -336,10 +365,14 @@ impl Segments {
             if next && usable && !end.stale_segments {
                 segments.prepared = Some(file);
             } else {
-                fs::remove_file(&file.path)
+                newest::record(wal, sequence - 1)
+                    .and_then(|()| fs::remove_file(&file.path))
                     .and_then(|()| sync_directory(wal))
                     .map_err(DiskError::directory(wal, "removing a segment without use"))?;
             }
+        }
+        if let Some(last) = segments.prepared.as_ref().or(segments.live.first()) {
+            newest::record(wal, last.sequence).map_err(&failed)?;
         }
         segments.live.reverse();
         for file in &segments.live {
@@ -354,7 +387,7 @@ impl Segments {
 
 /// Overwrites whole blocks with zeros.
 fn wipe(file: &SegmentFile, start: u64, bytes: u64) -> io::Result<()> {
-    let mut zeros = AlignedBuffer::zeroed(WIPE_BYTES);
+    let mut zeros = AlignedBuffer::zeroed(WIPE_BYTES.min(bytes as usize));
     let end = start + bytes;
     let mut offset = start;
     while offset < end {

@@ -14,6 +14,7 @@ use super::buffer::AlignedBuffer;
 use super::error::LogFailure;
 use super::file::{OpenMode, SegmentFile};
 use super::fs::{self, Access, free_bytes, sync_directory};
+use super::newest;
 use super::state::Shared;
 use crate::limits;
 use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES, frame_bytes, payload_crc};
@@ -145,10 +146,12 @@ impl Stager {
     fn rename(&self, draft: &Path, ready: &SegmentFile) -> io::Result<[Arc<SegmentFile>; 2]> {
         let next = ready.sequence + 1;
         let aside = ready.path.with_extension("tmp");
+        newest::record(&self.wal, ready.sequence - 1)?;
         fs::rename(&ready.path, &aside)?;
         fs::rename(draft, &ready.path)?;
         fs::rename(&aside, &self.wal.join(file_name(next)))?;
         sync_directory(&self.wal)?;
+        newest::record(&self.wal, next)?;
         let open = |sequence| SegmentFile::open(&self.wal, sequence, self.mode).map(Arc::new);
         Ok([open(ready.sequence)?, open(next)?])
     }

@@ -147,6 +147,7 @@ fn segment_renames_survive_a_crash_at_any_step() {
             std::thread::yield_now();
         }
         drop(log);
+        super::newest::record(&directory.0.join("member/wal"), 1).expect("the marker");
         let aside = directory.segment(2).with_extension("tmp");
         fs::rename(directory.segment(2), &aside).expect("a rename");
         if step > 0 {

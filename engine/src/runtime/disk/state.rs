@@ -146,6 +146,9 @@ pub(super) struct State {
     blocked: Option<u64>,
     /// No more appends will come, so a full disk is an error instead of a wait.
     pub(super) closing: bool,
+    /// The first append that must wait until the directory has the format of a cluster member.
+    needs_format: Option<u64>,
+    is_raising_format: bool,
     prepare: Sender<Command>,
     /// The size of new segments.
     segment_bytes: u64,
@@ -284,6 +287,8 @@ impl State {
             prepare_failure: None,
             blocked: None,
             closing: false,
+            needs_format: None,
+            is_raising_format: false,
             prepare,
             segment_bytes: start.segment_bytes,
             appended: 0,
@@ -322,6 +327,9 @@ impl State {
         if self.failure.is_some() || self.in_flight.len() >= limits::LOG_FRAMES_IN_FLIGHT {
             return None;
         }
+        if self.awaits_format() {
+            return None;
+        }
         let staged = self.settle_staged();
         let first = self.waiting.front()?;
         let length = frame_bytes(first.meta.payload_length as usize) as u64;
@@ -342,6 +350,31 @@ impl State {
             self.want_prepared(0);
         }
         Some(write)
+    }
+
+    /// Holds back the next append until the preparer has raised the format.
+    pub(super) fn require_member_format(&mut self) {
+        self.needs_format.get_or_insert(self.appended + 1);
+    }
+
+    pub(super) fn format_raised(&mut self) {
+        self.needs_format = None;
+    }
+
+    /// Whether the next frame must wait for the format. If so, has the preparer raise it.
+    fn awaits_format(&mut self) -> bool {
+        let is_due = self.needs_format.is_some_and(|first| self.placed + 1 >= first);
+        let Some(first) = self.waiting.front().filter(|_| is_due) else { return false };
+        // That format promises a WAL, so the first segment is started before it, if possible.
+        let is_empty = self.appender.position() == 0;
+        if is_empty && first.meta.kind != FrameKind::Restart {
+            return false;
+        }
+        if (is_empty || self.durable_position > 0) && !self.is_raising_format {
+            // The preparer outlives the writer threads.
+            self.is_raising_format = self.prepare.send(Command::RaiseFormat).is_ok();
+        }
+        true
     }
 
     fn change_segment(&mut self, frame_bytes: u64) -> Option<Write> {

@@ -17,6 +17,7 @@ use super::history_index::Cut;
 use super::identity::Identity;
 use super::prepare::Preparer;
 use super::ring::{RingOptions, RingWriter};
+use super::simulated_writer::SimulatedWriter;
 use super::staged::Stager;
 use super::state::{Shared, State, Waiting};
 use super::stopped;
@@ -82,9 +83,10 @@ pub struct StagedEntry {
 /// Appends to the WAL. Dropping it waits until all appends are written.
 pub struct LogWriter {
     pub(super) shared: Arc<Shared>,
-    /// Either these threads write, or the ring does.
+    /// Either these threads write, or the ring does, or the simulated back end.
     pub(super) threads: Vec<JoinHandle<()>>,
     pub(super) ring: Option<RingWriter>,
+    pub(super) simulated: Option<Arc<SimulatedWriter>>,
     pub(super) depth: usize,
     /// Whether the process may use real-time priority.
     pub(super) realtime: bool,
@@ -98,6 +100,8 @@ pub struct LogWriter {
     pub(super) hard_state: HardState,
     /// Whether the WAL belongs to a current or former cluster member.
     pub(super) is_clustered: bool,
+    /// Whether the directory has the cluster member format, or is being raised to it.
+    pub(super) has_member_format: bool,
 }
 
 impl LogWriter {
@@ -123,7 +127,7 @@ impl LogWriter {
         let reached = Reached { index, term, revision };
         let meta = EntryMeta { revision_before: entry.revision_before, reached };
         if entry.kind == EntryKind::Membership {
-            self.begin_to_have_members()?;
+            self.require_member_format();
         }
         self.note(&meta);
         match (entry.kind, entry.staged) {
@@ -145,18 +149,17 @@ impl LogWriter {
     /// everything up to there. All appends must be durable.
     pub fn restart(&mut self, reached: Reached, membership: Membership) -> Result<u64, LogFailure> {
         assert_eq!(self.in_flight(), 0, "cannot restart the log with appends in flight");
-        self.begin_to_have_members()?;
+        self.require_member_format();
         self.newest_index = reached.index;
         self.push(Waiting::restart(reached, self.hard_state, membership))
     }
 
-    /// Raises the directory to the cluster member format, which older versions refuse. Blocks for a
-    /// few syncs the first time.
-    fn begin_to_have_members(&mut self) -> Result<(), LogFailure> {
-        let path = self.directory.path().join("FORMAT");
-        self.directory.begin_to_have_members().map_err(|error| {
-            LogFailure::new(&path, 0, "raising the format", &io::Error::other(error))
-        })
+    /// Has the directory raised to the cluster member format, which older versions refuse, before
+    /// the next append is written.
+    fn require_member_format(&mut self) {
+        if !std::mem::replace(&mut self.has_member_format, true) {
+            self.shared.lock().require_member_format();
+        }
     }
 
     /// Updates the history index for an entry that is about to be appended.
@@ -191,8 +194,19 @@ impl LogWriter {
         Ok(())
     }
 
+    /// Lets the calling core drive the simulated back end. Returns false if that is not in use.
+    pub(in crate::runtime) fn start_simulated(&self) -> bool {
+        self.simulated.as_ref().map(SimulatedWriter::start).is_some()
+    }
+
+    fn notify_simulated(&self) {
+        if let Some(simulated) = &self.simulated {
+            simulated.notify();
+        }
+    }
+
     /// Lets the writer threads finish their current writes and exit.
-    pub(super) fn stop_threads(&mut self) {
+    fn stop_threads(&mut self) {
         self.shared.lock().threads_retired = true;
         self.join_threads();
     }
@@ -250,8 +264,8 @@ impl LogWriter {
     pub fn append_hard_state(&mut self, state: HardState) -> Result<u64, LogFailure> {
         self.hard_state = state;
         // An empty WAL keeps the single-node format.
-        if self.is_clustered && !self.directory.has_members() && self.durable_now() > 0 {
-            self.begin_to_have_members()?;
+        if self.is_clustered && !self.has_member_format && self.durable_now() > 0 {
+            self.require_member_format();
         }
         self.submit(FrameKind::HardState, &state.encode(), None)
     }
@@ -348,6 +362,7 @@ impl LogWriter {
             .release_before(index);
         self.shared.lock().forget_terms_before(index.saturating_sub(1));
         self.preparer.release(released);
+        self.notify_simulated();
     }
 
     /// Waits until all appends are durable, writes the clean shutdown marker and stops the writer.
@@ -394,6 +409,7 @@ impl LogWriter {
         state.waiting.push_back(waiting);
         let number = state.appended;
         Shared::unlock_and_wake_writer(state);
+        self.notify_simulated();
         Ok(number)
     }
 }

@@ -11,8 +11,8 @@ use super::limits::{JOIN_DEADLINE, JOIN_PAUSE, JOIN_TIMEOUT, KNOWN_TIMEOUT};
 use super::network::PeerNetwork;
 use crate::cluster::bootstrap::Reaction;
 use crate::peer::{Event, Identity, JoinResponse, PeerUrl, Roster, Session, wire};
-use crate::runtime::run_standalone;
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
+use crate::runtime::{run_standalone, simulated};
 
 /// Why joining failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -36,6 +36,12 @@ pub fn request_join(
     peers: Vec<PeerUrl>,
     own_peer_urls: Vec<String>,
 ) -> Result<JoinResponse, JoinError> {
+    if simulated::is_entered() {
+        let reports = probe_all(network, name, peers, own_peer_urls.clone())?;
+        let responses: Vec<JoinResponse> = reports.into_iter().map(|(_, one)| one).collect();
+        let unknown = || JoinError::Unknown { own: own_peer_urls.join(",") };
+        return JoinResponse::choose(&responses).cloned().ok_or_else(unknown);
+    }
     let name = name.to_owned();
     let query = move || async move { query_all(&*network, &name, &peers, &own_peer_urls).await };
     run_standalone(query).unwrap_or_else(|error| Err(JoinError::Executor(error.to_string())))
@@ -60,6 +66,10 @@ pub(in crate::runtime) fn probe_all(
     peers: Vec<PeerUrl>,
     own_peer_urls: Vec<String>,
 ) -> Result<Vec<(String, JoinResponse)>, JoinError> {
+    if let Some(host) = simulated::host() {
+        let query = |url: String| host.query_peer(&url, &own_peer_urls).map(|one| (url, one));
+        return Ok(peers.iter().map(PeerUrl::to_string).filter_map(query).collect());
+    }
     let name = name.to_owned();
     let probe = move || async move {
         let results = query_each(&*network, &name, &peers, &own_peer_urls, KNOWN_TIMEOUT).await;
@@ -76,6 +86,12 @@ pub(in crate::runtime) fn probe_acceptance(
     own: Identity,
     peers: Vec<(u64, PeerUrl)>,
 ) -> Result<Vec<(u64, Reaction)>, JoinError> {
+    if let Some(host) = simulated::host() {
+        let reaction = |accepts| if accepts { Reaction::Accepts } else { Reaction::SaysRemoved };
+        let greet =
+            |&(id, _): &(u64, PeerUrl)| Some((id, reaction(host.is_accepted_by(&own, id)?)));
+        return Ok(peers.iter().filter_map(greet).collect());
+    }
     let probe = move || async move {
         let greet = async |(id, url): &(u64, PeerUrl)| {
             let opened = timeout(KNOWN_TIMEOUT, async {

@@ -14,6 +14,7 @@ mod metrics;
 mod network;
 #[cfg(test)]
 mod tests;
+pub(super) mod transport;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;

@@ -113,6 +113,9 @@ pub(super) fn watch_ring(ring: BorrowedFd<'_>, check: impl Fn() + 'static) -> io
 /// Serves ready sockets and wake-ups in rounds while they advance `progress`. Never blocks, and
 /// starts no round after `limit_us`.
 pub(super) async fn gather(limit_us: u64, progress: impl Fn() -> i64) {
+    if super::simulated::is_entered() {
+        return;
+    }
     let mut now_us = monotonic_us();
     let until_us = now_us + limit_us;
     while now_us < until_us {

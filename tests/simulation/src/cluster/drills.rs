@@ -1,21 +1,15 @@
-//! Recovery histories: an operator's procedures and rare disk faults, between phases of random
-//! faults and under client traffic.
-//!
-//! Each drill begins on a settled cluster and checks its own outcome. The usual invariants hold
-//! throughout, so a second cluster shows as a violation of State Machine Safety.
+//! The drills that a recovery history consists of.
 
 use super::report::{DrillCounts, Faults, Report};
-use super::swarm::Swarm;
-use super::world::World;
 use super::{Failure, Scenario};
 use crate::caught;
+use crate::planted::Plant;
 use crate::random::Random;
+use crate::swarm::Swarm;
+use crate::world::World;
 
 /// Drills in a history without a script.
 const RANDOM_DRILLS: usize = 6;
-
-/// The most voters that drills grow a cluster to.
-const VOTERS_MAX: usize = 5;
 
 /// One step of a recovery history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,36 +35,18 @@ pub enum Drill {
     ReplaceEntries,
     LoseDisk,
     RestartAll,
-    /// From here on, members take snapshots after so many WAL bytes.
+    /// Restarts the members, which from here on take snapshots after so many WAL bytes.
     SnapshotAfter(u64),
-}
-
-impl Drill {
-    const RANDOM: [Drill; 10] = [
-        Drill::AddVoter,
-        Drill::AddLearnerAndPromote,
-        Drill::Remove,
-        Drill::Replace,
-        Drill::ForceNewCluster,
-        Drill::Restore,
-        Drill::OlderCopy,
-        Drill::StallLeaderDisk,
-        Drill::ReplaceEntries,
-        Drill::RestartAll,
-    ];
-
-    fn suits(self, voters: usize) -> bool {
-        match self {
-            Drill::AddVoter | Drill::AddLearnerAndPromote => voters < VOTERS_MAX,
-            Drill::Remove | Drill::ForceNewCluster | Drill::OlderCopy => voters >= 2,
-            Drill::Replace
-            | Drill::StallLeaderDisk
-            | Drill::DamageEntries
-            | Drill::ReplaceEntries
-            | Drill::LoseDisk => voters >= 3,
-            Drill::Restore | Drill::RestartAll | Drill::SnapshotAfter(_) => true,
-        }
-    }
+    /// Requests membership changes that are invalid.
+    RefusedChanges,
+    /// Moves the leadership, and stops the new leader gracefully.
+    HandOver,
+    /// Stops a leader gracefully after all its followers have crashed.
+    StopLastMember,
+    /// Cuts one member's power again and again, at any disk operation.
+    PowerCuts,
+    /// Dense client traffic without faults.
+    Traffic,
 }
 
 /// A planted bug that only a drill can show.
@@ -87,6 +63,8 @@ pub enum DrillBug {
     JoinNeedsLeader,
     /// A leadership transfer never reaches its target.
     TransferLost,
+    /// Directories are not synced.
+    DirectorySyncSkipped,
 }
 
 impl DrillBug {
@@ -97,6 +75,7 @@ impl DrillBug {
         (DrillBug::RollbackUnnoticed, 3, Drill::OlderCopy),
         (DrillBug::JoinNeedsLeader, 1, Drill::AddVoter),
         (DrillBug::TransferLost, 3, Drill::StallLeaderDisk),
+        (DrillBug::DirectorySyncSkipped, 1, Drill::PowerCuts),
     ];
 }
 
@@ -113,18 +92,23 @@ pub fn run_drills(
     let script = script.to_vec();
     let history = move || {
         let mut random = Random::new(scenario.seed);
-        let mut swarm = Swarm::draw(&mut random, scenario.members, scenario.bug);
+        let mut swarm =
+            Swarm::of_cluster(&mut random, scenario.members, scenario.bug.map(Plant::from));
+        swarm.plant = planted.map(Plant::from).or(swarm.plant);
         // The drills change the members, and make a history several times as long.
         (swarm.spares, swarm.fault_weights.change_members) = (0, 0);
-        swarm.think_us = swarm.think_us.max(400_000);
+        (swarm.think_us, swarm.burst) = (swarm.think_us.max(400_000), swarm.burst.min(8));
         // As in production, Raft's cache holds the backlog of a stalled disk.
         swarm.cache_bytes += 1 << 20;
+        if script.is_empty() || script.contains(&Drill::StallLeaderDisk) {
+            swarm.allow_lagging_wal();
+        }
         if !script.is_empty() {
             // Small segments, so that snapshots release them.
-            swarm.segment_bytes = 16 << 10;
+            swarm.log.segment_bytes = 16 << 10;
+            swarm.log.first_segment_bytes = 16 << 10;
         }
-        let mut world = World::new(random, swarm, scenario.bug, scenario.trace);
-        world.operator.planted = planted;
+        let mut world = World::new(random, swarm, scenario.trace);
         match &script[..] {
             [] => (0..RANDOM_DRILLS).for_each(|_| world.random_drill()),
             script => script.iter().for_each(|drill| world.drill(*drill)),
@@ -133,44 +117,4 @@ pub fn run_drills(
         (world.report, world.faults, world.operator.counts)
     };
     caught(history).map_err(|reason| Failure { scenario, reason })
-}
-
-impl World {
-    fn random_drill(&mut self) {
-        self.unleash_faults();
-        let faults_us = self.random.below(12_000_000) as u64;
-        self.run_for(faults_us);
-        let voters = self.settle().1.len();
-        let suitable: Vec<Drill> =
-            Drill::RANDOM.into_iter().filter(|one| one.suits(voters)).collect();
-        let drill = suitable[self.random.below(suitable.len())];
-        self.drill(drill);
-    }
-
-    fn drill(&mut self, drill: Drill) {
-        let (leader, voters) = self.settle();
-        assert!(drill.suits(voters.len()), "{drill:?} does not suit {} voters", voters.len());
-        self.log(|| format!("drill: {drill:?}, {leader} leads {voters:?}"));
-        let any = voters[self.random.below(voters.len())];
-        let followers: Vec<u64> = voters.iter().copied().filter(|id| *id != leader).collect();
-        match drill {
-            Drill::AddVoter => self.add_voter(),
-            Drill::AddLearnerAndPromote => self.add_learner_and_promote(),
-            Drill::Remove => self.remove(any),
-            Drill::Replace => self.replace(any),
-            Drill::ForceNewCluster => self.force_new_cluster(&voters),
-            Drill::Restore => self.restore_backup(&voters),
-            Drill::OlderCopy => self.put_older_copy_back(leader, followers[0]),
-            Drill::StallLeaderDisk => self.stall_leader_disk(leader),
-            Drill::DamageEntries => self.damage_entries(),
-            Drill::ReplaceEntries => self.replace_entries(leader, &followers),
-            Drill::LoseDisk => self.lose_one_disk(),
-            Drill::RestartAll => voters.iter().for_each(|id| self.crash(*id)),
-            Drill::SnapshotAfter(bytes) => {
-                self.swarm.snapshot_bytes = bytes;
-                self.write_for(leader, 3_000_000);
-            }
-        }
-        self.settle();
-    }
 }

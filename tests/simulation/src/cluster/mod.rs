@@ -1,46 +1,19 @@
-//! Deterministic simulation of clusters. The production code of Raft and the engine (except its
-//! `runtime`) runs on virtual cores, with drifting clocks, disks that lose unacknowledged writes, a
-//! network that drops, duplicates, delays and partitions, and clients that record their history.
-//!
-//! `network` and `disk` define the fault model. `truth`, `ending` and the history checkers define
-//! the invariants. `bugs` are planted to check that they are detected. `run` runs one history.
-//! `run_drills` runs one with the recovery procedures of `drills`.
+//! Histories of clusters. `run` runs one with random faults, and `run_drills` one with recovery
+//! procedures. `bugs` are planted to check that they are detected.
 
 mod bugs;
-mod clients;
-mod disk;
-mod disk_drills;
 mod drills;
-mod ending;
-mod entries;
-mod forwards;
-mod installing;
-mod lifecycle;
-mod log;
-mod machine;
-mod member;
-mod nemesis;
-mod network;
-mod operator;
-mod procedures;
 mod report;
-mod requests;
-mod snapshots;
-mod stored;
-mod swarm;
-mod translate;
-mod truth;
-mod watchers;
-mod world;
 
 pub use bugs::Bug;
 pub use drills::{Drill, DrillBug, run_drills};
 pub use report::{DrillCounts, Faults, Report};
-use swarm::Swarm;
-use world::World;
 
-use super::caught;
-use super::random::Random;
+use crate::caught;
+use crate::planted::Plant;
+use crate::random::Random;
+use crate::swarm::Swarm;
+use crate::world::World;
 
 /// Which history to run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -80,8 +53,8 @@ pub fn run(scenario: Scenario) -> Result<(Report, Faults), Failure> {
     let Scenario { seed, members, bug, trace } = scenario;
     let history = move || {
         let mut random = Random::new(seed);
-        let swarm = Swarm::draw(&mut random, members, bug);
-        let mut world = World::new(random, swarm, bug, trace);
+        let swarm = Swarm::of_cluster(&mut random, members, bug.map(Plant::from));
+        let mut world = World::new(random, swarm, trace);
         world.run();
         (world.report, world.faults)
     };

@@ -101,5 +101,7 @@ counters! {
         older_copies: "drill: older copies of a disk",
         stalled_disks: "drill: stalled disks of leaders",
         entries_replaced: "drill: entries replaced, then a restart",
+        handed_over: "drill: leaderships moved, then handed over",
+        reads_during_installations: "reads while a snapshot replaced the shards",
     }
 }

@@ -1,28 +1,27 @@
 //! The file interface beneath the WAL, recovery, snapshots and history lookups.
 //!
-//! A path belongs to the operating system, unless a test has mounted a simulated disk over it. The
-//! io_uring WAL writer uses the same files, through [`FileHandle::raw_fd`].
+//! A path belongs to the operating system, unless the thread runs a simulated process. The
+//! io_uring WAL writer uses the same files, through [`FileHandle::os_file`].
 
 mod os;
-#[cfg(test)]
-pub(super) mod simulated;
 
 use std::fmt::Debug;
 use std::io;
-use std::os::fd::RawFd;
 use std::path::{Path, PathBuf};
+
+use crate::runtime::simulated;
 
 /// How a file is opened.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Access {
-    pub(super) write: bool,
+pub struct Access {
+    pub write: bool,
     /// Create the file if it is missing, readable only by its owner.
-    pub(super) create: bool,
-    pub(super) truncate: bool,
+    pub create: bool,
+    pub truncate: bool,
     /// O_DIRECT: bypass the page cache.
-    pub(super) direct: bool,
+    pub direct: bool,
     /// O_DSYNC: a write returns once it is durable.
-    pub(super) synced: bool,
+    pub synced: bool,
 }
 
 impl Access {
@@ -32,17 +31,18 @@ impl Access {
     pub(super) const CREATE: Access = Access { create: true, truncate: true, ..Access::WRITE };
 }
 
+/// What is known of a file or directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Metadata {
-    pub(super) length: u64,
-    pub(super) is_directory: bool,
+pub struct Metadata {
+    pub length: u64,
+    pub is_directory: bool,
     /// Distinguishes a file from an earlier one of the same name.
-    pub(super) inode: u64,
+    pub inode: u64,
 }
 
 /// Operations on names. They are durable only after [`sync_directory`](FileSystem::sync_directory).
-trait FileSystem {
-    fn open(&self, path: &Path, access: Access) -> io::Result<File>;
+pub trait FileSystem {
+    fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn FileHandle>>;
     fn metadata(&self, path: &Path) -> io::Result<Metadata>;
     fn list(&self, directory: &Path) -> io::Result<Vec<PathBuf>>;
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
@@ -56,7 +56,7 @@ trait FileSystem {
 pub(super) type File = Box<dyn FileHandle>;
 
 /// Operations on contents. They are durable only after a sync, unless the file was opened synced.
-pub(super) trait FileHandle: Debug + Send + Sync {
+pub trait FileHandle: Debug + Send + Sync {
     fn length(&self) -> io::Result<u64>;
     fn set_length(&self, length: u64) -> io::Result<()>;
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
@@ -67,27 +67,25 @@ pub(super) trait FileHandle: Debug + Send + Sync {
     fn try_lock(&self, shared: bool) -> io::Result<bool>;
     /// Hints that a range will be read soon.
     fn read_ahead(&self, _offset: u64, _bytes: u64) {}
-    /// The kernel's descriptor, if this is a file of the operating system.
-    fn raw_fd(&self) -> Option<RawFd> {
+    /// The operating system's file, unless this one is simulated.
+    fn os_file(&self) -> Option<&std::fs::File> {
         None
     }
 }
 
-fn on<T>(path: &Path, operation: impl FnOnce(&dyn FileSystem) -> T) -> T {
-    #[cfg(test)]
-    if let Some(disk) = simulated::mounted_at(path) {
-        return operation(&disk);
+fn on<T>(operation: impl FnOnce(&dyn FileSystem) -> T) -> T {
+    match simulated::host() {
+        Some(host) => operation(host.file_system()),
+        None => operation(&os::Os),
     }
-    let _ = path;
-    operation(&os::Os)
 }
 
 pub(super) fn open(path: &Path, access: Access) -> io::Result<File> {
-    on(path, |system| system.open(path, access))
+    on(|system| system.open(path, access))
 }
 
 pub(super) fn metadata(path: &Path) -> io::Result<Metadata> {
-    on(path, |system| system.metadata(path))
+    on(|system| system.metadata(path))
 }
 
 pub(super) fn exists(path: &Path) -> bool {
@@ -100,7 +98,7 @@ pub(super) fn is_directory(path: &Path) -> bool {
 
 /// The paths in a directory, in no particular order.
 pub(super) fn list(directory: &Path) -> io::Result<Vec<PathBuf>> {
-    on(directory, |system| system.list(directory))
+    on(|system| system.list(directory))
 }
 
 /// What `parse` makes of the names in a directory that it accepts, in ascending order.
@@ -115,26 +113,26 @@ pub(super) fn list_numbered(
 }
 
 pub(super) fn rename(from: &Path, to: &Path) -> io::Result<()> {
-    on(from, |system| system.rename(from, to))
+    on(|system| system.rename(from, to))
 }
 
 pub(super) fn remove_file(path: &Path) -> io::Result<()> {
-    on(path, |system| system.remove_file(path))
+    on(|system| system.remove_file(path))
 }
 
 /// Creates one directory, accessible only to its owner.
 pub(super) fn create_directory(path: &Path) -> io::Result<()> {
-    on(path, |system| system.create_directory(path))
+    on(|system| system.create_directory(path))
 }
 
 /// Makes the entries of a directory durable.
 pub(super) fn sync_directory(path: &Path) -> io::Result<()> {
-    on(path, |system| system.sync_directory(path))
+    on(|system| system.sync_directory(path))
 }
 
 /// Bytes available to an unprivileged user on the file system of `directory`.
 pub(super) fn free_bytes(directory: &Path) -> io::Result<u64> {
-    on(directory, |system| system.free_bytes(directory))
+    on(|system| system.free_bytes(directory))
 }
 
 /// Reads a small file.

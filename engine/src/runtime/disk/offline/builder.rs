@@ -12,7 +12,7 @@ use crate::log::encode::encode;
 use crate::log::replay::{Commitment, Reached};
 use crate::record::Revision;
 use crate::runtime::disk::block_on::block_on;
-use crate::runtime::disk::{DataDirectory, DiskError, LogOptions, LogWriter};
+use crate::runtime::disk::{DataDirectory, DiskError, LogOptions, LogWriter, fs};
 
 /// Maximum batches in flight. Each is about [`limits::ENTRY_BYTES`].
 pub(super) const IN_FLIGHT_MAX: u64 = 8;
@@ -38,7 +38,7 @@ pub struct DirectoryBuilder {
 impl DirectoryBuilder {
     /// Creates the directory, which must be empty or absent.
     pub fn create(path: &Path) -> Result<DirectoryBuilder, DiskError> {
-        if path.read_dir().is_ok_and(|mut entries| entries.next().is_some()) {
+        if fs::list(path).is_ok_and(|entries| !entries.is_empty()) {
             return Err(DiskError::NotEmpty { path: path.to_owned() });
         }
         let recovery = DataDirectory::open(path)?.recover(Commitment::EveryEntry)?;

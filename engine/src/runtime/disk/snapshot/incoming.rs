@@ -1,30 +1,29 @@
 //! Verifies and installs a fully received snapshot.
 
-use std::fs::{self, File};
-use std::io::{self, Seek, SeekFrom};
-use std::os::unix::fs::FileExt;
+use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
 
-use super::draft::Verification;
+use super::draft::{IO_BYTES, Verification};
 use super::file::SnapshotFile;
 use super::folder::SnapshotFolder;
 use super::partial::Partial;
+use crate::runtime::disk::fs::{self, Access, FileHandle};
 use crate::sequencer::LogEntry;
 use crate::snapshot::transfer::{ENTRY_HEADER_BYTES, EntryHeader, PROLOGUE_BYTES, Prologue};
 
 /// A fully received snapshot transfer.
 #[derive(Debug)]
 pub struct Incoming {
-    file: Arc<File>,
+    file: Arc<dyn FileHandle>,
     prologue: Prologue,
 }
 
 /// A cursor over the log entries of a snapshot transfer.
 #[derive(Debug)]
 pub struct IncomingEntries {
-    file: Arc<File>,
+    file: Arc<dyn FileHandle>,
     next: u64,
     end: u64,
 }
@@ -36,7 +35,7 @@ fn invalid(reason: &str) -> io::Error {
 impl Incoming {
     /// Opens the transfer; `None` if it is incomplete.
     pub fn open(partial: &Partial) -> io::Result<Option<Incoming>> {
-        let (Some((_, length)), Some(file)) = (partial.state(), partial.file()) else {
+        let (Some((_, length)), Some(file)) = (partial.state(), partial.handle()) else {
             return Ok(None);
         };
         let mut beginning = [0; PROLOGUE_BYTES];
@@ -49,19 +48,19 @@ impl Incoming {
         if prologue.total_bytes() != Some(length) {
             return Ok(None);
         }
-        Ok(Some(Incoming { file: Arc::new(file.try_clone()?), prologue }))
+        Ok(Some(Incoming { file, prologue }))
     }
 
     /// Verifies the snapshot and durably adds it to the snapshot directory. It takes effect only
     /// once the WAL refers to it.
     pub fn install_file(&self, folder: &SnapshotFolder) -> io::Result<Arc<SnapshotFile>> {
         let draft = folder.path().join("received.tmp");
-        let mut output = File::create(&draft)?;
-        let mut input = self.file.try_clone()?;
-        input.seek(SeekFrom::Start(PROLOGUE_BYTES as u64))?;
-        let copied = io::copy(&mut io::Read::take(input, self.prologue.file_bytes), &mut output)?;
-        if copied != self.prologue.file_bytes {
-            return Err(invalid("its file is too short"));
+        let output = fs::open(&draft, Access::CREATE)?;
+        let mut buffer = Vec::new();
+        for offset in (0..self.prologue.file_bytes).step_by(IO_BYTES) {
+            buffer.resize((self.prologue.file_bytes - offset).min(IO_BYTES as u64) as usize, 0);
+            self.file.read_exact_at(&mut buffer, PROLOGUE_BYTES as u64 + offset)?;
+            output.write_all_at(&buffer, offset)?;
         }
         output.sync_all()?;
         let index = folder.index_of(&draft)?;
@@ -78,7 +77,7 @@ impl Incoming {
                 Ok(file)
             }
             Err(error) => {
-                fs::remove_file(path)?;
+                fs::remove_file(&path)?;
                 Err(io::Error::other(error))
             }
         }

@@ -1,8 +1,6 @@
 //! A snapshot transfer to a peer: the snapshot file and the log entries that it needs.
 
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -11,6 +9,7 @@ use mainstay_raft::EntriesWanted;
 use super::file::SnapshotFile;
 use super::folder::SnapshotFolder;
 use crate::runtime::disk::entries::EntriesRead;
+use crate::runtime::disk::fs::{self, Access, File};
 use crate::runtime::disk::history::HistoryReader;
 use crate::snapshot::SnapshotBytes;
 use crate::snapshot::transfer::{PROLOGUE_BYTES, Prologue, entry_header};
@@ -34,7 +33,7 @@ impl Outgoing {
         history: &HistoryReader,
         folder: &SnapshotFolder,
     ) -> io::Result<Outgoing> {
-        let mut entries = unlinked_file(folder)?;
+        let entries = unlinked_file(folder)?;
         let (from, to) = (snapshot.layout().header.index + 1, snapshot.layout().footer.end.index);
         let mut next = from;
         let mut entries_bytes = 0;
@@ -46,8 +45,8 @@ impl Outgoing {
             };
             for entry in &read {
                 let header = entry_header(entry);
-                entries.write_all(&header)?;
-                entries.write_all(&entry.payload)?;
+                entries.write_all_at(&header, entries_bytes)?;
+                entries.write_all_at(&entry.payload, entries_bytes + header.len() as u64)?;
                 entries_bytes += (header.len() + entry.payload.len()) as u64;
                 next = entry.index + 1;
             }
@@ -99,9 +98,7 @@ impl Outgoing {
 
 fn unlinked_file(folder: &SnapshotFolder) -> io::Result<File> {
     let path = folder.path().join("sending.tmp");
-    let mut options = OpenOptions::new();
-    options.read(true).write(true).create(true).truncate(true).mode(0o600);
-    let file = options.open(&path)?;
-    fs::remove_file(path)?;
+    let file = fs::open(&path, Access::CREATE)?;
+    fs::remove_file(&path)?;
     Ok(file)
 }

@@ -1,14 +1,14 @@
 //! A snapshot being received. `receiving.part` holds the bytes and `receiving` describes the
 //! snapshot. A transfer resumes where it stopped, even after a restart.
 
-use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use mainstay_raft::{Membership, Snapshot, SnapshotPart};
 
 use super::folder::SnapshotFolder;
+use crate::runtime::disk::fs::{self, Access, FileHandle};
 
 const MAGIC: [u8; 8] = *b"MSTYPART";
 
@@ -20,7 +20,7 @@ const DESCRIPTOR_BYTES: usize = 36;
 pub struct Partial {
     folder: SnapshotFolder,
     snapshot: Option<Snapshot>,
-    file: Option<File>,
+    file: Option<Arc<dyn FileHandle>>,
     length: u64,
 }
 
@@ -28,15 +28,14 @@ impl Partial {
     /// Opens what an earlier run received.
     pub fn open(folder: &SnapshotFolder) -> io::Result<Partial> {
         let mut partial = Partial { folder: folder.clone(), snapshot: None, file: None, length: 0 };
-        let descriptor = match fs::read(partial.descriptor()) {
+        let descriptor = match fs::read(&partial.descriptor()) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(partial),
             descriptor => descriptor?,
         };
         let Some(snapshot) = decode(&descriptor) else { return Ok(partial) };
-        let file = OpenOptions::new().read(true).write(true).open(partial.bytes());
-        if let Ok(file) = file {
-            partial.length = file.metadata()?.len();
-            partial.file = Some(file);
+        if let Ok(file) = fs::open(&partial.bytes(), Access::WRITE) {
+            partial.length = file.length()?;
+            partial.file = Some(file.into());
             partial.snapshot = Some(snapshot);
         }
         Ok(partial)
@@ -63,15 +62,19 @@ impl Partial {
     }
 
     /// The bytes that were received.
-    pub fn file(&self) -> Option<&File> {
-        self.file.as_ref()
+    pub fn file(&self) -> Option<&std::fs::File> {
+        self.file.as_ref()?.os_file()
+    }
+
+    pub(super) fn handle(&self) -> Option<Arc<dyn FileHandle>> {
+        self.file.clone()
     }
 
     /// Deletes the partial snapshot.
     pub fn clear(&mut self) -> io::Result<()> {
         (self.snapshot, self.file, self.length) = (None, None, 0);
         for path in [self.descriptor(), self.bytes()] {
-            match fs::remove_file(path) {
+            match fs::remove_file(&path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
                 _ => {}
             }
@@ -81,15 +84,9 @@ impl Partial {
 
     fn begin(&mut self, snapshot: &Snapshot) -> io::Result<()> {
         self.clear()?;
-        let mut options = OpenOptions::new();
-        options.read(true).write(true).create(true).truncate(true).mode(0o600);
-        let file = options.open(self.bytes())?;
-        let draft = self.descriptor().with_extension("tmp");
-        fs::write(&draft, encode(snapshot))?;
-        File::open(&draft)?.sync_all()?;
-        fs::rename(&draft, self.descriptor())?;
-        self.folder.sync()?;
-        self.file = Some(file);
+        let file = fs::open(&self.bytes(), Access::CREATE)?;
+        fs::replace(&self.descriptor(), &encode(snapshot))?;
+        self.file = Some(file.into());
         self.snapshot = Some(snapshot.clone());
         Ok(())
     }
@@ -132,6 +129,8 @@ fn decode(bytes: &[u8]) -> Option<Snapshot> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use bytes::Bytes;
 
     use super::*;

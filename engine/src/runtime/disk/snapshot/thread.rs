@@ -9,6 +9,7 @@ use std::thread::{Builder, JoinHandle};
 
 use crate::runtime::affinity::unpin_and_lower_priority;
 use crate::runtime::local::AbortOnPanic;
+use crate::runtime::{blocking, simulated};
 
 type Job<T> = Box<dyn FnOnce(&mut T) + Send>;
 
@@ -16,6 +17,8 @@ type Job<T> = Box<dyn FnOnce(&mut T) + Send>;
 pub(crate) struct SnapshotThread<T> {
     jobs: Option<Sender<Job<T>>>,
     thread: Option<JoinHandle<()>>,
+    /// The `T` of a simulated process, which has no threads.
+    simulated: Option<Arc<Mutex<T>>>,
 }
 
 /// Holds a job's result.
@@ -26,6 +29,10 @@ struct Slot<R> {
 
 impl<T: Send + 'static> SnapshotThread<T> {
     pub(crate) fn spawn(mut work: T) -> io::Result<SnapshotThread<T>> {
+        if simulated::is_entered() {
+            let simulated = Some(Arc::new(Mutex::new(work)));
+            return Ok(SnapshotThread { jobs: None, thread: None, simulated });
+        }
         let (jobs, received) = channel::<Job<T>>();
         let thread = Builder::new().name("snapshot".to_owned()).spawn(move || {
             let _guard = AbortOnPanic;
@@ -35,7 +42,7 @@ impl<T: Send + 'static> SnapshotThread<T> {
                 job(&mut work);
             }
         })?;
-        Ok(SnapshotThread { jobs: Some(jobs), thread: Some(thread) })
+        Ok(SnapshotThread { jobs: Some(jobs), thread: Some(thread), simulated: None })
     }
 
     /// Runs `work` on the thread, after earlier jobs, and returns its result.
@@ -43,6 +50,10 @@ impl<T: Send + 'static> SnapshotThread<T> {
         &self,
         work: impl FnOnce(&mut T) -> R + Send + 'static,
     ) -> R {
+        if let Some(state) = self.simulated.clone() {
+            let job = move || work(&mut state.lock().unwrap_or_else(PoisonError::into_inner));
+            return blocking(job).await;
+        }
         let slot = Arc::new(Mutex::new(Slot { result: None, waker: None }));
         let done = Arc::clone(&slot);
         let job: Job<T> = Box::new(move |state| {

@@ -1,0 +1,30 @@
+//! What a member needs from its peer connections, which are real or simulated.
+
+use super::Peers;
+use crate::cluster::MemberInfo;
+use crate::peer::PeerMessage;
+
+/// The outgoing side of a member's peer connections.
+pub trait Transport {
+    /// See [`Peers::send`].
+    fn send(&self, to: u64, message: PeerMessage);
+    /// Sets the members, including this one, and the removed ones, which are refused.
+    fn set_members(&self, members: &[MemberInfo], removed: Vec<u64>);
+    /// Closes all connections.
+    fn stop(&self);
+}
+
+impl Transport for Peers {
+    fn send(&self, to: u64, message: PeerMessage) {
+        Peers::send(self, to, message);
+    }
+
+    fn set_members(&self, members: &[MemberInfo], removed: Vec<u64>) {
+        Peers::set_members(self, members);
+        self.note_removed(removed);
+    }
+
+    fn stop(&self) {
+        Peers::stop(self);
+    }
+}

@@ -1,0 +1,116 @@
+//! The simulated back end: the interface through which a deterministic simulator replaces the
+//! operating system beneath the runtime.
+//!
+//! While a thread has [entered](enter) a [`Host`], the runtime gets its clocks, tasks, threads,
+//! random numbers, files and peers from it. Everything above them is the production code.
+
+mod member;
+
+use std::cell::RefCell;
+use std::path::Path;
+use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::Waker;
+use std::time::SystemTime;
+
+pub use member::{Core, CoreStart, recover, state_hash};
+
+pub use super::disk::fs::{Access, FileHandle, FileSystem, Metadata};
+use super::disk::{Log, LogOptions};
+pub use super::peers::transport::Transport;
+use super::peers::{Handler, LocalFuture};
+use crate::peer::{Identity, JoinResponse};
+use crate::replica::Output;
+pub use crate::replica::thresholds::use_small_thresholds;
+use crate::restored::State;
+use crate::shared::Shared;
+
+/// What a job off the executors waits for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum JobKind {
+    Disk,
+    Computation,
+}
+
+/// The operating system and the peers of one simulated process.
+pub trait Host {
+    fn monotonic_us(&self) -> u64;
+    fn wall_clock(&self) -> SystemTime;
+    /// Wakes `waker` at about this time of the monotonic clock.
+    fn wake_at(&self, due_us: u64, waker: Waker);
+    /// Adds a task, and polls it once before returning.
+    fn spawn(&self, task: LocalFuture<'static, ()>);
+    /// Runs a job later, as another thread would.
+    fn run_job(&self, kind: JobKind, job: Box<dyn FnOnce() + Send>);
+    fn random(&self) -> u64;
+    /// Ends the process after a failure that it cannot survive.
+    fn exit(&self, reason: String) -> !;
+
+    fn file_system(&self) -> &dyn FileSystem;
+    /// A WAL write is in flight. It may reach the disk long before it completes.
+    fn begin_write(&self, path: &Path, offset: u64, bytes: &[u8]);
+
+    /// Sizes that are small enough for a short history to reach them.
+    fn log_options(&self) -> LogOptions;
+    fn watch_ring_bytes(&self) -> usize;
+    fn tune_raft(&self, options: &mut mainstay_raft::Options);
+
+    /// Opens the peer transport.
+    fn connect(&self, own: Identity, handler: Rc<dyn Handler>) -> Rc<dyn Transport>;
+    /// The response of the member at `url` to a join request, if it is reachable.
+    fn query_peer(&self, url: &str, own_peer_urls: &[String]) -> Option<JoinResponse>;
+    /// Whether `peer` accepts a connection or refuses `own` as removed, if it is reachable.
+    fn is_accepted_by(&self, own: &Identity, peer: u64) -> Option<bool>;
+
+    /// Shows the result of recovery before the process uses it.
+    fn recovered(&self, state: &mut State, log: &mut Log);
+    /// Shows the output of a core's step before it is carried out.
+    fn stepped(&self, core: usize, shared: &Shared, out: &mut Output);
+}
+
+/// Lets a server skip the thread-local.
+static HAS_SIMULATED: AtomicBool = AtomicBool::new(false);
+
+thread_local! {
+    static HOST: RefCell<Option<Rc<dyn Host>>> = const { RefCell::new(None) };
+}
+
+/// Runs `work` as part of the process that `host` simulates.
+pub fn enter<T>(host: Rc<dyn Host>, work: impl FnOnce() -> T) -> T {
+    struct Leave(Option<Rc<dyn Host>>);
+    impl Drop for Leave {
+        fn drop(&mut self) {
+            HOST.set(self.0.take());
+        }
+    }
+    HAS_SIMULATED.store(true, Ordering::Relaxed);
+    let _leave = Leave(HOST.replace(Some(host)));
+    work()
+}
+
+/// The host that this thread has entered.
+#[inline]
+pub(super) fn host() -> Option<Rc<dyn Host>> {
+    #[cold]
+    fn entered() -> Option<Rc<dyn Host>> {
+        HOST.try_with(|host| host.borrow().clone()).ok()?
+    }
+    if HAS_SIMULATED.load(Ordering::Relaxed) { entered() } else { None }
+}
+
+#[inline]
+pub(super) fn is_entered() -> bool {
+    host().is_some()
+}
+
+/// `limit`, or in a simulation often less, so that work is interleaved more finely.
+#[inline]
+pub(super) fn at_most(limit: usize) -> usize {
+    host().map_or(limit, |host| [1, 1, limit.min(4), limit][host.random() as usize % 4])
+}
+
+/// Whether a simulation wants this attempt at a lock to fail. On its one thread, none would.
+#[inline]
+pub(super) fn is_contended() -> bool {
+    host().is_some_and(|host| host.random().is_multiple_of(2))
+}

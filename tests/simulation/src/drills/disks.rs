@@ -1,0 +1,135 @@
+//! Drills of disks that go back, stall, lose their contents or hold entries that must not be read.
+
+use mainstay_engine::message::Request;
+use mainstay_raft::Node;
+
+use super::operator::STEP_US;
+use crate::world::{End, World};
+
+/// The batches that a leader has in flight to its own disk.
+const DEPTH: u64 = 4;
+
+/// The election timeout of simulated members.
+const ELECTION_US: u64 = 1_000_000;
+
+/// Attempts at a fault that needs a suitable moment.
+const ATTEMPTS: usize = 60;
+
+impl World {
+    pub(crate) fn put_older_copy_back(&mut self, leader: u64, id: u64) {
+        let incarnation = self.node(id, Node::incarnation).expect("it is up");
+        self.crash(id);
+        let copy = self.members[&id].disk.copy(&mut self.random);
+        self.start(id);
+        self.write_for(leader, 500_000);
+        self.settle();
+        self.crash(id);
+        let member = self.member(id);
+        (member.disk, member.is_rolled_back) = (copy, true);
+        self.start(id);
+        let rejoined = self.within(20 * ELECTION_US, |world| {
+            let membership = world.membership(world.leader()?);
+            (membership.is_voter(id) && membership.incarnation(id) > incarnation).then_some(())
+        });
+        assert!(rejoined.is_some(), "member {id} stays behind with an older copy of its disk");
+        self.member(id).is_rolled_back = false;
+        self.operator.counts.older_copies += 1;
+    }
+
+    pub(crate) fn stall_leader_disk(&mut self, leader: u64) {
+        let durable = self.node(leader, Node::last_index).expect("it is up");
+        self.member(leader).disk_is_stalled = true;
+        self.write_for(leader, ELECTION_US * 3 / 4);
+        let commit = self.shared(leader).expect("it is up").committed_index();
+        assert!(commit > durable + DEPTH, "a stalled leader commits {commit} after {durable}");
+        self.write_for(leader, ELECTION_US * 5 / 4);
+        let successor = |world: &mut World| world.leader().filter(|id| *id != leader);
+        if successor(self).is_none() {
+            let is_late = self.within(8 * ELECTION_US, successor).is_some();
+            let what = if is_late { "steps down late" } else { "keeps leading" };
+            panic!("member {leader} {what} with a stalled disk");
+        }
+        self.run_for(ELECTION_US / 2);
+        assert!(
+            self.shared(leader).expect("it is up").disk_is_stalled(),
+            "a stalled member is ready"
+        );
+        if self.random.chance(30) {
+            self.crash(leader);
+        }
+        self.member(leader).disk_is_stalled = false;
+        self.operator.counts.stalled_disks += 1;
+    }
+
+    pub(crate) fn damage_entries(&mut self) {
+        let before = self.report.repaired;
+        let is_repaired = (0..ATTEMPTS).any(|_| {
+            let (leader, _) = self.settle();
+            self.write_for(leader, 10 * STEP_US);
+            self.settle();
+            self.damage_disk();
+            self.settle();
+            self.report.repaired > before
+        });
+        assert!(is_repaired, "no damaged entry was repaired");
+    }
+
+    pub(crate) fn lose_one_disk(&mut self) {
+        let before = self.faults.replaced;
+        self.wait_for("a disk is lost", |world| {
+            world.lose_disk();
+            (world.faults.replaced > before).then_some(())
+        });
+    }
+
+    pub(crate) fn replace_entries(&mut self, leader: u64, followers: &[u64]) {
+        let others: Vec<End> = followers.iter().map(|id| End::Member(*id)).collect();
+        // The followers acknowledge what they have, so that the leader has room for more.
+        self.write_for(leader, 10 * STEP_US);
+        self.wait_for("the leader's disk is idle", |world| {
+            world.disk_is_idle(leader).then_some(())
+        });
+        self.network.cut(&[End::Member(leader)], &others, false);
+        self.write_for(leader, 10 * STEP_US);
+        let end = |node: &Node| (node.last_index(), node.term(), node.commit());
+        let (index, term, commit) = self.node(leader, end).expect("it is up");
+        assert!(index > commit, "an isolated leader has uncommitted entries");
+        let successor =
+            self.wait_for("a successor", |world| world.leader().filter(|id| *id != leader));
+        self.write_for(successor, 20 * STEP_US);
+        self.settle();
+        assert_ne!(self.node(leader, |node| node.term_at(index)).flatten(), Some(term));
+        // Time for a snapshot that covers the replaced entries, if snapshots are frequent.
+        self.write_for(successor, ELECTION_US);
+        self.crash(leader);
+        self.operator.counts.entries_replaced += 1;
+    }
+
+    /// Cuts a member's power at random operations, during writes and during recovery.
+    pub(crate) fn cut_power_repeatedly(&mut self, id: u64) {
+        for _ in 0..8 {
+            let operations = self.random.pick(&[20, 100, 200]);
+            self.members[&id].disk.lose_power_after(self.random.below(operations) as u64);
+            self.start(id);
+            let life = self.life(id);
+            self.wait_for("the power fails", |world| {
+                world.write_for(id, STEP_US);
+                (!world.is_alive(life)).then_some(())
+            });
+        }
+    }
+
+    /// Restarts the members with another snapshot threshold, and lets them release their WALs.
+    pub(crate) fn snapshot_after(&mut self, bytes: u64, voters: &[u64]) {
+        self.swarm.snapshot_bytes = bytes;
+        voters.iter().for_each(|id| self.crash(*id));
+        let (leader, _) = self.settle();
+        self.write_for(leader, 2_000_000);
+        // A snapshot replaces the WAL once a later revision is compacted.
+        let before = self.truth.model.revision;
+        self.wait_for("a write", |world| (world.truth.model.revision > before).then_some(()));
+        let revision = self.truth.model.revision;
+        self.request(leader, Request::Compact { revision, physical: false });
+        self.write_for(leader, 1_000_000);
+    }
+}

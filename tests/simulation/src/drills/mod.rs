@@ -1,0 +1,94 @@
+//! Recovery histories: an operator's procedures and rare disk faults, between phases of random
+//! faults and under client traffic.
+//!
+//! Each drill begins on a settled cluster and checks its own outcome. The usual invariants hold
+//! throughout, so a second cluster shows as a violation of State Machine Safety.
+
+mod disks;
+pub(crate) mod operator;
+mod procedures;
+mod recovery;
+
+use crate::cluster::Drill;
+use crate::world::World;
+
+/// The most voters that drills grow a cluster to.
+const VOTERS_MAX: usize = 5;
+
+const RANDOM: [Drill; 12] = [
+    Drill::AddVoter,
+    Drill::AddLearnerAndPromote,
+    Drill::Remove,
+    Drill::Replace,
+    Drill::ForceNewCluster,
+    Drill::Restore,
+    Drill::OlderCopy,
+    Drill::StallLeaderDisk,
+    Drill::ReplaceEntries,
+    Drill::RestartAll,
+    Drill::HandOver,
+    Drill::LoseDisk,
+];
+
+fn suits(drill: Drill, voters: usize) -> bool {
+    match drill {
+        Drill::AddVoter | Drill::AddLearnerAndPromote => voters < VOTERS_MAX,
+        Drill::Remove
+        | Drill::ForceNewCluster
+        | Drill::OlderCopy
+        | Drill::HandOver
+        | Drill::StopLastMember => voters >= 2,
+        Drill::Replace
+        | Drill::StallLeaderDisk
+        | Drill::DamageEntries
+        | Drill::ReplaceEntries
+        | Drill::LoseDisk => voters >= 3,
+        Drill::Restore
+        | Drill::RestartAll
+        | Drill::SnapshotAfter(_)
+        | Drill::RefusedChanges
+        | Drill::PowerCuts
+        | Drill::Traffic => true,
+    }
+}
+
+impl World {
+    pub(crate) fn random_drill(&mut self) {
+        self.unleash_faults();
+        let faults_us = self.random.below(12_000_000) as u64;
+        self.run_for(faults_us);
+        let voters = self.settle().1.len();
+        let suitable: Vec<Drill> = RANDOM.into_iter().filter(|one| suits(*one, voters)).collect();
+        let drill = self.random.pick(&suitable);
+        self.drill(drill);
+    }
+
+    pub(crate) fn drill(&mut self, drill: Drill) {
+        let (leader, voters) = self.settle();
+        assert!(suits(drill, voters.len()), "{drill:?} does not suit {} voters", voters.len());
+        self.log(|| format!("drill: {drill:?}, {leader} leads {voters:?}"));
+        let any = self.random.pick(&voters);
+        let followers: Vec<u64> = voters.iter().copied().filter(|id| *id != leader).collect();
+        match drill {
+            Drill::AddVoter => self.add_voter(),
+            Drill::AddLearnerAndPromote => self.add_learner_and_promote(),
+            Drill::Remove => self.remove(any),
+            Drill::Replace => self.replace(any),
+            Drill::RefusedChanges => self.refuse_changes(any),
+            Drill::HandOver => self.hand_over(leader, followers[0]),
+            Drill::StopLastMember => self.stop_last_member(leader, &followers),
+            Drill::ForceNewCluster => self.force_new_cluster(&voters),
+            Drill::Restore => self.restore_backup(&voters),
+            Drill::OlderCopy => self.put_older_copy_back(leader, followers[0]),
+            Drill::StallLeaderDisk => self.stall_leader_disk(leader),
+            Drill::DamageEntries => self.damage_entries(),
+            Drill::ReplaceEntries => self.replace_entries(leader, &followers),
+            Drill::LoseDisk => self.lose_one_disk(),
+            Drill::PowerCuts => self.cut_power_repeatedly(any),
+            Drill::RestartAll => voters.iter().for_each(|id| self.crash(*id)),
+            Drill::SnapshotAfter(bytes) => self.snapshot_after(bytes, &voters),
+            Drill::Traffic => self.serve_traffic(),
+        }
+        self.settle();
+    }
+}

@@ -1,0 +1,404 @@
+//! A member's file system, in memory. The fault model:
+//!
+//! * The power may fail before any operation. Each 512-byte sector of an unsynced write is then
+//!   there or not, and a prefix of the unsynced changes to names has survived. Syncing a file does
+//!   not sync its name.
+//! * A process that is killed leaves its unsynced changes in the page cache.
+//! * The disk may be nearly or completely full, and any operation may take any time.
+//! * Durable data may be corrupted: see `checks::damage`.
+//!
+//! No modification may come from an executor, which a stalled disk would block.
+
+use std::collections::BTreeMap;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use mainstay_engine::runtime::simulated::{Access, FileHandle, FileSystem, Metadata};
+
+use super::file::{Contents, Fates};
+use crate::planted::Plant;
+use crate::random::Random;
+
+/// Where every member has its data, on its own disk.
+pub(crate) const DATA_DIRECTORY: &str = "/simulated";
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Space {
+    Free,
+    /// Below the reserve that the WAL leaves. Files can still grow.
+    Low,
+    /// No file can grow.
+    Exhausted,
+}
+
+/// What happened on a disk.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Counts {
+    pub(crate) snapshots: usize,
+    pub(crate) released_segments: usize,
+    pub(crate) writes: Fates,
+}
+
+#[derive(Clone)]
+enum Node {
+    Directory,
+    File(Arc<Mutex<Contents>>),
+}
+
+type Names = BTreeMap<String, Node>;
+/// An atomic change to names of one directory: each is set or removed.
+type NameChange = Vec<(String, Option<Node>)>;
+
+struct State {
+    random: Random,
+    plant: Option<Plant>,
+    names: Names,
+    durable_names: Names,
+    unsynced_names: Vec<NameChange>,
+    next_inode: u64,
+    has_power: bool,
+    /// Modifications until the power fails.
+    operations_left: u64,
+    space: Space,
+    has_refused_space: bool,
+    is_on_executor: bool,
+    counts: Counts,
+}
+
+#[derive(Clone)]
+pub(crate) struct Disk(Arc<Mutex<State>>);
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn name(path: &Path) -> &str {
+    path.to_str().expect("the engine's names are text")
+}
+
+fn parent(name: &str) -> &str {
+    name.rsplit_once('/').map(|(up, _)| up).filter(|up| !up.is_empty()).unwrap_or("/")
+}
+
+fn apply(names: &mut Names, change: &NameChange) {
+    for (name, node) in change {
+        match node {
+            Some(node) => names.insert(name.clone(), node.clone()),
+            None => names.remove(name),
+        };
+    }
+}
+
+impl State {
+    fn node(&self, name: &str) -> io::Result<Node> {
+        self.names.get(name).cloned().ok_or(ErrorKind::NotFound.into())
+    }
+
+    fn change_names(&mut self, change: NameChange) {
+        apply(&mut self.names, &change);
+        self.unsynced_names.push(change);
+    }
+
+    fn add(&mut self, name: &str, node: Node) -> io::Result<()> {
+        self.node(parent(name))?;
+        self.change_names(vec![(name.to_owned(), Some(node))]);
+        Ok(())
+    }
+
+    fn use_power(&mut self) -> io::Result<()> {
+        self.has_power &= self.operations_left > 0;
+        if !self.has_power {
+            return Err(io::Error::other("the power is off"));
+        }
+        assert!(!self.is_on_executor, "an executor waits for the disk");
+        self.operations_left -= 1;
+        Ok(())
+    }
+}
+
+impl Disk {
+    pub(crate) fn new(random: &mut Random, plant: Option<Plant>) -> Disk {
+        let names = Names::from([("/".to_owned(), Node::Directory)]);
+        Disk(Arc::new(Mutex::new(State {
+            random: random.fork(),
+            plant,
+            durable_names: names.clone(),
+            names,
+            unsynced_names: Vec::new(),
+            next_inode: 1,
+            has_power: true,
+            operations_left: u64::MAX,
+            space: Space::Free,
+            has_refused_space: false,
+            is_on_executor: false,
+            counts: Counts::default(),
+        })))
+    }
+
+    /// Another disk with durable copies of the files.
+    pub(crate) fn copy(&self, random: &mut Random) -> Disk {
+        let state = lock(&self.0);
+        let copy = Disk::new(random, state.plant);
+        let mut names = state.names.clone();
+        for node in names.values_mut() {
+            if let Node::File(file) = node {
+                let original = lock(file);
+                let contents = Contents::durable(original.inode, original.bytes.clone());
+                drop(original);
+                *file = Arc::new(Mutex::new(contents));
+            }
+        }
+        let mut new = lock(&copy.0);
+        (new.durable_names, new.names, new.next_inode) = (names.clone(), names, state.next_inode);
+        drop(new);
+        copy
+    }
+
+    fn modify(&self) -> io::Result<MutexGuard<'_, State>> {
+        let mut state = lock(&self.0);
+        state.use_power()?;
+        Ok(state)
+    }
+
+    /// Lets the power fail after this many more modifications.
+    pub(crate) fn lose_power_after(&self, operations: u64) {
+        lock(&self.0).operations_left = operations;
+    }
+
+    pub(crate) fn has_power(&self) -> bool {
+        lock(&self.0).has_power
+    }
+
+    /// Fails every modification until the next [`reset`](Disk::reset).
+    pub(super) fn disconnect(&self) {
+        lock(&self.0).has_power = false;
+    }
+
+    /// Readies the disk for the next process. A power loss leaves a part of what was not synced.
+    pub(crate) fn reset(&self, is_power_loss: bool) {
+        let state = &mut *lock(&self.0);
+        (state.has_power, state.operations_left) = (true, u64::MAX);
+        (state.has_refused_space, state.is_on_executor) = (false, false);
+        if !is_power_loss {
+            return;
+        }
+        let surviving = state.random.below(state.unsynced_names.len() + 1);
+        for change in std::mem::take(&mut state.unsynced_names).into_iter().take(surviving) {
+            apply(&mut state.durable_names, &change);
+        }
+        // A lost directory takes its contents with it. Parents sort before their children.
+        for (name, node) in std::mem::take(&mut state.durable_names) {
+            if name == "/" || state.durable_names.contains_key(parent(&name)) {
+                state.durable_names.insert(name, node);
+            }
+        }
+        state.names = state.durable_names.clone();
+        for (name, node) in &state.names {
+            let Node::File(file) = node else { continue };
+            let mut others = Fates::default();
+            let fates = if name.ends_with(".log") { &mut state.counts.writes } else { &mut others };
+            lock(file).lose_unsynced(&mut state.random, fates);
+        }
+    }
+
+    pub(crate) fn space(&self) -> Space {
+        lock(&self.0).space
+    }
+
+    pub(crate) fn set_space(&self, space: Space) {
+        lock(&self.0).space = space;
+    }
+
+    /// Whether this process has been short of space.
+    pub(crate) fn has_refused_space(&self) -> bool {
+        lock(&self.0).has_refused_space
+    }
+
+    pub(super) fn set_on_executor(&self, is_on_executor: bool) {
+        lock(&self.0).is_on_executor = is_on_executor;
+    }
+
+    pub(crate) fn take_counts(&self) -> Counts {
+        std::mem::take(&mut lock(&self.0).counts)
+    }
+
+    /// Usually lets a write in flight reach the disk's cache before it completes.
+    pub(super) fn begin_write(&self, path: &Path, offset: u64, bytes: &[u8]) {
+        let mut state = lock(&self.0);
+        if let Ok(Node::File(file)) = state.node(name(path))
+            && state.has_power
+            && state.random.chance(70)
+        {
+            lock(&file).write(bytes, offset as usize);
+        }
+    }
+
+    /// The names in the data directory that end with `suffix`, in order.
+    pub(crate) fn names(&self, suffix: &str) -> Vec<String> {
+        lock(&self.0).names.keys().filter(|name| name.ends_with(suffix)).cloned().collect()
+    }
+
+    /// Reads or alters a file behind the back of the fault model.
+    pub(crate) fn with_bytes<T>(&self, name: &str, access: impl FnOnce(&mut [u8]) -> T) -> T {
+        let Ok(Node::File(file)) = lock(&self.0).node(name) else { panic!("no file {name}") };
+        access(&mut lock(&file).bytes)
+    }
+
+    /// Removes a file behind the back of the fault model.
+    pub(crate) fn lose_file(&self, name: &str) {
+        let mut state = lock(&self.0);
+        state.names.remove(name);
+        state.durable_names.remove(name);
+        state.unsynced_names.retain(|change| change.iter().all(|(other, _)| other != name));
+    }
+}
+
+impl FileSystem for Disk {
+    fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn FileHandle>> {
+        let mut state = if access.create { self.modify()? } else { lock(&self.0) };
+        let inode = state.next_inode;
+        let contents = match state.node(name(path)) {
+            Ok(Node::File(contents)) => contents,
+            Ok(Node::Directory) => return Err(ErrorKind::IsADirectory.into()),
+            Err(error) if !access.create => return Err(error),
+            Err(_) => {
+                let contents = Arc::new(Mutex::new(Contents::durable(inode, Vec::new())));
+                state.add(name(path), Node::File(Arc::clone(&contents)))?;
+                contents
+            }
+        };
+        state.next_inode += 1;
+        if access.truncate {
+            *lock(&contents) = Contents::durable(inode, Vec::new());
+        }
+        let plant = state.plant.filter(|_| name(path).ends_with(".log"));
+        Ok(Box::new(File { disk: self.clone(), contents, access, plant }))
+    }
+
+    fn metadata(&self, path: &Path) -> io::Result<Metadata> {
+        Ok(match lock(&self.0).node(name(path))? {
+            Node::Directory => Metadata { length: 0, is_directory: true, inode: 0 },
+            Node::File(file) => {
+                let file = lock(&file);
+                Metadata { length: file.bytes.len() as u64, is_directory: false, inode: file.inode }
+            }
+        })
+    }
+
+    fn list(&self, directory: &Path) -> io::Result<Vec<PathBuf>> {
+        let (state, directory) = (lock(&self.0), name(directory));
+        state.node(directory)?;
+        Ok(state.names.keys().filter(|name| parent(name) == directory).map(PathBuf::from).collect())
+    }
+
+    fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        let (mut state, from, to) = (self.modify()?, name(from), name(to));
+        let node = state.node(from)?;
+        state.counts.snapshots += usize::from(to.ends_with(".snap") && !from.contains("received"));
+        state.counts.released_segments += usize::from(to.ends_with(".spare"));
+        state.change_names(vec![(from.to_owned(), None), (to.to_owned(), Some(node))]);
+        Ok(())
+    }
+
+    fn remove_file(&self, path: &Path) -> io::Result<()> {
+        // Removing what is not there touches no disk.
+        lock(&self.0).node(name(path))?;
+        self.modify()?.change_names(vec![(name(path).to_owned(), None)]);
+        Ok(())
+    }
+
+    fn create_directory(&self, path: &Path) -> io::Result<()> {
+        let mut state = self.modify()?;
+        match state.node(name(path)) {
+            Ok(_) => Err(ErrorKind::AlreadyExists.into()),
+            Err(_) => state.add(name(path), Node::Directory),
+        }
+    }
+
+    fn sync_directory(&self, path: &Path) -> io::Result<()> {
+        let state = &mut *self.modify()?;
+        if state.plant != Some(Plant::DirectorySyncSkipped) {
+            let is_inside = |change: &mut NameChange| parent(&change[0].0) == name(path);
+            for change in state.unsynced_names.extract_if(.., is_inside) {
+                apply(&mut state.durable_names, &change);
+            }
+        }
+        Ok(())
+    }
+
+    fn free_bytes(&self, _directory: &Path) -> io::Result<u64> {
+        let mut state = lock(&self.0);
+        state.has_refused_space |= state.space != Space::Free;
+        Ok(if state.space == Space::Free { u64::MAX } else { 0 })
+    }
+}
+
+struct File {
+    disk: Disk,
+    contents: Arc<Mutex<Contents>>,
+    access: Access,
+    /// Set only for WAL segments.
+    plant: Option<Plant>,
+}
+
+impl std::fmt::Debug for File {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("a simulated file")
+    }
+}
+
+impl FileHandle for File {
+    fn length(&self) -> io::Result<u64> {
+        Ok(lock(&self.contents).bytes.len() as u64)
+    }
+
+    fn set_length(&self, length: u64) -> io::Result<()> {
+        let _state = self.disk.modify()?;
+        lock(&self.contents).bytes.resize(length as usize, 0);
+        Ok(())
+    }
+
+    fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
+        let range = offset as usize..offset as usize + buffer.len();
+        let contents = lock(&self.contents);
+        buffer.copy_from_slice(contents.bytes.get(range).ok_or(ErrorKind::UnexpectedEof)?);
+        Ok(())
+    }
+
+    fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
+        assert!(self.access.write, "the file is not open for writing");
+        let (mut state, mut contents) = (self.disk.modify()?, lock(&self.contents));
+        if state.space == Space::Exhausted && offset as usize + bytes.len() > contents.bytes.len() {
+            state.has_refused_space = true;
+            return Err(ErrorKind::StorageFull.into());
+        }
+        if self.plant == Some(Plant::TailNotWiped) && bytes.iter().all(|byte| *byte == 0) {
+            return Ok(());
+        }
+        contents.write(bytes, offset as usize);
+        if self.access.synced && self.plant != Some(Plant::AckBeforeSync) {
+            // The power can fail between the two halves of a synced write.
+            state.use_power()?;
+            contents.sync_range(offset as usize, bytes.len());
+        }
+        Ok(())
+    }
+
+    fn sync_data(&self) -> io::Result<()> {
+        let _state = self.disk.modify()?;
+        lock(&self.contents).sync(if self.plant == Some(Plant::AckBeforeSync) { 2 } else { 0 });
+        Ok(())
+    }
+
+    fn sync_all(&self) -> io::Result<()> {
+        let _state = self.disk.modify()?;
+        lock(&self.contents).sync(0);
+        Ok(())
+    }
+
+    /// One process at a time uses a disk.
+    fn try_lock(&self, _shared: bool) -> io::Result<bool> {
+        Ok(true)
+    }
+}
