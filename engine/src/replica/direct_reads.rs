@@ -1,7 +1,7 @@
 //! Reads of a shard that change nothing, so that any core can perform them under a read lock.
 
 use super::merging::{SLICE_STEPS, read_revision};
-use super::{Replica, owner};
+use super::{Output, Replica, owner};
 use crate::error::StoreError;
 use crate::message::{Message, Slice};
 use crate::request::{KeyRange, RangeRequest, RangeResponse};
@@ -17,15 +17,24 @@ impl Replica {
         matches!(message, Message::ReadSlice { .. } | Message::Count { .. })
     }
 
-    /// Whether the shard holds every revision that was committed before this call. It does not
-    /// while a received snapshot is on its way here. Installing one raises the compacted revision
-    /// before the committed one, which is what this detects.
+    /// Whether the shard holds every revision that was committed before this call, and every
+    /// compaction.
     pub(super) fn is_up_to_date(&self) -> bool {
-        self.shard.mvcc().compacted_revision() >= self.shared.compacted_revision()
+        !self.awaits_snapshot()
+            && self.shard.mvcc().compacted_revision() >= self.shared.compacted_revision()
+    }
+
+    /// Responds to a [shard read](Replica::is_shard_read), after a snapshot that is on its way here.
+    pub(super) fn serve_shard_read(&mut self, from: usize, message: Message, out: &mut Output) {
+        if self.awaits_snapshot() {
+            self.deferred_reads.push((from, message));
+        } else {
+            self.send(from, self.read_shard(&message), out);
+        }
     }
 
     /// The response to a [shard read](Replica::is_shard_read).
-    pub(super) fn read_shard(&self, message: &Message) -> Message {
+    fn read_shard(&self, message: &Message) -> Message {
         match message {
             Message::ReadSlice { token, slice: Slice { range, revision, after, max_keys } } => {
                 let result = self.readable(*revision).map(|()| {

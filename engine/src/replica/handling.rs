@@ -31,7 +31,7 @@ impl Replica {
             Message::Replace(replacement) => self.replace(*replacement, out),
             Message::Committed(batch) => self.committed(&batch, &Summary::of(&batch), out),
             Message::ReadSlice { .. } | Message::Count { .. } => {
-                self.send(from, self.read_shard(&message), out);
+                self.serve_shard_read(from, message, out);
             }
             Message::SliceRead { token, result } => {
                 self.advance_read(token, out, |read| Ok(read.slice_read(from, result?)));

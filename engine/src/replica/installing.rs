@@ -102,10 +102,15 @@ impl Replica {
         self.applied_index = reached.index;
         out.watchers.extend(self.hub.restart(reached.revision));
         self.dropping.extend(self.hub.take_gone());
-        let reads: Vec<u64> = self.reads.keys().copied().collect();
-        for read in reads {
-            let (requested, compacted) = (0, reached.revision);
+        let compacted = reached.revision;
+        let reads = self.reads.iter().map(|(&number, read)| (number, read.revision));
+        let mut outdated: Vec<_> = reads.filter(|&(_, revision)| revision < compacted).collect();
+        outdated.sort_unstable();
+        for (read, requested) in outdated {
             self.end_read(read, StoreError::Compacted { requested, compacted }, out);
+        }
+        for (from, message) in std::mem::take(&mut self.deferred_reads) {
+            self.serve_shard_read(from, message, out);
         }
         self.note_usage();
         self.finish_stepping_down(out);

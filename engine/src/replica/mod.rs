@@ -105,6 +105,8 @@ pub struct Replica {
     /// Reads in progress, by a number of their own, which changes when a read restarts.
     reads: HashMap<u64, Gathering>,
     next_read: u64,
+    /// Shard reads, and their cores, that wait for this core's share of a received snapshot.
+    deferred_reads: Vec<(usize, Message)>,
     /// Read slices that wait for log lookups.
     looking_up: HashMap<u64, PendingLookup>,
     /// The number of keys in those lookups.
@@ -160,6 +162,7 @@ impl Replica {
             applied_index,
             reads: HashMap::new(),
             next_read: 1,
+            deferred_reads: Vec::new(),
             looking_up: HashMap::new(),
             looked_for: 0,
             next_lookup: 1,
@@ -432,9 +435,14 @@ impl Replica {
         }
     }
 
+    /// Whether core 0 has installed a snapshot whose share has not reached this core yet.
+    fn awaits_snapshot(&self) -> bool {
+        self.applied_index < self.shared.installed_index()
+    }
+
     /// Whether this shard still has all of `revision`.
     fn readable(&self, revision: Revision) -> Result<(), StoreError> {
-        if self.applied_index < self.shared.installed_index() {
+        if self.awaits_snapshot() {
             let compacted = self.shared.compacted_revision();
             return Err(StoreError::Compacted { requested: revision, compacted });
         }

@@ -153,7 +153,7 @@ impl Replica {
         }
     }
 
-    /// Reads a key of this shard; `None` if only the log has it.
+    /// Reads a key of this shard; `None` if only the log or a snapshot on its way here has it.
     pub(super) fn point_read(
         &self,
         request: &RangeRequest,
@@ -162,7 +162,7 @@ impl Replica {
         committed: Revision,
     ) -> Option<Result<RangeResponse, StoreError>> {
         if let Err(error) = self.readable(revision) {
-            return Some(Err(error));
+            return (!self.awaits_snapshot()).then_some(Err(error));
         }
         let records = Vec::from_iter(self.live_at(key, revision)?);
         let count = records.len();

@@ -217,9 +217,7 @@ impl World {
         let explained = match error {
             StoreError::Compacted { requested, compacted } => {
                 let compact = matches!(request, Request::Compact { .. });
-                // A core refuses to read its old shard at the revision of a new snapshot.
-                let is_replaced = self.truth.may_be_installed(*compacted);
-                (requested < compacted || (compact || is_replaced) && requested == compacted)
+                (requested < compacted || compact && requested == compacted)
                     && (compact || *compacted <= self.truth.compacted())
             }
             StoreError::FutureRevision { requested, current } => {

@@ -75,10 +75,6 @@ impl Truth {
         self.model.compacted.max(self.installed)
     }
 
-    /// Whether a member may have installed a snapshot that ends at this revision.
-    pub(crate) fn may_be_installed(&self, revision: Revision) -> bool {
-        revision < self.installed
-    }
 
     /// A member installs a snapshot that ends with this entry.
     pub(crate) fn installing(&mut self, index: u64) {
