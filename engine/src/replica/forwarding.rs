@@ -35,8 +35,8 @@ pub(super) struct Forwarding {
     waiting: VecDeque<ForwardedRequest>,
     /// Requests whose recipient was not the leader, to be retried at the next tick.
     again: Vec<ForwardedRequest>,
-    /// Requests sent to the leader, by number.
-    sent: HashMap<u64, ForwardedRequest>,
+    /// Requests sent to the leader, by number, so that they fail in the order of their arrival.
+    sent: BTreeMap<u64, ForwardedRequest>,
     next_number: u64,
     /// By the index that they wait for.
     early: BTreeMap<u64, Vec<UnappliedResponse>>,
@@ -154,7 +154,7 @@ impl Forwarding {
         let late = |forwarded: &ForwardedRequest| forwarded.deadline_ms <= now_ms;
         let mut expired: Vec<ForwardedRequest> = self
             .sent
-            .extract_if(|_, forwarded| late(forwarded))
+            .extract_if(.., |_, forwarded| late(forwarded))
             .map(|(_, forwarded)| forwarded)
             .collect();
         while let Some(forwarded) = self.waiting.pop_front_if(|forwarded| late(forwarded)) {
@@ -179,7 +179,7 @@ impl Forwarding {
         for forwarded in self.waiting.drain(..).chain(self.again.drain(..)) {
             reply(forwarded.ticket, Err(StoreError::Stopped), mail);
         }
-        for forwarded in self.sent.drain().map(|(_, forwarded)| forwarded) {
+        for forwarded in std::mem::take(&mut self.sent).into_values() {
             reply(forwarded.ticket, Err(StoreError::LeaderChanged), mail);
         }
         // These requests took effect, so release their responses even if they are not applied here

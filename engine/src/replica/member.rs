@@ -35,7 +35,7 @@ pub struct Member {
     /// are under way.
     pub(super) ordered_documents: HashMap<Bytes, (Bytes, usize)>,
     /// By the sequencer's ticket, with the control's bytes.
-    pub(super) pending: HashMap<u64, (Pending, usize)>,
+    pub(super) pending: BTreeMap<u64, (Pending, usize)>,
     pub(super) next_pending: u64,
     /// Revocations that the current job still has to see committed.
     pub(super) revoking: usize,
@@ -79,7 +79,7 @@ impl Member {
             leases,
             documents,
             ordered_documents: HashMap::new(),
-            pending: HashMap::new(),
+            pending: BTreeMap::new(),
             next_pending: 1,
             revoking: 0,
             compact_requested: compacted,

@@ -31,7 +31,8 @@ impl Member {
         self.sequencer.end_leadership();
         let mut tickets = self.coordinator.abandon();
         // Physical compactions that wait for completion are committed and continue.
-        tickets.extend(self.pending.drain().filter_map(|(_, (pending, _))| pending.into_ticket()));
+        let pending = std::mem::take(&mut self.pending).into_values();
+        tickets.extend(pending.filter_map(|(pending, _)| pending.into_ticket()));
         tickets.extend(self.cluster.reconfiguring.abandon());
         for ticket in tickets {
             reply(ticket, Err(StoreError::LeaderChanged), mail);

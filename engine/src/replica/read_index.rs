@@ -1,7 +1,7 @@
 //! Core 0's part in linearizable reads: it obtains read indexes from Raft for all cores and waits
 //! until they are applied.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use mainstay_raft::{Node, ReadError};
 
@@ -20,7 +20,7 @@ struct Requester {
 #[derive(Debug, Default)]
 pub(super) struct ReadIndexRequests {
     /// Pending in Raft, by context.
-    pending: HashMap<u64, Requester>,
+    pending: BTreeMap<u64, Requester>,
     next_context: u64,
     /// To be retried: there was no leader, or it changed.
     again: Vec<Requester>,
@@ -96,7 +96,7 @@ impl ReadIndexRequests {
     /// Fails all requests, because no leader is expected any more.
     pub(super) fn fail_all(&mut self, mail: &mut Outbox<'_>) {
         let confirmed = std::mem::take(&mut self.confirmed).into_values().flatten();
-        let pending = self.pending.drain().map(|(_, requester)| requester);
+        let pending = std::mem::take(&mut self.pending).into_values();
         for requester in self.again.drain(..).chain(pending).chain(confirmed) {
             reply(requester, Err(StoreError::Stopped), mail);
         }
@@ -108,7 +108,7 @@ impl ReadIndexRequests {
         let mut expired: Vec<Requester> =
             self.again.extract_if(.., |requester| late(requester)).collect();
         expired.extend(
-            self.pending.extract_if(|_, requester| late(requester)).map(|(_, requester)| requester),
+            self.pending.extract_if(.., |_, requester| late(requester)).map(|(_, requester)| requester),
         );
         for requesters in self.confirmed.values_mut() {
             expired.extend(requesters.extract_if(.., |requester| late(requester)));
