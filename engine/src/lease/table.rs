@@ -33,10 +33,10 @@ struct Lease {
     expires_ms: u64,
     /// The deadline of this lease's valid heap entry, if any.
     queued_ms: Option<u64>,
-    /// Seconds remaining at the last checkpoint, or the full TTL.
-    checkpoint: i64,
-    /// Like `checkpoint`, but only committed values, which peers know and snapshots store.
+    /// Seconds remaining at the last committed checkpoint, or the full TTL. A restart continues with it.
     committed: i64,
+    /// Checkpoints below the full TTL that are ordered and not committed yet.
+    pending_checkpoints: u32,
     checkpoint_ms: u64,
     state: State,
 }
@@ -141,8 +141,10 @@ impl LeaseTable {
             Control::LeaseCheckpoint { remaining } => {
                 for (id, seconds) in remaining {
                     if let Some(lease) = self.leases.get_mut(id) {
-                        lease.checkpoint = (*seconds).clamp(0, lease.ttl);
-                        lease.committed = lease.checkpoint;
+                        lease.committed = (*seconds).clamp(0, lease.ttl);
+                        // A follower has ordered none.
+                        let pending = u32::from(lease.committed < lease.ttl);
+                        lease.pending_checkpoints = lease.pending_checkpoints.saturating_sub(pending);
                     }
                 }
             }
@@ -166,8 +168,8 @@ impl LeaseTable {
         self.leases.retain(|_, lease| lease.state != State::Granting);
         for (&id, lease) in &mut self.leases {
             lease.state = State::Granted;
-            lease.checkpoint = lease.committed;
-            lease.expires_ms = after(now_ms, lease.checkpoint).saturating_add(extra_ms);
+            lease.pending_checkpoints = 0;
+            lease.expires_ms = after(now_ms, lease.committed).saturating_add(extra_ms);
             lease.checkpoint_ms = now_ms;
             lease.queued_ms = Some(lease.expires_ms);
             self.expiry.push(lease.expires_ms, id);
@@ -191,8 +193,8 @@ impl LeaseTable {
             .ok_or(StoreError::LeaseNotFound(id))?;
         lease.expires_ms = after(now_ms, lease.ttl);
         lease.checkpoint_ms = now_ms;
-        let shortened = lease.checkpoint < lease.ttl;
-        lease.checkpoint = lease.ttl;
+        // An earlier keep-alive's reset counts only once it is committed.
+        let shortened = lease.committed < lease.ttl || lease.pending_checkpoints > 0;
         let checkpoint =
             shortened.then(|| Control::LeaseCheckpoint { remaining: vec![(id, lease.ttl)] });
         Ok(Renewal { ttl: lease.ttl, checkpoint })
@@ -314,8 +316,9 @@ impl LeaseTable {
                 lease.checkpoint_ms = now_ms;
                 // A later keep-alive must reset this checkpoint. Round up, as etcd does, so that
                 // the lease never expires early after a restart.
-                lease.checkpoint = lease.remaining_ms(now_ms).div_ceil(1000) as i64;
-                remaining.push((id, lease.checkpoint));
+                let seconds = lease.remaining_ms(now_ms).div_ceil(1000) as i64;
+                lease.pending_checkpoints += u32::from(seconds < lease.ttl);
+                remaining.push((id, seconds));
             }
         }
         if looked_at < max {
@@ -331,8 +334,8 @@ impl Lease {
             ttl,
             expires_ms,
             queued_ms: None,
-            checkpoint: ttl,
             committed: ttl,
+            pending_checkpoints: 0,
             checkpoint_ms: 0,
             state,
         }

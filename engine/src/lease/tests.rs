@@ -134,8 +134,9 @@ fn checkpoints_keep_the_time_that_was_left_over_a_restart() {
     assert_eq!(table.next_expiry_ms(), Some(801_000));
     // The first keep-alive resets the checkpoint.
     let whole = Control::LeaseCheckpoint { remaining: vec![(1, 1_000)] };
-    let renewal = Renewal { ttl: 1_000, checkpoint: Some(whole) };
+    let renewal = Renewal { ttl: 1_000, checkpoint: Some(whole.clone()) };
     assert_eq!(table.keep_alive(1, 600_000), Ok(renewal));
+    table.apply(&whole, 600_000);
     assert_eq!(table.keep_alive(1, 600_000), Ok(Renewal { ttl: 1_000, checkpoint: None }));
 }
 
@@ -164,6 +165,26 @@ fn a_renewal_takes_back_a_checkpoint_that_is_on_its_way() {
     table.apply(&checkpoint, 22_000);
     table.apply(&back, 22_000);
     assert_eq!(table.entries().collect::<Vec<_>>(), [(1, 60, 60)]);
+}
+
+#[test]
+fn every_renewal_is_logged_while_a_restart_could_shorten_the_lease() {
+    let mut table = LeaseTable::default();
+    table.set_checkpoint_seconds(10);
+    grant(&mut table, 1, 60, 0);
+    let renew = |table: &mut LeaseTable, at_ms| table.keep_alive(1, at_ms).unwrap().checkpoint;
+    let first = table.checkpoint_slice(20_000, 1).expect("it is due");
+    let reset = renew(&mut table, 21_000).expect("the checkpoint may commit");
+    assert!(renew(&mut table, 21_001).is_some(), "the checkpoint may commit without the reset");
+    table.apply(&first, 22_000);
+    assert!(renew(&mut table, 22_001).is_some(), "the reset is not committed");
+    assert_eq!(table.checkpoint_slice(40_000, 1), None, "the cursor wraps around");
+    let second = table.checkpoint_slice(40_000, 1).expect("it is due");
+    table.apply(&reset, 40_001);
+    assert!(renew(&mut table, 40_002).is_some(), "a later checkpoint may commit");
+    table.apply(&second, 40_003);
+    table.apply(&reset, 40_003);
+    assert_eq!(renew(&mut table, 40_004), None);
 }
 
 #[test]
