@@ -206,6 +206,10 @@ impl Coordinator {
         for range in &footprint.ranges {
             add_to_shards(range, &|gather| gather.ranges.push(range.clone()));
         }
+        if by_shard.is_empty() {
+            // A job proceeds when its shards respond, so it needs one.
+            by_shard.insert(0, Gather { job, hold: true, ..Gather::default() });
+        }
         by_shard.into_iter().collect()
     }
 

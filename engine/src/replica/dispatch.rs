@@ -11,6 +11,7 @@ use crate::error::StoreError;
 use crate::lease::Time;
 use crate::limits;
 use crate::message::{Due, Message, Outcome, Request, Response};
+use crate::mvcc::past_ranges;
 use crate::record::{LeaseId, Revision};
 use crate::request::LeaseStatus;
 use crate::shared::Shared;
@@ -134,6 +135,10 @@ impl Member {
             return reply(ticket, Err(error), mail);
         }
         let outcome = match request {
+            // It was sent on while its core was not leading. That core reads the older revisions.
+            Request::Transact(ref transaction) if !past_ranges(transaction).is_empty() => {
+                return mail.send(ticket.core, Message::Forward { token: ticket.token, request });
+            }
             Request::Transact(transaction) => {
                 return self.submit(Work::Transact { ticket, transaction }, mail);
             }

@@ -3,7 +3,8 @@
 use super::collect::Collecting;
 use super::{Outbox, Output, Replica, Ticket};
 use crate::error::StoreError;
-use crate::message::{Message, Response};
+use crate::message::{Message, Request, Response};
+use crate::mvcc::past_ranges;
 use crate::watch::Summary;
 
 impl Replica {
@@ -68,6 +69,14 @@ impl Replica {
                 self.shard.begin_ending(job, ended.revision, ended.ranges);
                 out.work = true;
                 self.send(from, Message::Installed { job }, out);
+            }
+            // Core 0 returns these to their core once it leads.
+            Message::Forward { token, request: Request::Transact(transaction) }
+                if from == 0
+                    && (self.core != 0 || self.leads())
+                    && !past_ranges(&transaction).is_empty() =>
+            {
+                self.begin_request(token, Request::Transact(transaction), out);
             }
             Message::Forward { .. }
             | Message::Effect { .. }

@@ -176,6 +176,20 @@ fn a_compaction_overtakes_what_is_looked_up() {
 }
 
 #[test]
+fn a_core_that_steps_down_during_a_lookup_evaluates_nothing() {
+    let mut single = Single::with_history();
+    let (_, lookups) =
+        single.request(reading(vec![put(99), Operation::Range(range_at(4))], Vec::new()));
+    // Another core than core 0, after it has stepped down.
+    (single.replica.core, single.replica.member, single.replica.epoch) = (1, None, 2);
+    let mut out = Output::default();
+    single.replica.history_found(one_lookup(lookups, 4), Ok(vec![None]), 0, &mut out);
+    let last = out.messages.last();
+    assert!(matches!(last, Some((0, Message::Forward { .. }))), "{last:?}");
+    assert_eq!(single.replica.shared.taken_revision(), 9);
+}
+
+#[test]
 fn abandoned_reads_are_dropped() {
     let mut single = Single::with_history();
     let (_, range) = single.request(Request::Range(range_at(4)));

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use super::{Output, Replica};
 use crate::error::StoreError;
-use crate::message::Token;
+use crate::message::{Request, Token};
 use crate::mvcc::{fill_in_past, past_ranges};
 use crate::request::{RangeRequest, RangeResponse, Transaction};
 
@@ -52,6 +52,10 @@ impl Replica {
             }
         }
         let Some(mut past) = self.past.remove(&token) else { return };
+        if !self.leads() {
+            // Leadership was lost during the reads, and only a leader evaluates.
+            return self.begin_request(token, Request::Transact(past.transaction), out);
+        }
         fill_in_past(&mut past.transaction, &mut past.outcomes.into_iter());
         self.transact_now(token, past.transaction, out);
     }

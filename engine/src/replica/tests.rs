@@ -8,7 +8,7 @@ use mainstay_raft::{Config, Node};
 use super::merging::SLICE_STEPS;
 use super::*;
 use crate::lease::LeaseTable;
-use crate::request::{KeyRange, RangeRequest};
+use crate::request::{KeyRange, Operation, RangeRequest};
 use crate::sequencer::Sequencer;
 
 fn single_core() -> Replica {
@@ -50,6 +50,28 @@ fn a_count_over_old_revisions_comes_in_slices() {
         let least = if old == KEYS { 1 } else { KEYS / SLICE_STEPS / 2 };
         assert!(rounds >= least, "{old}: {rounds} rounds");
     }
+}
+
+/// Core 0 gets such a transaction from a core that has not heard of its election yet.
+fn forwarded_to_the_leader(transaction: Transaction) -> Vec<(Token, crate::message::Outcome)> {
+    let (mut replica, mut out) = (single_core(), Output::default());
+    let request = Request::Transact(transaction);
+    replica.receive(0, Message::Forward { token: 7, request }, 0, &mut out);
+    (0..10).for_each(|_| replica.resume(0, &mut out));
+    out.answers
+}
+
+#[test]
+fn a_forwarded_transaction_without_keys_gets_a_response() {
+    let responses = forwarded_to_the_leader(Transaction::default());
+    assert!(matches!(responses[..], [(7, Ok(Response::Transact(_)))]), "{responses:?}");
+}
+
+#[test]
+fn a_forwarded_transaction_reads_older_revisions() {
+    let range = RangeRequest { revision: 1, ..RangeRequest::new(KeyRange::prefix(b"k")) };
+    let responses = forwarded_to_the_leader(Transaction::of(Operation::Range(range)));
+    assert!(matches!(responses[..], [(7, Ok(Response::Transact(_)))]), "{responses:?}");
 }
 
 /// A conditional document write is compared with the ordered content, committed or not.
