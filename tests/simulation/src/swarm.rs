@@ -185,6 +185,12 @@ impl Swarm {
             snapshot_bytes: random.pick(&[1, 1, 20_000, 1 << 40]),
             ..drawn
         };
+        if swarm.has_small_thresholds && random.chance(50) {
+            // Range deletions that find several keys count as bulk deletions.
+            swarm.keys = swarm.keys.max(12);
+            swarm.request_weights[0] = 12;
+            swarm.request_weights[2] = 4;
+        }
         if swarm.is_relaxed {
             // These would lose writes that were acknowledged, as the classes allow.
             (swarm.fault_weights.crash, swarm.fault_weights.full_disk) = (0, 0);

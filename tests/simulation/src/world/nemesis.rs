@@ -3,7 +3,7 @@
 use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::Request;
 use mainstay_engine::runtime::simulated::Host;
-use mainstay_raft::Node;
+use mainstay_raft::{Membership, Node};
 
 use super::{End, Ending, Event, Requester, World};
 use crate::host::Space;
@@ -192,7 +192,9 @@ impl World {
         let change = if membership.is_learner(id) && self.random.chance(80) {
             MemberChange::Promote { id }
         } else if membership.contains(id) {
-            if membership.members().len() <= 2 || self.members[&id].was_removed {
+            // The rest must keep a majority of voters with intact disks.
+            let is_needed = !self.affected_besides(id, &membership).is_empty();
+            if membership.members().len() <= 2 || self.members[&id].was_removed || is_needed {
                 return;
             }
             MemberChange::Remove { id }
@@ -248,6 +250,18 @@ impl World {
         if membership.is_joint() || !members.iter().all(|id| self.knows(*id, &membership)) {
             return None;
         }
+        let id = self.random.pick(&membership.voters);
+        // Incarnations count seconds, and no machine is replaced twice within one.
+        let is_recent = self.node(id, Node::incarnation) >= Some(self.wall_clock_seconds(id));
+        // A removal that was requested may still take effect.
+        let removed = members.iter().filter(|other| self.members[other].was_removed).count();
+        let others = self.affected_besides(id, &membership).len() + removed;
+        (others < (membership.voters.len() - 1) / 2 && !is_recent).then_some(id)
+    }
+
+    /// The other members that have not recovered from a disk fault.
+    fn affected_besides(&mut self, own: u64, membership: &Membership) -> Vec<u64> {
+        let mut members = membership.members();
         for &id in &members {
             let has_recovered = |node: &Node| {
                 membership.is_voter(id)
@@ -257,12 +271,8 @@ impl World {
             let has_recovered = self.node(id, has_recovered) == Some(true);
             self.member(id).is_affected &= !has_recovered;
         }
-        let id = self.random.pick(&membership.voters);
-        // Incarnations count seconds, and no machine is replaced twice within one.
-        let is_recent = self.node(id, Node::incarnation) >= Some(self.wall_clock_seconds(id));
-        let others =
-            members.iter().filter(|other| **other != id && self.members[other].is_affected);
-        (others.count() < (membership.voters.len() - 1) / 2 && !is_recent).then_some(id)
+        members.retain(|id| *id != own && self.members[id].is_affected);
+        members
     }
 
     fn wall_clock_seconds(&self, id: u64) -> u64 {
