@@ -63,7 +63,7 @@ use usage::UsageByPrefix;
 
 use crate::effect::{Control, Deleted, Item, SharedBatch};
 use crate::error::StoreError;
-use crate::message::{Gather, LeadershipEpoch, Message, Request, Response, Token};
+use crate::message::{ByToken, Gather, LeadershipEpoch, Message, Request, Response, Token};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{Transaction, WatchRequest};
 use crate::sequencer::Committed;
@@ -103,7 +103,7 @@ pub struct Replica {
     /// Index of the newest batch applied here.
     applied_index: u64,
     /// Reads in progress, by a number of their own, which changes when a read restarts.
-    reads: HashMap<u64, Gathering>,
+    reads: ByToken<Gathering>,
     next_read: u64,
     /// Shard reads, and their cores, that wait for this core's share of a received snapshot.
     deferred_reads: Vec<(usize, Message)>,
@@ -160,7 +160,7 @@ impl Replica {
             dropping: Vec::new(),
             dropping_records: Vec::new(),
             applied_index,
-            reads: HashMap::new(),
+            reads: ByToken::default(),
             next_read: 1,
             deferred_reads: Vec::new(),
             looking_up: HashMap::new(),

@@ -1,8 +1,9 @@
 //! A per-core LIFO cache of freed memory in front of the allocator.
 //!
-//! A request makes about fifty allocations and frees nearly all of them. The allocator hands out a
-//! page's free blocks in turn, including long-cold ones, so most allocations miss the CPU cache.
-//! This reuses the most recently freed block of each size class first.
+//! A request frees nearly all that it allocates. The allocator hands out a page's free blocks in turn,
+//! including long-cold ones, so most allocations miss the CPU cache. This reuses the most recently
+//! freed block of each size class first. The stacks lie outside the blocks, so that neither taking a
+//! block nor freeing it waits for its memory.
 
 #![allow(unsafe_code)] // an allocator is made of nothing else
 
@@ -10,15 +11,14 @@ use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
 use std::ptr;
 
-/// The largest cached block. Request futures and most objects are smaller.
-const LARGEST_BYTES: usize = 8 << 10;
+/// The largest cached block: request futures, most objects, TLS records and the chunks of a list.
+const LARGEST_BYTES: usize = 64 << 10;
 /// The alignment of cached blocks. Larger alignments bypass the cache.
 const ALIGN: usize = 8;
-/// Cached bytes per size class and core: at most 2 MiB in total.
+/// Cached bytes per size class and core, and the fewest blocks. A core holds at most 5 MiB in total.
 const CACHED_BYTES: usize = 64 << 10;
+const CACHED_BLOCKS: usize = 8;
 const CLASSES: usize = class_of(LARGEST_BYTES).0 + 1;
-
-const _: () = assert!(align_of::<*mut u8>() <= ALIGN && size_of::<*mut u8>() <= class_of(1).1);
 
 /// The index and size of the smallest class that fits `bytes`, which is not 0: steps of 16 up to
 /// 128, then four per doubling. These are mimalloc's classes, so rounding up wastes nothing.
@@ -30,24 +30,47 @@ const fn class_of(bytes: usize) -> (usize, usize) {
     (4 * (shift - 4) + steps, (steps + 1) << shift)
 }
 
-/// An intrusive stack of free blocks of one class.
+/// The free blocks of one class.
 struct Stack {
-    top: Cell<*mut u8>,
-    /// Remaining capacity in bytes.
-    room: Cell<usize>,
+    slots: Cell<&'static [Cell<*mut u8>]>,
+    length: Cell<usize>,
+}
+
+impl Stack {
+    #[inline]
+    fn pop(&self) -> Option<*mut u8> {
+        let top = self.length.get().wrapping_sub(1);
+        let block = self.slots.get().get(top)?.get();
+        self.length.set(top);
+        Some(block)
+    }
+
+    /// `None` if it is full.
+    #[inline]
+    fn push(&self, block: *mut u8) -> Option<()> {
+        self.slots.get().get(self.length.get())?.set(block);
+        self.length.set(self.length.get() + 1);
+        Some(())
+    }
 }
 
 thread_local! {
     // No destructor, because registering one would allocate.
     static STACKS: [Stack; CLASSES] = const {
-        [const { Stack { top: Cell::new(ptr::null_mut()), room: Cell::new(0) } }; CLASSES]
+        [const { Stack { slots: Cell::new(&[]), length: Cell::new(0) } }; CLASSES]
     };
 }
 
 /// Enables the cache on this thread. Call it once, on a thread that lives as long as the process:
 /// cached blocks leak when it exits.
 pub(super) fn begin_on_this_thread() {
-    STACKS.with(|stacks| stacks.iter().for_each(|stack| stack.room.set(CACHED_BYTES)));
+    let mut bytes = 0;
+    for class in 0..CLASSES {
+        bytes = class_of(bytes + 1).1;
+        let blocks = (CACHED_BYTES / bytes).max(CACHED_BLOCKS);
+        let slots = vec![Cell::new(ptr::null_mut()); blocks].leak();
+        STACKS.with(|stacks| stacks[class].slots.set(slots));
+    }
 }
 
 /// An allocator wrapped with the per-core cache.
@@ -84,12 +107,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     // SAFETY: a cached block has the size of its class and leaves the stack when it is returned.
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         let (class, layout) = classed(layout);
-        let cached = STACKS.with(|stacks| {
-            let stack = stacks.get(class?).filter(|stack| !stack.top.get().is_null())?;
-            stack.room.set(stack.room.get() + layout.size());
-            // SAFETY: `dealloc` stored the next pointer there, and the block has been unused since.
-            Some(stack.top.replace(unsafe { stack.top.get().cast::<*mut u8>().read() }))
-        });
+        let cached = STACKS.with(|stacks| stacks.get(class?)?.pop());
         // SAFETY: the layout is at least as large as the caller's, which is not empty.
         cached.unwrap_or_else(|| unsafe { self.0.alloc(layout) })
     }
@@ -98,14 +116,7 @@ unsafe impl<A: GlobalAlloc> GlobalAlloc for Recycling<A> {
     // SAFETY: the caller passes the layout that it allocated with, so the class is the same.
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
         let (class, layout) = classed(layout);
-        let cached = STACKS.with(|stacks| {
-            let stack = stacks.get(class?)?;
-            stack.room.set(stack.room.get().checked_sub(layout.size())?);
-            // SAFETY: the block is free, and is large and aligned enough for a pointer.
-            unsafe { block.cast::<*mut u8>().write(stack.top.replace(block)) };
-            Some(())
-        });
-        if cached.is_none() {
+        if STACKS.with(|stacks| stacks.get(class?)?.push(block)).is_none() {
             // SAFETY: the inner allocator returned it for this layout.
             unsafe { self.0.dealloc(block, layout) };
         }
@@ -208,7 +219,7 @@ mod tests {
     proptest! {
         #[test]
         fn pieces_keep_what_they_hold(steps in prop::collection::vec(
-            (0..16_u8, prop_oneof![1..200_usize, 1..10_000_usize], 0..6_u32, any::<bool>()), 0..300,
+            (0..16_u8, prop_oneof![1..200_usize, 1..10_000_usize, 1..80_000_usize], 0..6_u32, any::<bool>()), 0..300,
         )) {
             with_stacks(|memory| {
                 let mut held: BTreeMap<u8, (*mut u8, Layout)> = BTreeMap::new();
