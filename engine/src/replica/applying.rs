@@ -195,7 +195,9 @@ fn with_deletion(mut batch: Batch) -> Batch {
     let [Item::Effect(effect)] = &mut batch.items[..] else { return batch };
     let many = effect.changes.len() > MANY_KEYS.get();
     let ends = |change: &Change| change.record.is_tombstone() && change.previous.is_some();
-    if !many || !effect.changes.iter().all(ends) {
+    // A deletion's events are in key order, and must be in the same order on every member.
+    let is_sorted = || effect.changes.is_sorted_by(|one, next| one.record.key() < next.record.key());
+    if !many || !effect.changes.iter().all(ends) || !is_sorted() {
         return batch;
     }
     let revision = effect.revision;
@@ -203,4 +205,26 @@ fn with_deletion(mut batch: Batch) -> Batch {
     let deleted = Arc::new(Deleted::new(previous.collect()));
     batch.items = vec![Item::Deletion(Deletion { revision, deleted })];
     batch
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::effect::Effect;
+
+    #[test]
+    fn only_changes_in_key_order_become_a_bulk_deletion() {
+        let change = |number: usize| {
+            let key = format!("k{number:05}").into_bytes();
+            let previous = Some(Record::new(&key, b"", 2, 2, 1, 0));
+            Change { record: Record::tombstone(&key, 3), previous }
+        };
+        for is_sorted in [true, false] {
+            let mut changes: Vec<Change> = (0..=MANY_KEYS.get()).map(change).collect();
+            changes.swap(0, usize::from(!is_sorted));
+            let items = vec![Item::Effect(Effect { revision: 3, changes })];
+            let batch = Batch { index: 1, term: 1, revision_before: 2, revision_after: 3, items };
+            assert_eq!(matches!(with_deletion(batch).items[..], [Item::Deletion(_)]), is_sorted);
+        }
+    }
 }
