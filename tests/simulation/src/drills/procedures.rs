@@ -107,9 +107,11 @@ impl World {
         assert_eq!(self.settle().0, to, "the leader after a transfer");
         // It chooses among the members that it has heard from.
         self.run_for(PROMPT_US);
+        // The other of two voters has no quorum alone.
+        let leaves_quorum = self.membership(to).voters.len() > 2;
         self.stop(to);
-        let successor = self.within(PROMPT_US, |world| world.leader());
-        assert!(successor.is_some(), "member {to} stops without handing the leadership over");
+        let is_led = self.within(PROMPT_US, |world| world.leader()).is_some();
+        assert!(is_led || !leaves_quorum, "member {to} stops without handing the leadership over");
         self.operator.counts.handed_over += 1;
     }
 

@@ -86,6 +86,7 @@ impl World {
         self.write_for(voters[0], 500_000);
         voters.iter().for_each(|id| self.retire(*id));
         self.truth.begin_restore();
+        let items = self.truth.log.len();
         let restored: Vec<u64> = (0..3).map(|_| self.new_member()).collect();
         let (stray, is_alone) = (self.new_member(), self.has(Plant::RestoredAlone));
         self.retire(stray);
@@ -93,7 +94,7 @@ impl World {
             self.member(id).initial_voters = if is_alone { vec![id] } else { restored.clone() };
             // Either the restore makes it a member, or its first start does.
             let is_seeded = is_alone || self.random.chance(50);
-            self.import(id, is_seeded, self.truth.log.len());
+            self.import(id, is_seeded, items);
         }
         for &id in &restored {
             self.start(id);
@@ -101,14 +102,14 @@ impl World {
             self.run_for(delay_us);
         }
         self.run_for(ELECTIONS_US);
-        self.check_other_backup_is_refused(stray, &restored);
+        self.check_other_backup_is_refused(stray, &restored, items / 2);
         self.operator.counts.restored += 1;
     }
 
     /// A machine that was restored from an older backup must not form a second cluster.
-    fn check_other_backup_is_refused(&mut self, stray: u64, restored: &[u64]) {
+    fn check_other_backup_is_refused(&mut self, stray: u64, restored: &[u64], items: usize) {
         self.member(stray).initial_voters = [&[stray], restored].concat();
-        self.import(stray, false, self.truth.log.len() / 2);
+        self.import(stray, false, items);
         let error = self.refusal(stray);
         let is_refused =
             matches!(error, StartError::Bootstrap(BootstrapError::OtherCluster { .. }));
