@@ -9,27 +9,21 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::LocalBoxFuture;
-use http::request::Parts;
 use http::{HeaderValue, Request};
 use http_body::Body;
 use http_body_util::BodyExt as _;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
-use mainstay_machinery::request::field_selector::FieldSelector;
-use mainstay_machinery::request::negotiation::{Offer, Representation};
+use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::RequestInfo;
-use mainstay_machinery::request::query::Query;
-use mainstay_machinery::request::{negotiation, path};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
-use super::audit::AuditContext;
 use super::authz::impersonation;
 use super::cors::CorsRequest;
-use super::fairness::Turn;
 use super::metrics::{Labels, Running};
-use super::registry::context::Warnings;
+pub use super::request_context::RequestContext;
 use super::response::{AUDIT_ID, HttpResponse};
 use super::server::Kube;
 use super::{
@@ -37,27 +31,27 @@ use super::{
     websocket,
 };
 
-/// A request's head, parsed path and query, and the state that the chain collects for it.
-pub struct RequestContext {
-    pub head: Parts,
-    pub info: RequestInfo,
-    pub query: Query,
-    pub warnings: Warnings,
-    /// The request's flow control seats.
-    pub turn: Turn,
-    /// The request's audit record.
-    pub trail: AuditContext,
-    /// A number derived from the connection. It offsets periodic work so that the streams of one
-    /// connection do it together.
-    pub phase: u64,
-}
-
 /// The result of the handler chain.
 enum Reply {
     Now(HttpResponse),
     /// A pending write. Many wait for the disk at once, so the large future that prepared it is
     /// dropped first.
     Later(LocalBoxFuture<'static, Result<HttpResponse, ApiError>>),
+}
+
+impl Kube {
+    /// Serves one request. An `async fn` would reserve space for the request twice.
+    pub fn handle<B>(
+        self: Rc<Self>,
+        request: Request<B>,
+        connection: Rc<ConnectionInfo>,
+    ) -> impl Future<Output = HttpResponse>
+    where
+        B: Body<Data = Bytes> + 'static,
+        B::Error: Into<BoxError>,
+    {
+        serve(self, request, connection)
+    }
 }
 
 /// Serves one request.
@@ -72,7 +66,7 @@ where
 {
     let (head, body) = request.into_parts();
     let call = Rc::new(RequestContext::read(head, &connection));
-    let audit_id = call.audit_id(&kube);
+    let audit_id = call.audit_id(&kube.registry.random);
     let begun_us = timer::monotonic_us();
     let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";
     let running = (!is_long).then(|| Running::short(is_write(&call.info)));
@@ -282,70 +276,10 @@ fn deadline_passed() -> ApiError {
     ApiError::timeout("request did not complete within the allotted timeout", 0)
 }
 
-impl RequestContext {
-    fn read(head: Parts, connection: &ConnectionInfo) -> RequestContext {
-        let query = Query::parse(head.uri.query().unwrap_or(""));
-        let watch = query.boolean("watch").unwrap_or(false);
-        let fields = query.get("fieldSelector").and_then(|text| FieldSelector::parse(text).ok());
-        let name = fields.as_ref().and_then(|fields| fields.exact("metadata.name"));
-        let info = path::parse(&head.method, head.uri.path(), watch, name);
-        RequestContext {
-            head,
-            info,
-            query,
-            warnings: Warnings::default(),
-            turn: Turn::default(),
-            trail: AuditContext::default(),
-            // A prime spreads adjacent ports apart.
-            phase: 7919 * connection.peer_address.map_or(0, |peer| u64::from(peer.port())),
-        }
-    }
-
-    fn audit_id(&self, kube: &Kube) -> HeaderValue {
-        let given = self.head.headers.get(&AUDIT_ID).filter(|id| id.len() <= 64);
-        given.cloned().unwrap_or_else(|| {
-            HeaderValue::from_bytes(&kube.registry.random.uuid_letters()).expect("a UUID is ASCII")
-        })
-    }
-
-    /// A header's value, or an empty string if it is absent or not text.
-    pub fn header(&self, name: http::HeaderName) -> &str {
-        self.head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or("")
-    }
-
-    pub fn accept(&self) -> &str {
-        self.header(http::header::ACCEPT)
-    }
-
-    /// Negotiates the response's representation.
-    pub fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
-        let mut representation = negotiation::negotiate(self.accept(), offer)?;
-        representation.pretty = self.wants_pretty();
-        Ok(representation)
-    }
-
-    fn error_representation(&self) -> Representation {
-        let chosen = negotiation::negotiate(self.accept(), Offer::Resource).unwrap_or_default();
-        Representation {
-            encoding: chosen.encoding,
-            pretty: self.wants_pretty(),
-            ..Default::default()
-        }
-    }
-
-    /// Browsers, curl and wget get indented JSON by default.
-    fn wants_pretty(&self) -> bool {
-        let agent =
-            self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
-        let is_interactive =
-            ["curl", "Wget", "Mozilla/5.0"].iter().any(|name| agent.starts_with(name.as_bytes()));
-        self.query.boolean("pretty").unwrap_or(is_interactive)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use http::Method;
+    use mainstay_machinery::request::path;
 
     use super::*;
 

@@ -132,7 +132,7 @@ impl crate::fairness::level::Pass {
     pub fn ask(
         schema: &std::rc::Rc<crate::fairness::level::Schema>,
         user: &str,
-        call: &std::rc::Rc<crate::chain::RequestContext>,
+        call: &std::rc::Rc<crate::request_context::RequestContext>,
         seats: mainstay_fairness::estimate::Seats,
         hash: u64,
     ) -> Result<crate::fairness::level::Pass, mainstay_fairness::queues::Refusal> {

@@ -13,10 +13,10 @@ use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
 
-use super::chain::RequestContext;
 use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
 use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
 use super::health::{self, Check};
+use super::request_context::RequestContext;
 use super::response::HttpResponse;
 use super::server::Kube;
 use super::{fairness, metrics, response, startup};

@@ -39,6 +39,7 @@ mod pod_references;
 pub mod proxy;
 pub mod random;
 pub mod registry;
+mod request_context;
 pub mod response;
 pub mod server;
 pub mod shape;

@@ -5,7 +5,7 @@ use http::{HeaderValue, StatusCode, Version};
 use mainstay_engine::runtime::signal::{Shutdown, Work};
 use mainstay_net::GoAway;
 
-use super::chain::RequestContext;
+use super::request_context::RequestContext;
 use super::response;
 use super::response::HttpResponse;
 

@@ -92,3 +92,20 @@ pub(super) fn name_or_prefix(object: &Object) -> &str {
         name => name,
     }
 }
+
+pub(super) fn is_service(target: &Target) -> bool {
+    is_core(target, "services")
+}
+
+pub(super) fn is_claim(target: &Target) -> bool {
+    is_core(target, "persistentvolumeclaims")
+}
+
+pub(super) fn is_pod(target: &Target) -> bool {
+    is_core(target, "pods")
+}
+
+/// Whether the target is this resource of the core group.
+pub(super) fn is_core(target: &Target, plural: &str) -> bool {
+    target.entry.resource.group.is_empty() && target.entry.resource.plural == plural
+}

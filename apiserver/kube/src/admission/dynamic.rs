@@ -12,11 +12,11 @@ use super::extension::attributes::{Attributes, Objects, Operation};
 use super::extension::options;
 use super::extension::reinvocation::Rounds;
 use crate::authn::User;
-use crate::chain::RequestContext;
 use crate::registry::context::WriteContext;
 use crate::registry::hooks::Deletion;
 use crate::registry::scale::{scale_of, set_replicas};
 use crate::registry::{Registry, Target};
+use crate::request_context::RequestContext;
 
 fn attributes<'a>(
     registry: &'a Registry,

@@ -39,7 +39,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources as resources;
 
-use self::attempt::WriteRequest;
+use self::attempt::{WriteRequest, is_claim, is_core, is_pod, is_service};
 pub use self::dynamic::{check_delete, connect};
 use self::extension::reinvocation::Rounds;
 use self::plugins::Plugin;
@@ -213,21 +213,4 @@ pub async fn evict(registry: &Registry, target: &Target, user: &User) -> Result<
         true => node_restriction::delete(registry, target, user, true).await,
         false => Ok(()),
     }
-}
-
-fn is_service(target: &Target) -> bool {
-    is_core(target, "services")
-}
-
-fn is_claim(target: &Target) -> bool {
-    is_core(target, "persistentvolumeclaims")
-}
-
-fn is_pod(target: &Target) -> bool {
-    is_core(target, "pods")
-}
-
-/// Whether the target is this resource of the core group.
-fn is_core(target: &Target, plural: &str) -> bool {
-    target.entry.resource.group.is_empty() && target.entry.resource.plural == plural
 }

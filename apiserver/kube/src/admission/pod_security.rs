@@ -11,7 +11,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_podsecurity::{BadLabel, Level, LevelVersion, Policy, detailed, evaluate, reasons};
 
-use super::{is_core, is_pod};
+use super::attempt::{is_core, is_pod};
 use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::keys;

@@ -9,8 +9,8 @@ use mainstay_net::{BoxedBody, ConnectionInfo};
 
 use super::{Remote, resolve};
 use crate::authn::User;
-use crate::chain::RequestContext;
 use crate::proxy::Upstream;
+use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
 use crate::{proxy, response};

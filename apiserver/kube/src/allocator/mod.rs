@@ -8,6 +8,7 @@ mod addresses;
 mod findings;
 mod ip_families;
 mod node_ports;
+mod port_range;
 pub(crate) mod repair;
 #[cfg(test)]
 mod tests;
@@ -19,7 +20,7 @@ use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::address_range::AddressRange;
 
-pub use self::node_ports::PortRange;
+pub use self::port_range::PortRange;
 use crate::registry::catalog::Entry;
 use crate::registry::hooks::Allocator;
 use crate::registry::{Registry, storage_error};

@@ -25,8 +25,8 @@ use super::event::{Constraint, Event, Person, Reference, Status, timestamp};
 use super::policy::{Level, Ruling, Stage};
 use crate::authn::User;
 use crate::authz::authorizers::Decision;
-use crate::chain::RequestContext;
 use crate::fairness::is_long_running;
+use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::{encoding, response};
 

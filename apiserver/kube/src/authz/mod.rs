@@ -14,6 +14,7 @@ mod review_rules;
 pub mod reviews;
 mod rule;
 pub mod sync;
+mod user_info;
 pub mod webhook;
 
 use std::path::PathBuf;

@@ -9,6 +9,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::authorizers::{self, Verdict, all_of};
 use super::rule::Rule;
+pub use super::user_info::user_info;
 use super::{Attributes, decide, review_rules};
 use crate::authn::User;
 use crate::registry::context::WriteContext;
@@ -69,18 +70,6 @@ pub async fn review(
     }
     review.insert("status", status);
     Ok(review)
-}
-
-/// A user as a `UserInfo`.
-pub fn user_info(user: &User) -> Value {
-    let mut info = json!({"username": user.name, "groups": user.groups});
-    if !user.uid.is_empty() {
-        info["uid"] = user.uid.as_str().into();
-    }
-    if !user.extra.is_empty() {
-        info["extra"] = json!(user.extra);
-    }
-    info
 }
 
 fn user_of(review: &Object) -> User {

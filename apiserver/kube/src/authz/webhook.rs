@@ -10,7 +10,7 @@ use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_net::metrics::{Counter, Histogram, REGISTRY};
 
 use super::authorizers::{Decision, Verdict};
-use super::{Attributes, reviews};
+use super::{Attributes, user_info};
 use crate::authn::User;
 use crate::external::{ReviewCache, Reviewer};
 use crate::registry::Registry;
@@ -126,7 +126,7 @@ fn read(status: &Value) -> Decision {
 
 /// The review's spec in version `v1`.
 fn spec(user: &User, request: &Attributes<'_>) -> Value {
-    let mut spec = reviews::user_info(user);
+    let mut spec = user_info::user_info(user);
     let name = spec["username"].take();
     if let Some(fields) = spec.as_object_mut() {
         fields.remove("username");

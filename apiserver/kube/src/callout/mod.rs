@@ -1,27 +1,20 @@
 //! The client for admission and conversion webhooks, with kube-apiserver's error texts.
 
+mod call;
 mod response;
 pub(crate) mod service;
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use bytes::Bytes;
-use http::Request;
-use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use mainstay_gate::kubeconfig::Credentials;
 use mainstay_json::Value;
-use mainstay_machinery::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_net::client::{Bounds, Route, TlsOptions};
+use mainstay_net::client::TlsOptions;
 
 pub use self::service::{ServiceAddress, resolve};
-use super::registry::Registry;
-
-const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
 
 /// A webhook's `clientConfig`: its location and CA bundle.
 #[derive(Debug, Clone)]
@@ -101,55 +94,6 @@ impl Callee {
                 format!("https://{name}.{namespace}.svc:{port}{path}{query}")
             }
         }
-    }
-
-    /// Sends a review and returns the response. With `sends_timeout`, the timeout is also passed in
-    /// the query.
-    ///
-    /// # Errors
-    /// There is no response, or it is not JSON.
-    pub async fn call(
-        &self,
-        registry: &Registry,
-        review: &Value,
-        timeout: Duration,
-        sends_timeout: bool,
-    ) -> Result<Value, String> {
-        let query = match sends_timeout {
-            true => format!("?timeout={}s", timeout.as_secs()),
-            false => String::new(),
-        };
-        let display_url = self.url(&query);
-        let failed = |reason: &str| format!("Post \"{display_url}\": {reason}");
-        let (url, address) = match &self.location {
-            CalleeLocation::Url { .. } => (display_url.clone(), None),
-            CalleeLocation::Service { namespace, name, port, path } => {
-                match resolve(registry, namespace, name, *port)
-                    .await
-                    .map_err(|reason| failed(&reason))?
-                {
-                    ServiceAddress::Address(address) => (display_url.clone(), Some(address)),
-                    ServiceAddress::Host(host) => (format!("https://{host}{path}{query}"), None),
-                }
-            }
-        };
-        let body = Bytes::from(review.to_string());
-        let mut request = Request::post(&url);
-        if !self.authorization.is_empty() {
-            request = request.header(AUTHORIZATION, &self.authorization);
-        }
-        let request = request
-            .header(CONTENT_TYPE, "application/json")
-            .header(ACCEPT, "application/json, */*")
-            .header(USER_AGENT, AGENT)
-            .body(body)
-            .map_err(|error| failed(&error.to_string()))?;
-        let route = Route { address, tls: self.tls.clone() };
-        let bounds =
-            Bounds { timeout, answer_bytes: WEBHOOK_RESPONSE_BYTES, redirects: WEBHOOK_REDIRECTS };
-        let response = registry.client.fetch(request, &route, bounds).await;
-        let response = response.map_err(|error| failed(&error.failure.to_string()))?;
-        response::read(&response)
     }
 }
 

@@ -1,6 +1,8 @@
 //! Conversion webhooks (`spec.conversion.strategy: Webhook`): builds the ConversionReview and
 //! validates the response.
 
+mod webhook;
+
 use std::time::Duration;
 
 use mainstay_json::{Value, json};
@@ -8,38 +10,13 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, quoted};
 use mainstay_machinery::{metadata, object};
 
-use crate::callout::Callee;
+pub use self::webhook::Conversion;
 use crate::registry::Registry;
 
 /// The timeout of a webhook call.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The conversion webhook of one CRD.
-#[derive(Debug, Clone)]
-pub struct Conversion {
-    callee: Callee,
-    /// The first `ConversionReview` version that both the webhook and this server support.
-    review: Option<&'static str>,
-}
-
 impl Conversion {
-    /// Reads the webhook of a CRD; `None` if its conversion strategy is not `Webhook`.
-    pub fn read(definition: &Object) -> Option<Conversion> {
-        let conversion = object::at(definition, &["spec", "conversion"])?.as_object()?;
-        if object::text(conversion, "strategy") != "Webhook" {
-            return None;
-        }
-        let webhook = object::map(conversion, "webhook")?;
-        let versions = object::list(webhook, "conversionReviewVersions").iter();
-        let review = versions.filter_map(Value::as_str).find_map(|version| match version {
-            "v1" => Some("apiextensions.k8s.io/v1"),
-            "v1beta1" => Some("apiextensions.k8s.io/v1beta1"),
-            _ => None,
-        });
-        let config = object::map(webhook, "clientConfig").cloned().unwrap_or_default();
-        Some(Conversion { callee: Callee::read(&config), review })
-    }
-
     /// Converts objects to `api_version`. None of them may have that version already.
     pub async fn convert(
         &self,

@@ -13,8 +13,8 @@ use mainstay_machinery::request::path::RequestInfo;
 
 use super::counts::{FlowCounts, WATCHERS};
 use super::shared::{Shared, Watched};
-use crate::chain::RequestContext;
 use crate::registry::Registry;
+use crate::request_context::RequestContext;
 
 /// How often what is stored is counted.
 const COUNT_INTERVAL: Duration = Duration::from_secs(60);

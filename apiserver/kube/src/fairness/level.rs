@@ -17,7 +17,7 @@ use mainstay_fairness::retry::RetryAfter;
 
 use super::counts::{FlowCounts, LENGTHS, SEATS, SECONDS};
 use super::shared::{CorePart, Shared, SharedLevel};
-use crate::chain::RequestContext;
+use crate::request_context::RequestContext;
 
 /// A flow schema and its level.
 pub struct Schema {

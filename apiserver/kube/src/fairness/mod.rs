@@ -35,8 +35,8 @@ use self::level::{Level, Pass, Schema};
 use self::report::Report;
 use self::shared::{Counted, Shared, Watchers};
 use super::authn::User;
-use super::chain::RequestContext;
 use super::registry::Registry;
+use super::request_context::RequestContext;
 use super::response;
 use super::response::HttpResponse;
 

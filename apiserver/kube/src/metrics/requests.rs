@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::metrics::{Counter, Encoder, Gauge, Histogram, REGISTRY};
 
-use crate::chain::RequestContext;
-use crate::registry::catalog::{Catalog, Entry};
+use super::watch_cache::INDEXED_LISTS;
+use crate::registry::catalog::Catalog;
+use crate::request_context::RequestContext;
 
 /// kube-apiserver's bucket bounds in seconds, preceded by five for faster requests.
 const SECONDS: [f64; 28] = [
@@ -46,14 +47,7 @@ static IN_FLIGHT: Gauge<1> = Gauge::new(
     "Requests in flight, excluding watches.",
     &["request_kind"],
 );
-static WATCH_EVENTS: Counter<3> = Counter::new(
-    &REGISTRY,
-    "apiserver_watch_events_total",
-    "Changes sent to watchers.",
-    &["group", "resource", "version"],
-);
 static HEARTBEATS: AtomicU64 = AtomicU64::new(0);
-static INDEXED_LISTS: AtomicU64 = AtomicU64::new(0);
 
 const fn with_code<'a>(code: &'a str, [a, b, c, d, e, f, g, h]: [&'a str; 8]) -> [&'a str; 9] {
     [code, a, b, c, d, e, f, g, h]
@@ -151,19 +145,6 @@ pub fn record_response(labels: &Labels<'_>, code: u16, took_us: u64) {
 /// Counts an update that was recognized as a heartbeat.
 pub fn heartbeat() {
     HEARTBEATS.fetch_add(1, Ordering::Relaxed);
-}
-
-/// Counts a list served from an index.
-pub fn indexed_list() {
-    INDEXED_LISTS.fetch_add(1, Ordering::Relaxed);
-}
-
-/// Counts the changes sent to one watcher.
-pub(crate) fn watch_events(entry: &Entry, count: u64) {
-    if count > 0 {
-        let resource = &entry.resource;
-        WATCH_EVENTS.add([&resource.group, &resource.plural, &resource.version], count);
-    }
 }
 
 /// Counts a request as in flight until it is dropped.

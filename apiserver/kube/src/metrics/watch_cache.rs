@@ -1,4 +1,6 @@
-//! The work of the watch cache, which is done once per process however many cores have watches.
+//! The work of the watch cache and the indexes, which serve all cores of the process.
+
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use mainstay_net::metrics::{Counter, Encoder, MetricType, REGISTRY};
 
@@ -24,6 +26,14 @@ pub(crate) static WAKE_UPS: Counter<3> = Counter::new(
     "Watches that were woken for a change.",
     &LABELS,
 );
+pub(crate) static EVENTS: Counter<3> =
+    Counter::new(&REGISTRY, "apiserver_watch_events_total", "Changes sent to watchers.", &LABELS);
+pub(super) static INDEXED_LISTS: AtomicU64 = AtomicU64::new(0);
+
+/// Counts a list served from an index.
+pub fn indexed_list() {
+    INDEXED_LISTS.fetch_add(1, Ordering::Relaxed);
+}
 
 /// Adds to a counter of a resource.
 pub(crate) fn count(counter: &'static Counter<3>, entry: &Entry, amount: usize) {

@@ -11,7 +11,7 @@ use mainstay_net::{BoxedBody, ConnectionInfo, raw};
 use super::headers::{add_forwarded_for, remove_credentials, remove_hop_by_hop, wants_upgrade};
 use super::rewrite::Links;
 use super::unavailable;
-use crate::chain::RequestContext;
+use crate::request_context::RequestContext;
 use crate::response::{HttpResponse, add_no_cache};
 use crate::server::Kube;
 

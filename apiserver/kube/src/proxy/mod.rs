@@ -26,8 +26,8 @@ use mainstay_net::{BoxedBody, ConnectionInfo};
 
 use super::admission;
 use super::authn::User;
-use super::chain::RequestContext;
 use super::registry::Target;
+use super::request_context::RequestContext;
 use super::response::HttpResponse;
 use super::server::Kube;
 

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
 
-use crate::authn::User;
+use mainstay_gate::User;
 
 /// The context of one write request.
 #[derive(Debug)]

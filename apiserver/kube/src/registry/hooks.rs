@@ -8,8 +8,8 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use super::Target;
 use super::catalog::Entry;
 use super::context::{Warnings, WriteContext};
-use crate::authn::User;
 use crate::storage::SideWrite;
+use mainstay_gate::User;
 
 /// The user who deletes an object, and where warnings go.
 #[derive(Clone, Copy)]

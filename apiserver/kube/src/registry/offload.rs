@@ -13,8 +13,8 @@ use mainstay_machinery::status::FieldError;
 
 use super::context::WriteContext;
 use super::{Registry, Target};
-use crate::authn::User;
 use crate::crd;
+use mainstay_gate::User;
 
 impl Registry {
     /// Calls `work` with `objects`. It runs on another thread if they are large, if `is_large` says

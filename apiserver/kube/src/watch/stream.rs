@@ -27,7 +27,7 @@ use super::events::{EventWriter, write_error};
 use super::feed::{Feed, Interest, Step, Subscription};
 use crate::fairness::Held;
 use crate::fairness::shared::Counted;
-use crate::metrics::watch_cache::{self, CHANGES};
+use crate::metrics::watch_cache::{self, CHANGES, EVENTS};
 use crate::registry::list::ListReader;
 use crate::registry::selection::Selection;
 use crate::registry::{Registry, Target, storage_error};
@@ -388,7 +388,7 @@ impl Watch {
         for change in batch.changes {
             out.extend(writer.event(&Event::new(change))?);
         }
-        crate::metrics::watch_events(&self.request.target.entry, out.len() as u64);
+        watch_cache::count(&EVENTS, &self.request.target.entry, out.len());
         self.columns_sent = columns_sent;
         self.bookmarks.delivered(batch.revision);
         Ok(())
@@ -402,7 +402,7 @@ impl Watch {
             out.extend(writer.event(event)?.inspect(|event| bytes += event.len()));
             Ok(bytes >= LIST_CHUNK_BYTES)
         })?;
-        crate::metrics::watch_events(&self.request.target.entry, out.len() as u64);
+        watch_cache::count(&EVENTS, &self.request.target.entry, out.len());
         self.columns_sent = columns_sent;
         match step {
             Step::Delivered(revision) => self.bookmarks.delivered(revision),

@@ -52,7 +52,7 @@ use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
-use super::{Check, CheckChange, Strategy};
+use crate::strategy::{Check, CheckChange, Strategy};
 
 /// The validators of one resource.
 struct Rules {

@@ -10,7 +10,7 @@ use mainstay_machinery::{names, object};
 
 use super::field_ref::{Errors, FieldRef};
 use super::{common, compute, quotas};
-use crate::CheckChange;
+use crate::strategy::CheckChange;
 
 const STATES: [&str; 3] = ["False", "True", "Unknown"];
 const MAX_REASON_BYTES: usize = 1024;

@@ -3,19 +3,11 @@
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use std::time::Duration;
 
-use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
 
-use super::attributes::Attributes;
 use crate::admission::policy::definition::{Bound, Policy, bind};
-
-/// How long a request waits for the initial sync, as in kube-apiserver.
-const READY_WAIT: Duration = Duration::from_secs(10);
-const READY_STEP: Duration = Duration::from_millis(10);
 
 /// All configuration objects of one kind.
 #[derive(Debug)]
@@ -41,6 +33,10 @@ impl<T> ConfigCache<T> {
         self.is_syncing.set(false);
     }
 
+    pub(super) fn all(&self) -> Rc<[T]> {
+        self.all.borrow().clone()
+    }
+
     pub(super) fn is_synced(&self) -> bool {
         !self.is_syncing.get()
     }
@@ -52,19 +48,6 @@ impl<T> ConfigCache<T> {
     /// Whether the cache is synced and no entry satisfies the predicate.
     pub(super) fn has_none(&self, predicate: impl FnMut(&T) -> bool) -> bool {
         !self.is_syncing.get() && !self.all.borrow().iter().any(predicate)
-    }
-
-    /// The configuration. Waits for the initial sync, so that no request bypasses it at startup.
-    pub(super) async fn get(&self, request: &Attributes<'_>) -> Result<Rc<[T]>, ApiError> {
-        let steps = READY_WAIT.as_millis() / READY_STEP.as_millis();
-        for _ in 0..steps {
-            if !self.is_syncing.get() {
-                return Ok(self.all.borrow().clone());
-            }
-            timer::sleep(READY_STEP).await;
-        }
-        let reason = "not yet ready to handle request";
-        Err(ApiError::forbidden(request.target.resource(), &request.name, reason))
     }
 }
 

@@ -1,16 +1,11 @@
-//! Matches requests against the rules and selectors of a webhook or policy.
+//! The rules and selectors of a webhook or policy.
 
-use std::rc::Rc;
+mod evaluate;
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::schema::Resource;
-use mainstay_machinery::status::ApiError;
 use mainstay_resources::selector_matches;
-
-use super::attributes::{Attributes, Objects};
-use crate::registry::catalog::Entry;
 
 /// The `rules` and selectors of a webhook, or the `matchConstraints` or `matchResources` of a
 /// policy or binding.
@@ -77,54 +72,6 @@ impl Matching {
             objects: Selector::read(resources, "objectSelector"),
         }
     }
-
-    /// The version of the resource that the rules match; `None` if no rule matches. Most requests
-    /// go no further than this check.
-    pub fn entry(&self, request: &Attributes<'_>) -> Option<Rc<Entry>> {
-        if self.find(&self.excluded, request).is_some() {
-            return None;
-        }
-        match self.everything {
-            true => Some(request.target.entry.clone()),
-            false => self.find(&self.rules, request),
-        }
-    }
-
-    fn find(&self, rules: &[Rule], request: &Attributes<'_>) -> Option<Rc<Entry>> {
-        if rules.is_empty() {
-            return None;
-        }
-        let own = &request.target.entry;
-        if rules.iter().any(|rule| rule.matches(request, &own.resource)) {
-            return Some(own.clone());
-        }
-        if !self.equivalent {
-            return None;
-        }
-        let others = request.equivalents();
-        rules.iter().find_map(|rule| {
-            others.iter().find(|entry| rule.matches(request, &entry.resource)).cloned()
-        })
-    }
-
-    /// Whether the namespace and object selectors match the request.
-    pub async fn selects(
-        &self,
-        request: &Attributes<'_>,
-        objects: Objects<'_>,
-    ) -> Result<bool, ApiError> {
-        let selected = |object: Option<&Object>| {
-            object.is_some_and(|object| self.objects.matches(object::labels(object)))
-        };
-        if !self.objects.is_empty() && !selected(objects.new) && !selected(objects.old) {
-            return Ok(false);
-        }
-        if self.namespaces.is_empty() {
-            return Ok(true);
-        }
-        let labels = request.namespace_labels(objects).await?;
-        Ok(labels.is_none_or(|labels| self.namespaces.matches(Some(&labels))))
-    }
 }
 
 impl Selector {
@@ -169,24 +116,5 @@ impl Rule {
             },
             names: texts("resourceNames"),
         }
-    }
-
-    fn matches(&self, request: &Attributes<'_>, row: &Resource) -> bool {
-        let has = |list: &[String], own: &str| list.iter().any(|one| one == "*" || one == own);
-        let part = request.target.subresource.as_str();
-        let in_namespace = !request.is_of_namespace() && !request.target.namespace.is_empty();
-        has(&self.groups, &row.group)
-            && self.resources.iter().any(|(resource, own_part)| {
-                (resource == "*" || *resource == row.plural)
-                    && (own_part == "*" || own_part == part)
-            })
-            && has(&self.versions, &row.version)
-            && has(&self.operations, request.operation.name())
-            && match self.scope {
-                Scope::All => true,
-                Scope::Cluster => !in_namespace,
-                Scope::Namespaced => in_namespace,
-            }
-            && (self.names.is_empty() || self.names.contains(&request.name))
     }
 }

@@ -1,5 +1,4 @@
-//! Dynamic admission: webhooks and policies. Each core caches their configuration; this module
-//! calls them in order.
+//! Dynamic admission: webhooks and policies. Each core caches their configuration.
 
 pub mod activation;
 pub mod attributes;
@@ -9,18 +8,14 @@ pub(crate) mod changes;
 pub mod conditions;
 pub mod matching;
 pub mod options;
+mod phases;
 pub mod reinvocation;
 pub mod sync;
 
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
 
-use self::attributes::{Attributes, Objects};
 use self::cache::{ConfigCache, Policies};
-use self::reinvocation::Rounds;
-use super::plugins::Plugin;
 use super::webhook::hook::Hook;
-use super::{policy, webhook};
 
 pub const GROUP: &str = "admissionregistration.k8s.io";
 
@@ -75,69 +70,4 @@ impl Extensions {
     pub fn refuses_nothing(&self) -> bool {
         self.validating_policies.bound.is_empty() && self.validating_webhooks.is_empty()
     }
-
-    /// Whether no rule matches this request, regardless of its objects.
-    pub fn ignore(&self, request: &Attributes<'_>) -> bool {
-        let policies = [&self.mutating_policies.bound, &self.validating_policies.bound];
-        let hooks = [&self.mutating_webhooks, &self.validating_webhooks];
-        policies
-            .iter()
-            .all(|known| known.has_none(|bound| bound.policy.matching.entry(request).is_some()))
-            && hooks
-                .iter()
-                .all(|known| known.has_none(|hook| hook.matching.entry(request).is_some()))
-    }
-
-    /// Runs one round of mutating policies and webhooks. Returns whether the object changed.
-    pub async fn change(
-        &self,
-        request: &Attributes<'_>,
-        object: &mut Option<Object>,
-        old: Option<&Object>,
-        rounds: &mut Rounds,
-    ) -> Result<bool, ApiError> {
-        if is_exempt(request) {
-            return Ok(false);
-        }
-        let mut has_changed = false;
-        if is_on(request, Plugin::MutatingAdmissionPolicy) {
-            let policies = self.mutating_policies.bound.get(request).await?;
-            has_changed |= policy::mutating::run(&policies, request, object, old, rounds).await?;
-        }
-        if is_on(request, Plugin::MutatingAdmissionWebhook) {
-            let hooks = self.mutating_webhooks.get(request).await?;
-            has_changed |= webhook::mutating::run(&hooks, request, object, old, rounds).await?;
-        }
-        Ok(has_changed)
-    }
-
-    /// Runs the validating policies and webhooks.
-    pub async fn check(
-        &self,
-        request: &Attributes<'_>,
-        objects: Objects<'_>,
-    ) -> Result<(), ApiError> {
-        if is_exempt(request) {
-            return Ok(());
-        }
-        if is_on(request, Plugin::ValidatingAdmissionPolicy) {
-            let policies = self.validating_policies.bound.get(request).await?;
-            policy::validating::run(&policies, request, objects).await?;
-        }
-        if is_on(request, Plugin::ValidatingAdmissionWebhook) {
-            let hooks = self.validating_webhooks.get(request).await?;
-            webhook::validating::run(&hooks, request, objects).await?;
-        }
-        Ok(())
-    }
-}
-
-fn is_on(request: &Attributes<'_>, plugin: Plugin) -> bool {
-    request.registry.admission.enabled.has(plugin)
-}
-
-/// Requests for the admission configuration itself are exempt, so that a broken one can be
-/// repaired.
-fn is_exempt(request: &Attributes<'_>) -> bool {
-    request.target.entry.resource.group == GROUP
 }

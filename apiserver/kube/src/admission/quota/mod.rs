@@ -22,7 +22,7 @@ use mainstay_machinery::status::ApiError;
 
 use self::charges::Charge;
 use self::usage::{Amounts, add, is_resource_claim, missing_resources, usage, usage_at};
-use super::is_pod;
+use super::attempt::is_pod;
 use crate::authn::User;
 use crate::registry::context::WriteContext;
 use crate::registry::update::Saved;

@@ -1,0 +1,47 @@
+//! Evaluates the conditions for a request.
+
+use super::super::activation::{Activation, Inputs};
+use super::Conditions;
+use mainstay_cel::{Budget, Value, limits};
+use mainstay_resources::expressions::{Expression, ExpressionError};
+
+impl Conditions {
+    /// Whether all conditions are true.
+    ///
+    /// # Errors
+    /// A condition cannot be evaluated, none is false, and the failure policy is `Fail`.
+    pub fn hold(
+        &self,
+        facts: &Inputs<'_>,
+        variables: &[(String, Expression)],
+    ) -> Result<bool, String> {
+        if self.is_empty() {
+            return Ok(true);
+        }
+        let scene = Activation::new(facts, variables);
+        let mut budget = Budget::new(limits::COST_OF_MATCH_CONDITIONS);
+        let mut problems: Vec<String> = Vec::new();
+        for expression in &self.expressions {
+            match scene.evaluate(expression, &mut budget) {
+                Ok(Value::Bool(false)) => return Ok(false),
+                Ok(_) => {}
+                Err(problem) => {
+                    let reason = problem.to_string();
+                    if !problems.contains(&reason) {
+                        problems.push(reason);
+                    }
+                    if problem == ExpressionError::OutOfBudget {
+                        problems = problems.split_off(problems.len() - 1);
+                        break;
+                    }
+                }
+            }
+        }
+        match (problems.as_slice(), self.fails) {
+            ([], _) => Ok(true),
+            (_, false) => Ok(false),
+            ([one], true) => Err(one.clone()),
+            (many, true) => Err(format!("[{}]", many.join(", "))),
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! Calls the policies and webhooks of each phase in order.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use super::attributes::{Attributes, Objects};
+use super::cache::ConfigCache;
+use super::reinvocation::Rounds;
+use super::{Extensions, GROUP};
+use crate::admission::plugins::Plugin;
+use crate::admission::{policy, webhook};
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+/// How long a request waits for the initial sync, as in kube-apiserver.
+const READY_WAIT: Duration = Duration::from_secs(10);
+const READY_STEP: Duration = Duration::from_millis(10);
+
+impl Extensions {
+    /// Whether no rule matches this request, regardless of its objects.
+    pub fn ignore(&self, request: &Attributes<'_>) -> bool {
+        let policies = [&self.mutating_policies.bound, &self.validating_policies.bound];
+        let hooks = [&self.mutating_webhooks, &self.validating_webhooks];
+        policies
+            .iter()
+            .all(|known| known.has_none(|bound| bound.policy.matching.entry(request).is_some()))
+            && hooks
+                .iter()
+                .all(|known| known.has_none(|hook| hook.matching.entry(request).is_some()))
+    }
+
+    /// Runs one round of mutating policies and webhooks. Returns whether the object changed.
+    pub async fn change(
+        &self,
+        request: &Attributes<'_>,
+        object: &mut Option<Object>,
+        old: Option<&Object>,
+        rounds: &mut Rounds,
+    ) -> Result<bool, ApiError> {
+        if is_exempt(request) {
+            return Ok(false);
+        }
+        let mut has_changed = false;
+        if is_on(request, Plugin::MutatingAdmissionPolicy) {
+            let policies = self.mutating_policies.bound.get(request).await?;
+            has_changed |= policy::mutating::run(&policies, request, object, old, rounds).await?;
+        }
+        if is_on(request, Plugin::MutatingAdmissionWebhook) {
+            let hooks = self.mutating_webhooks.get(request).await?;
+            has_changed |= webhook::mutating::run(&hooks, request, object, old, rounds).await?;
+        }
+        Ok(has_changed)
+    }
+
+    /// Runs the validating policies and webhooks.
+    pub async fn check(
+        &self,
+        request: &Attributes<'_>,
+        objects: Objects<'_>,
+    ) -> Result<(), ApiError> {
+        if is_exempt(request) {
+            return Ok(());
+        }
+        if is_on(request, Plugin::ValidatingAdmissionPolicy) {
+            let policies = self.validating_policies.bound.get(request).await?;
+            policy::validating::run(&policies, request, objects).await?;
+        }
+        if is_on(request, Plugin::ValidatingAdmissionWebhook) {
+            let hooks = self.validating_webhooks.get(request).await?;
+            webhook::validating::run(&hooks, request, objects).await?;
+        }
+        Ok(())
+    }
+}
+
+fn is_on(request: &Attributes<'_>, plugin: Plugin) -> bool {
+    request.registry.admission.enabled.has(plugin)
+}
+
+/// Requests for the admission configuration itself are exempt, so that a broken one can be
+/// repaired.
+fn is_exempt(request: &Attributes<'_>) -> bool {
+    request.target.entry.resource.group == GROUP
+}
+
+impl<T> ConfigCache<T> {
+    /// The configuration. Waits for the initial sync, so that no request bypasses it at startup.
+    async fn get(&self, request: &Attributes<'_>) -> Result<Rc<[T]>, ApiError> {
+        let steps = READY_WAIT.as_millis() / READY_STEP.as_millis();
+        for _ in 0..steps {
+            if self.is_synced() {
+                return Ok(self.all());
+            }
+            timer::sleep(READY_STEP).await;
+        }
+        let reason = "not yet ready to handle request";
+        Err(ApiError::forbidden(request.target.resource(), &request.name, reason))
+    }
+}

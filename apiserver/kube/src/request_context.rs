@@ -1,0 +1,92 @@
+//! What the handler chain knows about one request.
+
+use super::audit::AuditContext;
+use super::fairness::Turn;
+use super::random::Random;
+use super::registry::context::Warnings;
+use super::response::AUDIT_ID;
+use http::HeaderValue;
+use http::request::Parts;
+use mainstay_machinery::request::field_selector::FieldSelector;
+use mainstay_machinery::request::negotiation::{Offer, Representation};
+use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::request::query::Query;
+use mainstay_machinery::request::{negotiation, path};
+use mainstay_machinery::status::ApiError;
+use mainstay_net::ConnectionInfo;
+
+/// A request's head, parsed path and query, and the state that the chain collects for it.
+pub struct RequestContext {
+    pub head: Parts,
+    pub info: RequestInfo,
+    pub query: Query,
+    pub warnings: Warnings,
+    /// The request's flow control seats.
+    pub turn: Turn,
+    /// The request's audit record.
+    pub trail: AuditContext,
+    /// A number derived from the connection. It offsets periodic work so that the streams of one
+    /// connection do it together.
+    pub phase: u64,
+}
+
+impl RequestContext {
+    pub(crate) fn read(head: Parts, connection: &ConnectionInfo) -> RequestContext {
+        let query = Query::parse(head.uri.query().unwrap_or(""));
+        let watch = query.boolean("watch").unwrap_or(false);
+        let fields = query.get("fieldSelector").and_then(|text| FieldSelector::parse(text).ok());
+        let name = fields.as_ref().and_then(|fields| fields.exact("metadata.name"));
+        let info = path::parse(&head.method, head.uri.path(), watch, name);
+        RequestContext {
+            head,
+            info,
+            query,
+            warnings: Warnings::default(),
+            turn: Turn::default(),
+            trail: AuditContext::default(),
+            // A prime spreads adjacent ports apart.
+            phase: 7919 * connection.peer_address.map_or(0, |peer| u64::from(peer.port())),
+        }
+    }
+
+    pub(crate) fn audit_id(&self, random: &Random) -> HeaderValue {
+        let given = self.head.headers.get(&AUDIT_ID).filter(|id| id.len() <= 64);
+        given.cloned().unwrap_or_else(|| {
+            HeaderValue::from_bytes(&random.uuid_letters()).expect("a UUID is ASCII")
+        })
+    }
+
+    /// A header's value, or an empty string if it is absent or not text.
+    pub fn header(&self, name: http::HeaderName) -> &str {
+        self.head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or("")
+    }
+
+    pub fn accept(&self) -> &str {
+        self.header(http::header::ACCEPT)
+    }
+
+    /// Negotiates the response's representation.
+    pub fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
+        let mut representation = negotiation::negotiate(self.accept(), offer)?;
+        representation.pretty = self.wants_pretty();
+        Ok(representation)
+    }
+
+    pub(crate) fn error_representation(&self) -> Representation {
+        let chosen = negotiation::negotiate(self.accept(), Offer::Resource).unwrap_or_default();
+        Representation {
+            encoding: chosen.encoding,
+            pretty: self.wants_pretty(),
+            ..Default::default()
+        }
+    }
+
+    /// Browsers, curl and wget get indented JSON by default.
+    fn wants_pretty(&self) -> bool {
+        let agent =
+            self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
+        let is_interactive =
+            ["curl", "Wget", "Mozilla/5.0"].iter().any(|name| agent.starts_with(name.as_bytes()));
+        self.query.boolean("pretty").unwrap_or(is_interactive)
+    }
+}
