@@ -144,7 +144,8 @@ impl LeaseTable {
                         lease.committed = (*seconds).clamp(0, lease.ttl);
                         // A follower has ordered none.
                         let pending = u32::from(lease.committed < lease.ttl);
-                        lease.pending_checkpoints = lease.pending_checkpoints.saturating_sub(pending);
+                        lease.pending_checkpoints =
+                            lease.pending_checkpoints.saturating_sub(pending);
                     }
                 }
             }

@@ -196,7 +196,8 @@ fn with_deletion(mut batch: Batch) -> Batch {
     let many = effect.changes.len() > MANY_KEYS.get();
     let ends = |change: &Change| change.record.is_tombstone() && change.previous.is_some();
     // A deletion's events are in key order, and must be in the same order on every member.
-    let is_sorted = || effect.changes.is_sorted_by(|one, next| one.record.key() < next.record.key());
+    let is_sorted =
+        || effect.changes.is_sorted_by(|one, next| one.record.key() < next.record.key());
     if !many || !effect.changes.iter().all(ends) || !is_sorted() {
         return batch;
     }

@@ -108,7 +108,9 @@ impl ReadIndexRequests {
         let mut expired: Vec<Requester> =
             self.again.extract_if(.., |requester| late(requester)).collect();
         expired.extend(
-            self.pending.extract_if(.., |_, requester| late(requester)).map(|(_, requester)| requester),
+            self.pending
+                .extract_if(.., |_, requester| late(requester))
+                .map(|(_, requester)| requester),
         );
         for requesters in self.confirmed.values_mut() {
             expired.extend(requesters.extract_if(.., |requester| late(requester)));

@@ -75,7 +75,6 @@ impl Truth {
         self.model.compacted.max(self.installed)
     }
 
-
     /// A member installs a snapshot that ends with this entry.
     pub(crate) fn installing(&mut self, index: u64) {
         let entry = self.entries.get(&index).expect("a snapshot holds only what is committed");
