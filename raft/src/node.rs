@@ -116,6 +116,7 @@ impl Node {
         }
         node.on_membership_changed();
         node.out.membership = None;
+        node.commit_addition_by_sole_voter();
         assert!(node.alone || !terms_missing, "others may have other entries: terms are needed");
         node.randomize_timeout();
         node
@@ -361,6 +362,21 @@ impl Node {
                 reached.max(self.reached_in(previous).min(change))
             }
             _ => reached,
+        }
+    }
+
+    /// A sole voter commits the addition of a second by writing it, and must know that after a
+    /// restart: it cannot be elected without the new voter, which joins once the change is applied.
+    fn commit_addition_by_sole_voter(&mut self) {
+        let (change, membership) = (self.history.index(), self.history.membership());
+        let was_sole_voter = |previous: &Membership| {
+            previous.voters == [self.id]
+                && self.votes_in(previous)
+                && membership.only_adds_voter_to(previous)
+        };
+        if self.history.previous().is_some_and(was_sole_voter) && change <= self.log.intact() {
+            self.commit_to(change);
+            self.verified = self.hard_state.commit;
         }
     }
 

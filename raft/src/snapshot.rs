@@ -155,7 +155,7 @@ impl Node {
     pub(crate) fn handle_snapshot_part(
         &mut self,
         from: u64,
-        part: SnapshotPart,
+        mut part: SnapshotPart,
     ) -> Result<(), StepError> {
         let snapshot = &part.snapshot;
         if snapshot.membership.is_empty() || snapshot.term > self.hard_state.term {
@@ -180,6 +180,10 @@ impl Node {
         }
         match &mut self.receiving {
             Some(receiving) if receiving.snapshot == *snapshot => {
+                // After a restart, every byte may be here without the notice that it is the last.
+                if part.done && part.offset + part.data.len() as u64 == receiving.queued {
+                    (part.offset, part.data) = (receiving.queued, Bytes::new());
+                }
                 if part.offset == receiving.queued && !receiving.complete {
                     receiving.queued += part.data.len() as u64;
                     receiving.complete = part.done;

@@ -301,3 +301,44 @@ fn follower_with_an_older_disk_is_silent_and_then_returns_as_a_new_incarnation()
     assert_eq!(cluster.node(3).commit(), cluster.node(1).commit());
     assert!(!cluster.node(3).has_lost_entries());
 }
+
+/// The new voter is started only after the addition is applied, so it cannot help to commit it.
+#[test]
+fn a_sole_voter_knows_after_a_restart_that_it_added_a_second() {
+    let mut cluster = Cluster::new(&[1], &[2], plain());
+    cluster.isolated.insert(2);
+    cluster.node(1).campaign();
+    cluster.settle();
+    let change = cluster.node(1).propose_change(&[Change::AddVoter(2)], Transition::Auto);
+    cluster.settle();
+    assert_eq!(Ok(cluster.node(1).commit()), change);
+    cluster.crash(1);
+    cluster.start(1);
+    assert_eq!(Ok(cluster.node(1).commit()), change);
+}
+
+/// The receiver restarts with every byte of a snapshot, which is then sent again in one part.
+#[test]
+fn a_snapshot_that_was_received_before_a_restart_is_installed() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    let snapshot = mainstay_raft::Snapshot {
+        index: 9,
+        term: 1,
+        fingerprint: 1,
+        membership: mainstay_raft::Membership::of_voters(&[1, 2, 3]),
+    };
+    let send = |cluster: &mut Cluster, done| {
+        let (snapshot, data) = (snapshot.clone(), Bytes::from_static(b"everything"));
+        let part = mainstay_raft::SnapshotPart { snapshot, offset: 0, data, done };
+        let body = Body::SnapshotPart(part);
+        let message = mainstay_raft::Message { from: 1, to: 3, term: 1, incarnation: 0, body };
+        cluster.node(3).step(1, message).expect("valid");
+        cluster.ready(3);
+    };
+    send(&mut cluster, false);
+    cluster.crash(3);
+    cluster.start(3);
+    send(&mut cluster, true);
+    cluster.ready(3);
+    assert_eq!(cluster.node(3).commit(), 9);
+}
