@@ -99,7 +99,10 @@ impl Retention {
         let base = base.map(|base| base.index);
         let newest = snapshots.last().map(|newest| newest.index);
         let next_base = snapshots.iter().find(|snapshot| snapshot.end >= compacted);
-        let next_base = next_base.map(|next| next.index);
+        // Of those with the same revision, the WAL may continue only the last: a received one.
+        let next_base = next_base
+            .and_then(|first| snapshots.iter().rfind(|snapshot| snapshot.end == first.end))
+            .map(|next| next.index);
         let unneeded = snapshots
             .iter()
             .map(|snapshot| snapshot.index)
@@ -197,5 +200,12 @@ mod tests {
                 assert!(log <= expected, "{snapshot_every} {compact_every} {behind}: {log}");
             }
         }
+    }
+
+    #[test]
+    fn the_last_snapshot_of_a_revision_is_the_next_base() {
+        let snapshots = [(36, 28), (243, 135), (245, 135), (289, 170)]
+            .map(|(index, end)| RetainedSnapshot { index, end });
+        assert_eq!(Retention::of(&snapshots, 135).delete, [243]);
     }
 }

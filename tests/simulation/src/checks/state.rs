@@ -43,7 +43,7 @@ impl World {
         // A cluster member may have given up history for a snapshot, or for a later compaction.
         let most = if self.is_single_node() { expected } else { self.truth.compacted() };
         let is_allowed = (expected..=most).contains(&found);
-        assert!(is_allowed, "member {id} starts compacted to {found}, and not to {expected}");
+        assert!(is_allowed, "member {id} starts compacted to {found}, not {expected} to {most}");
     }
 
     /// Checks a member that has applied everything and is idle.

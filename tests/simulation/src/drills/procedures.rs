@@ -28,6 +28,8 @@ impl World {
         let leader = self.wait_for("a leader", |world| world.leader());
         let mut voters = self.membership(leader).voters;
         voters.retain(|id| self.cores(*id).is_some());
+        // A follower may learn of its own removal before the response reaches it.
+        voters.retain(|&id| id == leader || *change != MemberChange::Remove { id });
         let via = self.random.pick(&voters);
         self.request(via, Request::ChangeMember(change.clone()))
     }
