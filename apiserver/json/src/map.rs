@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use self::iterate::Either;
 pub use self::iterate::{IntoIter, Iter, IterMut};
+pub use self::members::is_same_name;
 use self::members::{FEW, Members, order};
 use self::memo::Memo;
 pub use self::memo::{Derived, Extent};

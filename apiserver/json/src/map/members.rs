@@ -75,7 +75,7 @@ impl Few {
             let mut matches = difference.wrapping_sub(ONES) & !difference & (ONES << 7);
             while matches != 0 {
                 let index = number * 8 + matches.trailing_zeros() as usize / 8;
-                if self.list[index].0.as_str() == name {
+                if is_same_name(&self.list[index].0, name) {
                     return Some(index);
                 }
                 matches &= matches - 1;
@@ -135,4 +135,40 @@ impl Few {
 pub(super) fn order(one: &str, other: &str) -> std::cmp::Ordering {
     let first = |name: &str| name.as_bytes().first().copied().unwrap_or(0);
     first(one).cmp(&first(other)).then_with(|| one.cmp(other))
+}
+
+/// Whether two names are equal. Most have 4 to 16 bytes, for which a call of `memcmp` costs more
+/// than the comparison.
+#[inline(always)]
+pub fn is_same_name(one: &str, other: &str) -> bool {
+    #[inline(always)]
+    fn ends<const N: usize>(bytes: &[u8]) -> (Option<&[u8; N]>, Option<&[u8; N]>) {
+        (bytes.first_chunk(), bytes.last_chunk())
+    }
+    let (one, other) = (one.as_bytes(), other.as_bytes());
+    one.len() == other.len()
+        && match one.len() {
+            4..8 => ends::<4>(one) == ends::<4>(other),
+            8..=16 => ends::<8>(one) == ends::<8>(other),
+            _ => one == other,
+        }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_byte_of_a_name_counts() {
+        for length in 0..40 {
+            let name = "a".repeat(length);
+            assert!(
+                is_same_name(&name, &name.clone()) && !is_same_name(&name, &format!("{name}a"))
+            );
+            for position in 0..length {
+                let other = format!("{}b{}", &name[..position], &name[position + 1..]);
+                assert!(!is_same_name(&name, &other), "{other}");
+            }
+        }
+    }
 }

@@ -3,6 +3,7 @@
 use std::sync::OnceLock;
 
 use mainstay_json::Text;
+use mainstay_json::map::is_same_name;
 
 use super::Field;
 
@@ -45,12 +46,12 @@ impl Names {
     /// The index of the field with this name. `fields` must be the same on every call.
     #[inline]
     pub(super) fn find(&self, fields: &[Field], name: &str) -> Option<usize> {
-        let slots = &self.index(fields).slots;
+        let Index { slots, keys, .. } = self.index(fields);
         let mut position = hash(name) & (slots.len() - 1);
         // At most a quarter of the slots is used, so the probe ends.
         loop {
             let index = usize::from(slots[position]);
-            if fields.get(index)?.json_name == name {
+            if is_same_name(keys.get(index)?, name) {
                 return Some(index);
             }
             position = (position + 1) & (slots.len() - 1);

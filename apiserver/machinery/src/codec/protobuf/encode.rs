@@ -34,7 +34,7 @@ impl Encoder<'_> {
         let members = object.as_object().unwrap_or(&none);
         let fields = self.schema.type_def(id).fields.iter();
         let mut fields: Vec<&Field> = fields.filter(|field| field.protobuf != 0).collect();
-        fields.sort_by_key(|field| path(field));
+        fields.sort_by(|one, other| path(one).cmp(path(other)));
         self.message(&fields, 0, members, out);
     }
 
@@ -172,10 +172,8 @@ impl Encoder<'_> {
 }
 
 /// The numbers to a field, from the outermost message on.
-pub(super) fn path(field: &Field) -> Vec<u32> {
-    let mut path = field.protobuf_outer.clone();
-    path.push(field.protobuf);
-    path
+pub(super) fn path(field: &Field) -> impl Iterator<Item = u32> {
+    field.protobuf_outer.iter().copied().chain([field.protobuf])
 }
 
 /// The message of a timestamp; `None` if the text is invalid.

@@ -38,7 +38,7 @@ impl Plan {
         let all = &schema.type_def(id).fields;
         let mut fields: Vec<(usize, &Field)> =
             all.iter().enumerate().filter(|(_, field)| field.protobuf != 0).collect();
-        fields.sort_by_key(|(_, field)| path(field));
+        fields.sort_by(|(_, one), (_, other)| path(one).cmp(path(other)));
         let mut plan = Plan { steps: Vec::new(), positions: vec![NO_STEP; all.len()] };
         plan.add(schema, &fields, 0);
         assert!(plan.steps.len() < usize::from(NO_STEP), "a type has some dozens of fields");
