@@ -45,9 +45,9 @@ pub const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
 /// several times larger.
 pub const CACHED_OBJECT_BYTES: usize = 4 * 1024 * 1024;
 
-/// Stored bytes of recently written objects, cached in decoded form for their next update: a few
-/// thousand pods.
-pub const WRITTEN_OBJECT_BYTES: usize = 2 * 1024 * 1024;
+/// Stored bytes of recently written objects, cached in decoded form for their next update: a
+/// dozen pods. An object that has left the CPU's caches costs more to reuse or free than to parse.
+pub const WRITTEN_OBJECT_BYTES: usize = 64 * 1024;
 
 /// How long an unused label or field index is kept. Kubelets list at startup and after an outage, so
 /// lookups come in bursts. In between, the index would cost memory per pod and work per change.
