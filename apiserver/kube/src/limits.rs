@@ -94,3 +94,7 @@ pub(crate) const STARTUP_WAIT: Duration = Duration::from_secs(10);
 
 /// The polling interval of waits during startup, which takes about 50 ms.
 pub(crate) const STARTUP_POLL: Duration = Duration::from_millis(1);
+
+/// Bytes of CEL in the admission policies or webhooks of one kind that an executor compiles itself,
+/// in a few milliseconds. More is compiled on another thread.
+pub(crate) const INLINE_EXPRESSION_BYTES: usize = 8 << 10;

@@ -80,6 +80,21 @@ impl Policies {
         self.join();
     }
 
+    /// Whether this version of a policy is compiled.
+    pub(super) fn has_compiled(&self, policy: &Object) -> bool {
+        let policies = self.policies.borrow();
+        let known = policies.as_ref().and_then(|all| all.get(object::name(policy)));
+        known.is_some_and(|(own, _)| own == object::meta_text(policy, "resourceVersion"))
+    }
+
+    /// Adds a policy that was compiled elsewhere, for the [`set_policies`](Self::set_policies)
+    /// that must follow at once.
+    pub(super) fn add_compiled(&self, object: &Object, policy: Policy) {
+        let version = object::meta_text(object, "resourceVersion").to_owned();
+        let mut policies = self.policies.borrow_mut();
+        policies.get_or_insert_default().insert(policy.name.clone(), (version, Rc::new(policy)));
+    }
+
     pub(super) fn set_bindings(&self, bindings: &[Object]) {
         *self.bindings.borrow_mut() = Some(bindings.to_vec());
         self.join();
