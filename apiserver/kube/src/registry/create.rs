@@ -122,6 +122,10 @@ impl Registry {
         let stored = self.insert(target, &name, &mut object, context).await?;
         if let Some(stored) = &stored {
             value::set_revision(&mut object, stored.revision);
+            // A Lease has the same rules on create and on update.
+            if entry.pulse.is_some() {
+                self.vouched.mark_validated(&stored.key, stored.revision);
+            }
         }
         Ok(Saved { object, created: true, stored })
     }

@@ -2,7 +2,7 @@
 //! most of a large cluster's writes.
 //!
 //! The stored JSON is edited as text. There is no second set of rules: the stored revision must be
-//! the result of an ordinary update on this core ([`ValidatedRevisions`]), so everything that
+//! the result of an ordinary write on this core ([`ValidatedRevisions`]), so everything that
 //! validation checks has passed and is unchanged. A body is compared with the stored object
 //! (`difference`), unless it differs from the previous body only in its time (`fingerprint`).
 //! Patches may change condition times (`conditions`) or an Event's count (`repeat`). Anything else
@@ -179,6 +179,12 @@ impl Registry {
             return Ok(None);
         }
         let heartbeat = self.heartbeat(target, format, sent, context);
+        let key = target.key();
+        // Nor need one whose revision is not validated. In JSON, only the parser is sure of it.
+        let is_unknown = |one: &Heartbeat<'_>| !self.vouched.has(key.as_bytes(), one.revision);
+        if format == Format::Protobuf && heartbeat.as_ref().is_some_and(is_unknown) {
+            return Ok(None);
+        }
         let decoded;
         let sent = match format {
             Format::Json => parser::parse(sent).ok(),
@@ -190,7 +196,6 @@ impl Registry {
         };
         let Some(sent) = sent else { return Ok(None) };
         let Some(revision) = difference::revision(&sent) else { return Ok(None) };
-        let key = target.key();
         if !self.vouched.has(key.as_bytes(), revision) {
             return Ok(None);
         }

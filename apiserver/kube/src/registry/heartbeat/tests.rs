@@ -12,7 +12,8 @@ use crate::encoding;
 use crate::registry::Target;
 use crate::storage::Stored;
 
-const LEASE: &str = r#"{"metadata": {"name": "x", "labels": {"b": "2", "a": "1"}, "ownerReferences":
+const LEASE: &str = r#"{"kind": "Lease", "apiVersion": "coordination.k8s.io/v1",
+    "metadata": {"name": "x", "labels": {"b": "2", "a": "1"}, "ownerReferences":
     [{"apiVersion": "v1", "kind": "Node", "name": "n", "uid": "1"}]}, "spec": {"holderIdentity": "n",
     "leaseDurationSeconds": 40, "renewTime": "2023-11-14T22:13:20.000000Z"}}"#;
 const CONFIG_MAP: &str = r#"{"metadata": {"name": "x", "annotations": {"a.b/c": "<&>\n"}},
@@ -206,7 +207,7 @@ fn heartbeats_take_the_fast_path() {
         for seconds in 0..10 {
             node.send("kubelet", seconds, &[lease(seconds), vec![Change::InGoOrder]].concat());
         }
-        // The first update is not yet validated, and the second moves the writer's entry after the
+        // The first update takes over the field, and the second moves the writer's entry after the
         // creator's.
         assert_eq!(node.renewed, 8);
         // Another manager takes over the field.
@@ -234,7 +235,7 @@ fn heartbeats_of_a_known_form_are_not_read() {
         for seconds in 0..10 {
             node.send("test", seconds, &[time(seconds)]);
         }
-        assert_eq!((node.renewed, node.known), (9, 8), "{format:?}");
+        assert_eq!((node.renewed, node.known), (10, 9), "{format:?}");
         // A new fingerprint is parsed once.
         for seconds in 10..20 {
             node.send(
@@ -243,26 +244,26 @@ fn heartbeats_of_a_known_form_are_not_read() {
                 &[time(seconds), Change::Without("/metadata/managedFields")],
             );
         }
-        assert_eq!((node.renewed, node.known), (19, 17), "{format:?}");
+        assert_eq!((node.renewed, node.known), (20, 18), "{format:?}");
         // A change beyond the time takes the ordinary path.
         let holder = Change::Text("holderIdentity", "m".to_owned());
         node.send("test", 20, &[time(20), holder]);
-        assert_eq!((node.renewed, node.known), (19, 17), "{format:?}");
+        assert_eq!((node.renewed, node.known), (20, 18), "{format:?}");
     }
 }
 
 #[test]
 fn only_canonical_protobuf_is_echoed() {
-    // Not echoed: the first two, the one whose revision gains a digit, and any with an unknown
+    // Not echoed: the first, the one whose revision gains a digit, and any with an unknown
     // field.
-    for (behind, echoed) in [(&[][..], 17), (&[15 << 3, 1][..], 0)] {
+    for (behind, echoed) in [(&[][..], 18), (&[15 << 3, 1][..], 0)] {
         let node = Renewing::new("coordination.k8s.io", "leases", LEASE, Format::Protobuf);
         let mut node = Renewing { behind, ..node };
         for seconds in 0..20_u64 {
             let time = format!("2023-11-14T22:14:{seconds:02}.{:06}Z", seconds.pow(4));
             node.send("test", seconds, &[Change::Text("renewTime", time)]);
         }
-        assert_eq!((node.known, node.echoed), (18, echoed));
+        assert_eq!((node.known, node.echoed), (19, echoed));
     }
 }
 

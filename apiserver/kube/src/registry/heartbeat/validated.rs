@@ -1,4 +1,4 @@
-//! Records which revisions came from an ordinary update on this core, and the fingerprint of their
+//! Records which revisions came from an ordinary write on this core, and the fingerprint of their
 //! writer's requests.
 
 use std::cell::RefCell;
@@ -103,7 +103,7 @@ impl ValidatedRevisions {
         table.insert_unique(key_hash, version, |known| known.key_hash);
     }
 
-    /// Records the result of an ordinary update.
+    /// Records the result of an ordinary write.
     pub fn mark_validated(&self, key: &[u8], revision: i64) {
         self.replace(key, revision, None);
     }
