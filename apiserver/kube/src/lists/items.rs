@@ -75,6 +75,26 @@ impl Items {
         self.style.representation == Representation::default()
     }
 
+    /// Whether every item is rendered from a template.
+    pub(super) fn have_templates(&self) -> bool {
+        let Representation { encoding, pretty, .. } = self.style.representation;
+        encoding == Encoding::Json && !pretty && !self.is_plain_json()
+    }
+
+    /// Does the part of writing an item that can fail.
+    pub(super) fn template(&self, stored: &Stored) -> Result<Arc<[u8]>, ApiError> {
+        self.forms.get(&self.registry, &self.entry, stored)
+    }
+
+    /// Appends the next item, given its [`template`](Items::template).
+    pub(super) fn render(&mut self, template: &[u8], stored: &Stored, out: &mut BytesMut) {
+        if self.written_size > 0 {
+            out.put_u8(b',');
+        }
+        forms::render(template, &stored.value, self.style.now.unix_seconds(), out);
+        self.written_size += 1;
+    }
+
     /// An item's protobuf message, and whether it was cached.
     pub(super) fn message(&self, stored: &Stored) -> Result<(Arc<[u8]>, bool), ApiError> {
         if let Some(message) = self.forms.cached(&self.registry, Version::of(stored)) {
@@ -127,7 +147,7 @@ impl Items {
         let typed = self.entry.custom.is_some();
         let splice = self.entry.splice.as_ref().filter(|_| self.is_plain_json());
         if !splice.is_some_and(|splice| splice.write(&stored.value, stored.revision, typed, out)) {
-            let template = self.forms.get(&self.registry, &self.entry, stored)?;
+            let template = self.template(stored)?;
             forms::render(&template, &stored.value, self.style.now.unix_seconds(), out);
         }
         Ok(())

@@ -40,7 +40,9 @@ pub(super) struct ListWriter {
     reader: ListReader,
     /// The messages that a protobuf list was measured by. They precede `rest`.
     messages: VecDeque<Arc<[u8]>>,
-    /// Accounts for those of them that were made for this list.
+    /// The templates of the first items of `rest`.
+    templates: VecDeque<Arc<[u8]>>,
+    /// Accounts for the templates, or for the messages that were made for this list.
     held: Held,
     /// What is left of the objects that were read last.
     rest: vec::IntoIter<Stored>,
@@ -49,8 +51,16 @@ pub(super) struct ListWriter {
 
 impl ListWriter {
     pub(super) fn new(items: Items, reader: ListReader) -> ListWriter {
-        let (messages, rest) = Default::default();
-        ListWriter { items, reader, messages, held: Held::connection(), rest, written_bytes: 0 }
+        let (messages, templates, rest) = Default::default();
+        ListWriter {
+            items,
+            reader,
+            messages,
+            templates,
+            held: Held::connection(),
+            rest,
+            written_bytes: 0,
+        }
     }
 
     /// The list with this `metadata`.
@@ -83,13 +93,36 @@ impl ListWriter {
     async fn beginning(&mut self) -> Result<VecDeque<Bytes>, ApiError> {
         self.has_more().await?;
         let cannot_fail = self.items.encoding() == Encoding::Protobuf
-            || self.rest.as_slice().iter().all(|stored| self.items.is_copied(stored));
+            || self.rest.as_slice().iter().all(|stored| self.items.is_copied(stored))
+            || self.read_templates().await?;
         let target_bytes = if cannot_fail { GZIP_MIN_BYTES } else { LIST_AHEAD_BYTES };
         let mut parts = VecDeque::new();
         while self.written_bytes < target_bytes && self.has_more().await? {
             parts.push_back(self.next_part().await?);
         }
         Ok(parts)
+    }
+
+    /// Takes the templates of the first chunk, and returns whether all of them fit. They are much
+    /// smaller than its items, which can then be rendered while they are sent.
+    async fn read_templates(&mut self) -> Result<bool, ApiError> {
+        if !self.items.have_templates() {
+            return Ok(false);
+        }
+        let mut bytes = 0;
+        for part in self.rest.as_slice().chunks(LIST_DECODED_AT_ONCE) {
+            let _slice = self.items.registry.slices.turn().await;
+            for stored in part {
+                let template = self.items.template(stored)?;
+                bytes += template.len();
+                self.held.set(bytes);
+                self.templates.push_back(template);
+                if bytes >= LIST_AHEAD_BYTES {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
     }
 
     /// Takes the first messages of a protobuf list, and returns the length of their items. It takes
@@ -180,12 +213,16 @@ impl ListWriter {
     }
 
     fn write_next(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {
-        let Some(message) = self.messages.pop_front() else {
+        if let Some(message) = self.messages.pop_front() {
+            self.items.write_message(&message, out);
+        } else {
             let stored = self.rest.next().expect("a part is full when nothing is left");
-            return self.items.write(&stored, out);
-        };
-        self.items.write_message(&message, out);
-        if self.messages.is_empty() {
+            let Some(template) = self.templates.pop_front() else {
+                return self.items.write(&stored, out);
+            };
+            self.items.render(&template, &stored, out);
+        }
+        if self.messages.is_empty() && self.templates.is_empty() {
             self.held.set(0);
         }
         Ok(())

@@ -30,6 +30,8 @@ pub struct ListReader {
     directory: String,
     /// The key prefix: the resource's directory, or the key of the one requested object.
     prefix: String,
+    /// `prefix` is the key of the one requested object.
+    is_single: bool,
     next_key: Vec<u8>,
     /// The revision that all chunks are read at.
     revision: i64,
@@ -75,6 +77,7 @@ impl ListReader {
             selection,
             directory,
             prefix,
+            is_single: one,
             next_key: start.key.into_bytes(),
             revision: start.revision,
             limit: options.limit,
@@ -245,6 +248,14 @@ impl ListReader {
         }
         let storage = &self.registry.storage;
         let (prefix, start, revision) = (self.prefix.as_bytes(), &self.next_key, self.revision);
+        if self.is_single && revision == 0 && start[..] <= *prefix && storage.is_embedded() {
+            let (found, revision) = match self.allows_stale {
+                true => storage.get_recent(prefix).await?,
+                false => storage.get(prefix).await?,
+            };
+            self.revision = revision;
+            return Ok(Chunk { items: Vec::from_iter(found), remaining: 0 });
+        }
         // A given revision reads the same on every member that has reached it, so it needs no quorum.
         let local = match self.allows_stale || revision > 0 {
             true => Some(storage.range_recent(prefix, start, limit, revision).await),

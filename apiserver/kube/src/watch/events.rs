@@ -135,19 +135,21 @@ impl EventWriter<'_> {
 
     /// A bookmark: everything up to `revision` has been sent. Idle watches send nothing else, so one
     /// is cached for each number of digits, which are then overwritten.
-    pub(super) fn bookmark(&mut self, revision: i64) -> Bytes {
+    pub(super) fn bookmark(&mut self, revision: i64, ends_initial_events: bool) -> Bytes {
         let Representation { encoding, shape, .. } = self.representation;
         let digits = revision.to_string();
         if matches!(shape, Shape::Table(_)) {
-            return self.encode_bookmark(&digits, false).into();
+            return self.encode_bookmark(&digits, ends_initial_events).into();
         }
         let cache = &self.registry.kept.forms;
-        let id = cache.id(self.entry, ("bookmark", encoding as u8, shape_code(shape)));
+        let form = ("bookmark", encoding as u8, shape_code(shape), ends_initial_events);
+        let id = cache.id(self.entry, form);
         let version = Version { key: &digits.len().to_ne_bytes(), value: b"", revision: 0 };
         // The offset of the digits, and the event.
         let cached = cache.get(id, version).unwrap_or_else(|| {
-            let [one, other] =
-                ["1", "2"].map(|digit| self.encode_bookmark(&digit.repeat(digits.len()), false));
+            let [one, other] = ["1", "2"].map(|digit| {
+                self.encode_bookmark(&digit.repeat(digits.len()), ends_initial_events)
+            });
             let offset = one.iter().zip(&other).take_while(|(one, other)| one == other).count();
             let made = Arc::<[u8]>::from([&offset.to_ne_bytes()[..], &one].concat());
             cache.put(id, version, made.clone());
@@ -159,7 +161,7 @@ impl EventWriter<'_> {
         event.into()
     }
 
-    pub(super) fn encode_bookmark(&mut self, revision: &str, ends_initial_events: bool) -> Vec<u8> {
+    fn encode_bookmark(&mut self, revision: &str, ends_initial_events: bool) -> Vec<u8> {
         let mut metadata = json!({"resourceVersion": revision});
         if ends_initial_events {
             metadata["annotations"] = json!({INITIAL_EVENTS_END: "true"});
@@ -274,9 +276,14 @@ mod tests {
                 writer.tree("ADDED", registry.decode(&target.entry, &stored).unwrap(), &mut tree);
                 writer.initial(&mut [stored.clone()].into_iter(), 1, &mut initial).unwrap();
                 let change = writer.event(&event).unwrap().unwrap().to_vec();
-                for revision in [7, 8, 1234, 9876, i64::MAX] {
-                    let expected = writer.encode_bookmark(&revision.to_string(), false);
-                    assert_eq!(writer.bookmark(revision), expected, "{shape:?} {encoding:?}");
+                for revision in [7, 8, 9, 1234, 9876, 9877, i64::MAX] {
+                    let is_end = revision % 2 == 1;
+                    let expected = writer.encode_bookmark(&revision.to_string(), is_end);
+                    assert_eq!(
+                        writer.bookmark(revision, is_end),
+                        expected,
+                        "{shape:?} {encoding:?}"
+                    );
                 }
                 // In JSON the order of members may differ.
                 let read =

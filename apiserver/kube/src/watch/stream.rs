@@ -445,7 +445,7 @@ impl Watch {
                 writer.initial(&mut initial.rest, LIST_CHUNK_BYTES, &mut out)?;
                 self.initial = Some(initial);
             } else if initial.bookmark {
-                out.extend(writer.encode_bookmark(&(self.start_revision - 1).to_string(), true));
+                out.extend_from_slice(&writer.bookmark(self.start_revision - 1, true));
             }
         }
         self.columns_sent = columns_sent;
@@ -461,7 +461,7 @@ impl Watch {
         };
         if let Some(revision) = self.bookmarks.due(timer::monotonic_ms(), synced) {
             let mut columns_sent = self.columns_sent;
-            out.push(self.writer(&mut columns_sent).bookmark(revision));
+            out.push(self.writer(&mut columns_sent).bookmark(revision, false));
             self.columns_sent = columns_sent;
         }
     }
