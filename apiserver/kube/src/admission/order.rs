@@ -16,51 +16,42 @@ use super::{
 
 /// Runs the mutating phase.
 pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Result<(), ApiError> {
-    for plugin in attempt.registry.admission.enabled.in_order() {
-        change_by(plugin, attempt, object).await?;
-    }
-    Ok(())
-}
-
-async fn change_by(
-    plugin: Plugin,
-    attempt: WriteRequest<'_>,
-    object: &mut Object,
-) -> Result<(), ApiError> {
     let WriteRequest { registry, target, old, .. } = attempt;
     let is_pod = attempt.is_resource("", "pods");
     let (is_new, is_new_pod) = (old.is_none(), old.is_none() && is_pod);
-    match plugin {
-        Plugin::NamespaceAutoProvision if is_new => simple::make_namespace(attempt).await?,
-        Plugin::NamespaceLifecycle if is_new => {
-            namespace_lifecycle::create(registry, target, object).await?;
+    for plugin in registry.admission.enabled.in_order() {
+        match plugin {
+            Plugin::NamespaceAutoProvision if is_new => simple::make_namespace(attempt).await?,
+            Plugin::NamespaceLifecycle if is_new => {
+                namespace_lifecycle::create(registry, target, object).await?;
+            }
+            Plugin::LimitRanger if limit_ranger::is_sized(attempt) => {
+                limit_ranger::set_pod_defaults(registry, target, object).await?;
+            }
+            Plugin::ServiceAccount if is_new_pod => {
+                service_account::create(registry, target, object).await?;
+            }
+            Plugin::NodeRestriction => node_restriction::write(attempt, object).await?,
+            Plugin::TaintNodesByCondition if is_new => nodes::taint(attempt, object),
+            Plugin::AlwaysPullImages => optional::pods::pull_always(attempt, object),
+            Plugin::PodNodeSelector => node_selector::select(attempt, object).await?,
+            Plugin::Priority if is_pod => priority::of_pod(attempt, object).await?,
+            Plugin::DefaultTolerationSeconds if is_pod => {
+                pods::add_default_tolerations(object, &registry.admission);
+            }
+            Plugin::PodTolerationRestriction => {
+                optional::pods::restrict_tolerations(attempt, object).await?;
+            }
+            Plugin::ExtendedResourceToleration => optional::pods::tolerate_devices(attempt, object),
+            Plugin::DefaultStorageClass if is_new => classes::of_claim(attempt, object).await?,
+            Plugin::StorageObjectInUseProtection if is_new => volumes::protect(attempt, object),
+            Plugin::PodGroupProtection if is_new => pod_groups::protect(attempt, object),
+            Plugin::RuntimeClass if is_new => runtime_class::complete(attempt, object).await?,
+            Plugin::DefaultIngressClass if is_new => classes::of_ingress(attempt, object).await?,
+            Plugin::PodTopologyLabels if is_new => nodes::label(attempt, object).await?,
+            Plugin::AlwaysDeny => simple::everything(attempt, object)?,
+            _ => {}
         }
-        Plugin::LimitRanger if limit_ranger::is_sized(attempt) => {
-            limit_ranger::set_pod_defaults(registry, target, object).await?;
-        }
-        Plugin::ServiceAccount if is_new_pod => {
-            service_account::create(registry, target, object).await?;
-        }
-        Plugin::NodeRestriction => node_restriction::write(attempt, object).await?,
-        Plugin::TaintNodesByCondition if is_new => nodes::taint(attempt, object),
-        Plugin::AlwaysPullImages => optional::pods::pull_always(attempt, object),
-        Plugin::PodNodeSelector => node_selector::select(attempt, object).await?,
-        Plugin::Priority if is_pod => priority::of_pod(attempt, object).await?,
-        Plugin::DefaultTolerationSeconds if is_pod => {
-            pods::add_default_tolerations(object, &registry.admission);
-        }
-        Plugin::PodTolerationRestriction => {
-            optional::pods::restrict_tolerations(attempt, object).await?;
-        }
-        Plugin::ExtendedResourceToleration => optional::pods::tolerate_devices(attempt, object),
-        Plugin::DefaultStorageClass if is_new => classes::of_claim(attempt, object).await?,
-        Plugin::StorageObjectInUseProtection if is_new => volumes::protect(attempt, object),
-        Plugin::PodGroupProtection if is_new => pod_groups::protect(attempt, object),
-        Plugin::RuntimeClass if is_new => runtime_class::complete(attempt, object).await?,
-        Plugin::DefaultIngressClass if is_new => classes::of_ingress(attempt, object).await?,
-        Plugin::PodTopologyLabels if is_new => nodes::label(attempt, object).await?,
-        Plugin::AlwaysDeny => simple::everything(attempt, object)?,
-        _ => {}
     }
     Ok(())
 }

@@ -6,14 +6,12 @@ use crate::allocator;
 use crate::fairness::{self};
 use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
 use crate::startup;
-use crate::storage::Storage;
 use crate::storage::encryption::{self};
 use crate::watch::Feeds;
 use crate::{
     admission, authn, authz, bootstrap, compaction, controllers, crd, detached, endpoint_reconciler,
 };
 use futures_util::future::select;
-use http_body::Body;
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::limits::AUDIT_FLUSH_TIMEOUT;
 use std::pin::pin;
