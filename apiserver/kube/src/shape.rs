@@ -1,7 +1,7 @@
 //! Converts objects to `Table` and `PartialObjectMetadata` responses.
 
 use mainstay_json::{Value, json};
-use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::request::query::Query;
 use mainstay_resources::table::RowCell;
@@ -137,8 +137,8 @@ pub fn shape_list(
 
 const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
 
-/// Annotations that kube-apiserver converts to internal fields, so that partial metadata omits
-/// them.
+/// Annotations of DaemonSets and autoscalers that kube-apiserver converts to internal fields, so
+/// that their partial metadata omits them.
 pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
     autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION])
 }
@@ -146,7 +146,10 @@ pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
 /// An object's `PartialObjectMetadata`.
 pub fn partial(mut object: Object, version: MetaVersion) -> Object {
     let mut metadata = object.remove("metadata").unwrap_or_else(|| json!({}));
+    let is_converted =
+        matches!(object::text(&object, "kind"), "DaemonSet" | "HorizontalPodAutoscaler");
     if let Some(Value::Object(annotations)) = metadata.get_mut("annotations")
+        && is_converted
         && inner_annotations().filter(|name| annotations.remove(name).is_some()).count() > 0
         && annotations.is_empty()
         && let Some(metadata) = metadata.as_object_mut()

@@ -51,6 +51,11 @@ pub(super) fn default(autoscaler: &mut Object) {
     }
 }
 
+/// Drops the part of the status that `v1` holds in annotations, which a new object cannot have.
+pub(super) fn drop_status_annotations(new: &mut Object) {
+    keep_status_annotations(new, &Object::new());
+}
+
 /// Restores the part of the status that `v1` holds in annotations, which an update cannot change.
 pub(super) fn keep_status_annotations(new: &mut Object, old: &Object) {
     for name in [CURRENT_METRICS, CONDITIONS] {

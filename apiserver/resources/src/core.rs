@@ -16,6 +16,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
     let base = Strategy::default();
     match plural {
         "configmaps" => Strategy {
+            defaults: |config_map| default_bytes(config_map, "binaryData"),
             validate: validate_config_map,
             validate_update: validate_config_map_update,
             renewed: &[["data", "*"]],
@@ -179,7 +180,12 @@ fn default_secret(object: &mut Object) {
             data.insert(key, encoded.into());
         }
     }
-    if let Some(Value::Object(data)) = object.get_mut("data") {
+    default_bytes(object, "data");
+}
+
+/// A null in a map of bytes stands for no bytes.
+fn default_bytes(object: &mut Object, field: &str) {
+    if let Some(Value::Object(data)) = object.get_mut(field) {
         for value in data.values_mut().filter(|value| value.is_null()) {
             *value = "".into();
         }

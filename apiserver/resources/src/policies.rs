@@ -31,6 +31,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
         }
         ("autoscaling", _) => Strategy {
             defaults: autoscalers::default,
+            prepare_create: autoscalers::drop_status_annotations,
             prepare_update: autoscalers::keep_status_annotations,
             ..base
         },

@@ -11,12 +11,7 @@ use super::{Strategy, disabled};
 pub(super) fn strategy() -> Strategy {
     Strategy {
         defaults: default_service,
-        prepare_create: |service| {
-            let spec = object::map_mut(service, "spec");
-            if !has_cluster_ip(spec) {
-                spec.remove("internalTrafficPolicy");
-            }
-        },
+        prepare_create: |service| drop_unused_traffic_policy(object::map_mut(service, "spec")),
         prepare_update,
         name_rule: names::dns_label,
         create_on_update: true,
@@ -100,15 +95,21 @@ fn ports_mut(spec: &mut Object) -> impl Iterator<Item = &mut Object> {
     ports.into_iter().flatten().filter_map(Value::as_object_mut)
 }
 
+/// An invalid policy stays, for validation to refuse it.
+fn drop_unused_traffic_policy(spec: &mut Object) {
+    let is_valid = matches!(object::text(spec, "internalTrafficPolicy"), "Cluster" | "Local");
+    if is_valid && !has_cluster_ip(spec) {
+        spec.remove("internalTrafficPolicy");
+    }
+}
+
 fn prepare_update(new: &mut Object, old: &Object) {
     let empty = Object::new();
     let (spec, before) = (object::map_mut(new, "spec"), object::map(old, "spec").unwrap_or(&empty));
     keep_allocated_values(spec, before);
     sync_cluster_ips(spec, before);
     drop_type_dependent_fields(spec, before);
-    if !has_cluster_ip(spec) {
-        spec.remove("internalTrafficPolicy");
-    }
+    drop_unused_traffic_policy(spec);
     if !is_load_balancer(spec) {
         disabled::drop_fields(new, "status", &["loadBalancer"]);
     }

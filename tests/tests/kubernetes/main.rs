@@ -36,6 +36,7 @@ mod real_node;
 mod recorded;
 mod remote_faults;
 mod remote_storage;
+mod resource_rules;
 mod rules;
 mod startup;
 mod stop;

@@ -32,6 +32,7 @@ impl WriteRequest<'_> {
 
     pub(super) fn forbidden(&self, object: &Object, reason: &str) -> ApiError {
         let name = match name_or_prefix(object) {
+            "" if self.target.name.is_empty() => "Unknown",
             "" => self.target.name.as_str(),
             name => name,
         };

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use mainstay_json::{Text, Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, quoted};
 
 use super::attempt::WriteRequest;
 use crate::pod_references;
@@ -85,9 +85,11 @@ pub(super) async fn check(request: WriteRequest<'_>, pod: &Object) -> Result<(),
 }
 
 fn missing_account(namespace: &str, name: &str) -> String {
-    format!(
-        "error looking up service account {namespace}/{name}: serviceaccount \"{name}\" not found"
-    )
+    let reason = match mainstay_machinery::names::path_segment(name).join(" ") {
+        problems if problems.is_empty() => format!("serviceaccount \"{name}\" not found"),
+        problems => format!("invalid resource name {}: [{problems}]", quoted(name)),
+    };
+    format!("error looking up service account {namespace}/{name}: {reason}")
 }
 
 /// The error for the first secret of the pod that an enforcing account does not list.

@@ -129,7 +129,12 @@ pub(super) async fn assign(
             true => Start::DryRun,
             false => Start::At(range.static_band() + registry.random.below(dynamic) as usize),
         };
-        take(&mut stored.bitmap, new, &had, old.is_none(), start)?;
+        // Validation refuses a change of the health check port.
+        let mut held = had.clone();
+        held.extend(
+            old.is_some_and(needs_health_port).then(|| object::integer_at(new, &HEALTH_PORT)),
+        );
+        take(&mut stored.bitmap, new, &held, old.is_none(), start)?;
         kept = ports_of(new);
     }
     had.iter().filter(|port| !kept.contains(port)).for_each(|port| stored.bitmap.set(*port, false));

@@ -103,6 +103,7 @@ fn bound(name: &str, old: &Object, binding: &Object, now: Now) -> Result<Object,
         object::map_mut(object::metadata_mut(&mut pod), field).extend(given.clone());
     }
     let status = object::map_mut(&mut pod, "status");
+    status.remove("nominatedNodeName");
     let mut conditions = object::list(status, "conditions").to_vec();
     conditions.retain(|condition| condition["type"] != "PodScheduled");
     conditions.push(json!({

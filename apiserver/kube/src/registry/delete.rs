@@ -209,8 +209,10 @@ fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Pla
         },
         _ => None,
     };
-    // Events cannot own anything.
-    if !strategy.expires {
+    if strategy.expires {
+        // Events cannot own anything.
+        set_finalizers(&mut new, Some(Propagation::Background));
+    } else {
         let has_policy = object::finalizers(old).iter().any(|name| is_policy(name));
         let by_default =
             (strategy.orphans_by_default && !has_policy).then_some(Propagation::Orphan);

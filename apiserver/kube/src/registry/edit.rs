@@ -198,8 +198,8 @@ impl Registry {
     }
 }
 
-/// Checks the UID and resourceVersion preconditions in the object of a PUT.
-fn check_preconditions(
+/// Checks the UID precondition in the object of a PUT.
+pub(super) fn check_uid(
     target: &Target,
     new: &Object,
     old: &Object,
@@ -216,6 +216,17 @@ fn check_preconditions(
         );
         return Err(ApiError::conflict(target.resource(), &target.name, &reason));
     }
+    Ok(())
+}
+
+/// Checks the UID and resourceVersion preconditions in the object of a PUT.
+fn check_preconditions(
+    target: &Target,
+    new: &Object,
+    old: &Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
+    check_uid(target, new, old, context)?;
     let version = requested_version(new)?;
     if version.is_none() && !target.entry.strategy.unconditional_update {
         let errors =

@@ -13,7 +13,7 @@ use mainstay_resources::selector_text;
 use super::catalog::Entry;
 use super::context::WriteContext;
 use super::create::check_namespace;
-use super::edit::Edit;
+use super::edit::{Edit, check_uid};
 use super::managed;
 use super::patch::PatchKind;
 use super::update::check_name;
@@ -89,7 +89,10 @@ impl Registry {
         }
         ownership::copy_to_scale(old, &path, &mut old_scale);
         let mut scale = Registry::edited(&of_scale, edit, &old_scale, context)?;
-        check_preconditions(target, &scale, old)?;
+        match edit {
+            Edit::Replace(_) if entry.custom.is_none() => check_uid(target, &scale, old, context)?,
+            _ => check_edited_uid(target, &scale, old)?,
+        }
         if !edit.is_apply() {
             managed::track_update(
                 of_scale.entry.schema(),
@@ -109,6 +112,7 @@ impl Registry {
         if entry.custom.is_none() {
             validate(&scale, replicas)?;
         }
+        check_version(target, requested_version(&scale)?, old)?;
         let mut new = old.clone();
         set_replicas(entry, &mut new, replicas);
         ownership::copy_to_parent(&scale, &path, &mut new);
@@ -116,7 +120,7 @@ impl Registry {
     }
 }
 
-fn check_preconditions(target: &Target, scale: &Object, old: &Object) -> Result<(), ApiError> {
+fn check_edited_uid(target: &Target, scale: &Object, old: &Object) -> Result<(), ApiError> {
     let (uid, current) = (object::uid(scale), object::uid(old));
     if !uid.is_empty() && uid != current {
         let resource =
@@ -126,7 +130,7 @@ fn check_preconditions(target: &Target, scale: &Object, old: &Object) -> Result<
         );
         return Err(ApiError::conflict(resource, &target.name, &reason));
     }
-    check_version(target, requested_version(scale)?, old)
+    Ok(())
 }
 
 fn validate(scale: &Object, replicas: i64) -> Result<(), ApiError> {

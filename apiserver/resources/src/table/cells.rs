@@ -38,6 +38,7 @@ pub(super) fn function(word: &str) -> Option<CellFunction> {
         "pod_readiness_gates" => pods::readiness_gates,
         "node_status" => nodes::status,
         "node_roles" => nodes::roles,
+        "node_kernel" => nodes::kernel,
         "node_internal_address" => |object| nodes::address(object, "InternalIP"),
         "node_external_address" => |object| nodes::address(object, "ExternalIP"),
         "component_status" => |object| nodes::component(object, "status"),

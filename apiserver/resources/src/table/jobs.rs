@@ -19,6 +19,7 @@ pub(super) fn status(object: &Object) -> Value {
         (object::is_being_deleted(object), "Terminating"),
         (holds("Suspended"), "Suspended"),
         (holds("FailureTarget"), "FailureTarget"),
+        (holds("SuccessCriteriaMet"), "SuccessCriteriaMet"),
     ];
     states.iter().find(|(holds, _)| *holds).map_or("Running", |(_, status)| *status).into()
 }
@@ -78,7 +79,7 @@ mod tests {
             (with("Complete", "True"), "Complete"),
             (with("Suspended", "False"), "Running"),
             (with("Suspended", "True"), "Suspended"),
-            (with("SuccessCriteriaMet", "True"), "Running"),
+            (with("SuccessCriteriaMet", "True"), "SuccessCriteriaMet"),
             (terminating, "Terminating"),
         ] {
             assert_eq!(status(&into_object(job)), expected);

@@ -144,9 +144,12 @@ impl Cell {
                 or(texts.collect::<Vec<_>>().join(","), otherwise)
             }
             Cell::Each(path, field, otherwise) => {
-                let parts = object::list_at(object, path).iter();
-                let texts = parts.map(|part| part.get(field).and_then(Value::as_str).unwrap_or(""));
-                or(texts.collect::<Vec<_>>().join(","), otherwise)
+                let parts = object::list_at(object, path);
+                let texts = parts.iter().map(|part| part[*field].as_str().unwrap_or(""));
+                or(
+                    texts.collect::<Vec<_>>().join(","),
+                    if parts.is_empty() { otherwise } else { "" },
+                )
             }
             Cell::Selector(path, otherwise) => {
                 or(selector_text(at(path).unwrap_or(&Value::Null)), otherwise)

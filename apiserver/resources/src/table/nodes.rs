@@ -64,6 +64,16 @@ pub(super) fn component(object: &Object, part: &str) -> Value {
     }
 }
 
+/// The kernel's version, and the architecture if the node reports one.
+pub(super) fn kernel(node: &Object) -> Value {
+    let info = |field| object::text_at(node, &["status", "nodeInfo", field]);
+    let version = Some(info("kernelVersion")).filter(|version| !version.is_empty());
+    match (version.unwrap_or("<unknown>"), info("architecture")) {
+        (version, "") => version.into(),
+        (version, architecture) => format!("{version} ({architecture})").into(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;

@@ -147,7 +147,7 @@ pub(super) fn embedded_list(
     if annotation.is_empty() {
         return;
     }
-    match annotation.text().parse::<Value>() {
+    match mainstay_json::parser::parse_value(annotation.text().as_bytes()) {
         Ok(list @ (Value::Array(_) | Value::Null)) => {
             validate(&FieldRef::at(annotation.path(), &list), errors)
         }

@@ -209,7 +209,9 @@ fn remaining(
         let detail = "terminating>0 is invalid for finished job";
         errors.push(now.status.child("terminating").invalid(detail));
     }
-    if (changed("ready") || changed("active")) && now.number("ready") > now.number("active") {
+    let has_more_ready =
+        now.status.child("ready").is_set() && now.number("ready") > now.number("active");
+    if (changed("ready") || changed("active")) && has_more_ready {
         let detail = "cannot set more ready pods than active";
         errors.push(now.status.child("ready").invalid(detail));
     }

@@ -214,7 +214,7 @@ fn one_per_family(list: &FieldRef<'_>, errors: &mut Errors) {
     let families: Vec<Option<bool>> = texts.iter().map(|text| is_v6(text)).collect();
     if let Some(index) = families.iter().position(Option::is_none) {
         let detail = format!(
-            "failed to check for dual stack with error:invalid IP[{index}] {}",
+            "failed to check for dual stack with error:invalid IP[{index}]: {}",
             texts[index]
         );
         errors.push(FieldError::internal(list.path(), detail));

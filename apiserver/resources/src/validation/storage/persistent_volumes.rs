@@ -178,9 +178,10 @@ fn csi_source(field: &FieldRef<'_>, errors: &mut Errors) {
 
 pub(super) fn inline_volume(spec: &FieldRef<'_>, errors: &mut Errors) {
     let context = "in the context of inline volumes";
-    for field in ["claimRef", "capacity"] {
-        if !spec.child(field).is_empty() {
-            errors.push(spec.child(field).forbidden(format!("may not be specified {context}")));
+    let (claim, capacity) = (spec.child("claimRef"), spec.child("capacity"));
+    for (field, is_given) in [(&claim, claim.is_set()), (&capacity, !capacity.is_empty())] {
+        if is_given {
+            errors.push(field.forbidden(format!("may not be specified {context}")));
         }
     }
     if !spec.child("csi").is_set() {
