@@ -83,6 +83,11 @@ pub(crate) async fn begin_write<G: 'static>(
     let request = ResourceRequest { kube, call, target, user };
     request.check_accept()?;
     if let Some(heartbeat) = request.recognize_heartbeat(&body).await? {
+        // It only waits for the next commit now. With seats, a level could pass no more heartbeats
+        // per commit than it has seats. An external etcd needs that protection.
+        if kube.registry.storage.is_embedded() {
+            drop(call.turn.take());
+        }
         let storing = heartbeat.store(kube.registry.clone(), request.target);
         return Ok(Box::pin(storing.inspect(|_| drop(guard))));
     }

@@ -7,6 +7,8 @@ use mainstay_tests::api::{ApiServer, Connection};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
+use crate::support::{Server, until};
+
 const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 const LEASE: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases/l";
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -103,5 +105,43 @@ fn heartbeat_racing_a_deletion_gets_not_found() {
             node.put(LEASE, &renewed(&lease, 4))
         });
         assert!(matches!(response.status, 200 | 404), "{}", response.text());
+    }
+}
+
+#[test]
+fn heartbeats_hold_no_seat_while_they_wait_for_their_commit() {
+    let one_seat =
+        ["--cores=1", "--enable-priority-and-fairness=false", "--max-mutating-requests-inflight=1"];
+    let server = Server::start(&one_seat);
+    let mut admin = server.api.connect();
+    let binding = json!({"metadata": {"name": "b"}, "subjects": [{"kind": "User", "name": "holder"}],
+        "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"}});
+    admin.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", &binding);
+    let mut holder = server.api.connect_as("holder", &[]);
+    until("the binding applies", || holder.get(LEASES).status == 200);
+    let mut nodes = [0, 1, 2, 3, 4, 5, 6, 7].map(|number| {
+        let first = holder
+            .create(LEASES, &renewed(&json!({"metadata": {"name": format!("l{number}")}}), 0));
+        let path = format!("{LEASES}/l{number}");
+        let lease =
+            (1..4).fold(first, |lease, beat| holder.put(&path, &renewed(&lease, beat)).json());
+        (server.api.connect(), path, lease)
+    });
+    for beat in 4..24 {
+        for (connection, path, lease) in &mut nodes {
+            // In one write, because a request that waits for its body holds its seat.
+            let body = renewed(lease, beat).to_string();
+            let headers = "Host: x\r\nImpersonate-User: holder\r\nContent-Type: application/json";
+            let length = body.len();
+            let request = format!(
+                "PUT {path} HTTP/1.1\r\n{headers}\r\nContent-Length: {length}\r\n\r\n{body}"
+            );
+            connection.send(request).unwrap();
+        }
+        for (connection, _, lease) in &mut nodes {
+            let response = connection.answer().unwrap();
+            assert_eq!(response.status, 200, "{}", response.text());
+            *lease = response.json();
+        }
     }
 }
