@@ -1,7 +1,7 @@
 //! Converts objects to `Table` and `PartialObjectMetadata` responses.
 
 use mainstay_json::{Value, json};
-use mainstay_machinery::object::{self, Object, into_object};
+use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::request::query::Query;
 use mainstay_resources::table::RowCell;
@@ -69,7 +69,7 @@ impl ShapeContext<'_> {
 pub fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) -> Object {
     match shape {
         Shape::Object => object,
-        Shape::PartialMetadata(version) => partial(object, version),
+        Shape::PartialMetadata(version) => partial_of(context.entry, object, version),
         Shape::Table(version) => {
             let metadata = match object.get("metadata").and_then(|m| m.get("resourceVersion")) {
                 Some(revision) => json!({"resourceVersion": revision}),
@@ -84,7 +84,9 @@ pub fn shape_object(context: &ShapeContext<'_>, object: Object, shape: Shape) ->
 pub fn shape_item(context: &ShapeContext<'_>, mut object: Object, shape: Shape) -> Value {
     match shape {
         Shape::Table(version) => row(context, version, object),
-        Shape::PartialMetadata(version) => Value::Object(partial(object, version)),
+        Shape::PartialMetadata(version) => {
+            Value::Object(partial_of(context.entry, object, version))
+        }
         Shape::Object => {
             // Custom objects keep `kind` and `apiVersion` in lists.
             if context.entry.custom.is_none() {
@@ -110,8 +112,10 @@ pub fn shape_list(
             table(context, version, metadata, rows.collect())
         }
         Shape::PartialMetadata(version) => {
-            let items: Vec<Value> =
-                objects.into_iter().map(|o| Value::Object(partial(o, version))).collect();
+            let items: Vec<Value> = objects
+                .into_iter()
+                .map(|o| Value::Object(partial_of(context.entry, o, version)))
+                .collect();
             // kube-apiserver sends null for an empty list here.
             let items = if items.is_empty() { Value::Null } else { items.into() };
             with(
@@ -143,14 +147,25 @@ pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
     autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION])
 }
 
-/// An object's `PartialObjectMetadata`.
-pub fn partial(mut object: Object, version: MetaVersion) -> Object {
+/// An object's `PartialObjectMetadata`, without the inner annotations of any resource.
+pub fn partial(object: Object, version: MetaVersion) -> Object {
+    partial_without(&inner_annotations().copied().collect::<Vec<_>>(), object, version)
+}
+
+/// The `PartialObjectMetadata` of an object of `entry`.
+pub(crate) fn partial_of(entry: &Entry, object: Object, version: MetaVersion) -> Object {
+    let inner: &[&str] = match (entry.resource.group.as_str(), entry.resource.plural.as_str()) {
+        ("apps", "daemonsets") => &[TEMPLATE_GENERATION],
+        ("autoscaling", "horizontalpodautoscalers") => &autoscalers::CARRIED,
+        _ => &[],
+    };
+    partial_without(inner, object, version)
+}
+
+fn partial_without(inner: &[&str], mut object: Object, version: MetaVersion) -> Object {
     let mut metadata = object.remove("metadata").unwrap_or_else(|| json!({}));
-    let is_converted =
-        matches!(object::text(&object, "kind"), "DaemonSet" | "HorizontalPodAutoscaler");
     if let Some(Value::Object(annotations)) = metadata.get_mut("annotations")
-        && is_converted
-        && inner_annotations().filter(|name| annotations.remove(name).is_some()).count() > 0
+        && inner.iter().filter(|name| annotations.remove(name).is_some()).count() > 0
         && annotations.is_empty()
         && let Some(metadata) = metadata.as_object_mut()
     {
@@ -201,7 +216,7 @@ fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Valu
     let conditions = table::conditions(group, plural, &object);
     let included = match context.include {
         IncludeObject::Nothing => Value::Null,
-        IncludeObject::Metadata => Value::Object(partial(object, version)),
+        IncludeObject::Metadata => Value::Object(partial_of(context.entry, object, version)),
         IncludeObject::Whole => Value::Object(object),
     };
     let mut row = with(with(Object::new(), "cells", cells.into()), "object", included);

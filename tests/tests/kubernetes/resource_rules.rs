@@ -37,6 +37,15 @@ fn tables_and_metadata_show_what_is_stored() {
         "6.1 (arm64)"
     );
 
+    let sets = "/apis/apps/v1/namespaces/default/daemonsets";
+    let template = json!({"metadata": {"labels": {"a": "b"}}, "spec": pod("")["spec"]});
+    let spec = json!({"selector": {"matchLabels": {"a": "b"}}, "template": template});
+    client.create(sets, &json!({"metadata": {"name": "s"}, "spec": spec}));
+    for (path, expected) in [("/api/v1/nodes", annotations), (sets, Value::Null)] {
+        let list = get_as(&mut client, path, "PartialObjectMetadataList");
+        assert_eq!(list["items"][0]["metadata"]["annotations"], expected, "{list}");
+    }
+
     let drivers = "/apis/storage.k8s.io/v1/csidrivers";
     let spec = json!({"tokenRequests": [{"audience": ""}]});
     client.create(drivers, &json!({"metadata": {"name": "d"}, "spec": spec}));

@@ -16,7 +16,7 @@ use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::form_cache::Version;
 use crate::registry::selectable::SelectableFields;
-use crate::shape::{IncludeObject, ShapeContext, Subject, partial, row_cells, shape_item};
+use crate::shape::{IncludeObject, ShapeContext, Subject, partial_of, row_cells, shape_item};
 
 pub(super) fn item(
     registry: &Registry,
@@ -45,7 +45,9 @@ pub(super) fn item(
             put_cells(&context, &tree, &mut template);
             match include {
                 IncludeObject::Nothing => Value::Null.write(&mut template.text),
-                IncludeObject::Metadata => partial(tree, meta_version).write(&mut template.text),
+                IncludeObject::Metadata => {
+                    partial_of(entry, tree, meta_version).write(&mut template.text)
+                }
                 IncludeObject::Whole => tree.write(&mut template.text),
             }
             template.text.push(b'}');

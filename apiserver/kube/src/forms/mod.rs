@@ -22,7 +22,7 @@ use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::form_cache::{FormId, Version};
 use crate::registry::selectable::SelectableFields;
-use crate::shape::{IncludeObject, partial};
+use crate::shape::{IncludeObject, partial_of};
 use crate::storage::Stored;
 
 /// A derived form.
@@ -132,7 +132,7 @@ impl Forms {
                     // Both versions have the same message.
                     let shape = Shape::PartialMetadata(MetaVersion::V1);
                     let tree = object.for_shape(registry, entry, shape)?;
-                    message(metadata_type(), partial(tree, MetaVersion::V1))
+                    message(metadata_type(), partial_of(entry, tree, MetaVersion::V1))
                 }
             },
             Form::JsonItem(shape, include) => json::item(registry, entry, object, shape, include)?,
