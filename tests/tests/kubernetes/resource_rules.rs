@@ -115,6 +115,9 @@ fn refusals_name_their_cause() {
     let text = "invalid resource name \"a/b\": [may not contain '/']";
     assert_refused(&client.post(&pods, &invalid), 403, text);
 
+    let mut node = server.api.connect_as("system:node:n", &["system:nodes"]);
+    assert_refused(&node.post(&pods, &pod("")), 403, "pods \"Unknown\" is forbidden");
+
     let mut invalid = pod("p");
     invalid["metadata"]["annotations"] = json!({"scheduler.alpha.kubernetes.io/tolerations": "c"});
     let text = "invalid character 'c' looking for beginning of value";

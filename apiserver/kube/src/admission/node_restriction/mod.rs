@@ -62,8 +62,10 @@ pub(super) async fn write(request: WriteRequest<'_>, new: &Object) -> Result<(),
     };
     // Boxed, so that the lookups do not enlarge the future of every write.
     let result = Box::pin(admit_write(request, node, name, new)).await;
-    let name = if name.is_empty() { super::attempt::name_or_prefix(new) } else { name };
-    result.map_err(|denial| denial.into_error(request.target, name))
+    result.map_err(|denial| match denial {
+        Denial::Forbidden(reason) if name.is_empty() => request.forbidden(new, &reason),
+        denial => denial.into_error(request.target, name),
+    })
 }
 
 async fn admit_write(
