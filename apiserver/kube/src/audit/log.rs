@@ -10,21 +10,15 @@ use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
 use std::thread::JoinHandle;
 use std::time::{Duration, SystemTime};
 
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use mainstay_engine::runtime::timer;
-use time::OffsetDateTime;
-use time::macros::format_description;
 
+use super::backups::{Backups, Retention, backup_path};
 use super::written::{Mode, Written};
 
 /// Lines that are written at once, when so many wait.
 const LINES_AT_ONCE: usize = 1000;
 /// How long a blocking request waits before it retries a full queue.
 const RETRY_INTERVAL: Duration = Duration::from_millis(5);
-/// What the names of compressed files end with.
-const COMPRESSED: &str = ".gz";
-const DAY: Duration = Duration::from_secs(24 * 3600);
 
 /// The log's path, mode and retention.
 #[derive(Debug, Clone)]
@@ -42,6 +36,13 @@ pub struct Settings {
     pub compress: bool,
     /// The queue's capacity in lines.
     pub waiting: usize,
+}
+
+impl Settings {
+    fn retention(&self) -> Retention {
+        let Settings { ref path, backups, days, compress, .. } = *self;
+        Retention { path: path.clone(), backups, days, compress }
+    }
 }
 
 struct Message {
@@ -150,16 +151,8 @@ struct LogFile {
     /// `None` for standard output.
     file: Option<File>,
     bytes: u64,
-    /// Compresses rotated files in the background.
-    compressing: Option<JoinHandle<()>>,
-}
-
-impl Drop for LogFile {
-    fn drop(&mut self) {
-        if let Some(thread) = self.compressing.take() {
-            let _panicked = thread.join();
-        }
-    }
+    /// Started by the first rotation.
+    backups: Option<Backups>,
 }
 
 fn open(path: &Path) -> io::Result<File> {
@@ -172,11 +165,11 @@ fn open(path: &Path) -> io::Result<File> {
 impl LogFile {
     fn open(settings: Settings) -> io::Result<LogFile> {
         if settings.path == Path::new("-") {
-            return Ok(LogFile { settings, file: None, bytes: 0, compressing: None });
+            return Ok(LogFile { settings, file: None, bytes: 0, backups: None });
         }
         let file = open(&settings.path)?;
         let bytes = file.metadata()?.len();
-        Ok(LogFile { settings, file: Some(file), bytes, compressing: None })
+        Ok(LogFile { settings, file: Some(file), bytes, backups: None })
     }
 
     fn write(&mut self, text: &str) -> io::Result<()> {
@@ -193,157 +186,109 @@ impl LogFile {
         Ok(())
     }
 
-    /// `audit.log` becomes `audit-2026-12-18T22-17-36.604.log`.
     fn rotate(&mut self, now: SystemTime) -> io::Result<()> {
-        let format = format_description!(
-            "[year]-[month]-[day]T[hour]-[minute]-[second].[subsecond digits:3]"
-        );
-        let time = OffsetDateTime::from(now).format(&format).map_err(io::Error::other)?;
         let path = &self.settings.path;
-        let (stem, extension) = name_parts(path);
-        fs::rename(path, path.with_file_name(format!("{stem}-{time}{extension}")))?;
+        fs::rename(path, backup_path(path, now)?)?;
         self.file = Some(open(path)?);
         self.bytes = 0;
-        self.remove_old(now)?;
-        if self.settings.compress {
-            self.compress_old()?;
-        }
-        Ok(())
-    }
-
-    /// The older files, the newest first.
-    fn old_files(&self) -> io::Result<Vec<PathBuf>> {
-        let (stem, extension) = name_parts(&self.settings.path);
-        let folder = self.settings.path.parent().filter(|folder| !folder.as_os_str().is_empty());
-        let mut old = Vec::new();
-        for entry in fs::read_dir(folder.unwrap_or(Path::new(".")))? {
-            let entry = entry?;
-            let name = entry.file_name().to_string_lossy().into_owned();
-            let time = name.strip_prefix(&format!("{stem}-"));
-            let time = time.map(|rest| rest.strip_suffix(COMPRESSED).unwrap_or(rest));
-            let time = time.and_then(|rest| rest.strip_suffix(&extension));
-            // Only what this has named: 2026-12-18T22-17-36.604
-            if time.is_some_and(|time| time.len() == 23 && time.as_bytes()[10] == b'T') {
-                old.push(entry.path());
-            }
-        }
-        old.sort_by(|one, other| other.cmp(one));
-        Ok(old)
-    }
-
-    fn remove_old(&self, now: SystemTime) -> io::Result<()> {
-        let oldest = now.checked_sub(DAY * self.settings.days as u32);
-        for (index, path) in self.old_files()?.iter().enumerate() {
-            let written = fs::metadata(path)?.modified()?;
-            let too_old = self.settings.days > 0 && oldest.is_some_and(|oldest| written < oldest);
-            if too_old || (self.settings.backups > 0 && index >= self.settings.backups) {
-                fs::remove_file(path)?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Compresses rotated files on a thread. If one is still running, new files wait for the next
-    /// rotation.
-    fn compress_old(&mut self) -> io::Result<()> {
-        if self.compressing.as_ref().is_some_and(|thread| !thread.is_finished()) {
-            return Ok(());
-        }
-        let mut plain = self.old_files()?;
-        plain.retain(|path| !path.to_string_lossy().ends_with(COMPRESSED));
-        let work = move || {
-            for path in plain {
-                if let Err(error) = compress(&path) {
-                    let path = path.display();
-                    tracing::warn!("cannot compress {path}: {error}");
-                }
-            }
+        let backups = match &mut self.backups {
+            Some(backups) => backups,
+            none => none.insert(Backups::start(self.settings.retention())?),
         };
-        let thread = std::thread::Builder::new().name("mainstay-gzip".to_owned()).spawn(work)?;
-        self.compressing = Some(thread);
+        backups.notify();
         Ok(())
     }
-}
-
-/// `audit.log` becomes `audit.log.gz`. What an earlier try left unfinished is written over.
-fn compress(path: &Path) -> io::Result<()> {
-    let mut name = path.as_os_str().to_owned();
-    name.push(COMPRESSED);
-    let packed =
-        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(name)?;
-    let mut packer = GzEncoder::new(packed, Compression::default());
-    io::copy(&mut File::open(path)?, &mut packer)?;
-    packer.finish()?.sync_all()?;
-    fs::remove_file(path)
-}
-
-/// `audit` and `.log`.
-fn name_parts(path: &Path) -> (String, String) {
-    let text = |part: Option<&std::ffi::OsStr>| {
-        part.map(|part| part.to_string_lossy().into_owned()).unwrap_or_default()
-    };
-    let extension = text(path.extension());
-    let extension = if extension.is_empty() { extension } else { format!(".{extension}") };
-    (text(path.file_stem()), extension)
 }
 
 #[cfg(test)]
 mod tests {
+    use flate2::read::GzDecoder;
+
     use super::*;
 
-    #[test]
-    fn files_are_rotated_and_forgotten() {
-        let folder = std::env::temp_dir().join(format!("mainstay-audit-{}", std::process::id()));
-        let settings = Settings {
-            path: folder.join("audit.log"),
-            mode: Mode::Batch,
-            most_bytes: 10,
-            backups: 2,
-            days: 0,
-            compress: false,
-            waiting: 100,
-        };
-        let mut file = LogFile::open(settings.clone()).unwrap();
-        for number in 0..5 {
-            file.write(&format!("line-{number}\n")).unwrap();
-            // File names have millisecond precision.
-            std::thread::sleep(Duration::from_millis(2));
+    struct Folder(PathBuf);
+
+    impl Folder {
+        fn new(name: &str) -> Folder {
+            let name = format!("mainstay-audit-{name}-{}", std::process::id());
+            let path = std::env::temp_dir().join(name);
+            fs::create_dir_all(&path).unwrap();
+            Folder(path)
         }
-        assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\n");
-        let log = Log::open(Settings { most_bytes: 0, ..settings.clone() }).unwrap();
-        log.send("more\n".to_owned());
-        drop(log);
-        assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\nmore\n");
-        assert_eq!(fs::read_dir(&folder).unwrap().count(), 3);
-        fs::remove_dir_all(folder).unwrap();
     }
 
-    #[test]
-    fn older_files_are_compressed_whole() {
-        use std::io::Read as _;
-        let folder = std::env::temp_dir().join(format!("mainstay-audit-gz-{}", std::process::id()));
-        let settings = Settings {
+    impl Drop for Folder {
+        fn drop(&mut self) {
+            let _left = fs::remove_dir_all(&self.0);
+        }
+    }
+
+    fn settings(folder: &Path) -> Settings {
+        Settings {
             path: folder.join("audit.log"),
             mode: Mode::Batch,
             most_bytes: 10,
             backups: 0,
             days: 0,
-            compress: true,
+            compress: false,
             waiting: 100,
-        };
+        }
+    }
+
+    /// The contents of every other file in the log's folder, oldest first.
+    fn unpacked_backups(settings: &Settings) -> Vec<String> {
+        let paths = fs::read_dir(settings.path.parent().unwrap()).unwrap();
+        let mut paths: Vec<PathBuf> = paths.map(|entry| entry.unwrap().path()).collect();
+        paths.retain(|path| *path != settings.path);
+        paths.sort();
+        let unpack = |path| io::read_to_string(GzDecoder::new(File::open(path).unwrap())).unwrap();
+        paths.iter().map(unpack).collect()
+    }
+
+    fn write_lines(settings: &Settings, count: usize) {
+        let mut file = LogFile::open(settings.clone()).unwrap();
+        for number in 0..count {
+            file.write(&format!("line-{number}\n")).unwrap();
+            // File names have millisecond precision.
+            std::thread::sleep(Duration::from_millis(2));
+        }
+    }
+
+    #[test]
+    fn files_are_rotated_and_forgotten() {
+        let folder = Folder::new("rotated");
+        let settings = Settings { backups: 2, ..settings(&folder.0) };
+        write_lines(&settings, 5);
+        assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\n");
+        let log = Log::open(Settings { most_bytes: 0, ..settings.clone() }).unwrap();
+        log.send("more\n".to_owned());
+        drop(log);
+        assert_eq!(fs::read_to_string(&settings.path).unwrap(), "line-4\nmore\n");
+        assert_eq!(fs::read_dir(&folder.0).unwrap().count(), 3);
+    }
+
+    #[test]
+    fn older_files_are_compressed_whole() {
+        let folder = Folder::new("compressed");
+        let settings = Settings { backups: 2, compress: true, ..settings(&folder.0) };
+        write_lines(&settings, 9);
+        assert_eq!(unpacked_backups(&settings), ["line-6\n", "line-7\n"]);
+    }
+
+    /// A crash during compression leaves both files.
+    #[test]
+    fn a_half_compressed_file_is_one_backup() {
+        let folder = Folder::new("torn");
+        let settings = Settings { backups: 3, compress: true, ..settings(&folder.0) };
+        let (older, newer) =
+            ("audit-2001-01-01T00-00-00.000.log", "audit-2002-01-01T00-00-00.000.log");
+        fs::write(folder.0.join(older), "older\n").unwrap();
+        fs::write(folder.0.join(newer), "newer\n").unwrap();
+        fs::write(folder.0.join(format!("{newer}.gz")), "torn").unwrap();
         let mut file = LogFile::open(settings.clone()).unwrap();
         file.write("line-one\n").unwrap();
         file.write("line-two\n").unwrap();
-        let names = file.old_files().unwrap();
         drop(file);
-        assert_eq!(names.len(), 1);
-        let old = fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().path());
-        let old: Vec<PathBuf> = old.filter(|path| *path != settings.path).collect();
-        let [packed] = old.as_slice() else { panic!("{old:?}") };
-        let mut text = String::new();
-        let mut unpacker = flate2::read::GzDecoder::new(File::open(packed).unwrap());
-        unpacker.read_to_string(&mut text).unwrap();
-        assert_eq!(text, "line-one\n");
-        fs::remove_dir_all(folder).unwrap();
+        assert_eq!(unpacked_backups(&settings), ["older\n", "newer\n", "line-one\n"]);
     }
 }

@@ -1,5 +1,6 @@
 //! Audit logging: records requests and their outcomes according to the audit policy.
 
+mod backups;
 pub mod context;
 pub mod event;
 pub mod log;
