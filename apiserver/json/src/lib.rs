@@ -10,6 +10,7 @@ mod access;
 mod compare;
 mod compat;
 mod convert;
+pub mod copy;
 mod error;
 mod intern;
 pub mod map;

@@ -5,7 +5,7 @@
 use bytes::{BufMut, Bytes, BytesMut};
 use mainstay_json::node::Node;
 use mainstay_json::parser::parse_value_interning;
-use mainstay_json::{Text, Value, write_text};
+use mainstay_json::{Text, Value, copy, write_text};
 
 use crate::object::Object;
 use crate::{codec, object};
@@ -142,7 +142,7 @@ impl Splice {
         out.put_slice(b"\"resourceVersion\":\"");
         out.put_slice(itoa::Buffer::new().format(revision).as_bytes());
         out.put_slice(b"\",");
-        out.put_slice(rest);
+        copy::pieces(rest).for_each(|piece| out.put_slice(piece));
         // The end is checked last, when it is in the CPU cache.
         if *last != b'\n' {
             out.put_u8(*last);

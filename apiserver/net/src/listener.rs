@@ -21,7 +21,7 @@ use super::http::{ConnectionInfo, Server};
 use super::limits;
 pub use super::refuse::ConnectionLimiter;
 use super::refuse::refuse;
-use super::tls::Acceptor;
+use super::tls::{Acceptor, Piecewise};
 use crate::listen_url::ListenAddress;
 
 /// A TCP address or Unix socket that cannot be bound.
@@ -155,7 +155,7 @@ where
     let ended = match acceptor {
         None => server.serve_connection(stream, Rc::new(info), handler).await,
         Some(acceptor) => match Box::pin(acceptor.accept(stream, &mut info)).await {
-            Ok(stream) => server.serve_connection(stream, Rc::new(info), handler).await,
+            Ok(stream) => server.serve_connection(Piecewise(stream), Rc::new(info), handler).await,
             // A probe that only opens and closes the connection is no failure.
             Err(error) if is_disconnect(&error) => Err(error.into()),
             Err(error) => return tracing::warn!(peer = peer(), %error, "TLS handshake failed"),

@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use bytes::{Buf, BufMut, BytesMut};
+use mainstay_json::copy;
 use mainstay_resources::table::duration_text;
 
 /// The tag of a part that has a length and that many bytes.
@@ -62,7 +63,8 @@ pub(crate) fn render(mut template: &[u8], value: &[u8], now_unix_seconds: i64, o
             }
             STORED => {
                 let (start, end) = (template.get_u32_ne(), template.get_u32_ne());
-                out.extend_from_slice(&value[start as usize..end as usize]);
+                copy::pieces(&value[start as usize..end as usize])
+                    .for_each(|piece| out.extend_from_slice(piece));
             }
             AGE => {
                 let age = duration_text(now_unix_seconds - template.get_i64_ne());

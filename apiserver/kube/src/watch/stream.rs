@@ -13,6 +13,7 @@ use futures_util::future::LocalBoxFuture;
 use futures_util::stream::{self, Stream};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{timer, yield_now};
+use mainstay_json::copy;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::limits::LIST_CHUNK_BYTES;
 use mainstay_machinery::request::negotiation::Representation;
@@ -274,7 +275,7 @@ impl Watch {
             }
         }
         // One event goes out as the bytes that all watches share.
-        Ok(if out.len() == 1 { out.pop() } else { Some(out.concat().into()) })
+        Ok(if out.len() == 1 { out.pop() } else { Some(joined(&out)) })
     }
 
     /// Waits for changes, but no longer than until something else is due.
@@ -465,4 +466,12 @@ impl Watch {
             self.columns_sent = columns_sent;
         }
     }
+}
+
+fn joined(events: &[Bytes]) -> Bytes {
+    let mut out = Vec::with_capacity(events.iter().map(Bytes::len).sum());
+    for piece in events.iter().flat_map(|event| copy::pieces(event)) {
+        out.extend_from_slice(piece);
+    }
+    out.into()
 }

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::io::IoSlice;
 
 use bytes::{Buf, Bytes, BytesMut};
+use mainstay_json::copy;
 
 /// Payloads of at least this size are not copied. Below it, a separate piece costs more than the
 /// copy.
@@ -50,7 +51,8 @@ impl Output {
     /// Appends a frame payload that is a slice of a buffer of `whole` bytes.
     pub(super) fn put(&mut self, payload: Bytes, whole: usize) {
         if payload.len() < LARGE_BYTES || payload.len() * LEAST_PART < whole {
-            return self.tail.extend_from_slice(&payload);
+            self.tail.reserve(payload.len());
+            return copy::pieces(&payload).for_each(|piece| self.tail.extend_from_slice(piece));
         }
         for piece in [self.tail.split().freeze(), payload] {
             self.in_pieces += piece.len();

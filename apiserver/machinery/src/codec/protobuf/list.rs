@@ -1,7 +1,7 @@
 //! Encodes lists item by item.
 
 use bytes::BytesMut;
-use mainstay_json::Value;
+use mainstay_json::{Value, copy};
 
 use super::{TypeMeta, encode_message, put_after_message, put_before_message, wire};
 use crate::schema::{Schema, TypeId};
@@ -28,7 +28,7 @@ impl ListEncoder<'_> {
     /// Appends a message as an item.
     pub fn put_item(message: &[u8], out: &mut BytesMut) {
         out.extend_from_slice(wire::Short::head(ITEMS, message.len()).bytes());
-        out.extend_from_slice(message);
+        copy::pieces(message).for_each(|piece| out.extend_from_slice(piece));
     }
 
     /// The number of bytes that `put_item` appends.
