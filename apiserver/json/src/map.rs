@@ -90,7 +90,7 @@ impl Map {
     }
 
     /// A member, with its index if the members are few.
-    #[inline]
+    #[inline(always)]
     fn find(&self, name: &str) -> Option<(usize, &Text, &Value)> {
         match self.members()? {
             Members::Few(few) => {
@@ -240,10 +240,11 @@ impl<'a> Entry<'a> {
 
     pub fn or_insert_with(self, value: impl FnOnce() -> Value) -> &'a mut Value {
         let Entry { map, name } = self;
-        if !map.contains_key(&name) {
-            map.members_mut().add(name.clone(), value());
+        if let Some((index, ..)) = map.find(&name) {
+            return map.found_mut(index, &name);
         }
-        map.get_mut(&name).expect("it was there or was put in above")
+        map.members_mut().add(name.clone(), value());
+        map.get_mut(&name).expect("it was put in above")
     }
 }
 
@@ -251,6 +252,13 @@ impl<'a> Entry<'a> {
 impl FromIterator<(Text, Value)> for Map {
     fn from_iter<I: IntoIterator<Item = (Text, Value)>>(members: I) -> Map {
         Map::of_list(members.into_iter().collect())
+    }
+}
+
+/// For hot paths: [`json!`](crate::json) builds another tree first.
+impl<const N: usize> From<[(&'static str, Value); N]> for Map {
+    fn from(members: [(&'static str, Value); N]) -> Map {
+        members.into_iter().map(|(name, value)| (Text::new_static(name), value)).collect()
     }
 }
 

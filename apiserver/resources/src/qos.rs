@@ -2,16 +2,23 @@
 
 use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object};
-
-use crate::quantities::{self, ResourceList};
+use mainstay_machinery::schema::quantity::Quantity;
 
 const COUNTED: [&str; 2] = ["cpu", "memory"];
 
+/// A quantity for each of [`COUNTED`].
+type Amounts = [Option<Quantity>; 2];
+
 /// The positive CPU and memory quantities in the `requests` or `limits` of a `resources` field.
-fn counted(resources: &Value, kind: &str) -> ResourceList {
-    let mut list = quantities::read(resources.get(kind));
-    list.retain(|name, quantity| COUNTED.contains(&name.as_str()) && quantity.is_positive());
-    list
+fn counted(resources: &Value, kind: &str) -> Amounts {
+    let amounts = &resources[kind];
+    COUNTED.map(|name| Quantity::parse(amounts[name].as_str()?).ok().filter(Quantity::is_positive))
+}
+
+fn add(sums: &mut Amounts, more: Amounts) {
+    for (sum, amount) in sums.iter_mut().zip(more) {
+        *sum = [sum.take(), amount].into_iter().flatten().reduce(|sum, amount| sum.plus(&amount));
+    }
 }
 
 /// Guaranteed if CPU and memory are limited everywhere and the requests equal the limits, BestEffort if neither is
@@ -25,21 +32,21 @@ pub fn quality_of_service(pod: &Object) -> &'static str {
             .map(|container| &container["resources"])
             .collect(),
     };
-    let (mut requests, mut limits) = (ResourceList::new(), ResourceList::new());
+    let (mut requests, mut limits) = (Amounts::default(), Amounts::default());
     let mut is_limited = true;
     for resources in all {
         let own = counted(resources, "limits");
-        is_limited &= own.len() == COUNTED.len();
-        quantities::add(&mut limits, &own);
-        quantities::add(&mut requests, &counted(resources, "requests"));
+        is_limited &= own.iter().all(Option::is_some);
+        add(&mut limits, own);
+        add(&mut requests, counted(resources, "requests"));
     }
-    let is_equal = |name: &&str| match (requests.get(*name), limits.get(*name)) {
+    let is_equal = |pair: (&Option<Quantity>, &Option<Quantity>)| match pair {
         (Some(request), Some(limit)) => request.compare(limit).is_eq(),
         _ => false,
     };
-    if requests.is_empty() && limits.is_empty() {
+    if requests.iter().chain(&limits).all(Option::is_none) {
         "BestEffort"
-    } else if is_limited && COUNTED.iter().all(is_equal) {
+    } else if is_limited && requests.iter().zip(&limits).all(is_equal) {
         "Guaranteed"
     } else {
         "Burstable"

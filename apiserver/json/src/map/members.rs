@@ -59,29 +59,22 @@ fn tag(name: &str) -> u8 {
 
 impl Few {
     /// The index of a member.
-    #[inline]
+    #[inline(always)]
     pub(super) fn find(&self, name: &str) -> Option<usize> {
-        const ONES: u64 = u64::MAX / 255;
         if self.list.len() > TAGGED {
             return self.search(name).ok();
         }
-        let wanted = ONES * u64::from(tag(name));
-        for (number, word) in self.tags.as_chunks::<8>().0.iter().enumerate() {
-            if number * 8 >= self.list.len() {
-                break;
-            }
-            // The high bit of every byte that equals the tag, and possibly of some other tags.
-            let difference = u64::from_le_bytes(*word) ^ wanted;
-            let mut matches = difference.wrapping_sub(ONES) & !difference & (ONES << 7);
-            while matches != 0 {
-                let index = number * 8 + matches.trailing_zeros() as usize / 8;
-                if is_same_name(&self.list[index].0, name) {
-                    return Some(index);
-                }
-                matches &= matches - 1;
-            }
-        }
-        None
+        // Without an early exit, this compiles to two vector comparisons.
+        let wanted = tag(name);
+        let may_be_present = self.tags.iter().fold(false, |found, tag| found | (*tag == wanted));
+        if may_be_present { self.find_tagged(wanted, name) } else { None }
+    }
+
+    /// Out of line, so that a lookup of an absent name saves no registers.
+    #[inline(never)]
+    fn find_tagged(&self, wanted: u8, name: &str) -> Option<usize> {
+        let mut members = self.tags.iter().zip(&self.list);
+        members.position(|(tag, (other, _))| *tag == wanted && is_same_name(other, name))
     }
 
     /// The index of a member, or where it would be inserted.

@@ -1,6 +1,6 @@
 //! The DefaultTolerationSeconds plugin: how long a pod stays on a not-ready or unreachable node.
 
-use mainstay_json::{Value, json};
+use mainstay_json::{Map, Text, Value};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
@@ -18,10 +18,13 @@ pub(super) fn add_default_tolerations(pod: &mut Object, settings: &Settings) {
                 && matches!(object::text(one, "effect"), "NoExecute" | "")
         });
         if !covered {
-            tolerations.push(json!({
-                "key": key, "operator": "Exists", "effect": "NoExecute",
-                "tolerationSeconds": seconds,
-            }));
+            let members = [
+                ("effect", "NoExecute".into()),
+                ("key", Text::new_static(key).into()),
+                ("operator", "Exists".into()),
+                ("tolerationSeconds", seconds.into()),
+            ];
+            tolerations.push(Map::from(members).into());
         }
     }
     spec.insert("tolerations", tolerations.into());
@@ -29,6 +32,7 @@ pub(super) fn add_default_tolerations(pod: &mut Object, settings: &Settings) {
 
 #[cfg(test)]
 mod tests {
+    use mainstay_json::json;
     use mainstay_machinery::object::into_object;
 
     use super::*;

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use mainstay_json::{Text, Value, json};
+use mainstay_json::{Map, Text, Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
@@ -197,7 +197,12 @@ fn mount_token(registry: &Registry, spec: &mut Object) {
                 .iter()
                 .any(|mount| mount.get("mountPath").and_then(Value::as_str) == Some(TOKEN_PATH));
             if !taken {
-                mounts.push(json!({"name": volume, "readOnly": true, "mountPath": TOKEN_PATH}));
+                let mount = [
+                    ("mountPath", Text::new_static(TOKEN_PATH).into()),
+                    ("name", volume.as_str().into()),
+                    ("readOnly", true.into()),
+                ];
+                mounts.push(Map::from(mount).into());
                 container.insert("volumeMounts", mounts.into());
                 mounted = true;
             }
@@ -216,10 +221,7 @@ fn token_volume(name: &str) -> Value {
         /// Shared by all pods, and so checked against the schema only once.
         static PROJECTED: Value = projected_token();
     }
-    let members = [("name", name.into()), ("projected", PROJECTED.with(Value::clone))];
-    Value::Object(
-        members.into_iter().map(|(name, value)| (Text::new_static(name), value)).collect(),
-    )
+    Map::from([("name", name.into()), ("projected", PROJECTED.with(Value::clone))]).into()
 }
 
 fn projected_token() -> Value {

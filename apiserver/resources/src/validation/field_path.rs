@@ -29,14 +29,6 @@ impl FieldPath {
         }
     }
 
-    /// With `.name`.
-    #[inline]
-    pub(super) fn field(&self, name: &str) -> FieldPath {
-        let mut path = self.clone();
-        path.push_field(name);
-        path
-    }
-
     /// With `[key]`.
     pub(super) fn key(&self, key: &str) -> FieldPath {
         let mut path = self.clone();
@@ -54,6 +46,7 @@ impl FieldPath {
         }
     }
 
+    /// Appends `.name`.
     #[inline]
     pub(super) fn push_field(&mut self, name: &str) {
         let start = usize::from(self.length);
@@ -99,7 +92,10 @@ mod tests {
     fn paths_of_every_length_are_whole() {
         for length in 0..3 * INLINE_BYTES {
             let (start, key) = ("s".repeat(length / 3), "é".repeat(length / 2));
-            let path = FieldPath::new(&start).key(&key).field("name").index(length).field("");
+            let mut path = FieldPath::new(&start).key(&key);
+            path.push_field("name");
+            path = path.index(length);
+            path.push_field("");
             assert_eq!(path.as_str(), format!("{start}[{key}].name[{length}]."));
         }
     }

@@ -38,20 +38,32 @@ impl<'a> FieldRef<'a> {
         self.value
     }
 
-    /// A field of this structure.
+    /// A field of this structure. Inlined, so that the path is built where the caller keeps it:
+    /// moving it right after a write of single bytes stalls the CPU.
+    #[inline]
     pub fn child(&self, name: &str) -> FieldRef<'a> {
-        let value = self.value.get(name).unwrap_or(&NULL);
-        FieldRef { path: self.path.field(name), value }
+        let mut field = self.copy();
+        field.enter(name);
+        field
     }
 
     /// A nested field.
+    #[inline]
     pub fn descend(&self, names: &[&str]) -> FieldRef<'a> {
-        let mut field = self.clone();
-        for name in names {
-            field.value = field.value.get(name).unwrap_or(&NULL);
-            field.path.push_field(name);
-        }
+        let mut field = self.copy();
+        names.iter().for_each(|name| field.enter(name));
         field
+    }
+
+    #[inline(never)]
+    fn copy(&self) -> FieldRef<'a> {
+        self.clone()
+    }
+
+    #[inline(never)]
+    fn enter(&mut self, name: &str) {
+        self.value = self.value.get(name).unwrap_or(&NULL);
+        self.path.push_field(name);
     }
 
     /// The same value under another path.
