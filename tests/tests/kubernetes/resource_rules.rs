@@ -103,6 +103,25 @@ fn invalid_services_are_refused_by_validation() {
 }
 
 #[test]
+fn job_rules_report_only_the_fields_at_fault() {
+    let server = Server::start(&[]);
+    let mut client = server.api.connect();
+    let jobs = "/apis/batch/v1/namespaces/default/jobs";
+    let containers = json!([{"name": "c", "image": "i"}]);
+    let spec = json!({"template": {"spec": {"restartPolicy": "Never", "containers": containers}}});
+    let mut job = json!({"metadata": {"name": "j"}, "spec": spec});
+    client.create(jobs, &job);
+    let status = json!({"status": {"active": 1, "ready": 2}});
+    let response = patch(&mut client, &format!("{jobs}/j/status"), MERGE, &status);
+    assert_refused(&response, 422, "status.ready: Invalid value: 2: cannot set more ready pods");
+
+    (job["spec"]["completionMode"], job["spec"]["completions"]) = ("Indexed".into(), (-1).into());
+    let response = client.post(jobs, &job);
+    assert_refused(&response, 422, "spec.completions: Invalid value: -1");
+    assert!(!response.text().contains("maxFailedIndexes"), "{}", response.text());
+}
+
+#[test]
 fn refusals_name_their_cause() {
     let server = Server::start(&[]);
     let mut client = server.api.connect();
@@ -117,6 +136,15 @@ fn refusals_name_their_cause() {
 
     let mut node = server.api.connect_as("system:node:n", &["system:nodes"]);
     assert_refused(&node.post(&pods, &pod("")), 403, "pods \"Unknown\" is forbidden");
+    let mut unnamed = pod("");
+    unnamed["spec"]["serviceAccountName"] = "absent".into();
+    assert_refused(&client.post(&pods, &unnamed), 403, "pods \"Unknown\" is forbidden");
+
+    let target = json!({"apiVersion": "/", "kind": "Deployment", "name": "d"});
+    let spec = json!({"scaleTargetRef": target, "maxReplicas": 3});
+    let autoscalers = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers";
+    let response = client.post(autoscalers, &json!({"metadata": {"name": "h"}, "spec": spec}));
+    assert_refused(&response, 422, "apiVersion must specify API group");
 
     let mut invalid = pod("p");
     invalid["metadata"]["annotations"] = json!({"scheduler.alpha.kubernetes.io/tolerations": "c"});

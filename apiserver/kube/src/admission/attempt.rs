@@ -31,12 +31,7 @@ impl WriteRequest<'_> {
     }
 
     pub(super) fn forbidden(&self, object: &Object, reason: &str) -> ApiError {
-        let name = match name_or_prefix(object) {
-            "" if self.target.name.is_empty() => "Unknown",
-            "" => self.target.name.as_str(),
-            name => name,
-        };
-        ApiError::forbidden(self.target.resource(), name, reason)
+        forbidden(self.target, object, reason)
     }
 
     /// Reads an object of a built-in resource.
@@ -86,12 +81,16 @@ impl WriteRequest<'_> {
     }
 }
 
+/// A plugin's refusal of `object`.
+pub(super) fn forbidden(target: &Target, object: &Object, reason: &str) -> ApiError {
+    ApiError::forbidden(target.resource(), name_in_denial(&target.name, Some(object)), reason)
+}
+
 /// How a denial names an object. Mutating admission runs before a name is generated.
-pub(super) fn name_or_prefix(object: &Object) -> &str {
-    match object::name(object) {
-        "" => object::meta_text(object, "generateName"),
-        name => name,
-    }
+pub(super) fn name_in_denial<'a>(requested: &'a str, object: Option<&'a Object>) -> &'a str {
+    let of_object = |field| object.map_or("", |object| object::meta_text(object, field));
+    let names = [requested, of_object("name"), of_object("generateName")];
+    names.into_iter().find(|name| !name.is_empty()).unwrap_or("Unknown")
 }
 
 pub(super) fn is_service(target: &Target) -> bool {

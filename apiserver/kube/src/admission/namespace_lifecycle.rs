@@ -40,8 +40,7 @@ fn terminating(target: &Target, object: &Object, namespace: &str) -> ApiError {
     let reason = format!(
         "unable to create new content in namespace {namespace} because it is being terminated"
     );
-    let error =
-        ApiError::forbidden(target.resource(), super::attempt::name_or_prefix(object), &reason);
+    let error = super::attempt::forbidden(target, object, &reason);
     let mut details = error.status().details.clone().unwrap_or_default();
     details.insert(
         "causes",

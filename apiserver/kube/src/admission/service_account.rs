@@ -10,7 +10,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 
-use super::attempt::WriteRequest;
+use super::attempt::{WriteRequest, forbidden};
 use crate::pod_references;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::keys;
@@ -31,24 +31,19 @@ pub(super) async fn create(
     // A mirror pod represents a static pod, which its kubelet runs regardless.
     if pod_references::is_mirror(pod) {
         return match reference_of_mirror(pod) {
-            Some(reason) => Err(ApiError::forbidden(
-                target.resource(),
-                super::attempt::name_or_prefix(pod),
-                reason,
-            )),
+            Some(reason) => Err(forbidden(target, pod, reason)),
             None => Ok(()),
         };
     }
     let namespace = object::namespace(pod).to_owned();
-    let pod_name = super::attempt::name_or_prefix(pod).to_owned();
-    let spec = object::map_mut(pod, "spec");
-    let named = object::text(spec, "serviceAccountName").to_owned();
+    let named = object::text_at(pod, &["spec", "serviceAccountName"]).to_owned();
     let name = if named.is_empty() { DEFAULT_ACCOUNT } else { &named };
     let account = find(registry, &namespace, name).await?;
     if account.is_none() && name != DEFAULT_ACCOUNT {
         let reason = missing_account(&namespace, name);
-        return Err(ApiError::forbidden(target.resource(), &pod_name, &reason));
+        return Err(forbidden(target, pod, &reason));
     }
+    let spec = object::map_mut(pod, "spec");
     spec.insert("serviceAccountName", name.into());
     spec.insert("serviceAccount", name.into());
     let account = account.unwrap_or_default();

@@ -78,7 +78,7 @@ fn reference(field: &FieldRef<'_>, any_group: bool, any_version: bool, errors: &
         return;
     }
     match version.text().matches('/').count() {
-        0 if !any_group => {
+        slashes @ (0 | 1) if !any_group && (slashes == 0 || version.text().starts_with('/')) => {
             errors.push(version.invalid_text("apiVersion must specify API group"));
         }
         0 | 1 => {}

@@ -147,7 +147,7 @@ fn completion_mode(spec: &FieldRef<'_>, errors: &mut Errors) {
                 );
                 errors.push(parallelism.invalid(detail));
             }
-            if completions.is_set() && most.number_or_zero() > completions.number_or_zero() {
+            if most.number().zip(completions.number()).is_some_and(|(most, all)| most > all) {
                 errors.push(most.invalid("must be less than or equal to completions"));
             }
             if most.number_or_zero() > MAX_INDEXED {

@@ -131,10 +131,7 @@ impl<'a> Attributes<'a> {
 
     /// The name used in errors: the object's name, or else its `generateName`.
     pub fn display_name(&self, new: Option<&Object>) -> String {
-        let own = new.map_or("", object::name);
-        let prefix = new.map_or("", |new| object::meta_text(new, "generateName"));
-        let names = [self.name.as_str(), own, prefix, "Unknown"];
-        names.into_iter().find(|name| !name.is_empty()).unwrap_or_default().to_owned()
+        crate::admission::attempt::name_in_denial(&self.name, new).to_owned()
     }
 
     /// The Namespace that contains the object; `None` for cluster-scoped objects and Namespaces.
