@@ -139,6 +139,13 @@ fn scale_is_decoded_validated_and_tracked_like_any_object() {
     );
     assert_eq!(forced.json()["spec"]["replicas"], 5, "{}", forced.text());
     assert_eq!(owners(&mut client), ["scaler Apply scale apps/v1"]);
+    // The owner keeps the field as long as it owns anything of the Scale.
+    let mut labelled = replicas(Value::Null);
+    labelled.as_object_mut().unwrap().remove("spec");
+    labelled["metadata"]["labels"] = json!({"a": "b"});
+    let response = patch(&mut client, &format!("{scale}?fieldManager=scaler"), APPLY, &labelled);
+    assert_eq!(response.status, 200, "{}", response.text());
+    assert_eq!(owners(&mut client), ["scaler Apply scale apps/v1"]);
 
     // A Scale named d with three replicas.
     let protobuf =
@@ -186,6 +193,24 @@ fn eviction_marks_the_pod_unless_it_is_refused_or_a_dry_run() {
         [&condition["type"], &condition["reason"]],
         ["DisruptionTarget", "EvictionByEvictionAPI"]
     );
+}
+
+#[test]
+fn eviction_validates_the_pod_that_it_marks() {
+    let server = Server::start(&[]);
+    let mut client = server.api.connect();
+    let mut pod = create_pod(&mut client, "bound");
+    (pod["metadata"], pod["spec"]["nodeName"]) = (json!({"name": "p"}), Value::Null);
+    client.create(PODS, &pod);
+    // A binding's annotations reach the pod without the pod's validation.
+    let annotations = json!({"scheduler.alpha.kubernetes.io/tolerations": r#"[{"key":"a b"}]"#});
+    let binding =
+        json!({"metadata": {"name": "p", "annotations": annotations}, "target": {"name": "n"}});
+    assert_eq!(client.post(&format!("{PODS}/p/binding"), &binding).status, 201);
+    let response = client.post(&format!("{PODS}/p/eviction"), &json!({"metadata": {"name": "p"}}));
+    assert_eq!(response.status, 422, "{}", response.text());
+    assert!(response.text().contains("tolerations[0].key"), "{}", response.text());
+    assert!(client.get(&format!("{PODS}/p")).json()["metadata"]["deletionTimestamp"].is_null());
 }
 
 #[test]

@@ -42,7 +42,9 @@ impl Registry {
                 has_disruption = self.disrupt(pod, &found, options.dry_run, context.now).await?;
             }
             let uid = Some(object::uid(&found).to_owned());
+            let before = found.clone();
             if !options.dry_run && set_disruption_target(&mut found, context.now) {
+                self.validate_marked(pod, [&found, &before], context).await?;
                 // A conflict repeats the decision, since the pod may have become ready meanwhile.
                 let marked = self.encode(&pod.entry, &found).await?;
                 let Some(revision) = self.write_over(pod, &stored, Some(marked)).await? else {
@@ -56,6 +58,22 @@ impl Registry {
             drop(attempts);
             return self.delete(pod, &DeleteOptions { uid, ..options }, context.now).await;
         }
+    }
+
+    /// Validates the new condition as a write of the pod's status.
+    async fn validate_marked(
+        &self,
+        pod: &Target,
+        [new, old]: [&Object; 2],
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        let status = Target { subresource: "status".into(), ..pod.clone() };
+        let errors =
+            self.compute(&status, context, false, [new, old], Registry::validate_update).await;
+        if errors.is_empty() {
+            return Ok(());
+        }
+        Err(ApiError::invalid(pod.entry.named_kind_of(new), &pod.name, &errors))
     }
 
     /// Takes one disruption from the pod's budget. Returns false if the pod needs none.

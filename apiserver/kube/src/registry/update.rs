@@ -180,7 +180,7 @@ impl Registry {
         Ok(new)
     }
 
-    fn validate_update(
+    pub(super) fn validate_update(
         target: &Target,
         _: &WriteContext,
         [new, old]: [&Object; 2],

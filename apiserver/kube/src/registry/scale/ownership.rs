@@ -69,10 +69,10 @@ pub(super) fn copy_to_scale(parent: &Object, path: &[&str], scale: &mut Object) 
     );
 }
 
-/// Makes the owners of a `Scale`'s replicas the owners of its parent's.
+/// Makes the owners of a `Scale`'s replicas the owners of its parent's. As in kube-apiserver, an
+/// earlier owner remains one while it has any entry in the `Scale`.
 pub(super) fn copy_to_parent(scale: &Object, path: &[&str], parent: &mut Object) {
-    let mut owners: Vec<&Value> =
-        entries(scale).iter().filter(|one| owns(one, &SCALE_REPLICAS)).collect();
+    let mut owners: Vec<&Value> = entries(scale).iter().collect();
     let mut result = entries(parent).to_vec();
     result.retain_mut(|entry| {
         if !owns(entry, path) {
@@ -86,7 +86,7 @@ pub(super) fn copy_to_parent(scale: &Object, path: &[&str], parent: &mut Object)
             None => !disown(&mut entry["fieldsV1"], path),
         }
     });
-    for owner in owners {
+    for owner in owners.into_iter().filter(|one| owns(one, &SCALE_REPLICAS)) {
         let mut entry = owning_only(owner, object::text(parent, "apiVersion"), path);
         // kube-apiserver records no time for a write through `scale`.
         entry.as_object_mut().map(|entry| entry.remove("time"));
