@@ -118,7 +118,7 @@ impl Connection {
 
     /// Sends a request. `lines` holds extra header lines, each ending in CRLF.
     pub fn ask(&mut self, method: &str, path: &str, lines: &str, body: Option<String>) -> Response {
-        self.exchange(method, path, lines, body.unwrap_or_default()).expect("an answer")
+        self.exchange(method, path, lines, body.unwrap_or_default()).expect("a response")
     }
 
     fn exchange(

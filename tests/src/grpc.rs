@@ -152,7 +152,7 @@ impl Client {
 
     /// Sends these bytes to a path with these headers, and reads all that comes back.
     pub async fn raw(&self, path: &str, headers: &[(&str, &str)], body: Bytes) -> Response {
-        in_time(path, self.try_raw(path, headers, body)).await.expect("an answer")
+        in_time(path, self.try_raw(path, headers, body)).await.expect("a response")
     }
 
     /// Returns `None` if the connection breaks before the response.
@@ -270,7 +270,7 @@ pub struct Stream<Q, A> {
 
 impl<Q: Message, A: Message + Default> Stream<Q, A> {
     async fn of(path: &str, response: ResponseFuture, sending: SendStream<Bytes>) -> Stream<Q, A> {
-        let response = in_time(path, response).await.expect("an answer");
+        let response = in_time(path, response).await.expect("a response");
         assert_eq!(response.status(), StatusCode::OK);
         let (parts, receiving) = response.into_parts();
         let (headers, buffer) = (parts.headers, BytesMut::new());

@@ -50,7 +50,7 @@ fn exchange(address: &str, request: &str) -> HttpResponse {
     stream.set_read_timeout(Some(TIMEOUT)).expect("a socket");
     stream.write_all(request.as_bytes()).expect("sent");
     let mut received = Vec::new();
-    stream.read_to_end(&mut received).expect("an answer that ends");
+    stream.read_to_end(&mut received).expect("a response that ends");
     let text = String::from_utf8_lossy(&received).into_owned();
     let (head, body) = text.split_once("\r\n\r\n").expect("a head and a body");
     let status = head.split(' ').nth(1).and_then(|code| code.parse().ok()).expect("a status");

@@ -139,7 +139,7 @@ impl TestServer {
 
     #[track_caller]
     pub fn ask(&self, who: &Caller, method: &str, path: &str, body: &str) -> Response {
-        self.try_request(who, method, path, body).expect("an answer")
+        self.try_request(who, method, path, body).expect("a response")
     }
 
     #[track_caller]

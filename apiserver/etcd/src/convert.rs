@@ -475,7 +475,7 @@ mod tests {
         assert_eq!(put.kind(), EventType::Put);
         let kv = put.kv.expect("always there");
         assert_eq!((&kv.value[..], kv.version, kv.lease), (&b"new"[..], 2, 5));
-        assert_eq!(put.prev_kv.expect("asked for").value, "old");
+        assert_eq!(put.prev_kv.expect("requested").value, "old");
         let gone = event(&store::Event { record: Record::tombstone(b"k", 3), previous: None });
         assert_eq!(gone.kind(), EventType::Delete);
         let expected = KeyValue { key: "k".into(), mod_revision: 3, ..KeyValue::default() };

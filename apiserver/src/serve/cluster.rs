@@ -99,7 +99,7 @@ pub(super) async fn wait_until_ready(store: &Store, shutdown: &Shutdown) {
     if timer::timeout(READY_TIMEOUT, known).await.is_none() {
         tracing::warn!(
             "there is no leader yet: too few members can be reached. Requests wait for one, and \
-                 serializable reads are answered"
+                 serializable reads are served"
         );
     }
 }

@@ -168,7 +168,7 @@ async fn storage(
     // Informers start from a known revision, so wait for one.
     while let Err(error) = storage.newest_revision(b"").await {
         if post.number == 0 {
-            tracing::warn!(%error, "etcd does not answer yet");
+            tracing::warn!(%error, "etcd does not respond yet");
         }
         if post.shutdown.is_requested() {
             return None;

@@ -13,16 +13,16 @@ impl Replica {
     }
 
     /// Requests are evaluated on this core from now on. Another core may have heard of it first.
-    pub(super) fn take_lead(&mut self, reign: LeadershipEpoch) {
-        assert!(!reign.is_multiple_of(2) && reign >= self.epoch, "{reign} after {}", self.epoch);
+    pub(super) fn take_lead(&mut self, epoch: LeadershipEpoch) {
+        assert!(!epoch.is_multiple_of(2) && epoch >= self.epoch, "{epoch} after {}", self.epoch);
         assert!(self.stepping_down.is_none(), "the previous epoch has ended on all cores");
-        self.epoch = reign;
+        self.epoch = epoch;
     }
 
     /// Rolls back uncommitted changes.
-    pub(super) fn step_down(&mut self, reign: LeadershipEpoch, out: &mut Output) {
-        assert!(reign.is_multiple_of(2) && reign > self.epoch, "{reign} after {}", self.epoch);
-        self.epoch = reign;
+    pub(super) fn step_down(&mut self, epoch: LeadershipEpoch, out: &mut Output) {
+        assert!(epoch.is_multiple_of(2) && epoch > self.epoch, "{epoch} after {}", self.epoch);
+        self.epoch = epoch;
         self.fail_pending_responses(out);
         self.fail_unconfirmed(out);
         let committed = self.shared.committed_revision();
@@ -38,7 +38,7 @@ impl Replica {
         self.waiting_gathers.clear();
         self.collecting.clear();
         self.note_usage();
-        self.stepping_down = Some(reign);
+        self.stepping_down = Some(epoch);
         out.work = true;
         self.finish_stepping_down(out);
     }

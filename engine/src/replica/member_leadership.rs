@@ -48,8 +48,8 @@ impl Member {
     }
 
     /// A core has rolled back.
-    pub(super) fn stepped_down(&mut self, reign: LeadershipEpoch, shared: &Shared) {
-        assert_eq!(reign, self.cluster.epoch);
+    pub(super) fn stepped_down(&mut self, epoch: LeadershipEpoch, shared: &Shared) {
+        assert_eq!(epoch, self.cluster.epoch);
         let Phase::SteppingDown { missing } = &mut self.cluster.phase else {
             unreachable!("each core steps down once")
         };

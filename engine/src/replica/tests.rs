@@ -111,7 +111,7 @@ fn documents_are_swapped_by_one_at_a_time() {
     assert_eq!(responded, [2, 4, 5, 7]);
     assert_eq!(replica.shared.documents_version(), 4);
     replica.request(8, Request::Document { name: Bytes::from_static(b"d") }, 0, &mut out);
-    let (_, outcome) = out.answers.pop().expect("an answer");
+    let (_, outcome) = out.answers.pop().expect("a response");
     assert!(matches!(outcome, Ok(Response::Document(Some(text))) if text == "d"));
     replica.request(9, put(Some(content("d")), b"e"), 0, &mut out);
     assert!(out.answers.is_empty(), "accepted");

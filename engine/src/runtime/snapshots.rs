@@ -246,7 +246,7 @@ impl SnapshotManager {
             Either::Left((Ok(Response::SnapshotSlice(slice)), _)) => Ok(slice),
             // The owning core may already have stopped.
             Either::Right((ended, _)) => Err(ended),
-            Either::Left((other, _)) => unreachable!("the wrong answer: {other:?}"),
+            Either::Left((other, _)) => unreachable!("an unexpected response: {other:?}"),
         }
     }
 

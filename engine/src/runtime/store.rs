@@ -78,7 +78,7 @@ macro_rules! expect_response {
     ($outcome:expr, $pattern:pat => $value:expr) => {
         match $outcome? {
             $pattern => Ok($value),
-            other => unreachable!("the wrong answer: {other:?}"),
+            other => unreachable!("an unexpected response: {other:?}"),
         }
     };
 }

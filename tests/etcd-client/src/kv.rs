@@ -12,7 +12,7 @@ pub async fn put(client: &mut Client) -> Checked {
     ensure(first.prev_key().is_none(), "nobody asked for the version before");
     let options = PutOptions::new().with_prev_key();
     let second = client.put("put", "2", Some(options)).await?;
-    let before = second.prev_key().expect("asked for");
+    let before = second.prev_key().expect("requested");
     assert_eq!((before.key(), before.value(), before.version()), (&b"put"[..], &b"1"[..], 1));
     let revision =
         |response: &etcd_client::PutResponse| response.header().expect("a header").revision();
@@ -65,16 +65,16 @@ pub async fn get_stream(client: &mut Client) -> Checked {
     }
     let expected: Vec<_> = (0..50).map(|number| format!("stream/{number:02}")).collect();
     assert_eq!((found, count), (expected, 50));
-    ensure(responses > 1, "ten megabytes in one answer");
+    ensure(responses > 1, "ten megabytes in one response");
     let mut stream = client.get_stream("stream/", Some(options().with_limit(20))).await?;
     let mut last = None;
     while let Some(response) = stream.message().await? {
         last = Some(response);
     }
-    let last = last.expect("an answer");
+    let last = last.expect("a response");
     assert_eq!((last.more(), last.count()), (true, 50));
     let mut stream = client.get_stream("stream/none", None).await?;
-    let response = stream.message().await?.expect("an answer");
+    let response = stream.message().await?.expect("a response");
     ensure(response.kvs().is_empty() && response.count() == 0, "a key that is not there");
     ensure(stream.message().await?.is_none(), "one answer");
     Ok(())
@@ -123,7 +123,7 @@ pub async fn transaction(client: &mut Client) -> Checked {
     ensure(first.succeeded(), "the compare holds");
     match &first.op_responses()[..] {
         [TxnOpResponse::Put(put), TxnOpResponse::Txn(nested)] => {
-            assert_eq!(put.prev_key().expect("asked for").value(), b"1");
+            assert_eq!(put.prev_key().expect("requested").value(), b"1");
             match &nested.op_responses()[..] {
                 [TxnOpResponse::Get(get)] => assert_eq!(get.kvs()[0].value(), b"2"),
                 other => panic!("{other:?}"),

@@ -60,7 +60,7 @@ pub async fn watch_history(client: &mut Client) -> Checked {
     // Revision 1 has been compacted by an earlier check.
     let options = WatchOptions::new().with_start_revision(1);
     let mut stream = client.watch("history", Some(options)).await?;
-    let mut last = stream.message().await?.expect("an answer");
+    let mut last = stream.message().await?.expect("a response");
     if !last.canceled() {
         last = stream.message().await?.expect("the end");
     }
@@ -75,7 +75,7 @@ pub async fn lease(client: &mut Client) -> Checked {
     client.put("leased", "x", Some(PutOptions::new().with_lease(id))).await?;
     let (mut keeper, mut responses) = client.lease_keep_alive(id).await?;
     keeper.keep_alive().await?;
-    let response = responses.message().await?.expect("an answer");
+    let response = responses.message().await?.expect("a response");
     assert_eq!((response.id(), response.ttl()), (id, 60));
     let options = etcd_client::LeaseTimeToLiveOptions::new().with_keys();
     let left = client.lease_time_to_live(id, Some(options)).await?;

@@ -56,7 +56,7 @@ pub async fn reconciles(client: Client) {
     greetings.create(&PostParams::default(), &hello).await.expect("a new object");
     let wait_for_text = async |name: &str, text: &str| {
         until(text, async || {
-            let map = maps.get_opt(name).await.expect("an answer");
+            let map = maps.get_opt(name).await.expect("a response");
             map.and_then(|map| map.data?.remove("text")).as_deref() == Some(text)
         })
         .await;
@@ -76,8 +76,8 @@ pub async fn reconciles(client: Client) {
     greetings.delete("hello", &DeleteParams::default()).await.expect("an end");
     wait_for_text("goodbye", "good night").await;
     until("the end of the object and of what it owns", async || {
-        greetings.get_opt("hello").await.expect("an answer").is_none()
-            && maps.get_opt("hello").await.expect("an answer").is_none()
+        greetings.get_opt("hello").await.expect("a response").is_none()
+            && maps.get_opt("hello").await.expect("a response").is_none()
     })
     .await;
     running.abort();

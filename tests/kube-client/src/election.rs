@@ -32,7 +32,7 @@ pub async fn one_leads_at_a_time(client: Client) {
 /// Tries to acquire or renew the lease.
 async fn try_acquire(leases: &Api<Lease>, name: &str) -> bool {
     let now = Timestamp::now();
-    let found = leases.get_opt("leader").await.expect("an answer");
+    let found = leases.get_opt("leader").await.expect("a response");
     let is_new = found.is_none();
     let mut lease = found.unwrap_or_else(|| Lease {
         metadata: ObjectMeta { name: Some("leader".to_owned()), ..ObjectMeta::default() },

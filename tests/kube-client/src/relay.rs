@@ -65,6 +65,6 @@ pub async fn compact(etcd: &str, revision: &str) {
     let mut connection = TcpStream::connect(etcd).await.expect("the etcd API");
     connection.write_all(request.as_bytes()).await.expect("a request");
     let mut response = String::new();
-    connection.read_to_string(&mut response).await.expect("an answer");
+    connection.read_to_string(&mut response).await.expect("a response");
     assert!(response.starts_with("HTTP/1.1 200"), "{response}");
 }

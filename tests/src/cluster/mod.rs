@@ -268,7 +268,7 @@ impl Cluster {
             if let Some(header) = self.status(member).and_then(|status| status.header) {
                 return format!("{:x}", header.member_id);
             }
-            assert!(Instant::now() < deadline, "member {member} does not answer");
+            assert!(Instant::now() < deadline, "member {member} does not respond");
             std::thread::sleep(PAUSE);
         }
     }
@@ -331,7 +331,7 @@ impl Cluster {
         let request = MemberAddRequest { peer_urls: vec![peer], is_learner };
         let path = "/etcdserverpb.Cluster/MemberAdd";
         let added: Option<Result<MemberAddResponse, Failure>> = self.ask(via, path, &request);
-        added.expect("an answer").expect("a member is added");
+        added.expect("a response").expect("a member is added");
         let data = self.directory.path().join(format!("m{number}"));
         let log = self.directory.path().join(format!("m{number}.log"));
         self.members.push(Member::new(number, addresses, data, log));
@@ -358,7 +358,7 @@ impl Cluster {
                 let path = "/etcdserverpb.Maintenance/HashKV";
                 let response: Option<Result<HashKvResponse, Failure>> =
                     self.ask(member, path, &request);
-                response.expect("an answer").expect("a hash")
+                response.expect("a response").expect("a hash")
             })
             .collect();
         let of = |hash: &HashKvResponse| (hash.hash, hash.compact_revision);

@@ -90,7 +90,7 @@ fn invalid_membership_changes_are_refused() {
         "/etcdserverpb.Maintenance/MoveLeader",
         &MoveLeaderRequest { target_id: 1 },
     );
-    let failure = moved.expect("an answer").expect_err("it does not lead");
+    let failure = moved.expect("a response").expect_err("it does not lead");
     assert_eq!((failure.code, &failure.message[..]), (9, "etcdserver: not leader"));
 }
 
@@ -113,7 +113,7 @@ fn leaderless_member_reports_no_leader() {
         let requiring = client.requiring_leader();
         let mut stream: Stream<WatchRequest, WatchResponse> =
             requiring.stream_with("/etcdserverpb.Watch/Watch", &watch).await;
-        assert!(stream.next().await.expect("an answer").created);
+        assert!(stream.next().await.expect("a response").created);
         cluster.kill(leader);
         cluster.kill(followers[1]);
         let begun = Instant::now();

@@ -155,7 +155,7 @@ async fn watches_are_served(client: &Client, member: usize) {
     let request = WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) };
     let mut stream: Stream<WatchRequest, WatchResponse> =
         client.stream_with("/etcdserverpb.Watch/Watch", &request).await;
-    assert!(stream.next().await.expect("an answer").created);
+    assert!(stream.next().await.expect("a response").created);
     let put = PutRequest { key: key.clone(), value: "seen".into(), ..Default::default() };
     let done: PutResponse = client.unary("/etcdserverpb.KV/Put", &put).await.expect("a put");
     let event = stream.next().await.expect("an event");

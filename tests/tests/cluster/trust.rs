@@ -29,7 +29,7 @@ fn all_members_sign_with_one_authority() {
         let trusted = file(cluster, from, "ca.crt");
         let address = cluster.kubernetes(at).expect("it serves Kubernetes");
         let response = tls::get(address, "/api/v1/namespaces", &trusted, Some(&admin));
-        response.expect("an answer").0
+        response.expect("a response").0
     };
     for from in 0..3 {
         for at in 0..3 {

@@ -28,7 +28,7 @@ async fn alarm(
     alarm: AlarmType,
 ) -> Vec<AlarmMember> {
     let request = AlarmRequest { action: action.into(), member_id, alarm: alarm.into() };
-    let response: AlarmResponse = client.unary(ALARM, &request).await.expect("an answer");
+    let response: AlarmResponse = client.unary(ALARM, &request).await.expect("a response");
     assert!(response.header.expect("a header").revision > 0);
     response.alarms
 }

@@ -21,7 +21,7 @@ async fn add_watch(stream: &mut WatchStream, from: &str, to: &str) -> watch::Wat
     let create = watch::WatchCreateRequest { key, range_end, ..Default::default() };
     let request_union = Some(watch::WatchRequestUnion::Create(create));
     stream.send(&watch::WatchRequest { request_union });
-    stream.next().await.expect("an answer")
+    stream.next().await.expect("a response")
 }
 
 #[test]
@@ -97,7 +97,7 @@ fn revocation_ends_observe_but_not_keep_alive() {
         let keep_alive = "/etcdserverpb.Lease/LeaseKeepAlive";
         let mut lives: KeepAlive = bob.stream(keep_alive).await;
         lives.send(&lease::LeaseKeepAliveRequest { id: 9 });
-        assert_eq!(lives.next().await.expect("an answer").ttl, 100);
+        assert_eq!(lives.next().await.expect("a response").ttl, 100);
 
         let campaign = election::CampaignRequest { name: key("e"), lease: 0, value: key("1") };
         let path = "v3electionpb.Election/Campaign";
@@ -111,7 +111,7 @@ fn revocation_ends_observe_but_not_keep_alive() {
         auth(&root, "RoleRevokePermission", &revocation("a", "m")).await.expect("revoked");
         // As in etcd, renewing a lease needs only its ID, so the stream continues.
         lives.send(&lease::LeaseKeepAliveRequest { id: 9 });
-        assert_eq!(lives.next().await.expect("an answer").ttl, 100);
+        assert_eq!(lives.next().await.expect("a response").ttl, 100);
         let proclaimed = read(&root, "e", "f").await.expect("the leader").kvs[0].clone();
         let rewrite = kv::PutRequest { key: proclaimed.key, value: key("2"), ..Default::default() };
         let _: kv::PutResponse =
@@ -120,7 +120,7 @@ fn revocation_ends_observe_but_not_keep_alive() {
         let mut without: KeepAlive = nobody.stream(keep_alive).await;
         for (id, ttl) in [(9, 100), (10, 0)] {
             without.send(&lease::LeaseKeepAliveRequest { id });
-            assert_eq!(without.next().await.expect("an answer").ttl, ttl);
+            assert_eq!(without.next().await.expect("a response").ttl, ttl);
         }
     });
     assert!(server.stop().success());
@@ -174,8 +174,8 @@ fn enabling_auth_ends_anonymous_streams() {
         .await;
 
         let (_nobody, root, _bob) = clients(&server).await;
-        assert_eq!(lock.await.expect("an answer"), NOBODY);
-        assert_eq!(candidate.await.expect("an answer"), NOBODY);
+        assert_eq!(lock.await.expect("a response"), NOBODY);
+        assert_eq!(candidate.await.expect("a response"), NOBODY);
         until("they have left the lines", async || {
             read(&root, "a", "m").await.expect("read").kvs.len() == 2
         })

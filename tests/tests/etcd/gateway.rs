@@ -26,7 +26,7 @@ fn exchange(server: &Mainstay, head: &str, body: &str) -> (u16, String) {
 fn exchange_with(server: &Mainstay, head: &str, headers: &str, body: &str) -> (u16, String) {
     let headers = format!("Connection: close\r\nContent-Length: {}\r\n{headers}", body.len());
     let mut response = String::new();
-    send(server, head, &headers, body).read_to_string(&mut response).expect("an answer in time");
+    send(server, head, &headers, body).read_to_string(&mut response).expect("a response in time");
     let (head, body) = response.split_once("\r\n\r\n").expect("a head and a body");
     assert!(head.contains("content-type: application/json"), "{response}");
     let status = head.split(' ').nth(1).and_then(|status| status.parse().ok());

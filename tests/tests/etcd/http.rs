@@ -128,7 +128,7 @@ fn version_startup_errors_and_shutdown() {
     let mut idle = TcpStream::connect(&server.etcd).expect("the server listens");
     idle.write_all(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n").expect("sent");
     let mut first = [0; 1];
-    idle.read_exact(&mut first).expect("an answer");
+    idle.read_exact(&mut first).expect("a response");
     let begun = Instant::now();
     assert_eq!(server.stop().code(), Some(0));
     assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());

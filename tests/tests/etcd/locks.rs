@@ -35,7 +35,7 @@ impl PendingCall {
     fn response(mut self) -> Value {
         self.0.set_read_timeout(Some(TIMEOUT)).expect("a socket");
         let mut text = String::new();
-        self.0.read_to_string(&mut text).expect("an answer in time");
+        self.0.read_to_string(&mut text).expect("a response in time");
         let (_, body) = text.split_once("\r\n\r\n").expect("a head and a body");
         serde_json::from_str(body).expect("JSON")
     }

@@ -431,7 +431,7 @@ fn leases_are_kept_alive_on_a_stream() {
             client.stream(path).await;
         for (id, ttl) in [(1234, 60), (99, 0), (1234, 60)] {
             stream.send(&LeaseKeepAliveRequest { id });
-            let reply = stream.next().await.expect("an answer");
+            let reply = stream.next().await.expect("a response");
             assert_eq!((reply.id, reply.ttl), (id, ttl));
             assert!(reply.header.is_some_and(|header| header.revision > 0));
         }

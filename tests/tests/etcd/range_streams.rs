@@ -56,7 +56,7 @@ fn a_streamed_range_is_the_range_in_parts() {
             let whole: RangeResponse = client.unary(RANGE, &request).await.expect("a range");
             let (responses, end) = streamed(&client, &request).await;
             assert_eq!(end, None, "{request:?}");
-            let (last, before) = responses.split_last().expect("at least one answer");
+            let (last, before) = responses.split_last().expect("at least one response");
             for response in before {
                 assert_eq!((response.header, response.more, response.count), (None, false, 0));
             }
@@ -65,8 +65,8 @@ fn a_streamed_range_is_the_range_in_parts() {
         }
         let (responses, _) = streamed(&client, &all).await;
         assert_eq!(responses[0].kvs.len(), 10, "the first answer comes at once");
-        let largest = responses.iter().map(Message::encoded_len).max().expect("answers");
-        assert!((700_000..4_000_000).contains(&largest), "{largest} bytes in one answer");
+        let largest = responses.iter().map(Message::encoded_len).max().expect("responses");
+        assert!((700_000..4_000_000).contains(&largest), "{largest} bytes in one response");
     });
 }
 
@@ -155,7 +155,7 @@ fn a_streamed_range_stays_at_its_revision() {
         }
         let all = RangeRequest { key: "s/".into(), range_end: "s0".into(), ..Default::default() };
         let mut stream: Stream<RangeRequest, RangeStreamResponse> = client.open(STREAM, &all).await;
-        let first = stream.next().await.expect("an answer").range_response.expect("always there");
+        let first = stream.next().await.expect("a response").range_response.expect("always there");
         let other = Client::connect(&server.etcd).await;
         put(&other, "s/49", 1).await.expect("a put");
         delete(&other, "s/48").await;
@@ -167,7 +167,7 @@ fn a_streamed_range_stays_at_its_revision() {
             kvs.extend(response.kvs.clone());
             last = Some(response);
         }
-        let last = last.expect("more than one answer");
+        let last = last.expect("more than one response");
         assert_eq!((kvs.len(), last.count, last.more), (50, 50, false));
         assert!(kvs.iter().all(|kv| kv.value.len() == 1_000_000));
         assert_eq!(last.header.expect("in the last").revision, 51);

@@ -237,7 +237,7 @@ fn e_a_deletion_shows_what_is_deleted() {
                 (last.kind(), kv.mod_revision, &kv.value[..]),
                 (EventType::Delete, 4, &b""[..])
             );
-            let before = before.expect("asked for");
+            let before = before.expect("requested");
             assert_eq!((&before.value[..], before.mod_revision), (&b"2"[..], 3));
         }
     });
@@ -257,7 +257,7 @@ fn f_progress_is_per_stream_and_never_early() {
             request_progress(&mut stream);
             let mut delivered = false;
             loop {
-                let response = stream.next().await.expect("an answer");
+                let response = stream.next().await.expect("a response");
                 if response.events.is_empty() {
                     assert_eq!(response.watch_id, -1, "for all watchers of the stream");
                     assert!(header(response.header) >= revision && delivered, "{response:?}");
@@ -304,7 +304,7 @@ fn h_the_version_promises_progress_requests() {
         fill(&client, 3).await;
         let mut stream: Stream<RangeRequest, RangeStreamResponse> =
             client.open(STREAM, &list(0)).await;
-        let reply = stream.next().await.expect("an answer").range_response.expect("a range");
+        let reply = stream.next().await.expect("a response").range_response.expect("a range");
         assert_eq!((reply.kvs.len(), reply.count), (3, 3));
         assert!(stream.next().await.is_none());
     });

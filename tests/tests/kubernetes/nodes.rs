@@ -172,7 +172,7 @@ fn ports_are_forwarded_by_either_protocol() {
             stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a socket");
             stream.write_all(text.as_bytes()).expect("sent");
             let mut response = vec![0; text.len()];
-            stream.read_exact(&mut response).expect("an answer");
+            stream.read_exact(&mut response).expect("a response");
             assert_eq!(response, text.to_uppercase().as_bytes(), "{protocol}");
         }
     }

@@ -74,7 +74,7 @@ fn graceful_shutdown_drains_requests() {
 
     // The request in flight completes, and then the server exits.
     writer.send(rest).expect("sent");
-    assert_eq!(writer.answer().expect("an answer").status, 201);
+    assert_eq!(writer.answer().expect("a response").status, 201);
     assert!(server.end().success());
 }
 

@@ -419,7 +419,7 @@ fn too_many_header_fields_are_refused() {
     block.extend([0xbe; 4000]);
     raw.send(&raw::frame(kind::HEADERS, 0, 1, &block[..8000])).expect("sent");
     raw.send(&raw::frame(kind::CONTINUATION, flag::END_HEADERS, 1, &block[8000..])).expect("sent");
-    let response = raw.find(TIMEOUT, |frame| frame.kind == kind::HEADERS).expect("an answer");
+    let response = raw.find(TIMEOUT, |frame| frame.kind == kind::HEADERS).expect("a response");
     assert!(
         String::from_utf8_lossy(&response.payload).contains("431") || response.payload.len() < 10
     );

@@ -36,7 +36,7 @@ async fn watch(stream: &mut WatchStream, number: usize, key_bytes: usize) -> Wat
     key.resize(key_bytes, b'k');
     let create = WatchCreateRequest { key: key.into(), ..Default::default() };
     stream.send(&WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) });
-    stream.next().await.expect("an answer")
+    stream.next().await.expect("a response")
 }
 
 #[test]

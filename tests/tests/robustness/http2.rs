@@ -192,7 +192,7 @@ fn a_thousand_streams_at_once() {
             let path = format!("/{at}");
             let (response, _) = client.send_request(request("GET", &path), true).expect("sent");
             responses.push(spawn_local(async move {
-                let response = response.await.expect("an answer");
+                let response = response.await.expect("a response");
                 assert_eq!(response.status(), 200);
                 assert_eq!(response.headers()["content-length"], path.len().to_string().as_str());
                 assert!(response.headers().contains_key("date"));
@@ -200,7 +200,7 @@ fn a_thousand_streams_at_once() {
             }));
         }
         for response in responses {
-            response.await.expect("answered");
+            response.await.expect("a response");
         }
     });
 }
@@ -243,7 +243,7 @@ fn large_bodies_and_trailers_go_both_ways() {
                 body.send_trailers(trailers).expect("sent");
             }
         });
-        let (received, trailers) = read(response.await.expect("an answer").into_body()).await;
+        let (received, trailers) = read(response.await.expect("a response").into_body()).await;
         sender.await.expect("all sent");
         assert!(received == sent, "{} bytes", received.len());
         assert_eq!(trailers.expect("trailers")["checksum"], "right");
@@ -256,7 +256,7 @@ fn large_response_fits_through_a_small_window() {
         let mut server = serve(real_time, |_| async { text(vec![7; 3 << 20]) });
         let mut client = server.client(1000).await;
         let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        assert_eq!(read(response.await.expect("an answer").into_body()).await.0, vec![7; 3 << 20]);
+        assert_eq!(read(response.await.expect("a response").into_body()).await.0, vec![7; 3 << 20]);
     });
 }
 
@@ -279,11 +279,11 @@ fn stalled_reader_applies_backpressure() {
         });
         let mut client = server.client(100_000).await;
         let (response, _) = client.send_request(request("GET", "/endless"), true).expect("sent");
-        let mut endless = response.await.expect("an answer").into_body();
+        let mut endless = response.await.expect("a response").into_body();
         for round in 1..=5 {
             // Other streams are served in the meantime.
             let (response, _) = client.send_request(request("GET", "/small"), true).expect("sent");
-            assert_eq!(read(response.await.expect("an answer").into_body()).await.0, b"small");
+            assert_eq!(read(response.await.expect("a response").into_body()).await.0, b"small");
             tokio::time::sleep(Duration::from_millis(20)).await;
             let most = round * 100_000 + 1000;
             assert!(produced.get() <= most, "round {round}: {} bytes", produced.get());
@@ -322,9 +322,9 @@ fn pending_body_is_polled_without_window() {
         // The stream window is large enough to use up the connection window.
         let mut client = server.client(2 << 20).await;
         let (response, _) = client.send_request(request("GET", "/turn"), true).expect("sent");
-        let _waiting = response.await.expect("an answer");
+        let _waiting = response.await.expect("a response");
         let (response, _) = client.send_request(request("GET", "/endless"), true).expect("sent");
-        let _unread = response.await.expect("an answer");
+        let _unread = response.await.expect("a response");
         tokio::time::sleep(Duration::from_millis(50)).await;
         turn.notify_one();
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -341,7 +341,7 @@ fn full_socket_is_polled_again() {
             serve(real_time, |_| async { Response::new(BoxedBody::full(vec![7; RESPONSE_BYTES])) });
         let mut client = server.client(2 * RESPONSE_BYTES as u32).await;
         let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        let body = read(response.await.expect("an answer").into_body());
+        let body = read(response.await.expect("a response").into_body());
         let body = tokio::time::timeout(Duration::from_secs(10), body).await.expect("it goes on");
         assert_eq!(body.0.len(), RESPONSE_BYTES);
     });
@@ -367,7 +367,7 @@ fn unread_responses_are_refused_beyond_the_limit() {
             .collect();
         let mut accepted = Vec::new();
         for response in responses {
-            let response = response.await.expect("an answer's head");
+            let response = response.await.expect("a response's head");
             match response.status().as_u16() {
                 200 => accepted.push(response),
                 429 => assert_eq!(response.headers()["retry-after"], "1"),
@@ -392,7 +392,7 @@ fn unread_response_times_out() {
         let mut client = server.client(1).await;
         let (watch, _) = client.send_request(request("GET", "/watch"), true).expect("sent");
         let (whole, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        let mut whole = whole.await.expect("an answer").into_body();
+        let mut whole = whole.await.expect("a response").into_body();
         let error = loop {
             match whole.data().await.expect("no end") {
                 Ok(data) => assert_eq!(data.len(), 1),
@@ -401,7 +401,7 @@ fn unread_response_times_out() {
         };
         assert_eq!(error.reason(), Some(h2::Reason::ENHANCE_YOUR_CALM));
         // A streaming body buffers nothing, so it is not reset.
-        let mut watch = watch.await.expect("an answer").into_body();
+        let mut watch = watch.await.expect("a response").into_body();
         let mut received = 0;
         while received < 5 {
             let data = watch.data().await.expect("no end").expect("data");
@@ -460,7 +460,7 @@ fn a_reset_drops_what_is_done_for_the_stream() {
         }
         // The connection is still usable.
         let (response, _) = client.send_request(request("GET", "/answer"), true).expect("sent");
-        assert_eq!(response.await.expect("an answer").status(), 200);
+        assert_eq!(response.await.expect("a response").status(), 200);
     });
 }
 
@@ -473,7 +473,7 @@ fn body_error_resets_its_stream() {
         });
         let mut client = server.client(65_535).await;
         let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        let mut body = response.await.expect("an answer").into_body();
+        let mut body = response.await.expect("a response").into_body();
         let error = loop {
             match body.data().await.expect("not the end") {
                 Ok(data) => assert_eq!(data, "begun"),
@@ -493,7 +493,7 @@ fn response_may_precede_the_request_body() {
             let (response, mut body) =
                 client.send_request(request("POST", "/"), false).expect("sent");
             body.send_data(Bytes::from(vec![7; 60_000]), false).expect("sent");
-            let response = response.await.expect("an answer");
+            let response = response.await.expect("a response");
             assert_eq!(read(response.into_body()).await.0, b"enough");
         }
     });
@@ -505,7 +505,7 @@ fn head_has_no_body() {
         let mut server = serve(real_time, |_| async { text("twelve bytes") });
         let mut client = server.client(65_535).await;
         let (response, _) = client.send_request(request("HEAD", "/"), true).expect("sent");
-        let response = response.await.expect("an answer");
+        let response = response.await.expect("a response");
         assert_eq!(response.headers()["content-length"], "12");
         assert!(response.body().is_end_stream());
     });
@@ -522,7 +522,7 @@ fn a_graceful_end_lets_requests_finish() {
         let (response, _) = client.send_request(request("GET", "/late"), true).expect("sent");
         tokio::time::sleep(Duration::from_millis(20)).await;
         server.shutdown.take().expect("once").send(()).expect("the server lives");
-        let response = response.await.expect("an answer");
+        let response = response.await.expect("a response");
         assert_eq!(read(response.into_body()).await.0, b"/late");
         assert!(server.ended.await.expect("no panic").is_ok());
     });
@@ -575,7 +575,7 @@ fn only_clients_that_ignore_pings_are_disconnected() {
         let mut client = server.client(65_535).await;
         tokio::time::sleep(Duration::from_millis(500)).await;
         let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        assert_eq!(response.await.expect("an answer").status(), 200);
+        assert_eq!(response.await.expect("a response").status(), 200);
         let silent = serve(short_sleep, |_| async { text("never") });
         assert!(matches!(silent.ended.await.expect("no panic"), Err(DriveError::Silent)));
     });

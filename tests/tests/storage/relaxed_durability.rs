@@ -114,7 +114,7 @@ fn visible_revisions_are_not_reused_after_power_loss() {
         });
         let mut reported = None;
         while reported.is_none() {
-            let response = stream.try_next().await.flatten().expect("an answer");
+            let response = stream.try_next().await.flatten().expect("a response");
             reported = (response.compact_revision > 0).then_some(response.compact_revision);
         }
         assert_eq!(reported, Some(revision));

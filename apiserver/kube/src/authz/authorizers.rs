@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use mainstay_gate::abac::{Attributes as Asked, Policies};
+use mainstay_gate::abac::{Attributes as AbacAttributes, Policies};
 use mainstay_machinery::limits::{RELATED_OBJECTS, WEBHOOK_DECISIONS};
 use mainstay_net::ConnectionInfo;
 
@@ -234,9 +234,9 @@ impl Authorizer {
     }
 }
 
-fn abac_attributes<'a>(attributes: &Attributes<'a>) -> Asked<'a> {
+fn abac_attributes<'a>(attributes: &Attributes<'a>) -> AbacAttributes<'a> {
     let Attributes { verb, group, resource, namespace, path, .. } = *attributes;
-    Asked { verb, api_group: group, resource, namespace, path }
+    AbacAttributes { verb, api_group: group, resource, namespace, path }
 }
 
 /// A user's rules in a namespace, as far as the authorizers can list them.

@@ -80,10 +80,10 @@ impl Reviewer {
         let was_failing = self.is_failing.swap(response.is_err(), Ordering::Relaxed);
         match &response {
             Err(reason) if !was_failing => {
-                tracing::error!("a webhook does not answer: {reason}");
+                tracing::error!("a webhook does not respond: {reason}");
             }
             Ok(_) if was_failing => {
-                tracing::info!("{} answers again", self.url);
+                tracing::info!("{} responds again", self.url);
             }
             _ => {}
         }
@@ -109,7 +109,7 @@ impl Reviewer {
     async fn try_once(&self, client: &Client, body: &Bytes) -> Result<Value, ReviewError> {
         let response = self.post(client, body).await?;
         serde_json::from_slice(&response).map_err(|error| ReviewError {
-            reason: format!("{} answered no JSON: {error}", self.url),
+            reason: format!("{} returned no JSON: {error}", self.url),
             is_transient: false,
         })
     }
@@ -136,7 +136,7 @@ impl Reviewer {
         if !code.is_success() {
             let body = &response.body()[..response.body().len().min(EXCERPT_BYTES)];
             return Err(ReviewError {
-                reason: format!("{} answered {code}: {}", self.url, String::from_utf8_lossy(body)),
+                reason: format!("{} returned {code}: {}", self.url, String::from_utf8_lossy(body)),
                 is_transient: matches!(
                     code,
                     StatusCode::INTERNAL_SERVER_ERROR

@@ -110,7 +110,7 @@ fn request_report(request: &Request<Detail>, place: Option<usize>, clock: Clock)
     if let Some(call) = detail.call.upgrade() {
         let info = &call.info;
         let user = crate::authn::User { name: detail.user.clone(), ..Default::default() };
-        let requested = super::asked(info, &user);
+        let requested = super::attributes_of(info, &user);
         report.distinguisher = requested.distinguisher(&detail.schema.spec).to_owned();
         report.details = [
             detail.user.clone(),

@@ -153,13 +153,13 @@ impl Fairness {
         if !self.shared.settings.priorities {
             return if self.count(call, user) { Ok(()) } else { Err(rejection(1)) };
         }
-        let asked = asked(info, user);
-        let schema = self.classify(&asked);
+        let attributes = attributes_of(info, user);
+        let schema = self.classify(&attributes);
         let level = &schema.level;
         let _first = call.turn.flow.set([schema.uid.clone(), level.uid.borrow().clone()]);
         let widest = level.bounds.get().widest;
         let seats = estimate::seats(&self.shared, registry, call, widest, &schema.counts);
-        let hash = flow_hash(&schema.name, asked.distinguisher(&schema.spec));
+        let hash = flow_hash(&schema.name, attributes.distinguisher(&schema.spec));
         let pass = match Pass::acquire(&schema, &user.name, call, seats, hash) {
             Ok(pass) => pass,
             Err(_) => return Err(self.refuse(level)),
@@ -340,7 +340,7 @@ impl Fairness {
     }
 }
 
-fn asked<'a>(info: &'a RequestInfo, user: &'a User) -> RequestAttributes<'a> {
+fn attributes_of<'a>(info: &'a RequestInfo, user: &'a User) -> RequestAttributes<'a> {
     let about = match info.is_resource {
         true => RequestTarget::Resource {
             group: &info.group,

@@ -180,7 +180,7 @@ impl<V> RevisionCache<V> {
     fn hashed(&mut self, index: usize) -> OccupiedEntry<'_, usize> {
         let hash = xxh3_64_with_seed(&self.all[index].key, self.seed);
         let found = self.indexes.find_entry(hash, |other| *other == index);
-        found.unwrap_or_else(|_| unreachable!("each has its place in the table"))
+        found.unwrap_or_else(|_| unreachable!("every entry is indexed"))
     }
 }
 

@@ -92,14 +92,14 @@ fn open_connections_are_reused() {
             client.fetch(get(url), &Route::default(), bounds).await
         };
         for (path, expected) in [("/a?b=c", "0 0 /a?b=c"), ("", "0 1 /"), ("/c", "1 0 /c")] {
-            let body = fetch(path, Bounds::default()).await.expect("an answer").into_body();
+            let body = fetch(path, Bounds::default()).await.expect("a response").into_body();
             assert_eq!(body, expected);
         }
         let small = Bounds { answer_bytes: 99_999, ..Bounds::default() };
         let error = fetch("/long", small).await.expect_err("too long");
         assert_eq!(error.failure, Failure::TooLarge(99_999));
         let whole = Bounds { answer_bytes: 100_000, ..Bounds::default() };
-        assert_eq!(fetch("/long", whole).await.expect("an answer").body().len(), 100_000);
+        assert_eq!(fetch("/long", whole).await.expect("a response").body().len(), 100_000);
     });
 }
 
@@ -115,7 +115,7 @@ fn redirects_are_followed_only_when_enabled() {
             let bounds = Bounds { redirects, ..Bounds::default() };
             let request = get(format_args!("http://{address}/"));
             let response = client.fetch(request, &Route::default(), bounds).await;
-            assert_eq!(response.expect("an answer").status(), status);
+            assert_eq!(response.expect("a response").status(), status);
         }
     });
 }
@@ -153,7 +153,7 @@ fn upgrade_returns_the_stream() {
         assert_eq!(&first, b"first");
         stream.write_all(b"hello\r\n\r\n").await.expect("written");
         let mut second = [0; 18];
-        stream.read_exact(&mut second).await.expect("an answer");
+        stream.read_exact(&mut second).await.expect("a response");
         assert_eq!(&second, b"you said hello\r\n\r\n");
     });
 }

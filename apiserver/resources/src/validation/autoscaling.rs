@@ -121,21 +121,21 @@ fn metric_rules(metric: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 fn source(kind: &str, field: &FieldRef<'_>, errors: &mut Errors) {
-    let target_place = field.child("target");
+    let target_field = field.child("target");
     let [value, average, utilization] =
-        ["value", "averageValue", "averageUtilization"].map(|name| target_place.child(name));
+        ["value", "averageValue", "averageUtilization"].map(|name| target_field.child(name));
     match kind {
         "object" => {
             reference(&field.child("describedObject"), true, false, errors);
             identifier(&field.child("metric"), errors);
-            target(&target_place, errors);
+            target(&target_field, errors);
             if !value.is_set() && !average.is_set() {
                 errors.push(average.required("must set either a target value or averageValue"));
             }
         }
         "external" => {
             identifier(&field.child("metric"), errors);
-            target(&target_place, errors);
+            target(&target_field, errors);
             if !value.is_set() && !average.is_set() {
                 let detail = "must set either a target value for metric or a per-pod target";
                 errors.push(average.required(detail));
@@ -147,7 +147,7 @@ fn source(kind: &str, field: &FieldRef<'_>, errors: &mut Errors) {
         }
         "pods" => {
             identifier(&field.child("metric"), errors);
-            target(&target_place, errors);
+            target(&target_field, errors);
             if !average.is_set() {
                 errors.push(average.required("must specify a positive target averageValue"));
             }
@@ -165,7 +165,7 @@ fn source(kind: &str, field: &FieldRef<'_>, errors: &mut Errors) {
             } else if kind == "containerResource" {
                 common::named(&container, names::dns_label, errors);
             }
-            target(&target_place, errors);
+            target(&target_field, errors);
             if !utilization.is_set() && !average.is_set() {
                 let detail = "must set either a target raw value or a target utilization";
                 errors.push(utilization.required(detail));

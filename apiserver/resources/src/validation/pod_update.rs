@@ -61,9 +61,9 @@ pub fn change(new: &Object, old: &Object) -> Errors {
 
 /// Validates the annotations, including the immutable ones.
 fn annotation_change(new: &Object, old: &Object, errors: &mut Errors) {
-    let place = |object| FieldRef::of(object, "metadata").child("annotations");
-    annotations::change(&place(new), &place(old), errors);
-    annotations::pod(&place(new), &FieldRef::of(new, "spec"), errors);
+    let annotations_of = |object| FieldRef::of(object, "metadata").child("annotations");
+    annotations::change(&annotations_of(new), &annotations_of(old), errors);
+    annotations::pod(&annotations_of(new), &FieldRef::of(new, "spec"), errors);
 }
 
 /// While a pod has scheduling gates, its node selector and affinity may be narrowed.

@@ -75,7 +75,7 @@ impl SimulatedWriter {
             drop(state);
             waiters.into_iter().for_each(Waker::wake);
             self.writes.fetch_add(1, Ordering::Relaxed);
-            host.begin_write(&write.file.path, write.place.offset, write.buffer.bytes());
+            host.begin_write(&write.file.path, write.frame_position.offset, write.buffer.bytes());
             let (writer, begun_us) = (Arc::clone(self), monotonic_us());
             let complete = move || {
                 writer.complete(write, begun_us);
@@ -87,7 +87,7 @@ impl SimulatedWriter {
     }
 
     fn complete(&self, write: Write, begun_us: u64) {
-        let result = write.file.write_durably(write.place.offset, write.buffer.bytes());
+        let result = write.file.write_durably(write.frame_position.offset, write.buffer.bytes());
         self.shared.complete(write, monotonic_us() - begun_us, result);
     }
 

@@ -98,7 +98,7 @@ impl Waiting {
 pub(super) struct Write {
     pub(super) position: u64,
     pub(super) file: Arc<SegmentFile>,
-    pub(super) place: FramePosition,
+    pub(super) frame_position: FramePosition,
     payload_length: usize,
     /// The frame, or only its first block if it was staged.
     pub(super) buffer: AlignedBuffer,
@@ -109,11 +109,15 @@ impl Write {
     /// The keys that the frame changes.
     pub(super) fn changed_keys(&self) -> Vec<ChangedKey> {
         // A staged frame has many keys; they are indexed on demand.
-        if self.place.kind != FrameKind::Entry || self.staged {
+        if self.frame_position.kind != FrameKind::Entry || self.staged {
             return Vec::new();
         }
         let payload = &self.buffer.bytes()[HEADER_BYTES..][..self.payload_length];
-        changed_keys(self.place.revision_before, self.place.revision_after, payload)
+        changed_keys(
+            self.frame_position.revision_before,
+            self.frame_position.revision_after,
+            payload,
+        )
     }
 }
 
@@ -123,7 +127,7 @@ struct InFlight {
     segment: Arc<SegmentFile>,
     /// The append number; 0 for segment start frames.
     number: u64,
-    place: FramePosition,
+    frame_position: FramePosition,
     /// Set when the write completes.
     keys: Option<Vec<ChangedKey>>,
     staged: bool,
@@ -200,7 +204,12 @@ impl Shared {
     pub(super) fn complete(&self, write: Write, elapsed_us: u64, result: io::Result<()>) {
         self.write_us.store(elapsed_us, Ordering::Relaxed);
         let result = result.map_err(|error| {
-            LogFailure::new(&write.file.path, write.place.offset, "a durable write", &error)
+            LogFailure::new(
+                &write.file.path,
+                write.frame_position.offset,
+                "a durable write",
+                &error,
+            )
         });
         // Index the keys outside the lock, while the payload is available.
         let keys = write.changed_keys();
@@ -466,16 +475,23 @@ impl State {
         number: u64,
     ) -> Write {
         let frame = buffer.bytes_mut();
-        let place = match staged {
+        let frame_position = match staged {
             true => self.appender.place_beginning(meta, self.durable_position, frame),
             false => self.appender.place(meta, self.durable_position, frame),
         };
         let position = self.appender.position();
         let segment = Arc::clone(&self.segment);
-        self.in_flight.push_back(InFlight { position, segment, number, place, keys: None, staged });
+        self.in_flight.push_back(InFlight {
+            position,
+            segment,
+            number,
+            frame_position,
+            keys: None,
+            staged,
+        });
         let file = Arc::clone(&self.segment);
         let payload_length = meta.payload_length as usize;
-        Write { position, file, place, payload_length, buffer, staged }
+        Write { position, file, frame_position, payload_length, buffer, staged }
     }
 
     fn written(&mut self, write: Write, keys: Vec<ChangedKey>, history: &Mutex<HistoryIndex>) {
@@ -495,15 +511,15 @@ impl State {
             assert!(first.position == self.durable_position + 1);
             self.durable_position = first.position;
             self.durable = self.durable.max(first.number);
-            if first.place.kind.begins_segment() {
+            if first.frame_position.kind.begins_segment() {
                 history.add_file(first.segment);
                 // The preparer outlives the writer threads.
-                let sequence = first.place.segment - 1;
+                let sequence = first.frame_position.segment - 1;
                 let _ = self.prepare.send(Command::IndexKeys { sequence });
             }
-            history.add(first.place, &first.keys.unwrap_or_default());
+            history.add(first.frame_position, &first.keys.unwrap_or_default());
             if first.staged {
-                history.keys_are_in_file(first.place.segment);
+                history.keys_are_in_file(first.frame_position.segment);
             }
         }
     }

@@ -34,7 +34,7 @@ pub(super) fn spawn(
 fn run(shared: &Shared) {
     while let Some(write) = next_write(shared) {
         let begun_us = monotonic_us();
-        let result = write.file.write_durably(write.place.offset, write.buffer.bytes());
+        let result = write.file.write_durably(write.frame_position.offset, write.buffer.bytes());
         shared.complete(write, monotonic_us() - begun_us, result);
     }
     // Let the other threads see the shutdown.

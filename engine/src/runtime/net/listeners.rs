@@ -61,7 +61,7 @@ fn request(family: u8) -> [u8; HEAD_BYTES + REQUEST_BYTES] {
 
 /// Parses a datagram and returns whether it contained the final message.
 fn read(mut response: &[u8], listeners: &mut Vec<SocketAddr>) -> io::Result<bool> {
-    let broken = || io::Error::other("an answer of the kernel is cut off");
+    let broken = || io::Error::other("the kernel's response is truncated");
     while !response.is_empty() {
         let head = response.first_chunk::<HEAD_BYTES>().ok_or_else(broken)?;
         let length = u32::from_ne_bytes([head[0], head[1], head[2], head[3]]) as usize;

@@ -22,7 +22,7 @@ pub enum JoinError {
          etcdctl member add NAME --peer-urls={own}"
     )]
     Unknown { own: String },
-    #[error("no member of the cluster answers: {0}")]
+    #[error("no member of the cluster responds: {0}")]
     Nobody(String),
     #[error("can't start to ask: {0}")]
     Executor(String),
@@ -122,7 +122,7 @@ async fn query_each(
 ) -> Vec<Result<JoinResponse, Ended>> {
     let query_one = async |url| {
         let result = timeout(limit, query(network, name, url, own_peer_urls)).await;
-        result.unwrap_or(Err(Ended::TooSlow("it does not answer")))
+        result.unwrap_or(Err(Ended::TooSlow("it does not respond")))
     };
     join_all(peers.iter().map(query_one)).await
 }

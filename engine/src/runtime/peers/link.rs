@@ -204,7 +204,7 @@ impl Inner {
 
     async fn dial(&self, link: &Link, url: &PeerUrl) -> Result<(BoxedStream, Session), Ended> {
         let dialed = timeout(DIAL_TIMEOUT, self.network.dial(url)).await;
-        let mut stream = dialed.ok_or(Ended::TooSlow("it does not answer"))??;
+        let mut stream = dialed.ok_or(Ended::TooSlow("it does not respond"))??;
         let own_urls = self.own_urls.borrow().clone();
         let mut session = Session::dial(self.own.clone(), own_urls, link.id);
         let peer = handshake(&mut stream, &mut session, &Roster::default).await?;
@@ -300,7 +300,7 @@ async fn watch(link: &Link, progress: &Progress) -> Ended {
     loop {
         let now_ms = monotonic_ms();
         if now_ms.saturating_sub(progress.last_pong_ms.get()) > SILENCE_MS {
-            return Ended::TooSlow("it does not answer any more");
+            return Ended::TooSlow("it does not respond any more");
         }
         let since = progress.writing_ms.get();
         if since.is_some_and(|since| now_ms.saturating_sub(since) > WRITE_MS) {

@@ -84,7 +84,7 @@ impl Registry {
         let Some(form) = self.vouched.form(&key, revision, heartbeat.form) else { return Ok(None) };
         let Some(found) = self.version(&key, revision).await? else { return Ok(None) };
         let now = context.now.seconds();
-        let Some(value) = heartbeat.applied(&found.value, form.places, &now) else {
+        let Some(value) = heartbeat.applied(&found.value, form.offsets, &now) else {
             return Ok(None);
         };
         let echo = form.is_own.then(|| heartbeat.echo(context.now)).flatten();
@@ -207,15 +207,14 @@ impl Registry {
             renewed: entry.strategy.renewed,
             writer: writer(target, context, &now),
         };
-        let Some(Renewed { value, offsets: places }) = difference.applied(&sent, &found.value)
-        else {
+        let Some(Renewed { value, offsets }) = difference.applied(&sent, &found.value) else {
             return Ok(None);
         };
-        let form = match (heartbeat, places, entry.strategy.renewed) {
-            (Some(heartbeat), Some(places), [path]) if heartbeat.is_read_right(&sent, *path) => {
+        let form = match (heartbeat, offsets, entry.strategy.renewed) {
+            (Some(heartbeat), Some(offsets), [path]) if heartbeat.is_read_right(&sent, *path) => {
                 let is_own = format == Format::Protobuf
                     && self.own_form(target, &found, context) == Some(heartbeat.form);
-                Some(Form { number: heartbeat.form, places, is_own })
+                Some(Form { number: heartbeat.form, offsets, is_own })
             }
             _ => None,
         };

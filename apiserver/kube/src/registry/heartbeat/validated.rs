@@ -19,7 +19,7 @@ struct Version {
     key_hash: u64,
     /// The low 32 bits.
     revision: u32,
-    places: TimeOffsets,
+    offsets: TimeOffsets,
     /// The fingerprint with `is_own` in its lowest bit, or zero for none.
     form: u64,
 }
@@ -28,7 +28,7 @@ struct Version {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Form {
     pub number: u64,
-    pub places: TimeOffsets,
+    pub offsets: TimeOffsets,
     /// Whether it matches this server's own protobuf encoding.
     pub is_own: bool,
 }
@@ -77,9 +77,9 @@ impl ValidatedRevisions {
 
     /// The recorded fingerprint of this revision, if it equals `number`.
     pub(super) fn form(&self, key: &[u8], revision: i64, number: u64) -> Option<Form> {
-        let Version { places, form: known, .. } = self.version(key, revision)?;
+        let Version { offsets, form: known, .. } = self.version(key, revision)?;
         let is_it = known != 0 && known >> 1 == number >> 1;
-        is_it.then_some(Form { number, places, is_own: known & 1 == 1 })
+        is_it.then_some(Form { number, offsets, is_own: known & 1 == 1 })
     }
 
     /// Records a revision as validated, replacing the previous one.
@@ -88,7 +88,7 @@ impl ValidatedRevisions {
         let version = Version {
             key_hash,
             revision: revision as u32,
-            places: form.map_or(TimeOffsets { renewed: 0, managed: 0 }, |form| form.places),
+            offsets: form.map_or(TimeOffsets { renewed: 0, managed: 0 }, |form| form.offsets),
             form: form.map_or(0, |form| form.number & !1 | u64::from(form.is_own)),
         };
         let table = &mut self.tables.borrow_mut()[table];
@@ -129,7 +129,7 @@ mod tests {
     fn a_form_is_known_as_long_as_it_is_used() {
         let validated = ValidatedRevisions::default();
         let form =
-            Form { number: 7, places: TimeOffsets { renewed: 600, managed: 300 }, is_own: false };
+            Form { number: 7, offsets: TimeOffsets { renewed: 600, managed: 300 }, is_own: false };
         validated.replace(b"a", 2, Some(form));
         assert_eq!(validated.form(b"a", 2, 7), Some(form));
         assert_eq!(validated.form(b"a", 2, 8), None);

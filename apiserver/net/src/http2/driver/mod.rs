@@ -51,7 +51,7 @@ pub enum DriveError {
     Io(#[from] io::Error),
     #[error("protocol error: {0}")]
     Fault(#[from] Fault),
-    #[error("the client did not answer a ping in time")]
+    #[error("the client did not acknowledge a ping in time")]
     Silent,
     #[error("the client stopped reading")]
     Stalled,

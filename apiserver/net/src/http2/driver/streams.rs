@@ -137,7 +137,7 @@ where
                     self.respond(at, response);
                 }
             }
-            Work::Streaming(_) => self.answer(at),
+            Work::Streaming(_) => self.send_body(at),
         }
     }
 
@@ -167,7 +167,7 @@ where
             return self.forget(key, BodyError::Closed);
         }
         self.slots[at as usize].work = Work::Streaming(body);
-        self.answer(at);
+        self.send_body(at);
     }
 
     /// Replaces a response that is too large to buffer for this client with an error.
@@ -179,7 +179,7 @@ where
     }
 
     /// Sends the available response data while there is capacity.
-    fn answer(&mut self, at: u32) {
+    fn send_body(&mut self, at: u32) {
         let slot = &mut self.slots[at as usize];
         let Work::Streaming(body) = &mut slot.work else { return };
         let key = slot.key;

@@ -55,9 +55,9 @@ pub fn csi_driver_change(new: &Object, old: &Object) -> Errors {
     for (field, name) in
         [("attachRequired", "attachedRequired"), ("volumeLifecycleModes", "volumeLifecycleModes")]
     {
-        let place =
+        let field_of =
             |object| FieldRef::of(object, "spec").child(field).with_path(format!("spec.{name}"));
-        common::immutable(&place(new), &place(old), &mut errors);
+        common::immutable(&field_of(new), &field_of(old), &mut errors);
     }
     errors
 }

@@ -142,7 +142,7 @@ impl Driver {
                 true => SyncMethod::Dsync,
                 false => self.policy.method(monotonic_us()),
             };
-            let (file, offset) = (Arc::clone(&write.file), write.place.offset);
+            let (file, offset) = (Arc::clone(&write.file), write.frame_position.offset);
             if let Err(error) = self.queue.push(write, method) {
                 let failure = LogFailure::new(&file.path, offset, "registering the file", &error);
                 self.shared.change(|state| state.fail(failure));

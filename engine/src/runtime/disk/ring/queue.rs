@@ -143,7 +143,7 @@ impl Queue {
         let slot = self.slots.iter().position(Option::is_none).expect("the queue has room");
         let file = self.register(&write)?;
         let frame = write.buffer.bytes();
-        assert!(write.place.offset + frame.len() as u64 <= write.file.capacity);
+        assert!(write.frame_position.offset + frame.len() as u64 <= write.file.capacity);
         if let Some(buffer) = self.buffers.get_mut(slot)
             && let Some(copy) = buffer.bytes_mut().get_mut(..frame.len())
         {
@@ -183,7 +183,7 @@ impl Queue {
         let written = frame.len() - in_flight.progress.unwritten_bytes;
         let length = in_flight.progress.unwritten_bytes.min(WRITE_BYTES_MAX);
         let (file, offset) =
-            (types::Fixed(in_flight.file), in_flight.write.place.offset + written as u64);
+            (types::Fixed(in_flight.file), in_flight.write.frame_position.offset + written as u64);
         let flags = if in_flight.method == SyncMethod::Dsync { libc::RWF_DSYNC } else { 0 };
         let copy = self.buffers.get(slot).and_then(|buffer| buffer.bytes().get(..frame.len()));
         let write = match copy {
