@@ -139,7 +139,7 @@ fn scale_is_decoded_validated_and_tracked_like_any_object() {
     );
     assert_eq!(forced.json()["spec"]["replicas"], 5, "{}", forced.text());
     assert_eq!(owners(&mut client), ["scaler Apply scale apps/v1"]);
-    // The owner keeps the field as long as it owns anything of the Scale.
+    // An applier, unlike an updater below, keeps the field as long as it owns anything of the Scale.
     let mut labelled = replicas(Value::Null);
     labelled.as_object_mut().unwrap().remove("spec");
     labelled["metadata"]["labels"] = json!({"a": "b"});
@@ -155,6 +155,8 @@ fn scale_is_decoded_validated_and_tracked_like_any_object() {
         client.ask("PUT", &format!("{scale}?fieldManager=go"), header, Some(protobuf.to_owned()));
     assert_eq!(updated.json()["spec"]["replicas"], 3, "{}", updated.text());
     assert_eq!(owners(&mut client), ["go Update scale apps/v1"]);
+    assert_eq!(client.put(&format!("{scale}?fieldManager=go"), &labelled).status, 200);
+    assert_eq!(owners(&mut client), [""; 0]);
 
     define_widgets(&mut client);
     client.create(WIDGETS, &widget(json!({"name": "w"}), json!({"spec": {}})));

@@ -70,9 +70,10 @@ pub(super) fn copy_to_scale(parent: &Object, path: &[&str], scale: &mut Object) 
 }
 
 /// Makes the owners of a `Scale`'s replicas the owners of its parent's. As in kube-apiserver, an
-/// earlier owner remains one while it has any entry in the `Scale`.
+/// applier remains an owner while it has any entry in the `Scale`.
 pub(super) fn copy_to_parent(scale: &Object, path: &[&str], parent: &mut Object) {
-    let mut owners: Vec<&Value> = entries(scale).iter().collect();
+    let counts = |one: &&Value| owns(one, &SCALE_REPLICAS) || text(one, "operation") == "Apply";
+    let mut owners: Vec<&Value> = entries(scale).iter().filter(counts).collect();
     let mut result = entries(parent).to_vec();
     result.retain_mut(|entry| {
         if !owns(entry, path) {
