@@ -144,10 +144,16 @@ impl ServerResult {
         self.measurements.iter().filter(|one| one.verdict.holds).max_by_key(|one| one.nodes)
     }
 
-    /// The smallest size that did not.
+    /// The smallest size that did not. One that was cut short counts only if no other failed.
     pub(crate) fn smallest_failing(&self) -> Option<&Measurement> {
-        self.measurements.iter().filter(|one| !one.verdict.holds).min_by_key(|one| one.nodes)
+        smallest_failing(&self.measurements)
     }
+}
+
+fn smallest_failing(measurements: &[Measurement]) -> Option<&Measurement> {
+    let is_cut_short = |one: &Measurement| one.aborted.as_ref().is_some_and(|why| !why.by_server);
+    let failing = measurements.iter().filter(|one| !one.verdict.holds);
+    failing.min_by_key(|one| (is_cut_short(one), one.nodes))
 }
 
 impl Measurement {
@@ -252,5 +258,21 @@ impl ClusterReport {
             }
             _ => Err("a shard must hold one measurement of one server".to_owned()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_time_limit_does_not_hide_a_size_that_failed() {
+        let failed = |nodes, by_server: Option<bool>| {
+            let aborted = by_server.map(|by_server| Aborted { reason: String::new(), by_server });
+            Measurement { nodes, aborted, ..Measurement::default() }
+        };
+        let all = [failed(30, Some(false)), failed(50, None), failed(40, Some(true))];
+        let smallest = |count| smallest_failing(&all[..count]).map(|one| one.nodes);
+        assert_eq!([1, 2, 3].map(smallest), [Some(30), Some(50), Some(40)]);
     }
 }
