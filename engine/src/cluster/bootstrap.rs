@@ -202,6 +202,15 @@ mod tests {
     }
 
     #[test]
+    fn last_member_starts_beside_one_that_it_removed_but_not_beside_a_copy() {
+        for (responder, allowed) in [(2, true), (1, false)] {
+            let response = JoinResponse::of_member((7, responder), members(&[1], true), &[]);
+            let reports = Vec::from_iter(response.map(|response| ("url2".to_owned(), response)));
+            assert_eq!(check_single_member(OWN, true, &reports).is_ok(), allowed, "{responder}");
+        }
+    }
+
+    #[test]
     fn directory_may_be_renamed_or_moved_but_not_take_the_place_of_a_member() {
         for (name, url, allowed) in [
             ("m1", "url1", true),

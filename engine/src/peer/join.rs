@@ -13,6 +13,20 @@ impl JoinResponse {
         JoinResponse { cluster_id, member_id, members }
     }
 
+    /// The response of member `own_id`, if it gives one. A removed member whose list has only one other
+    /// member gives none, or that member would take it for a copy of itself and refuse to start.
+    pub(crate) fn of_member(
+        (cluster_id, own_id): (u64, u64),
+        members: Vec<MemberInfo>,
+        peer_urls: &[String],
+    ) -> Option<JoinResponse> {
+        match &members[..] {
+            [] => None,
+            [only] if only.id != own_id => None,
+            _ => Some(JoinResponse::new(cluster_id, members, peer_urls)),
+        }
+    }
+
     /// Whether member `id` has run before.
     pub fn has_started(&self, id: u64) -> bool {
         self.members.iter().any(|member| member.id == id && !member.name.is_empty())

@@ -77,6 +77,7 @@ impl ClusterConfig {
         let handler = Rc::new(PeerHandler {
             core: Rc::clone(core),
             cluster_id: identity.cluster_id,
+            own_id: identity.member_id,
             removal: removal.clone(),
         });
         let peers: Rc<dyn Transport> = match simulated::host() {
@@ -173,6 +174,7 @@ impl PeerLinks for Links {
 struct PeerHandler {
     core: Rc<CoreState>,
     cluster_id: u64,
+    own_id: u64,
     removal: RemovalShutdown,
 }
 
@@ -187,8 +189,7 @@ impl Handler for PeerHandler {
     }
 
     fn join(&self, peer_urls: &[String]) -> Option<JoinResponse> {
-        let members = self.core.members();
-        (!members.is_empty()).then(|| JoinResponse::new(self.cluster_id, members, peer_urls))
+        JoinResponse::of_member((self.cluster_id, self.own_id), self.core.members(), peer_urls)
     }
 
     fn lost(&self, peer: u64) {
