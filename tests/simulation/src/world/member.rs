@@ -45,6 +45,8 @@ pub(crate) struct Member {
     pub(crate) is_retired: bool,
     /// An operator removed it, or tried to.
     pub(crate) was_removed: bool,
+    /// An operator added it at random, or tried to.
+    pub(crate) was_added: bool,
     /// It is an initial member, or has joined.
     pub(crate) has_begun: bool,
     /// The number of cores at its last start.
@@ -146,6 +148,7 @@ impl World {
             has_torn_snapshot: false,
             is_retired: false,
             was_removed: false,
+            was_added: false,
             has_begun: false,
             cores_before: None,
             is_affected: false,

@@ -198,7 +198,8 @@ impl World {
                 return;
             }
             MemberChange::Remove { id }
-        } else if self.members[&id].was_removed {
+        } else if self.members[&id].was_removed || self.members[&id].was_added {
+            // A later `member add` gets a new ID. That of a failed one may be marked as removed.
             return;
         } else {
             MemberChange::Add { id, peer_urls, is_learner }
@@ -207,6 +208,7 @@ impl World {
         self.log(|| format!("{member} receives {change:?}"));
         match change {
             MemberChange::Add { .. } => {
+                self.member(id).was_added = true;
                 let delay_us = 1 + self.random.below(2_000_000) as u64;
                 self.at(delay_us, Event::Start { member: id });
             }
