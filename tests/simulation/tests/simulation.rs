@@ -224,6 +224,15 @@ mod clusters {
     }
 
     #[test]
+    fn reads_of_old_revisions_wait_for_a_lagging_wal() {
+        for seed in 1..=30 {
+            let scenario = Scenario { seed, members: Some(3), ..Scenario::default() };
+            let outcome = cluster::run_drills(scenario, &[Drill::StallLeaderDisk], None);
+            outcome.unwrap_or_else(|failure| panic!("seed {seed}: {}", failure.reason));
+        }
+    }
+
+    #[test]
     fn leader_with_a_stalled_disk_steps_down_if_its_transfer_is_lost() {
         let scenario = Scenario { seed: 1, members: Some(3), ..Scenario::default() };
         let (script, bug) = ([Drill::StallLeaderDisk], Some(DrillBug::TransferLost));

@@ -1,6 +1,7 @@
 //! Looks up versions that have left memory in the WAL.
 
 use std::rc::Rc;
+use std::time::Duration;
 
 use super::CoreState;
 use crate::error::StoreError;
@@ -9,7 +10,10 @@ use crate::mvcc::Lookup;
 use crate::record::Record;
 use crate::runtime::disk::HistoryError;
 use crate::runtime::spawn_local;
-use crate::runtime::timer::monotonic_ms;
+use crate::runtime::timer::{monotonic_ms, sleep};
+
+/// How often a lookup checks whether a lagging WAL has caught up.
+const LOG_POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 impl CoreState {
     /// Looks up old versions in the WAL. Several batches run concurrently, so one that waits for a
@@ -30,7 +34,14 @@ impl CoreState {
     }
 
     async fn serve_lookup_batch(self: Rc<Self>, batch: Vec<(u64, Vec<Lookup>)>) {
-        let all = batch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
+        let all: Vec<Lookup> = batch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
+        // A member applies what a quorum has logged. If its own disk lags, versions leave memory
+        // before the WAL has them, and a lookup would find older ones.
+        let newest = all.iter().map(|lookup| lookup.revision).max().unwrap_or(0);
+        let committed = self.shared().committed_index();
+        while !self.history.has_logged(committed, newest) {
+            sleep(LOG_POLL_INTERVAL).await;
+        }
         match self.history.look_up(all).await {
             Ok(found) => {
                 let mut found = found.into_iter();

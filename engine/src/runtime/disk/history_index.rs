@@ -37,6 +37,8 @@ pub(super) struct HistoryIndex {
     pub(super) base: Option<Arc<dyn Base>>,
     /// The index of the newest entry.
     reached: u64,
+    /// The revision after the newest entry.
+    reached_revision: Revision,
     /// Whether the WAL is being written, so that the newest segment's keys are held in memory.
     writing: bool,
 }
@@ -115,7 +117,7 @@ impl HistoryIndex {
             return;
         }
         if position.kind.is_entry() {
-            self.reached = position.index;
+            (self.reached, self.reached_revision) = (position.index, position.revision_after);
         }
         if let Some(segment) = self.segments.back_mut() {
             segment.add(position);
@@ -138,7 +140,7 @@ impl HistoryIndex {
             // Always cut: skipped segments may contain overwritten entries.
             self.apply_cut(cut);
         }
-        self.reached = position.index;
+        (self.reached, self.reached_revision) = (position.index, position.revision_after);
         if self.segments.is_empty() {
             self.begins_after = position.revision_after;
         }
@@ -162,6 +164,12 @@ impl HistoryIndex {
     pub(super) fn truncate_after(&mut self, cut: Cut) {
         self.cuts.push_back(cut);
         self.apply_cut(cut);
+    }
+
+    /// The newest entry that is durable and not overwritten.
+    pub(super) fn end(&self) -> Cut {
+        let newest = Cut { index: self.reached, revision: self.reached_revision };
+        self.cuts.iter().fold(newest, |end, &cut| end.earlier(cut))
     }
 
     fn apply_cut(&mut self, cut: Cut) {

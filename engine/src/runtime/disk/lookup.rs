@@ -103,6 +103,12 @@ impl HistoryReader {
         blocking(move || reader.look_up_blocking(&lookups)).await
     }
 
+    /// Whether the WAL holds the committed entries up to `index`, or all changes up to `revision`.
+    pub(in crate::runtime) fn has_logged(&self, index: u64, revision: Revision) -> bool {
+        let end = self.lock_index().end();
+        end.index >= index || end.revision >= revision
+    }
+
     /// Sets the snapshot that covers the segments about to be released.
     pub fn set_base(&self, base: Option<Arc<dyn Base>>) {
         self.lock_index().base = base;

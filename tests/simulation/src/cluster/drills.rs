@@ -100,8 +100,11 @@ pub fn run_drills(
         (swarm.think_us, swarm.burst) = (swarm.think_us.max(400_000), swarm.burst.min(8));
         // As in production, Raft's cache holds the backlog of a stalled disk.
         swarm.cache_bytes += 1 << 20;
-        if script.is_empty() || script.contains(&Drill::StallLeaderDisk) {
+        if script.is_empty() {
             swarm.allow_lagging_wal();
+        } else if script.contains(&Drill::StallLeaderDisk) {
+            // Versions leave memory before the stalled disk has them, and clients read them.
+            (swarm.ring_bytes, swarm.old_reads) = (1, 60);
         }
         if !script.is_empty() {
             // Small segments, so that snapshots release them.
