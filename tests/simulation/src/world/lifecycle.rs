@@ -77,12 +77,24 @@ impl World {
             StartError::Removed if self.members[&id].was_removed => {
                 self.member(id).is_retired = true;
             }
+            // It joined by an entry that a later leader replaced.
+            StartError::Removed if self.members[&id].was_added && !self.is_committed_member(id) => {
+                let member = self.member(id);
+                (member.was_removed, member.is_retired) = (true, true);
+            }
             StartError::Disk(_) if self.members[&id].was_corrupted => {
                 self.faults.refused += 1;
                 self.replace_disk(id);
             }
             error => panic!("member {id} refuses to start: {error}"),
         }
+    }
+
+    /// Whether any running member has committed a membership with `id` in it.
+    fn is_committed_member(&self, id: u64) -> bool {
+        let lists =
+            |node: &Node| node.membership_at(node.commit()).is_some_and(|all| all.contains(id));
+        self.up().into_iter().any(|member| self.node(member, lists) == Some(true))
     }
 
     /// Starts a member with a random number of cores. An error tells whether the power failed or
