@@ -7,6 +7,8 @@
 //!
 //! `write_fixtures` and `write_members_fixture` wrote them once. A new format gets a new directory.
 
+mod support;
+
 use std::fmt::Write;
 use std::fs;
 use std::future::Future;
@@ -54,18 +56,7 @@ where
     };
     let tuned = open(&options).expect("it opens").tune(Tuning { log, snapshots });
     let tuned = tuned.recover().expect("it can be read");
-    let ran = tuned.run(move |core| {
-        let work = work.clone();
-        async move {
-            if core.number == 0 {
-                work(core.store).await;
-                core.shutdown.request();
-            } else {
-                core.shutdown.requested().await;
-            }
-        }
-    });
-    ran.expect("the store starts and stops");
+    support::on_core_0(tuned, work).expect("the store starts and stops");
 }
 
 /// All that a store holds, at the newest revision and at all that can be read.

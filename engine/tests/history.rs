@@ -1,5 +1,7 @@
 //! Reads and watches at old revisions, whose evicted versions come from the log.
 
+mod support;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -43,15 +45,10 @@ where
 {
     let options = Options { data_dir: directory.0.clone(), cores, ..Options::default() };
     let opened = open(&options).expect("the directory can be used").tune(tuning);
-    let ran = opened.recover().expect("it can be read").run(move |core| {
+    let ran = support::on_core_0(opened.recover().expect("it can be read"), move |store| {
         let work = work.clone();
         async move {
-            if core.number == 0 {
-                work(core.store).await;
-                core.shutdown.request();
-            } else {
-                core.shutdown.requested().await;
-            }
+            work(store).await;
         }
     });
     ran.expect("the store starts and stops");

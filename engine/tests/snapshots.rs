@@ -1,5 +1,7 @@
 //! Snapshots of a real store: taken while it works, loaded by the next start, and what they free.
 
+mod support;
+
 use std::fs;
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -78,17 +80,7 @@ where
 {
     let options = Options { data_dir: directory.0.clone(), cores, ..Options::default() };
     let log = LogOptions { segment_bytes: 1 << 20, ..LogOptions::default() };
-    open(&options)?.tune(Tuning { log, snapshots: pace }).recover()?.run(move |core| {
-        let work = work.clone();
-        async move {
-            if core.number == 0 {
-                work(core.store).await;
-                core.shutdown.request();
-            } else {
-                core.shutdown.requested().await;
-            }
-        }
-    })
+    support::on_core_0(open(&options)?.tune(Tuning { log, snapshots: pace }).recover()?, work)
 }
 
 fn on_core_0<D, F>(directory: &Scratch, cores: usize, pace: Pace, work: D)

@@ -1,5 +1,7 @@
 //! A real store in a temporary directory: real executors, real files.
 
+mod support;
+
 use std::cell::RefCell;
 use std::future::Future;
 use std::path::{Path, PathBuf};
@@ -14,7 +16,7 @@ use mainstay_engine::request::{
     Compare, CompareTarget, Comparison, DeleteRange, KeyRange, Operation, OperationResponse, Put,
     RangeRequest, Transaction, TransactionResponse, WatchRequest,
 };
-use mainstay_engine::runtime::{Core, Options, Settings, run, spawn_local, timer};
+use mainstay_engine::runtime::{Core, Options, Recovered, Settings, open, spawn_local, timer};
 use mainstay_engine::{Store, StoreError};
 
 /// A directory that is removed at the end.
@@ -34,52 +36,45 @@ impl Drop for Scratch {
     }
 }
 
-/// Runs `work` on every core of a store in `directory`, and stops when core 0's is done.
+fn recover(directory: &Scratch, cores: usize, settings: Settings) -> Recovered {
+    let options = Options { data_dir: directory.0.clone(), cores, settings };
+    open(&options).expect("the directory can be used").recover().expect("it can be read")
+}
+
+/// Runs `work` to its end on every core of a store in `directory`.
 fn with_store<D, F>(directory: &Scratch, cores: usize, work: D)
 where
     D: Fn(Core) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
-    with_settings(directory, cores, Settings::default(), work);
-}
-
-fn with_settings<D, F>(directory: &Scratch, cores: usize, settings: Settings, work: D)
-where
-    D: Fn(Core) -> F + Clone + Send + 'static,
-    F: Future<Output = ()> + 'static,
-{
-    let options = Options { data_dir: directory.0.clone(), cores, settings };
     let ran = Arc::new(AtomicUsize::new(0));
     let counter = Arc::clone(&ran);
-    run(&options, move |core| {
+    support::on_every_core(recover(directory, cores, Settings::default()), move |core| {
         let (work, counter) = (work.clone(), Arc::clone(&counter));
-        let shutdown = core.shutdown.clone();
         async move {
             work(core).await;
             counter.fetch_add(1, Ordering::SeqCst);
-            shutdown.request();
         }
     })
     .expect("the store starts and stops");
     assert_eq!(ran.load(Ordering::SeqCst), cores);
 }
 
-/// The same with work for core 0 alone; the others wait.
 fn on_core_0<D, F>(directory: &Scratch, cores: usize, work: D)
 where
     D: Fn(Store) -> F + Clone + Send + 'static,
     F: Future<Output = ()> + 'static,
 {
-    with_store(directory, cores, move |core| {
-        let work = work.clone();
-        async move {
-            if core.number == 0 {
-                work(core.store).await;
-            } else {
-                core.shutdown.requested().await;
-            }
-        }
-    });
+    let store = recover(directory, cores, Settings::default());
+    support::on_core_0(store, work).expect("the store starts and stops");
+}
+
+fn on_core_0_with<D, F>(directory: &Scratch, settings: Settings, work: D)
+where
+    D: Fn(Store) -> F + Clone + Send + 'static,
+    F: Future<Output = ()> + 'static,
+{
+    support::on_core_0(recover(directory, 2, settings), work).expect("the store starts and stops");
 }
 
 fn put(key: &str, value: &str) -> Operation {
@@ -303,24 +298,6 @@ fn a_lease_takes_its_keys_along() {
         store.transact(with_lease("/l/short", id)).await.expect("a put");
         timer::sleep(Duration::from_secs(ttl as u64) + Duration::from_millis(1500)).await;
         assert_eq!(read(&store, KeyRange::prefix(b"/l/")).await, []);
-    });
-}
-
-/// Two cores, the work on core 0.
-fn on_core_0_with<D, F>(directory: &Scratch, settings: Settings, work: D)
-where
-    D: Fn(Store) -> F + Clone + Send + 'static,
-    F: Future<Output = ()> + 'static,
-{
-    with_settings(directory, 2, settings, move |core| {
-        let work = work.clone();
-        async move {
-            if core.number == 0 {
-                work(core.store).await;
-            } else {
-                core.shutdown.requested().await;
-            }
-        }
     });
 }
 
