@@ -40,6 +40,12 @@ impl Scratch {
         self.files("snap", "snap")
     }
 
+    /// Whether a complete snapshot starts after the entry `index`.
+    fn has_snapshot_after(&self, index: u64) -> bool {
+        let path = self.0.join("member/snap").join(format!("{index:016x}.snap"));
+        self.snapshots().pop().is_some_and(|newest| newest > path)
+    }
+
     fn segments(&self) -> Vec<PathBuf> {
         self.files("wal", "log")
     }
@@ -195,21 +201,24 @@ fn compactions_free_the_log_and_keep_what_can_be_read() {
         let directory = Scratch(path.clone());
         async move {
             for round in 0..24 {
+                let start = store.status().raft_index;
                 let mut revision = 0;
                 for number in 0..100 {
                     let key = format!("/keys/{:03}", number % 20);
                     revision = put(&store, &key, value(round * 100 + number), 0).await;
                 }
+                // A compaction releases the log only up to a snapshot, and the writer can get any
+                // number of rounds ahead of the snapshots unless it waits.
+                until("no snapshot starts in the round", || directory.has_snapshot_after(start))
+                    .await;
                 if round > 0 {
                     store.compact(revision - 50, true).await.expect("a compaction");
                 }
-                // Snapshots have low priority, so on a busy machine the writer must wait for them.
-                until("the log keeps growing", || directory.log_bytes() <= 14 << 20).await;
+                // The base is at most three rounds of 2 MB old. Its segment and a preallocated one
+                // come on top.
+                until("the log is not released", || directory.log_bytes() <= 9 << 20).await;
             }
-            // 24 rounds of 2 MB were logged: most of it is gone. What stays: from the last
-            // snapshot before the last compaction on, and segments ahead of need.
-            until("the log is not released", || directory.log_bytes() <= 9 << 20).await;
-            assert!(directory.snapshots().len() <= 3, "{:?}", directory.snapshots());
+            until("old snapshots are not deleted", || directory.snapshots().len() <= 3).await;
             let compacted = store.status().compacted_revision;
             let mut old = String::new();
             for revision in [compacted, compacted + 1, compacted + 25, compacted + 49] {
@@ -252,9 +261,7 @@ fn a_damaged_snapshot_is_replaced_by_the_one_before_or_by_the_log() {
                 put(&store, &format!("/keys/{:03}", number % 20), value(number), 0).await;
             }
             // Behind the first segment, which has room for fifty.
-            let first = directory.0.join("member/snap").join(format!("{:016x}.snap", 60));
-            let late = || directory.snapshots().pop().is_some_and(|newest| newest >= first);
-            until("no later snapshot is taken", late).await;
+            until("no later snapshot is taken", || directory.has_snapshot_after(60)).await;
             std::mem::forget(directory);
         }
     });
