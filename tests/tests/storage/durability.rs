@@ -158,17 +158,16 @@ async fn write(address: &str, round: usize, promises: Arc<Mutex<Acknowledged>>) 
     let address = address.to_owned();
     tasks.spawn(async move {
         let Some(client) = Client::try_connect(&address).await else { return };
-        let mut stream = client
-            .stream::<watch::WatchRequest, watch::WatchResponse>("/etcdserverpb.Watch/Watch")
-            .await;
         let create = watch::WatchCreateRequest {
             key: Bytes::from_static(b"/crash/"),
             range_end: Bytes::from_static(b"/crash0"),
             ..watch::WatchCreateRequest::default()
         };
-        stream.send(&watch::WatchRequest {
-            request_union: Some(watch::WatchRequestUnion::Create(create)),
-        });
+        let request =
+            watch::WatchRequest { request_union: Some(watch::WatchRequestUnion::Create(create)) };
+        let opened = client
+            .try_stream_with::<_, watch::WatchResponse>("/etcdserverpb.Watch/Watch", &request);
+        let Some(mut stream) = opened.await else { return };
         while let Some(Some(response)) = stream.try_next().await {
             let mut promises = promises.lock().expect("no panic");
             for event in response.events {
