@@ -209,6 +209,9 @@ impl Run {
         let last = put(self.clock, &self.own, cluster, &all, END_KEY, "end").0;
         operations.extend(self.own.take());
         let watched = self.watchers.finish(last);
+        // A call that timed out can still commit after the last write, and a watcher may see it.
+        let newest = watched.iter().filter_map(|watched| watched.changes.last());
+        let last = newest.map(|(change, _)| change.revision).fold(last, i64::max);
         let changes = read_back(cluster, last);
         cluster.assert_replicas_equal(last);
         History { operations, changes, watched }

@@ -179,5 +179,6 @@ pub(super) async fn all_changes(address: &str, last: i64) -> Vec<Change> {
         assert!(!response.canceled, "{response:?}");
         all.extend(changes_of(&response));
     }
+    all.retain(|change| change.revision <= last);
     all
 }
