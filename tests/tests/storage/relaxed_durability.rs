@@ -186,5 +186,5 @@ async fn write(address: &str, round: usize, reported: Arc<Mutex<AcknowledgedWrit
             }
         });
     }
-    while tasks.join_next().await.is_some() {}
+    tasks.join_all().await;
 }
