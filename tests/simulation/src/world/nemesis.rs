@@ -201,6 +201,9 @@ impl World {
         } else if self.members[&id].was_removed || self.members[&id].was_added {
             // A later `member add` gets a new ID. That of a failed one may be marked as removed.
             return;
+        } else if self.members[&id].has_begun {
+            // The member that was asked has lost its disk and does not know the membership yet.
+            return;
         } else {
             MemberChange::Add { id, peer_urls, is_learner }
         };
