@@ -184,6 +184,12 @@ impl Sequencer {
         self.ceiling_closes = self.has_open_ceiling();
     }
 
+    /// Lowers the ceiling for good: all later writes are `fsync`, so that none raises it again.
+    pub(crate) fn end_relaxed_writes(&mut self) {
+        self.classes = Classes::default();
+        self.close_ceiling();
+    }
+
     pub fn node(&self) -> &Node {
         &self.node
     }

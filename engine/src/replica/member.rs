@@ -189,8 +189,8 @@ impl Member {
     }
 
     /// Records in the log that no unlogged revision was visible.
-    pub(super) fn close_ceiling(&mut self) {
-        self.sequencer.close_ceiling();
+    pub(super) fn end_relaxed_writes(&mut self) {
+        self.sequencer.end_relaxed_writes();
     }
 
     fn tick_ceiling(&mut self) {

@@ -347,10 +347,10 @@ impl Replica {
         self.commit(committed, 0, out);
     }
 
-    /// The store stops: nothing more is going to be written.
+    /// The store stops. Leases can still expire, and queued writes are still logged.
     pub fn stop(&mut self, out: &mut Output) {
         if let Some(member) = &mut self.member {
-            member.close_ceiling();
+            member.end_relaxed_writes();
         }
         self.resume(0, out);
     }

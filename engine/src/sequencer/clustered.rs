@@ -8,7 +8,6 @@ use mainstay_raft::{Body, Entry, EntryKind, Message, Node, Ready, RepairResult};
 use super::tail::{Own, Tail};
 use super::write::{LogEntry, LogWrite, revisions};
 use super::{Contents, Next, Payload, Sequencer};
-use crate::durability::Classes;
 use crate::effect::{Batch, Effect, Item};
 use crate::record::Revision;
 
@@ -34,8 +33,7 @@ impl Sequencer {
     /// Prepares for cluster mode: pauses appends until everything is durable.
     pub(crate) fn hold(&mut self) {
         self.held = true;
-        self.classes = Classes::default();
-        self.close_ceiling();
+        self.end_relaxed_writes();
     }
 
     /// Whether everything is durable and the ceiling is closed.

@@ -154,6 +154,23 @@ fn a_ceiling_is_taken_back_when_nothing_relaxed_is_written() {
 }
 
 #[test]
+fn writes_during_a_stop_leave_the_ceiling_closed() {
+    let mut sequencer = relaxed();
+    sequencer.effect(put("m", 2));
+    sequencer.pack();
+    sequencer.persisted(2);
+    sequencer.end_relaxed_writes();
+    // One shares the batch that lowers the ceiling, and one comes after it.
+    for revision in [3, 4] {
+        sequencer.effect(put("m", revision));
+        let index = sequencer.pack().expect("a batch").batch.index;
+        assert!(!sequencer.has_open_ceiling(), "revision {revision}");
+        assert!(committed(&sequencer.commit()).is_empty(), "it waits for the disk");
+        assert_eq!(committed(&sequencer.persisted(index).committed), [index]);
+    }
+}
+
+#[test]
 fn relaxed_writes_that_nobody_writes_down_are_bounded() {
     let mut sequencer = relaxed();
     sequencer.effect(put("m", 2));

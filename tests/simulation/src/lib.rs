@@ -133,3 +133,25 @@ pub fn catch(bug: Bug, first: u64, seeds: u64, requests: usize) -> Option<(u64, 
         Some((number + 1, failure))
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A clock jump during a stop expires leases and ends the wait for a busy WAL. The model
+    /// accepts no skipped revisions, which the next start produces if the ceiling stayed open.
+    #[test]
+    fn a_stop_closes_the_revision_ceiling_of_a_busy_store() {
+        for seed in 0..60 {
+            let history = move || {
+                let mut random = Random::new(seed);
+                let mut swarm = Swarm::of_single_node(&mut random, 200, None);
+                swarm.relax_durability();
+                (swarm.fault_weights.stop, swarm.fault_weights.skip_time) = (10, 20);
+                swarm.fault_weights.slow_disk = 10;
+                World::new(random, swarm, false).run();
+            };
+            assert_eq!(caught(history), Ok(()), "seed {seed}");
+        }
+    }
+}

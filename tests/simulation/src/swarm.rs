@@ -192,9 +192,7 @@ impl Swarm {
             swarm.request_weights[2] = 4;
         }
         if swarm.is_relaxed {
-            // These would lose writes that were acknowledged, as the classes allow.
-            (swarm.fault_weights.crash, swarm.fault_weights.full_disk) = (0, 0);
-            swarm.allow_lagging_wal();
+            swarm.relax_durability();
         }
         if let Some(plant) = plant {
             plant.provoke_in_single_node(&mut swarm);
@@ -206,6 +204,14 @@ impl Swarm {
     /// the WAL can serve them. The engine bounds them by a part of the ring's real size.
     pub(crate) fn allow_lagging_wal(&mut self) {
         self.ring_bytes = WATCH_RING_BYTES;
+    }
+
+    /// Gives some keys relaxed durability classes.
+    pub(crate) fn relax_durability(&mut self) {
+        self.is_relaxed = true;
+        // These would lose writes that were acknowledged, as the classes allow.
+        (self.fault_weights.crash, self.fault_weights.full_disk) = (0, 0);
+        self.allow_lagging_wal();
     }
 
     fn draw(random: &mut Random, plant: Option<Plant>) -> Swarm {

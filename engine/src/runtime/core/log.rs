@@ -114,9 +114,12 @@ impl CoreState {
     /// Flushes pending entries and closes the WAL.
     pub(in crate::runtime) async fn close(self: &Rc<Self>) {
         if let Some(wal) = &self.wal {
+            // A single node logs all that is queued, even behind a full pipeline. Without the batch
+            // that lowers the revision ceiling, the next start would skip revisions and compact.
+            let depth = if self.shared.is_clustered() { DEPTH } else { usize::MAX };
             self.drive(|replica, out| {
                 replica.stop(out);
-                replica.pump(DEPTH, out);
+                replica.pump(depth, out);
             });
             self.stop_snapshots();
             self.snapshots_stopped.lowered().await;
