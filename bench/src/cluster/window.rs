@@ -139,7 +139,9 @@ impl<B: Backend> Simulation<B> {
             let mut turn = (self.recorder.jitter() * self.nodes.borrow().len() as f64) as usize;
             while let Some(due) = pacer.next(Some(end)).await {
                 self.recorder.lag(due);
-                while running.try_join_next().is_some() {}
+                while let Some(joined) = running.try_join_next() {
+                    joined.expect("an operation does not panic");
+                }
                 turn = (turn + 1) % self.nodes.borrow().len();
                 let (simulation, node) = (self.clone(), self.nodes.borrow()[turn].clone());
                 let request = match activity {
@@ -177,7 +179,7 @@ impl<B: Backend> Simulation<B> {
             () = dispatch => {}
             failed = pacer.drive() => failed.map_err(|error| format!("timer: {error}"))?,
         }
-        while running.join_next().await.is_some() {}
+        running.join_all().await;
         Ok(())
     }
 

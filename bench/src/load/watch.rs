@@ -62,9 +62,8 @@ pub async fn run(
     if let Some(channel) = writer {
         tasks.spawn_local(write_all(context.clone(), Rc::new(channel)));
     }
-    let all_ended = async { while tasks.join_next().await.is_some() {} };
     tokio::select! {
-        () = all_ended => {}
+        _ = tasks.join_all() => {}
         () = context.drive() => {}
     }
     Ok(())
@@ -195,7 +194,7 @@ async fn write_all(context: Rc<Context>, channel: Rc<Channel>) {
             random,
         ));
     }
-    while writers.join_next().await.is_some() {}
+    writers.join_all().await;
     context.shared().puts_expected.send_replace(Some(acknowledged.get()));
 }
 
