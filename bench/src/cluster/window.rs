@@ -82,7 +82,10 @@ impl<B: Backend> Simulation<B> {
         let ended = meter.end();
         self.is_draining.set(true);
         while let Some(joined) = activities.join_next().await {
-            joined.unwrap_or(Ok(()))?;
+            match joined {
+                Err(error) if error.is_cancelled() => {}
+                joined => joined.expect("an activity does not panic")?,
+            }
         }
         self.await_events(plan.drain).await;
 

@@ -150,7 +150,9 @@ pub(crate) async fn run_measured(
     let deadline = Instant::now() + context.shared().plan.request_timeout;
     while missing() > 0 && Instant::now() < deadline && !measuring.is_empty() {
         tokio::time::sleep(Duration::from_millis(5)).await;
-        while measuring.try_join_next().is_some() {}
+        while let Some(joined) = measuring.try_join_next() {
+            joined.expect("a measurement does not panic");
+        }
     }
     if let missing @ 1.. = missing() {
         context.recorder().with(|metrics| metrics.failures("watch events missing", missing));
