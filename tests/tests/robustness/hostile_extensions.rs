@@ -1,5 +1,5 @@
 //! Harmful user-supplied targets and expressions: addresses that only the server can reach, and
-//! expressions with unbounded cost. Misbehaving webhooks are tested in `kubernetes/webhooks.rs`.
+//! expressions with unbounded cost. Misbehaving webhooks are tested in `kubernetes/admission/webhooks.rs`.
 
 use std::net::TcpListener;
 use std::time::{Duration, Instant};

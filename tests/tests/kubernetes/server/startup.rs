@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use mainstay_tests::kubernetes::Api;
 use serde_json::{Value, json};
 
-use crate::custom_resources::DEFINITIONS;
-use crate::definitions::version;
+use crate::extensions::custom_resources::DEFINITIONS;
+use crate::extensions::definitions::version;
 use crate::support::Server;
 
 #[test]

@@ -5,8 +5,8 @@ use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::json;
 
-use crate::custom_resources::{media_types, operations};
-use crate::definitions::{define, version};
+use crate::extensions::custom_resources::{media_types, operations};
+use crate::extensions::definitions::{define, version};
 use crate::support::Server;
 
 const JSON: &str = "application/json";

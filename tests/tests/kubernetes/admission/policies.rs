@@ -4,8 +4,8 @@ use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-use crate::custom_resources::APPLY;
-use crate::definitions::{self, assert_no_stall};
+use crate::extensions::custom_resources::APPLY;
+use crate::extensions::definitions::{self, assert_no_stall};
 
 const GROUP: &str = "/apis/admissionregistration.k8s.io/v1";
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";

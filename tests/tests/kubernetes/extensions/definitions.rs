@@ -9,7 +9,7 @@ use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
-use crate::custom_resources::{APPLY, DEFINITIONS};
+use crate::extensions::custom_resources::{APPLY, DEFINITIONS};
 
 const THINGS: &str = "/apis/example.com/v1/things";
 

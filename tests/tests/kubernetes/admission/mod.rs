@@ -1,0 +1,5 @@
+//! Admission: policies, quotas and webhooks.
+
+mod policies;
+mod quota;
+mod webhooks;

@@ -1,0 +1,7 @@
+//! Real clients and the other programs of a cluster.
+
+mod kube_crate;
+mod kubectl;
+mod programs;
+mod python;
+mod real_node;

@@ -1,0 +1,6 @@
+//! Custom resources and aggregated API servers.
+
+mod aggregation;
+mod conversion;
+pub(crate) mod custom_resources;
+pub(crate) mod definitions;

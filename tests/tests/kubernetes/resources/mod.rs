@@ -1,0 +1,11 @@
+//! The built-in resources: their writes, subresources and controllers.
+
+mod allocations;
+mod concurrent_writes;
+mod controllers;
+mod heartbeats;
+mod nodes;
+mod published;
+mod resource_rules;
+mod subresources;
+mod versions;

@@ -1,0 +1,9 @@
+//! The server as a whole: configuration, connections, overload, monitoring, startup and shutdown.
+
+mod configuration_files;
+mod fairness;
+mod load;
+mod monitoring;
+mod network;
+mod startup;
+mod stop;

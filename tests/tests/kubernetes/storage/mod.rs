@@ -1,0 +1,6 @@
+//! The store beneath the API server: embedded, external and encrypted.
+
+mod calls;
+mod encryption;
+mod remote_faults;
+mod remote_storage;
