@@ -2,9 +2,9 @@
 
 use bytes::Bytes;
 
-use super::committing::{AfterCommit, Pending};
-use super::coordinator::{Finished, Results, Work, refused};
-use super::heavy::HeavyDone;
+use super::write::committing::{AfterCommit, Pending};
+use super::write::coordinator::{Finished, Results, Work, refused};
+use super::write::offloaded::HeavyDone;
 use super::{Member, Outbox, Ticket, owner};
 use crate::effect::Control;
 use crate::error::StoreError;

@@ -1,6 +1,6 @@
 //! Handles messages from other cores.
 
-use super::collect::Collecting;
+use super::write::collect::Collecting;
 use super::{Outbox, Output, Replica, Ticket};
 use crate::error::StoreError;
 use crate::message::{Message, Request, Response};

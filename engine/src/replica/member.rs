@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use bytes::Bytes;
 
-use super::committing::Pending;
-use super::coordinator::{Coordinator, Work};
-use super::forwarding::Forwarding;
-use super::raft_driver::{ClusterState, Phase};
+use super::leadership::raft_driver::{ClusterState, Phase};
+use super::write::committing::Pending;
+use super::write::coordinator::{Coordinator, Work};
+use super::write::forwarding::Forwarding;
 use super::{Outbox, Output, Ticket};
 use crate::durability::{self, CEILING, Classes, read_ceiling};
 use crate::lease::LeaseTable;

@@ -8,8 +8,8 @@ use std::collections::{BTreeSet, VecDeque};
 use bytes::Bytes;
 use mainstay_raft::{Change, ChangeError, ProposeError, TransferError, Transition};
 
-use super::committing::AfterCommit;
-use super::raft_driver::Phase;
+use super::leadership::raft_driver::Phase;
+use super::write::committing::AfterCommit;
 use super::{Member, Outbox, Ticket, reply};
 use crate::cluster::{self, ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
 use crate::error::StoreError;

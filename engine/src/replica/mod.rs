@@ -4,62 +4,39 @@
 //! as method calls; all external actions go out in [`Output`]. Core 0 also holds the [`member`]:
 //! ordering, leases and cross-shard coordination.
 
-mod applying;
-mod collect;
-mod committing;
-mod coordinator;
-mod direct_reads;
-mod disk_monitor;
 mod dispatch;
-mod forwarding;
 mod handling;
-mod heavy;
-#[cfg(test)]
-mod history_tests;
-mod installing;
 mod leadership;
 mod member;
-mod member_leadership;
 mod membership;
-mod merging;
 mod output;
 mod owner;
-mod past;
-mod raft_driver;
-mod read_barrier;
-mod read_index;
-mod read_path;
-mod responses;
+mod read;
 mod snapshot;
-#[cfg(test)]
-mod stalled_tests;
-mod state_hash;
-mod stopping;
 #[cfg(test)]
 mod tests;
 pub(crate) mod thresholds;
-mod usage;
-mod work;
+mod write;
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
-use collect::Collecting;
 use dispatch::reply;
-pub use heavy::{Heavy, HeavyDone};
-pub use installing::Installed;
+pub use leadership::installing::Installed;
+pub use leadership::raft_driver::Rules;
 pub use member::Member;
-use merging::{Gathering, Sum};
 use output::Outbox;
 pub use output::{Output, Ticket};
 use owner::Owner;
-use past::PastReads;
-pub use raft_driver::Rules;
-use read_barrier::{BarrierWaiter, ReadBarrier};
-use read_path::PendingLookup;
-use responses::PendingResponse;
-pub(crate) use state_hash::StateHash;
-use usage::UsageByPrefix;
+use read::barrier::{BarrierWaiter, ReadBarrier};
+use read::driver::PendingLookup;
+use read::historical::PastReads;
+use read::merging::{Gathering, Sum};
+pub(crate) use read::state_hash::StateHash;
+use read::usage::UsageByPrefix;
+use write::collect::Collecting;
+pub use write::offloaded::{Heavy, HeavyDone};
+use write::responses::PendingResponse;
 
 use crate::effect::{Control, Deleted, Item, SharedBatch};
 use crate::error::StoreError;

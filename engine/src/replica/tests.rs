@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use mainstay_raft::{Config, Node};
 
-use super::merging::SLICE_STEPS;
+use super::read::merging::SLICE_STEPS;
 use super::*;
 use crate::lease::LeaseTable;
 use crate::request::{KeyRange, Operation, RangeRequest};

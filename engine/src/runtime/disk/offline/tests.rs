@@ -8,7 +8,7 @@ use crate::log::frame::FrameKind;
 use crate::log::replay::{Behind, Reached};
 use crate::mvcc::{Settled, SettledChunk};
 use crate::record::{Record, Revision};
-use crate::runtime::disk::tests::TestDirectory;
+use crate::runtime::disk::wal::tests::TestDirectory;
 use crate::runtime::disk::{DataDirectory, DiskError};
 use crate::snapshot::{Document, End, Header, LeaseRow, Slice};
 

@@ -7,7 +7,7 @@ use crate::record::{Record, Revision};
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::fs::{self, Access, File};
 use crate::runtime::disk::history::HistoryError;
-use crate::runtime::disk::lookup::Base;
+use crate::runtime::disk::history::lookup::Base;
 use crate::snapshot::policy::RetainedSnapshot;
 use crate::snapshot::{Layout, Owner, SnapshotBytes, SnapshotError};
 

@@ -8,9 +8,9 @@ use mainstay_raft::EntriesWanted;
 
 use super::file::SnapshotFile;
 use super::folder::SnapshotFolder;
-use crate::runtime::disk::entries::EntriesRead;
 use crate::runtime::disk::fs::{self, Access, File};
 use crate::runtime::disk::history::HistoryReader;
+use crate::runtime::disk::history::entries::EntriesRead;
 use crate::snapshot::SnapshotBytes;
 use crate::snapshot::transfer::{PROLOGUE_BYTES, Prologue, entry_header};
 

@@ -135,7 +135,7 @@ mod tests {
 
     use super::*;
     use crate::runtime::disk::DataDirectory;
-    use crate::runtime::disk::tests::TestDirectory;
+    use crate::runtime::disk::wal::tests::TestDirectory;
 
     fn snapshot(index: u64) -> Snapshot {
         let membership = Membership::of_voters(&[4, 9]);

@@ -11,7 +11,7 @@ use crate::mvcc::{Settled, SettledChunk};
 use crate::placement;
 use crate::record::Record;
 use crate::request::KeyRange;
-use crate::runtime::disk::tests::TestDirectory;
+use crate::runtime::disk::wal::tests::TestDirectory;
 use crate::runtime::disk::{Base, DataDirectory};
 use crate::shard::Shard;
 use crate::snapshot::{Document, End, Header, LeaseRow, Slice};

@@ -14,7 +14,7 @@ use crate::mvcc::{Settled, SettledChunk};
 use crate::placement;
 use crate::record::Record;
 use crate::restored::State;
-use crate::runtime::disk::tests::{TestDirectory, batch};
+use crate::runtime::disk::wal::tests::{TestDirectory, batch};
 use crate::runtime::disk::{DataDirectory, DiskError, Identity, Log, LogOptions};
 use crate::runtime::restore::{Restored, force_single_node, load_incoming};
 use crate::sequencer::LogEntry;

@@ -1,0 +1,120 @@
+//! Watches how long WAL writes take, and reacts to a disk that is stalled or full.
+//!
+//! | oldest pending write | reaction |
+//! |---|---|
+//! | [`LAGGING_DISK_MS`](limits::LAGGING_DISK_MS) | a leader commits on its followers' disks |
+//! | one election timeout | it transfers leadership, if the followers are ahead of its disk |
+//! | two election timeouts | the member reports that it is not ready |
+//! | three election timeouts | a leader whose transfer has failed steps down |
+
+use std::collections::VecDeque;
+
+use crate::limits;
+use crate::replica::{Member, Output};
+use crate::shared::Shared;
+
+/// The most that one observation adds to the clock. A longer pause means that the process was not
+/// running, which says nothing about the disk.
+const STEP_MS_MAX: u64 = 600;
+
+/// Observations that are remembered. At ten per second they span the longest threshold many times.
+const MARKS: usize = 256;
+
+#[derive(Debug, Default)]
+pub(crate) struct DiskMonitor {
+    observed_ms: u64,
+    /// Milliseconds during which the process was running.
+    clock_ms: u64,
+    /// The newest write's number at past observations, and the clock then.
+    marks: VecDeque<(u64, u64)>,
+    /// The clock when the last leadership transfer began.
+    transferred_ms: Option<u64>,
+}
+
+impl DiskMonitor {
+    /// Takes the numbers of the oldest and the newest pending write.
+    fn observe(&mut self, now_ms: u64, pending: Option<(u64, u64)>) {
+        self.clock_ms += now_ms.saturating_sub(self.observed_ms).min(STEP_MS_MAX);
+        self.observed_ms = self.observed_ms.max(now_ms);
+        let Some((oldest, newest)) = pending else { return self.marks.clear() };
+        while self.marks.pop_front_if(|(number, _)| *number < oldest).is_some() {}
+        if self.marks.len() < MARKS && self.marks.back().is_none_or(|mark| mark.0 < newest) {
+            self.marks.push_back((newest, self.clock_ms));
+        }
+    }
+
+    /// How long the oldest pending write has waited, at least.
+    fn wait_ms(&self) -> u64 {
+        self.marks.front().map_or(0, |(_, since_ms)| self.clock_ms - since_ms)
+    }
+}
+
+impl Member {
+    /// Milliseconds for which the oldest pending WAL write has waited, at least.
+    pub(crate) fn disk_wait_ms(&self) -> u64 {
+        self.cluster.disk.wait_ms()
+    }
+
+    pub(crate) fn monitor_disk(&mut self, now_ms: u64, shared: &Shared, out: &mut Output) {
+        self.cluster.disk.observe(now_ms, self.sequencer.pending_writes());
+        let (wait_ms, election_ms) = (self.disk_wait_ms(), self.cluster.rules.election_ms);
+        shared.set_disk_is_stalled(wait_ms >= 2 * election_ms);
+        if !self.is_clustered() {
+            return;
+        }
+        let lags = wait_ms >= limits::LAGGING_DISK_MS;
+        self.sequencer.tail_mut().set_disk_lags(lags);
+        if !self.leads() {
+            return;
+        }
+        out.pump |= lags && self.has_work();
+        let is_overtaken = self.sequencer.node().commit() > self.sequencer.tail().durable_index();
+        if wait_ms >= 3 * election_ms && is_overtaken {
+            // A transfer needs a follower with the whole log, which may be unreadable here.
+            self.sequencer.node_mut().give_up_leading();
+            self.cluster.raft_pending = true;
+            return;
+        }
+        let pause_ms = if wait_ms >= election_ms && is_overtaken {
+            // A transfer that fails blocks proposals for one election timeout.
+            2 * election_ms
+        } else if shared.disk_is_full() {
+            limits::FULL_DISK_TRANSFER_MS
+        } else {
+            return;
+        };
+        let DiskMonitor { clock_ms, transferred_ms, .. } = self.cluster.disk;
+        if transferred_ms.is_none_or(|at_ms| clock_ms - at_ms >= pause_ms) && self.hand_over() {
+            self.cluster.disk.transferred_ms = Some(clock_ms);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wait_is_that_of_the_oldest_pending_write() {
+        let mut monitor = DiskMonitor::default();
+        for (now_ms, pending, wait_ms) in [
+            (100, Some((1, 2)), 0),
+            (200, Some((1, 4)), 100),
+            (300, Some((2, 4)), 200),
+            (400, Some((3, 5)), 200),
+            (500, Some((6, 6)), 0),
+            (600, None, 0),
+        ] {
+            monitor.observe(now_ms, pending);
+            assert_eq!(monitor.wait_ms(), wait_ms, "at {now_ms}");
+        }
+    }
+
+    #[test]
+    fn paused_process_does_not_blame_its_disk() {
+        let mut monitor = DiskMonitor::default();
+        monitor.observe(100, Some((1, 1)));
+        monitor.observe(60_000, Some((1, 1)));
+        assert_eq!(monitor.wait_ms(), STEP_MS_MAX);
+    }
+}

@@ -1,0 +1,136 @@
+//! Serves log entries and snapshots to Raft, and installs a snapshot received from another member.
+
+use bytes::Bytes;
+use mainstay_raft::Damage;
+
+use crate::error::StoreError;
+use crate::log::replay::Reached;
+use crate::message::{Message, Replacement};
+use crate::replica::{Member, Outbox, Output, Replica};
+use crate::restored::{Rest, State};
+use crate::sequencer::LogEntry;
+
+/// A received snapshot that is loaded and durable, along with the log that continues it.
+pub struct Installed {
+    pub state: State,
+    /// Where it ends.
+    pub reached: Reached,
+}
+
+impl Replica {
+    fn with_raft(
+        &mut self,
+        now_ms: u64,
+        out: &mut Output,
+        action: impl FnOnce(&mut mainstay_raft::Node),
+    ) {
+        let member = self.member.as_mut().expect("only core 0 has raft");
+        if member.is_clustered() {
+            action(member.sequencer.node_mut());
+            member.cluster.raft_pending = true;
+        }
+        self.resume(now_ms, out);
+    }
+
+    /// Delivers requested entries, starting with the first requested one.
+    pub fn entries_read(&mut self, entries: Vec<LogEntry>, now_ms: u64, out: &mut Output) {
+        let entries = entries.iter().map(LogEntry::to_entry).collect();
+        self.with_raft(now_ms, out, |node| node.entries_read(entries));
+    }
+
+    /// Reports that the requested entries from `from` on are compacted.
+    pub fn entries_compacted(&mut self, from: u64, now_ms: u64, out: &mut Output) {
+        self.with_raft(now_ms, out, |node| node.entries_compacted(from));
+    }
+
+    /// Reports an unreadable entry, to be repaired from peers.
+    pub fn entry_damaged(&mut self, damage: Damage, now_ms: u64, out: &mut Output) {
+        self.with_raft(now_ms, out, |node| node.damaged(damage));
+    }
+
+    /// Delivers a part of the snapshot with this index and fingerprint for peer `to`. `done` marks
+    /// the last.
+    #[expect(clippy::too_many_arguments, reason = "as raft has it")]
+    pub fn snapshot_part(
+        &mut self,
+        to: u64,
+        snapshot: (u64, u64),
+        offset: u64,
+        data: Bytes,
+        done: bool,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
+        self.with_raft(now_ms, out, |node| node.snapshot_part(to, snapshot, offset, data, done));
+    }
+
+    /// There is no snapshot for `to` now.
+    pub fn snapshot_unavailable(&mut self, to: u64, now_ms: u64, out: &mut Output) {
+        self.with_raft(now_ms, out, |node| node.snapshot_unavailable(to));
+    }
+
+    /// Whether the log up to `index`, which a snapshot covers, may be deleted.
+    pub fn may_compact_log(&mut self, index: u64) -> bool {
+        let member = self.member.as_mut().expect("only core 0 has raft");
+        !member.is_clustered() || member.sequencer.node_mut().compact(index)
+    }
+
+    /// Replaces the state with the durably installed snapshot.
+    pub fn snapshot_installed(&mut self, installed: Installed, now_ms: u64, out: &mut Output) {
+        let Installed { state: State { shards, rest }, reached } = installed;
+        assert_eq!(shards.len(), self.cores, "a shard for each core");
+        let member = self.member.as_mut().expect("only core 0 has raft");
+        member.install(rest, reached, now_ms);
+        self.shared.set_installed_index(reached.index);
+        self.shared.set_compacted(reached.revision);
+        self.shared.skip_to(reached.revision);
+        self.shared.set_committed(reached.revision, reached.index, reached.term);
+        self.shared.document_changed();
+        for (core, shard) in shards.into_iter().enumerate() {
+            let replacement = Box::new(Replacement { shard, reached });
+            Outbox { own: &mut self.own, out }.send(core, Message::Replace(replacement));
+        }
+        self.resume(now_ms, out);
+    }
+
+    /// Replaces this core's shard with its share of the snapshot.
+    pub(crate) fn replace(&mut self, replacement: Replacement, out: &mut Output) {
+        let Replacement { shard, reached } = replacement;
+        assert!(!self.leads() && self.pending_responses.is_empty(), "a leader has everything");
+        self.shard = shard;
+        self.shard.compact_to(reached.revision);
+        self.applied_index = reached.index;
+        out.watchers.extend(self.hub.restart(reached.revision));
+        self.dropping.extend(self.hub.take_gone());
+        let compacted = reached.revision;
+        let reads = self.reads.iter().map(|(&number, read)| (number, read.revision));
+        let mut outdated: Vec<_> = reads.filter(|&(_, revision)| revision < compacted).collect();
+        outdated.sort_unstable();
+        for (read, requested) in outdated {
+            self.end_read(read, StoreError::Compacted { requested, compacted }, out);
+        }
+        for (from, message) in std::mem::take(&mut self.deferred_reads) {
+            self.serve_shard_read(from, message, out);
+        }
+        self.note_usage();
+        self.finish_stepping_down(out);
+        out.compact = true;
+        out.work = true;
+    }
+}
+
+impl Member {
+    fn install(&mut self, rest: Rest, reached: Reached, now_ms: u64) {
+        assert!(self.cluster.applying.is_empty(), "nothing is applied meanwhile");
+        self.cluster.installing = false;
+        self.cluster.replaced = true;
+        self.sequencer.node_mut().snapshot_installed();
+        self.sequencer.tail_mut().restart(reached.index, reached.revision);
+        self.leases = rest.leases;
+        self.leases.restart(now_ms, 0);
+        self.documents = rest.documents;
+        self.compact_requested = self.compact_requested.max(reached.revision);
+        self.cluster.members_changed = true;
+        self.cluster.raft_pending = true;
+    }
+}

@@ -1,0 +1,118 @@
+//! Core 0's handling of leadership changes and of messages from peers.
+
+use mainstay_raft::Message as RaftMessage;
+
+use super::raft_driver::Phase;
+use crate::error::StoreError;
+use crate::message::{Due, LeadershipEpoch, Message, Outcome, Token};
+use crate::peer::PeerMessage;
+use crate::replica::{Member, Outbox, Output, Ticket, reply};
+use crate::sequencer::Sequencer;
+use crate::shared::Shared;
+
+impl Member {
+    /// Starts evaluating requests after the end of the log.
+    pub(crate) fn take_lead(&mut self, now_ms: u64, shared: &Shared) -> LeadershipEpoch {
+        assert_eq!(self.cluster.phase, Phase::Following);
+        self.sequencer.begin_leadership();
+        // As in etcd, leases are extended because no one could renew them during the election.
+        self.leases.restart(now_ms, self.cluster.rules.election_ms);
+        self.compact_requested = self.compact_requested.max(shared.compacted_revision());
+        let term = self.sequencer.node().term();
+        self.cluster.phase = Phase::Leading { term };
+        self.cluster.epoch += 1;
+        self.forget_former_members();
+        self.cluster.epoch
+    }
+
+    /// Abandons uncommitted work and fails its waiters.
+    pub(crate) fn step_down(&mut self, now_ms: u64, mail: &mut Outbox<'_>) -> LeadershipEpoch {
+        self.finish_change(mail);
+        self.sequencer.end_leadership();
+        let mut tickets = self.coordinator.abandon();
+        // Physical compactions that wait for completion are committed and continue.
+        let pending = std::mem::take(&mut self.pending).into_values();
+        tickets.extend(pending.filter_map(|(pending, _)| pending.into_ticket()));
+        tickets.extend(self.cluster.reconfiguring.abandon());
+        for ticket in tickets {
+            reply(ticket, Err(StoreError::LeaderChanged), mail);
+        }
+        self.pending_bytes = 0;
+        self.revoking = 0;
+        self.ordered_documents.clear();
+        self.leases.restart(now_ms, 0);
+        (self.expiring, self.checkpoint_slices) = (false, 0);
+        self.cluster.phase = Phase::SteppingDown { missing: self.cores };
+        self.cluster.epoch += 1;
+        self.cluster.epoch
+    }
+
+    /// A core has rolled back.
+    pub(crate) fn stepped_down(&mut self, epoch: LeadershipEpoch, shared: &Shared) {
+        assert_eq!(epoch, self.cluster.epoch);
+        let Phase::SteppingDown { missing } = &mut self.cluster.phase else {
+            unreachable!("each core steps down once")
+        };
+        *missing -= 1;
+        if *missing == 0 {
+            shared.reset_uncommitted();
+            self.compact_requested = shared.compacted_revision();
+            self.cluster.phase = Phase::Following;
+            self.cluster.raft_pending = true;
+        }
+    }
+
+    /// Passes a peer's message to Raft.
+    pub(crate) fn step(&mut self, from: u64, message: RaftMessage) {
+        if !self.is_clustered() || !Sequencer::is_well_formed(&message) {
+            return;
+        }
+        // Raft drops invalid messages: the sender is faulty or from another cluster.
+        let _ = self.sequencer.node_mut().step(from, message);
+        self.cluster.raft_pending = true;
+    }
+
+    /// Everything up to the write of this number is durable.
+    pub(crate) fn written(&mut self, number: u64) {
+        self.sequencer.tail_mut().written(number);
+        self.sequencer.node_mut().written(number);
+        self.cluster.raft_pending = true;
+    }
+
+    /// Accepts a request forwarded by another member and returns its local token, or rejects it.
+    pub(crate) fn take_remote(
+        &mut self,
+        from: u64,
+        number: u64,
+        out: &mut Output,
+    ) -> Option<Token> {
+        let mut refuse = |error| {
+            let outcome = Err(error);
+            out.peer.push((from, PeerMessage::Answer { number, outcome, index: 0 }));
+            None
+        };
+        if !self.leads() {
+            return refuse(StoreError::NotLeader);
+        }
+        match self.cluster.forwarding.take_remote(from, number) {
+            Some(token) => Some(token),
+            None => refuse(StoreError::TooManyRequests),
+        }
+    }
+
+    pub(crate) fn respond_to_peer(
+        &mut self,
+        token: Token,
+        outcome: Outcome,
+        index: u64,
+        out: &mut Output,
+    ) {
+        self.cluster.forwarding.respond_to_remote(token, outcome, index, out);
+    }
+
+    /// Responds to a request without an effect, once a quorum has confirmed leadership.
+    pub(crate) fn reply_confirmed(&self, ticket: Ticket, outcome: Outcome, mail: &mut Outbox<'_>) {
+        let due = Due { visible_at: 0, reign: self.cluster.epoch, confirm: self.is_clustered() };
+        mail.send(ticket.core, Message::Forwarded { token: ticket.token, outcome, due });
+    }
+}

@@ -1,0 +1,74 @@
+//! A core's handling of leadership changes. On the leader, cores evaluate requests before they are
+//! committed. When leadership is lost, they all roll back before anything else is applied.
+
+pub(super) mod disk_monitor;
+pub(super) mod installing;
+pub(super) mod member_leadership;
+pub(super) mod raft_driver;
+pub(super) mod stopping;
+
+use super::{Output, Replica, Ticket};
+use crate::error::StoreError;
+use crate::message::{LeadershipEpoch, Message};
+use crate::shard::RequestId;
+
+impl Replica {
+    /// Whether requests are evaluated here.
+    pub(super) fn leads(&self) -> bool {
+        !self.epoch.is_multiple_of(2)
+    }
+
+    /// Requests are evaluated on this core from now on. Another core may have heard of it first.
+    pub(super) fn take_lead(&mut self, epoch: LeadershipEpoch) {
+        assert!(!epoch.is_multiple_of(2) && epoch >= self.epoch, "{epoch} after {}", self.epoch);
+        assert!(self.stepping_down.is_none(), "the previous epoch has ended on all cores");
+        self.epoch = epoch;
+    }
+
+    /// Rolls back uncommitted changes.
+    pub(super) fn step_down(&mut self, epoch: LeadershipEpoch, out: &mut Output) {
+        assert!(epoch.is_multiple_of(2) && epoch > self.epoch, "{epoch} after {}", self.epoch);
+        self.epoch = epoch;
+        self.fail_pending_responses(out);
+        self.fail_unconfirmed(out);
+        let committed = self.shared.committed_revision();
+        let deferred: Vec<RequestId> = self.shard.rollback(committed);
+        for request in deferred {
+            self.refuse(Ticket::unpack(request), StoreError::LeaderChanged, out);
+        }
+        for (_, ticket, _) in std::mem::take(&mut self.unknown_lease) {
+            self.refuse(ticket, StoreError::LeaderChanged, out);
+        }
+        self.ending_leases.clear();
+        self.ending_freezes.clear();
+        self.waiting_gathers.clear();
+        self.collecting.clear();
+        self.note_usage();
+        self.stepping_down = Some(epoch);
+        out.work = true;
+        self.finish_stepping_down(out);
+    }
+
+    /// Reports the rollback once a committed bulk deletion is complete, since nothing is frozen any
+    /// more.
+    pub(super) fn finish_stepping_down(&mut self, out: &mut Output) {
+        if !self.shard.is_ending()
+            && let Some(epoch) = self.stepping_down.take()
+        {
+            self.send(0, Message::SteppedDown { reign: epoch }, out);
+        }
+    }
+
+    /// Installs records from another leader's entry and sends the previous versions to core 0.
+    pub(super) fn replicate(
+        &mut self,
+        job: u64,
+        records: Vec<crate::record::Record>,
+        out: &mut Output,
+    ) {
+        assert!(!self.leads() && self.stepping_down.is_none(), "nobody else changes anything");
+        let previous = records.into_iter().map(|record| self.shard.install(record)).collect();
+        self.note_usage();
+        self.send(0, Message::Replicated { job, previous }, out);
+    }
+}

@@ -1,0 +1,474 @@
+//! Drives Raft on a cluster member: carries out its `Ready`, applies committed entries and reacts
+//! to leader changes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use mainstay_raft::{EntryKind, Install, Role};
+
+use super::disk_monitor::DiskMonitor;
+use super::stopping::Stopping;
+use crate::cluster::MemberInfo;
+use crate::message::{LeadershipEpoch, Message, Response};
+use crate::peer::PeerMessage;
+use crate::replica::membership::MembershipChanges;
+use crate::replica::read::index::ReadIndexRequests;
+use crate::replica::write::applying::{Applied, Applying};
+use crate::replica::write::forwarding::Forwarding;
+use crate::replica::{Member, Outbox, Output, Replica, reply};
+use crate::sequencer::{Committed, LogWrite, Next};
+use crate::shared::Shared;
+
+/// Entries applied in one turn before yielding.
+const APPLIED_AT_ONCE: usize = 64;
+
+/// This member's role in request processing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// A single node: whatever is durable is committed.
+    SingleNode,
+    /// It applies committed entries. Raft may already be leader while entries of earlier terms are
+    /// not applied yet.
+    Following,
+    /// It evaluates requests.
+    Leading { term: u64 },
+    /// This many cores have yet to roll back. Nothing is applied meanwhile.
+    SteppingDown { missing: usize },
+}
+
+/// Timeouts and membership rules of a cluster member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Rules {
+    /// Milliseconds that a request waits for the leader, as in etcd.
+    pub request_timeout_ms: u64,
+    /// The election timeout in milliseconds.
+    pub election_ms: u64,
+    /// Ticks by which a member of a new cluster advances its first election.
+    pub initial_ticks: u32,
+    /// Reject membership changes that would leave the cluster without an active quorum.
+    pub strict_reconfig: bool,
+    /// The maximum number of learners.
+    pub max_learners: usize,
+}
+
+impl Default for Rules {
+    fn default() -> Rules {
+        Rules {
+            request_timeout_ms: 7_000,
+            election_ms: 1_000,
+            initial_ticks: 9,
+            strict_reconfig: true,
+            max_learners: 1,
+        }
+    }
+}
+
+/// Core 0's cluster state.
+#[derive(Debug)]
+pub(crate) struct ClusterState {
+    pub(crate) phase: Phase,
+    pub(crate) epoch: LeadershipEpoch,
+    /// Raft has had input since its last `Ready` was taken.
+    pub(crate) raft_pending: bool,
+    /// Everything up to here is committed.
+    commit: u64,
+    /// The commit index last written to the log.
+    persisted_commit: u64,
+    /// The membership or a member's attributes have changed.
+    pub(crate) members_changed: bool,
+    /// A snapshot is about to replace the state.
+    pub(crate) installing: bool,
+    /// The installation, while it waits for applies and rollbacks to finish.
+    install: Option<Box<Install>>,
+    /// A snapshot was just installed; its messages must precede the next applied entry.
+    pub(crate) replaced: bool,
+    pub(crate) applying: Applying,
+    pub(crate) reading: ReadIndexRequests,
+    pub(crate) forwarding: Forwarding,
+    pub(crate) reconfiguring: MembershipChanges,
+    pub(crate) rules: Rules,
+    pub(crate) peer_activity: PeerActivity,
+    pub(crate) initial_members: Vec<MemberInfo>,
+    pub(crate) stopping: Stopping,
+    pub(crate) disk: DiskMonitor,
+}
+
+/// When each peer last sent a message.
+#[derive(Debug, Default)]
+pub(crate) struct PeerActivity {
+    at_ms: BTreeMap<u64, u64>,
+    now_ms: u64,
+}
+
+impl PeerActivity {
+    fn note(&mut self, from: u64, now_ms: u64) {
+        self.at_ms.insert(from, now_ms);
+        self.tick(now_ms);
+    }
+
+    fn tick(&mut self, now_ms: u64) {
+        self.now_ms = now_ms;
+    }
+
+    /// The connection to it broke.
+    fn forget(&mut self, peer: u64) {
+        self.at_ms.remove(&peer);
+    }
+
+    /// The peers that sent a message within the last `span_ms`.
+    pub(crate) fn active_within(&self, span_ms: u64) -> BTreeSet<u64> {
+        let active_within = |at_ms: &u64| self.now_ms.saturating_sub(*at_ms) <= span_ms;
+        self.at_ms.iter().filter(|(_, at_ms)| active_within(at_ms)).map(|(id, _)| *id).collect()
+    }
+}
+
+impl ClusterState {
+    pub(crate) fn new(phase: Phase, commit: u64) -> ClusterState {
+        ClusterState {
+            phase,
+            epoch: LeadershipEpoch::from(phase == Phase::SingleNode),
+            raft_pending: true,
+            commit,
+            persisted_commit: commit,
+            members_changed: true,
+            installing: false,
+            install: None,
+            replaced: false,
+            applying: Applying::default(),
+            reading: ReadIndexRequests::default(),
+            forwarding: Forwarding::default(),
+            reconfiguring: MembershipChanges::default(),
+            rules: Rules::default(),
+            peer_activity: PeerActivity::default(),
+            initial_members: Vec::new(),
+            stopping: Stopping::default(),
+            disk: DiskMonitor::default(),
+        }
+    }
+}
+
+impl Member {
+    /// Whether this member has, or has had since its start, other members.
+    pub fn is_clustered(&self) -> bool {
+        self.sequencer.is_clustered()
+    }
+
+    /// Publishes this member's identity to all cores. Must be called before they start.
+    pub fn introduce(&self, shared: &Shared) {
+        if self.is_clustered() {
+            shared.set_clustered();
+        }
+        self.publish_roles(shared);
+    }
+
+    pub(crate) fn publish_roles(&self, shared: &Shared) {
+        let node = self.sequencer.node();
+        let learner = node.membership().is_learner(node.id());
+        shared.set_roles(node.id(), node.leader(), learner);
+    }
+
+    /// Sets the timeouts and membership rules.
+    pub fn set_rules(&mut self, rules: Rules) {
+        self.cluster.rules = rules;
+    }
+
+    /// Whether this member evaluates requests.
+    pub(crate) fn leads(&self) -> bool {
+        matches!(self.cluster.phase, Phase::SingleNode | Phase::Leading { .. })
+    }
+
+    pub(crate) fn deadline_ms(&self, now_ms: u64) -> u64 {
+        now_ms + self.cluster.rules.request_timeout_ms
+    }
+
+    /// Switches a single node to cluster mode if a membership change waits and everything is
+    /// durable.
+    pub(crate) fn enter_cluster_mode(&mut self, shared: &Shared) {
+        let wanted =
+            self.cluster.phase == Phase::SingleNode && self.cluster.reconfiguring.has_waiting();
+        if !wanted || !self.sequencer.is_settled() {
+            return;
+        }
+        shared.set_clustered();
+        self.sequencer.enter_cluster_mode();
+        self.cluster.disk = DiskMonitor::default();
+        let node = self.sequencer.node_mut();
+        node.applied(node.commit());
+        let (term, commit) = (node.term(), node.commit());
+        self.cluster.phase = Phase::Leading { term };
+        (self.cluster.commit, self.cluster.persisted_commit) = (commit, commit);
+        self.cluster.raft_pending = true;
+    }
+
+    /// Carries out Raft's `Ready`. Returns whether Raft had had input.
+    fn take_ready(&mut self, shared: &Shared, out: &mut Output) -> bool {
+        if !std::mem::take(&mut self.cluster.raft_pending) {
+            return false;
+        }
+        let (write, ready) = self.sequencer.take_ready();
+        out.writes.extend(write);
+        let messages = ready.messages.into_iter();
+        out.peer.extend(messages.map(|message| (message.to, PeerMessage::Raft(message))));
+        self.cluster.commit = self.cluster.commit.max(ready.commit);
+        out.entries_wanted.extend(ready.entries_wanted);
+        out.snapshots_wanted.extend(ready.snapshots_wanted);
+        if ready.install.is_some() {
+            self.cluster.installing = true;
+            self.cluster.install = ready.install;
+        }
+        for read in ready.reads {
+            self.cluster.reading.found(read.context, read.index);
+        }
+        for context in ready.failed_reads {
+            self.cluster.reading.failed(context);
+        }
+        self.cluster.members_changed |= ready.membership.is_some();
+        self.publish_roles(shared);
+        true
+    }
+
+    /// Starts applying committed entries, up to the in-progress limit.
+    fn begin_applying(&mut self, mail: &mut Outbox<'_>) {
+        let may_apply = matches!(self.cluster.phase, Phase::Following | Phase::Leading { .. });
+        if !may_apply || self.cluster.installing {
+            return;
+        }
+        while self.cluster.applying.has_room()
+            && let Some(next) = self.sequencer.take_committed(self.cluster.commit)
+        {
+            match next {
+                Next::Own(own) => self.cluster.applying.begin_own(own),
+                Next::Entry(entry) => self.cluster.applying.begin_foreign(&entry, self.cores, mail),
+            }
+        }
+    }
+
+    /// Records that an entry is applied and its batch published.
+    fn entry_applied(&mut self, index: u64) {
+        let entry = self.sequencer.tail().get(index);
+        self.cluster.members_changed |=
+            entry.is_some_and(|entry| entry.kind == EntryKind::Membership);
+        self.sequencer.tail_mut().applied(index);
+        self.sequencer.node_mut().applied(index);
+    }
+
+    /// Whether Raft is leader and the whole log, including its term's first entry, is applied.
+    fn may_take_lead(&self) -> bool {
+        let (node, tail) = (self.sequencer.node(), self.sequencer.tail());
+        let applied = tail.applied_index();
+        node.role() == Role::Leader
+            && self.cluster.applying.is_empty()
+            && applied == tail.last_index()
+            && node.term_at(applied) == Some(node.term())
+    }
+
+    /// Advances reads, forwarded requests and membership changes. Returns whether Raft has new
+    /// input.
+    fn advance(&mut self, now_ms: u64, shared: &Shared, mail: &mut Outbox<'_>) -> bool {
+        let applied = self.sequencer.tail().applied_index();
+        self.cluster.reading.applied(applied, mail);
+        self.cluster.forwarding.applied(applied, mail);
+        let node = self.sequencer.node_mut();
+        self.cluster.raft_pending |= self.cluster.reading.retry(node, mail);
+        let leader = node.leader();
+        match self.cluster.phase {
+            Phase::Leading { .. } => {
+                while let Some(waiting) = self.cluster.forwarding.take_waiting() {
+                    self.decide_waiting(waiting, now_ms, shared, mail);
+                }
+            }
+            Phase::Following if leader != 0 && leader != node.id() => {
+                self.cluster.forwarding.send(leader, mail.out);
+            }
+            _ => {}
+        }
+        if self.cluster.phase == Phase::Following && self.cluster.applying.is_empty() {
+            mail.out.install = self.cluster.install.take().or(mail.out.install.take());
+        }
+        self.reconfigure(now_ms, shared, mail);
+        if std::mem::take(&mut self.cluster.members_changed) {
+            mail.out.members = Some(self.members().into());
+        }
+        self.cluster.raft_pending
+    }
+
+    /// Proposes the queued effects and controls.
+    pub(crate) fn propose(&mut self, in_flight_max: usize) {
+        if !matches!(self.cluster.phase, Phase::Leading { .. }) {
+            return;
+        }
+        while self.sequencer.may_append(in_flight_max) && self.sequencer.propose_next() {
+            self.cluster.raft_pending = true;
+        }
+    }
+
+    /// Writes the commit index to the log periodically, so that a restart can apply up to it at
+    /// once.
+    pub(crate) fn persist_commit_index(&mut self, out: &mut Output) {
+        if self.is_clustered() && self.cluster.commit > self.cluster.persisted_commit {
+            self.cluster.persisted_commit = self.cluster.commit;
+            let hard_state = Some(self.sequencer.node().hard_state());
+            out.writes.push(LogWrite { hard_state, ..LogWrite::default() });
+        }
+    }
+}
+
+impl Replica {
+    /// Advances Raft by one heartbeat interval.
+    pub fn raft_tick(&mut self, now_ms: u64, out: &mut Output) {
+        let member = self.member.as_mut().expect("only core 0 has raft");
+        if member.is_clustered() {
+            member.cluster.peer_activity.tick(now_ms);
+            member.monitor_disk(now_ms, &self.shared, out);
+            member.sequencer.node_mut().tick();
+            member.cluster.raft_pending = true;
+            let mut mail = Outbox { own: &mut self.own, out };
+            member.cluster.forwarding.tick(now_ms, &mut mail);
+            member.cluster.reading.expire(now_ms, &mut mail);
+            member.tick_stopping(&mut mail);
+        }
+        self.resume(now_ms, out);
+    }
+
+    /// Reports a broken peer connection. If that peer is the leader, an election may start early.
+    pub fn peer_lost(&mut self, peer: u64, now_ms: u64, out: &mut Output) {
+        if let Some(member) = &mut self.member
+            && member.is_clustered()
+        {
+            member.cluster.peer_activity.forget(peer);
+            if member.sequencer.node().leader() == peer {
+                member.sequencer.node_mut().suspect_leader();
+            }
+        }
+        self.resume(now_ms, out);
+    }
+
+    /// Continues as a new incarnation after Raft has found that the disk lost acknowledged entries.
+    /// The incarnation must be durable.
+    pub fn reincarnate(&mut self, incarnation: u64, now_ms: u64, out: &mut Output) {
+        let member = self.member.as_mut().expect("only core 0 has raft");
+        member.sequencer.node_mut().reincarnate(incarnation);
+        member.cluster.raft_pending = true;
+        self.resume(now_ms, out);
+    }
+
+    /// Handles a message from a peer. Malformed messages are dropped.
+    pub fn peer_message(&mut self, from: u64, message: PeerMessage, now_ms: u64, out: &mut Output) {
+        let member = self.member.as_mut().expect("only core 0 has peers");
+        member.cluster.peer_activity.note(from, now_ms);
+        match message {
+            PeerMessage::Raft(message) => member.step(from, message),
+            PeerMessage::Answer { number, outcome, index } => {
+                let applied = self.shared.committed_index();
+                let mut mail = Outbox { own: &mut self.own, out };
+                let response = (number, outcome, index);
+                let ticket_to_respond =
+                    member.cluster.forwarding.on_response(from, response, applied, &mut mail);
+                if let Some(ticket) = ticket_to_respond {
+                    reply(ticket, Ok(Response::Members(member.members())), &mut mail);
+                }
+            }
+            PeerMessage::Request { number, request } => {
+                if let Some(token) = member.take_remote(from, number, out) {
+                    self.begin_request(token, request, out);
+                }
+            }
+        }
+        self.resume(now_ms, out);
+    }
+
+    /// The log is durable up to the write of this number.
+    pub fn written(&mut self, number: u64, now_ms: u64, out: &mut Output) {
+        let member = self.member.as_mut().expect("only core 0 has the log");
+        if member.is_clustered() {
+            member.written(number);
+            return self.resume(now_ms, out);
+        }
+        if let Some(index) = member.sequencer.index_of_write(number) {
+            self.persisted(index, now_ms, out);
+        }
+    }
+
+    /// The log's writes up to this number were submitted to the kernel.
+    pub fn submitted(&mut self, number: u64, now_ms: u64, out: &mut Output) {
+        let member = self.member.as_mut().expect("only core 0 has the log");
+        if !member.is_clustered()
+            && let Some(index) = member.sequencer.index_of_write(number)
+        {
+            let progress = member.submitted(index);
+            self.commit(progress.committed, now_ms, out);
+            self.resume(now_ms, out);
+        }
+    }
+
+    /// Processes Raft's output until nothing more can be done in this turn.
+    pub(crate) fn turn(&mut self, now_ms: u64, out: &mut Output) {
+        let Some(member) = &mut self.member else { return };
+        if !member.is_clustered() {
+            member.enter_cluster_mode(&self.shared);
+            if !member.is_clustered() {
+                return;
+            }
+        }
+        if std::mem::take(&mut member.cluster.replaced) {
+            // Commits are sent before other messages, so the replacement must leave first.
+            out.resume = true;
+            return;
+        }
+        loop {
+            let member = self.member.as_mut().expect("just seen");
+            let mut more = member.take_ready(&self.shared, out);
+            more |= self.apply_committed(now_ms, out);
+            more |= self.change_phase(now_ms, out);
+            let member = self.member.as_mut().expect("just seen");
+            let mut mail = Outbox { own: &mut self.own, out };
+            more |= member.advance(now_ms, &self.shared, &mut mail);
+            if !more || out.resume {
+                break;
+            }
+        }
+        let member = self.member.as_ref().expect("just seen");
+        out.resume |= member.cluster.raft_pending;
+    }
+
+    fn apply_committed(&mut self, now_ms: u64, out: &mut Output) -> bool {
+        let mut any = false;
+        for _ in 0..APPLIED_AT_ONCE {
+            let member = self.member.as_mut().expect("core 0 applies");
+            member.begin_applying(&mut Outbox { own: &mut self.own, out });
+            let Some(applied) = member.cluster.applying.take_applied() else { return any };
+            let Applied { batch, tickets, bytes } = applied;
+            let index = batch.index;
+            self.shared.skip_to(batch.revision_after);
+            self.shared.remove_uncommitted(bytes);
+            self.commit(vec![Committed { batch, tickets }], now_ms, out);
+            self.member.as_mut().expect("core 0 applies").entry_applied(index);
+            any = true;
+        }
+        out.resume = true;
+        any
+    }
+
+    fn change_phase(&mut self, now_ms: u64, out: &mut Output) -> bool {
+        let member = self.member.as_mut().expect("core 0 leads");
+        let node = member.sequencer.node();
+        let (leads, term) = (node.role() == Role::Leader, node.term());
+        match member.cluster.phase {
+            Phase::Leading { term: led }
+                if (!leads || term != led) && member.cluster.applying.is_empty() =>
+            {
+                let epoch = member.step_down(now_ms, &mut Outbox { own: &mut self.own, out });
+                (0..self.cores)
+                    .for_each(|core| self.send(core, Message::StepDown { reign: epoch }, out));
+                true
+            }
+            Phase::Following if member.may_take_lead() => {
+                let epoch = member.take_lead(now_ms, &self.shared);
+                out.pump |= member.has_work();
+                (0..self.cores)
+                    .for_each(|core| self.send(core, Message::TakeLead { reign: epoch }, out));
+                true
+            }
+            _ => false,
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! Graceful shutdown: transfers leadership, and fails requests that wait for members that are gone.
+
+use crate::replica::{Member, Outbox, Output, Replica};
+
+/// Ticks without a reachable quorum after which a stopping member fails its pending requests.
+const ISOLATED_TICKS: u32 = 3;
+
+#[derive(Debug, Default)]
+pub(crate) struct Stopping {
+    has_begun: bool,
+    isolated_ticks: u32,
+}
+
+impl Member {
+    /// Begins a leadership transfer to the most up-to-date active voter. Returns whether there is
+    /// one.
+    pub(crate) fn hand_over(&mut self) -> bool {
+        let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
+        let node = self.sequencer.node_mut();
+        let peers = node.peers().into_iter().filter(|(id, _)| lately.contains(id));
+        let voters = peers.filter(|(id, _)| node.membership().is_voter(*id));
+        let best = voters.max_by_key(|(_, peer)| peer.matched);
+        let has_begun = best.is_some_and(|(id, _)| node.transfer_leader(id).is_ok());
+        self.cluster.raft_pending |= has_begun;
+        has_begun
+    }
+
+    /// Whether a majority (on the leader) or the leader (on others) was recently active.
+    fn can_reach_quorum(&self) -> bool {
+        let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
+        let node = self.sequencer.node();
+        match node.leader() == node.id() {
+            true => node.is_quorum(|id| id == node.id() || lately.contains(&id)),
+            false => lately.contains(&node.leader()),
+        }
+    }
+
+    /// During shutdown, fails requests that need other members as soon as those are unreachable.
+    pub(crate) fn tick_stopping(&mut self, mail: &mut Outbox<'_>) {
+        if !self.cluster.stopping.has_begun {
+            return;
+        }
+        let isolated = !self.can_reach_quorum();
+        let stopping = &mut self.cluster.stopping;
+        stopping.isolated_ticks =
+            if isolated { stopping.isolated_ticks.saturating_add(1) } else { 0 };
+        if stopping.isolated_ticks >= ISOLATED_TICKS {
+            self.sequencer.node_mut().give_up_leading();
+            self.cluster.forwarding.fail_all(mail);
+            self.cluster.reading.fail_all(mail);
+        }
+    }
+}
+
+impl Replica {
+    /// Begins the shutdown. The member serves requests until its listeners are closed.
+    pub fn stop_soon(&mut self) {
+        if let Some(member) = &mut self.member {
+            member.cluster.stopping.has_begun = true;
+        }
+    }
+
+    /// Transfers leadership, if possible, because this member is stopping.
+    pub fn hand_over(&mut self, now_ms: u64, out: &mut Output) {
+        if let Some(member) = &mut self.member
+            && member.is_clustered()
+        {
+            member.hand_over();
+        }
+        self.resume(now_ms, out);
+    }
+}

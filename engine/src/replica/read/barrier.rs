@@ -1,0 +1,134 @@
+//! Linearizable reads in a cluster: a read waits until this member has applied everything that was
+//! committed when it arrived (Raft's read index). Reads that arrive during a round share the next
+//! one.
+
+use std::collections::VecDeque;
+
+use crate::error::StoreError;
+use crate::limits;
+use crate::message::{Message, Outcome, Request, Response, Token};
+use crate::replica::{Output, Replica};
+use crate::request::RangeRequest;
+
+/// Concurrent rounds per core; more would only share the same heartbeats.
+const ROUNDS_MAX: usize = 4;
+
+/// A request that waits for the read barrier.
+#[derive(Debug)]
+pub(crate) enum BarrierWaiter {
+    Range {
+        token: Token,
+        request: Box<RangeRequest>,
+    },
+    /// The response to a request without an effect, which is valid only if this member was still
+    /// leader.
+    Response {
+        token: Token,
+        outcome: Outcome,
+    },
+    Members {
+        token: Token,
+    },
+    Nothing {
+        token: Token,
+    },
+}
+
+impl BarrierWaiter {
+    fn token(&self) -> Token {
+        match self {
+            BarrierWaiter::Range { token, .. }
+            | BarrierWaiter::Response { token, .. }
+            | BarrierWaiter::Members { token }
+            | BarrierWaiter::Nothing { token } => *token,
+        }
+    }
+}
+
+/// One core's requests that wait for the read barrier.
+#[derive(Debug, Default)]
+pub(crate) struct ReadBarrier {
+    /// For the next round.
+    waiting: Vec<BarrierWaiter>,
+    /// By number, in order.
+    rounds: VecDeque<(u64, Vec<BarrierWaiter>)>,
+    next_number: u64,
+    /// Waiters in all rounds and in `waiting`.
+    count: usize,
+}
+
+impl ReadBarrier {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+}
+
+impl Replica {
+    pub(crate) fn await_confirmation(&mut self, waiter: BarrierWaiter, out: &mut Output) {
+        if self.confirming.count >= limits::CONFIRMATIONS {
+            return self.respond(waiter.token(), Err(StoreError::TooManyRequests), out);
+        }
+        self.confirming.count += 1;
+        self.confirming.waiting.push(waiter);
+        self.begin_round(out);
+    }
+
+    fn begin_round(&mut self, out: &mut Output) {
+        let confirming = &mut self.confirming;
+        if confirming.waiting.is_empty() || confirming.rounds.len() >= ROUNDS_MAX {
+            return;
+        }
+        confirming.next_number += 1;
+        let number = confirming.next_number;
+        confirming.rounds.push_back((number, std::mem::take(&mut confirming.waiting)));
+        self.send(0, Message::Confirm { number }, out);
+    }
+
+    /// Completes a round: the read index is applied, or could not be obtained.
+    pub(crate) fn confirmed(
+        &mut self,
+        number: u64,
+        result: Result<(), StoreError>,
+        out: &mut Output,
+    ) {
+        let rounds = &mut self.confirming.rounds;
+        let position = rounds.iter().position(|round| round.0 == number);
+        let round = position.and_then(|position| rounds.remove(position));
+        let (_, round) = round.expect("each round is confirmed once");
+        self.confirming.count -= round.len();
+        for waiter in round {
+            match result.clone() {
+                Ok(()) => self.resume_waiter(waiter, out),
+                Err(error) => self.respond(waiter.token(), Err(error), out),
+            }
+        }
+        self.begin_round(out);
+    }
+
+    fn resume_waiter(&mut self, waiter: BarrierWaiter, out: &mut Output) {
+        match waiter {
+            BarrierWaiter::Range { token, request } => self.range((token, 1), *request, false, out),
+            BarrierWaiter::Response { token, outcome } => self.respond(token, outcome, out),
+            BarrierWaiter::Members { token } => {
+                let request = Request::Members { linearizable: false };
+                self.send(0, Message::Forward { token, request }, out);
+            }
+            BarrierWaiter::Nothing { token } => self.respond(token, Ok(Response::Done), out),
+        }
+    }
+
+    /// Fails the unconfirmed responses after a loss of leadership.
+    pub(crate) fn fail_unconfirmed(&mut self, out: &mut Output) {
+        let is_response = |waiter: &BarrierWaiter| matches!(waiter, BarrierWaiter::Response { .. });
+        let confirming = &mut self.confirming;
+        let mut failed: Vec<BarrierWaiter> =
+            confirming.waiting.extract_if(.., |a| is_response(a)).collect();
+        for (_, round) in &mut confirming.rounds {
+            failed.extend(round.extract_if(.., |waiter| is_response(waiter)));
+        }
+        confirming.count -= failed.len();
+        for waiter in failed {
+            self.respond(waiter.token(), Err(StoreError::LeaderChanged), out);
+        }
+    }
+}

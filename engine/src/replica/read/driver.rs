@@ -1,0 +1,239 @@
+//! Drives reads: requests slices from shards, and evicted versions from the log.
+
+use bytes::Bytes;
+
+use super::merging;
+use super::merging::{Gathering, LookupTarget, ReadStep, Sum};
+use crate::error::StoreError;
+use crate::limits;
+use crate::message::{Message, Response, Slice, Token};
+use crate::mvcc::{Lookup, Visible, range};
+use crate::record::{Record, Revision};
+use crate::replica::{Output, Replica, owner};
+use crate::request::{HashKv, KeyRange, RangeRequest, RangeResponse};
+
+/// A pending log lookup.
+#[derive(Debug)]
+pub(crate) struct PendingLookup {
+    read: u64,
+    target: LookupTarget,
+    keys: usize,
+}
+
+impl Replica {
+    /// `past`: for a transaction that waits.
+    pub(crate) fn range(
+        &mut self,
+        (token, attempt): (Token, u32),
+        request: RangeRequest,
+        past: bool,
+        out: &mut Output,
+    ) {
+        let committed = self.shared.committed_revision();
+        let compacted = self.shared.compacted_revision();
+        let revision = match merging::read_revision(request.revision, committed, compacted) {
+            Ok(revision) => revision,
+            Err(error) => return self.read_done(token, past, Err(error), out),
+        };
+        let owner = match &request.range {
+            KeyRange::Single(key) => Some(owner::of_key(key, self.cores)),
+            _ => None,
+        };
+        if let KeyRange::Single(key) = &request.range
+            && owner == Some(self.core)
+            && let Some(outcome) = self.point_read(&request, key, revision, committed)
+        {
+            return self.read_done(token, past, outcome, out);
+        }
+        let shards = owner.map_or(0..self.cores, |owner| owner..owner + 1);
+        let mut read = Gathering::new((token, attempt), request, revision, committed, shards);
+        read.past = past;
+        self.begin_read(read, out);
+    }
+
+    fn begin_read(&mut self, read: Gathering, out: &mut Output) {
+        if self.reads.len() >= limits::READS {
+            let refused = Err(StoreError::TooManyRequests);
+            return self.read_done(read.token, read.past, refused, out);
+        }
+        let number = self.next_read;
+        self.next_read += 1;
+        self.reads.insert(number, read);
+        self.advance_read(number, out, |_| Ok(None));
+    }
+
+    /// Delivers the results of a lookup from [`Output`], one per key.
+    pub fn history_found(
+        &mut self,
+        id: u64,
+        found: Result<Vec<Option<Record>>, StoreError>,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
+        let looking = self.looking_up.remove(&id).expect("the lookup is pending");
+        let PendingLookup { read: number, target, keys } = looking;
+        self.looked_for -= keys;
+        let compacted = self.shared.compacted_revision();
+        self.advance_read(number, out, |read| {
+            // A concurrent compaction may have removed the versions from the log too.
+            let committed = read.revision;
+            crate::mvcc::check_revision(read.revision, compacted, committed)?;
+            read.looked_up(target, found?);
+            Ok(None)
+        });
+        self.resume(now_ms, out);
+    }
+
+    fn look_up(&mut self, read: u64, target: LookupTarget, lookups: Vec<Lookup>, out: &mut Output) {
+        let id = self.next_lookup;
+        self.next_lookup += 1;
+        let keys = lookups.len();
+        self.looked_for += keys;
+        self.looking_up.insert(id, PendingLookup { read, target, keys });
+        out.lookups.push((id, lookups));
+    }
+
+    fn read_done(
+        &mut self,
+        token: Token,
+        past: bool,
+        outcome: Result<RangeResponse, StoreError>,
+        out: &mut Output,
+    ) {
+        if past {
+            self.past_read(token, outcome, out);
+        } else {
+            self.respond(token, outcome.map(Response::Range), out);
+        }
+    }
+
+    /// Aggregates all live records at a revision without retaining them.
+    pub(crate) fn sum(
+        &mut self,
+        (token, attempt): (Token, u32),
+        requested: Revision,
+        sum: Sum,
+        out: &mut Output,
+    ) {
+        let committed = self.shared.committed_revision();
+        let compacted = self.shared.compacted_revision();
+        let revision = match merging::read_revision(requested, committed, compacted) {
+            Ok(revision) => revision,
+            Err(error) => return self.respond(token, Err(error), out),
+        };
+        let mut request = RangeRequest::new(KeyRange::prefix(b""));
+        request.revision = requested;
+        let shards = 0..self.cores;
+        let mut read = Gathering::new((token, attempt), request, revision, committed, shards);
+        read.sum = Some(sum);
+        self.begin_read(read, out);
+    }
+
+    /// The live record of a key at the committed revision, and that revision. `None` if the read
+    /// needs another core, another member or the log.
+    pub fn at_hand(&self, key: &[u8], serializable: bool) -> Option<(Option<Record>, Revision)> {
+        let needs_confirmation = !serializable && self.shared.is_clustered();
+        if needs_confirmation || owner::of_key(key, self.cores) != self.core {
+            return None;
+        }
+        let committed = self.shared.committed_revision();
+        if !self.is_up_to_date() || self.readable(committed).is_err() {
+            return None;
+        }
+        Some((self.live_at(key, committed)?, committed))
+    }
+
+    /// The live record of a key of this shard at `revision`; `None` if only the log has it.
+    fn live_at(&self, key: &[u8], revision: Revision) -> Option<Option<Record>> {
+        match self.shard.mvcc().get_at(key, revision) {
+            Visible::Live(record) if self.shard.lives(record, revision) => {
+                Some(Some(record.clone()))
+            }
+            Visible::Live(_) | Visible::Nothing => Some(None),
+            Visible::Evicted { .. } => None,
+        }
+    }
+
+    /// Reads a key of this shard; `None` if only the log or a snapshot on its way here has it.
+    pub(crate) fn point_read(
+        &self,
+        request: &RangeRequest,
+        key: &Bytes,
+        revision: Revision,
+        committed: Revision,
+    ) -> Option<Result<RangeResponse, StoreError>> {
+        if let Err(error) = self.readable(revision) {
+            return (!self.awaits_snapshot()).then_some(Err(error));
+        }
+        let records = Vec::from_iter(self.live_at(key, revision)?);
+        let count = records.len();
+        Some(Ok(range::build_response(request, records, count, committed)))
+    }
+
+    /// Feeds a shard's result to a read, then requests more or responds.
+    pub(crate) fn advance_read(
+        &mut self,
+        number: u64,
+        out: &mut Output,
+        contribute: impl FnOnce(&mut Gathering) -> Result<Option<ReadStep>, StoreError>,
+    ) {
+        // A read that is over may still get slices that were on their way.
+        let Some(read) = self.reads.get_mut(&number) else { return };
+        let mut steps: Vec<ReadStep> = match contribute(read) {
+            Ok(step) => step.into_iter().collect(),
+            Err(error) => return self.end_read(number, error, out),
+        };
+        let result = read.advance(&mut steps);
+        let (token, range, revision) = (read.token, read.request.range.clone(), read.revision);
+        for step in steps {
+            let range = range.clone();
+            match step {
+                ReadStep::Slice { shard, after, max_keys } => {
+                    let slice = Slice { range, revision, after, max_keys };
+                    self.send(shard, Message::ReadSlice { token: number, slice }, out);
+                }
+                ReadStep::Count { shard, resume_from } => {
+                    let message = Message::Count { token: number, range, revision, resume_from };
+                    self.send(shard, message, out);
+                }
+                ReadStep::Lookup { lookups, .. }
+                    if self.looked_for + lookups.len() > limits::LOOKUPS_WAITING =>
+                {
+                    return self.end_read(number, StoreError::TooManyRequests, out);
+                }
+                ReadStep::Lookup { target, lookups } => self.look_up(number, target, lookups, out),
+            }
+        }
+        if let Some(response) = result
+            && let Some(read) = self.reads.remove(&number)
+        {
+            let result = match read.sum {
+                None => return self.read_done(token, read.past, Ok(response), out),
+                Some(Sum::Usage(usage)) => Response::Usage(usage.largest()),
+                Some(Sum::Hash(hash)) => Response::HashKv(HashKv {
+                    hash: hash.value(),
+                    revision,
+                    compacted_revision: self.shared.compacted_revision(),
+                    current_revision: response.revision,
+                }),
+            };
+            self.respond(token, Ok(result), out);
+        }
+    }
+
+    /// Fails a read. One at the newest revision that a compaction overtook restarts instead, since
+    /// its client named no revision.
+    pub(crate) fn end_read(&mut self, number: u64, error: StoreError, out: &mut Output) {
+        const ATTEMPTS_MAX: u32 = 4;
+        let Some(read) = self.reads.remove(&number) else { return };
+        let overtaken = matches!(error, StoreError::Compacted { .. }) && read.request.revision <= 0;
+        if overtaken && read.attempt < ATTEMPTS_MAX {
+            let attempt = (read.token, read.attempt + 1);
+            if let Some(sum) = read.sum {
+                return self.sum(attempt, read.request.revision, sum.afresh(), out);
+            }
+            return self.range(attempt, read.request, read.past, out);
+        }
+        self.read_done(read.token, read.past, Err(error), out);
+    }
+}

@@ -1,0 +1,13 @@
+//! The read path: ranges on one shard or several, old revisions, and the barrier of linearizable
+//! reads.
+
+pub(super) mod barrier;
+pub(super) mod direct;
+pub(super) mod driver;
+pub(super) mod historical;
+#[cfg(test)]
+mod history_tests;
+pub(super) mod index;
+pub(super) mod merging;
+pub(super) mod state_hash;
+pub(super) mod usage;

@@ -1,0 +1,164 @@
+//! Core 0's handling of a commit: every member applies the controls, and the one that ordered them
+//! responds.
+
+use std::collections::hash_map::Entry;
+
+use bytes::Bytes;
+
+use crate::cluster::MemberInfo;
+use crate::durability::ceiling_of;
+use crate::effect::{Batch, Control, Item};
+use crate::message::Response;
+use crate::record::Revision;
+use crate::replica::{Member, Outbox, Ticket, reply};
+use crate::sequencer::NOBODY;
+use crate::shared::Shared;
+
+/// The waiter for the commit of a control that was ordered here.
+#[derive(Debug)]
+pub(crate) enum Pending {
+    Compact { ticket: Ticket, revision: Revision, physical: bool },
+    Lease { ticket: Option<Ticket>, control: Control },
+    Document { name: Bytes, then: AfterCommit },
+}
+
+/// What to do when a document is committed.
+#[derive(Debug)]
+pub(crate) enum AfterCommit {
+    Response(Ticket),
+    RespondWithMembers(Ticket),
+    /// Continue the membership change that wrote it.
+    ContinueChange,
+    Nothing,
+}
+
+impl Pending {
+    pub(crate) fn into_ticket(self) -> Option<Ticket> {
+        match self {
+            Pending::Lease { ticket, .. } => ticket,
+            Pending::Compact { ticket, .. } => Some(ticket),
+            Pending::Document {
+                then: AfterCommit::Response(ticket) | AfterCommit::RespondWithMembers(ticket),
+                ..
+            } => Some(ticket),
+            Pending::Document { .. } => None,
+        }
+    }
+}
+
+impl Member {
+    /// Applies the controls of a committed batch, on every member.
+    pub(crate) fn apply_controls(&mut self, batch: &Batch, shared: &Shared, now_ms: u64) {
+        for item in &batch.items {
+            let Item::Control(control) = item else { continue };
+            match control {
+                Control::LeaseGrant { .. }
+                | Control::LeaseRevoke { .. }
+                | Control::LeaseCheckpoint { .. } => self.leases.apply(control, now_ms),
+                Control::Compact { revision } => {
+                    self.compact_requested = self.compact_requested.max(*revision);
+                    self.compaction.entry(*revision).or_default();
+                }
+                Control::Document { name, content } => {
+                    self.documents.insert(name.clone(), content.clone());
+                    self.cluster.members_changed |= MemberInfo::id_of_document(name).is_some();
+                    if ceiling_of(control).is_none() {
+                        shared.document_changed();
+                    }
+                }
+            }
+        }
+    }
+
+    /// Completes a control that was ordered here and is committed.
+    pub(crate) fn ticket_committed(&mut self, ticket: u64, shared: &Shared, mail: &mut Outbox<'_>) {
+        if ticket == NOBODY {
+            return;
+        }
+        let (pending, bytes) =
+            self.pending.remove(&ticket).expect("every control has its consequence");
+        self.pending_bytes -= bytes;
+        match pending {
+            Pending::Lease { ticket, control } => self.lease_changed(ticket, control, shared, mail),
+            Pending::Document { name, then } => {
+                if let Entry::Occupied(mut ordered) = self.ordered_documents.entry(name) {
+                    ordered.get_mut().1 -= 1;
+                    if ordered.get().1 == 0 {
+                        ordered.remove();
+                    }
+                }
+                match then {
+                    AfterCommit::Response(ticket) => reply(ticket, Ok(Response::Done), mail),
+                    AfterCommit::RespondWithMembers(ticket) => {
+                        reply(ticket, Ok(Response::Members(self.members())), mail);
+                    }
+                    AfterCommit::ContinueChange => {
+                        self.cluster.reconfiguring.documented();
+                        self.cluster.raft_pending = true;
+                    }
+                    AfterCommit::Nothing => {}
+                }
+            }
+            Pending::Compact { ticket, revision, physical } => {
+                let compaction = self.compaction.entry(revision).or_default();
+                if physical {
+                    compaction.waiting.push(ticket);
+                } else {
+                    let revision = shared.committed_revision();
+                    reply(ticket, Ok(Response::Revision(revision)), mail);
+                }
+            }
+        }
+    }
+
+    fn lease_changed(
+        &mut self,
+        ticket: Option<Ticket>,
+        control: Control,
+        shared: &Shared,
+        mail: &mut Outbox<'_>,
+    ) {
+        let revoked = matches!(control, Control::LeaseRevoke { .. });
+        let response = match control {
+            Control::LeaseGrant { id, ttl } => Response::LeaseGranted { id, ttl },
+            // A keep-alive's checkpoint holds the full TTL.
+            Control::LeaseCheckpoint { remaining } => {
+                Response::TimeToLive(remaining.first().map_or(0, |(_, seconds)| *seconds))
+            }
+            _ => Response::Revision(shared.committed_revision()),
+        };
+        if let Some(ticket) = ticket {
+            reply(ticket, Ok(response), mail);
+        }
+        if revoked {
+            self.revoking -= 1;
+            if self.revoking == 0 {
+                self.coordinator.revoked(mail);
+                // More leases may have expired behind these.
+                self.expiring = true;
+                mail.out.work = true;
+            }
+        }
+    }
+
+    /// A core has finished the compaction to `revision`, and so all earlier ones.
+    pub(crate) fn compaction_done(
+        &mut self,
+        core: usize,
+        revision: Revision,
+        shared: &Shared,
+        mail: &mut Outbox<'_>,
+    ) {
+        let Some(compaction) = self.compaction.get_mut(&revision) else { return };
+        compaction.cores_done.insert(core);
+        if compaction.cores_done.len() < self.cores {
+            return;
+        }
+        let later = self.compaction.split_off(&(revision + 1));
+        let done = std::mem::replace(&mut self.compaction, later);
+        for ticket in done.into_values().flat_map(|compaction| compaction.waiting) {
+            let revision = shared.committed_revision();
+            reply(ticket, Ok(Response::Revision(revision)), mail);
+        }
+    }
+}

@@ -1,0 +1,263 @@
+//! Request forwarding. A follower queues a request until there is a leader, sends it whole, and
+//! releases the response once it has applied as far as the leader had. The leader tracks the
+//! requests forwarded to it.
+
+use std::collections::{BTreeMap, HashMap, VecDeque};
+
+use crate::cluster::MemberChange;
+use crate::error::StoreError;
+use crate::limits;
+use crate::message::{Outcome, Request, Token};
+use crate::peer::PeerMessage;
+use crate::replica::{Outbox, Output, Ticket, reply};
+
+#[derive(Debug)]
+struct ForwardedRequest {
+    ticket: Ticket,
+    request: Request,
+    deadline_ms: u64,
+    /// The request removes the leader that it was sent to, and that leader went away before
+    /// responding.
+    removed_leader: bool,
+}
+
+/// A response whose index this member has not applied yet.
+#[derive(Debug)]
+struct UnappliedResponse {
+    ticket: Ticket,
+    outcome: Outcome,
+    deadline_ms: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Forwarding {
+    /// Requests that wait for a leader, in order.
+    waiting: VecDeque<ForwardedRequest>,
+    /// Requests whose recipient was not the leader, to be retried at the next tick.
+    again: Vec<ForwardedRequest>,
+    /// Requests sent to the leader, by number, so that they fail in the order of their arrival.
+    sent: BTreeMap<u64, ForwardedRequest>,
+    next_number: u64,
+    /// By the index that they wait for.
+    early: BTreeMap<u64, Vec<UnappliedResponse>>,
+    early_count: usize,
+    /// Requests from other members: sender and its request number, by token.
+    remote: HashMap<Token, (u64, u64)>,
+    next_token: Token,
+}
+
+fn is_idempotent(request: &Request) -> bool {
+    use Request::{LeaseKeepAlive, LeaseTimeToLive, Leases};
+    matches!(request, LeaseKeepAlive { .. } | LeaseTimeToLive { .. } | Leases)
+}
+
+fn removes(request: &Request, member: u64) -> bool {
+    matches!(request, Request::ChangeMember(MemberChange::Remove { id }) if *id == member)
+}
+
+impl Forwarding {
+    /// Numbers requests from `seed`, which differs at each start, so that a response to a request
+    /// from before a crash cannot match a new one.
+    pub(crate) fn numbered_from(seed: u64) -> Forwarding {
+        Forwarding { next_number: seed >> 1, ..Forwarding::default() }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.waiting.is_empty() && self.again.is_empty() && self.sent.is_empty()
+    }
+
+    fn count(&self) -> usize {
+        self.waiting.len() + self.again.len() + self.sent.len() + self.early_count
+    }
+
+    /// Queues a request for the leader.
+    pub(crate) fn take(
+        &mut self,
+        ticket: Ticket,
+        request: Request,
+        deadline_ms: u64,
+        mail: &mut Outbox<'_>,
+    ) {
+        if self.count() >= limits::FORWARDED_REQUESTS {
+            return reply(ticket, Err(StoreError::TooManyRequests), mail);
+        }
+        let forwarded = ForwardedRequest { ticket, request, deadline_ms, removed_leader: false };
+        self.waiting.push_back(forwarded);
+    }
+
+    /// Takes a queued request once this member is leader, with its `removed_leader` flag.
+    pub(crate) fn take_waiting(&mut self) -> Option<(Ticket, Request, bool)> {
+        let forwarded = self.waiting.pop_front()?;
+        Some((forwarded.ticket, forwarded.request, forwarded.removed_leader))
+    }
+
+    /// Sends the queued requests to the leader.
+    pub(crate) fn send(&mut self, leader: u64, out: &mut Output) {
+        for forwarded in std::mem::take(&mut self.waiting) {
+            self.next_number += 1;
+            let (number, request) = (self.next_number, forwarded.request.clone());
+            out.peer.push((leader, PeerMessage::Request { number, request }));
+            self.sent.insert(number, forwarded);
+        }
+    }
+
+    /// Handles the leader's response, or a connection failure. Returns a ticket that is to get the
+    /// current member list.
+    pub(crate) fn on_response(
+        &mut self,
+        leader: u64,
+        (number, outcome, index): (u64, Outcome, u64),
+        applied: u64,
+        mail: &mut Outbox<'_>,
+    ) -> Option<Ticket> {
+        // The request may have timed out.
+        let mut forwarded = self.sent.remove(&number)?;
+        let undone = matches!(outcome, Err(StoreError::NotLeader | StoreError::NoLeader));
+        let unknown = matches!(outcome, Err(StoreError::LeaderChanged));
+        let moves = matches!(forwarded.request, Request::MoveLeader { .. });
+        if forwarded.removed_leader && matches!(outcome, Err(StoreError::MemberNotFound(_))) {
+            return Some(forwarded.ticket);
+        }
+        forwarded.removed_leader |= unknown && removes(&forwarded.request, leader);
+        let again = unknown && (forwarded.removed_leader || is_idempotent(&forwarded.request));
+        if (undone && !moves) || again {
+            self.again.push(forwarded);
+        } else if index <= applied {
+            reply(forwarded.ticket, outcome, mail);
+        } else {
+            let ForwardedRequest { ticket, deadline_ms, .. } = forwarded;
+            self.early_count += 1;
+            self.early.entry(index).or_default().push(UnappliedResponse {
+                ticket,
+                outcome,
+                deadline_ms,
+            });
+        }
+        None
+    }
+
+    /// Everything up to `index` is applied here.
+    pub(crate) fn applied(&mut self, index: u64, mail: &mut Outbox<'_>) {
+        while let Some(first) = self.early.first_entry()
+            && *first.key() <= index
+        {
+            for early in first.remove() {
+                self.early_count -= 1;
+                reply(early.ticket, early.outcome, mail);
+            }
+        }
+    }
+
+    /// Retries requests that found no leader and expires overdue ones.
+    pub(crate) fn tick(&mut self, now_ms: u64, mail: &mut Outbox<'_>) {
+        self.waiting.extend(self.again.drain(..));
+        let late = |forwarded: &ForwardedRequest| forwarded.deadline_ms <= now_ms;
+        let mut expired: Vec<ForwardedRequest> = self
+            .sent
+            .extract_if(.., |_, forwarded| late(forwarded))
+            .map(|(_, forwarded)| forwarded)
+            .collect();
+        while let Some(forwarded) = self.waiting.pop_front_if(|forwarded| late(forwarded)) {
+            expired.push(forwarded);
+        }
+        for forwarded in expired {
+            reply(forwarded.ticket, Err(StoreError::TimedOut), mail);
+        }
+        // The request took effect, so release its response even if it is not applied here yet.
+        let mut released = 0;
+        for early in self.early.values_mut() {
+            for early in early.extract_if(.., |early| early.deadline_ms <= now_ms) {
+                released += 1;
+                reply(early.ticket, early.outcome, mail);
+            }
+        }
+        self.early_count -= released;
+    }
+
+    /// Fails all requests, because no leader is expected any more.
+    pub(crate) fn fail_all(&mut self, mail: &mut Outbox<'_>) {
+        for forwarded in self.waiting.drain(..).chain(self.again.drain(..)) {
+            reply(forwarded.ticket, Err(StoreError::Stopped), mail);
+        }
+        for forwarded in std::mem::take(&mut self.sent).into_values() {
+            reply(forwarded.ticket, Err(StoreError::LeaderChanged), mail);
+        }
+        // These requests took effect, so release their responses even if they are not applied here
+        // yet.
+        for early in std::mem::take(&mut self.early).into_values().flatten() {
+            reply(early.ticket, early.outcome, mail);
+        }
+        self.early_count = 0;
+    }
+
+    /// Registers a request from another member and returns its token; `None` if there are too many.
+    pub(crate) fn take_remote(&mut self, from: u64, number: u64) -> Option<Token> {
+        if self.remote.len() >= limits::FORWARDED_REQUESTS {
+            return None;
+        }
+        self.next_token += 1;
+        let token = Ticket::REMOTE | self.next_token;
+        self.remote.insert(token, (from, number));
+        Some(token)
+    }
+
+    /// Sends the response to a request from another member.
+    pub(crate) fn respond_to_remote(
+        &mut self,
+        token: Token,
+        outcome: Outcome,
+        index: u64,
+        out: &mut Output,
+    ) {
+        let requester = self.remote.remove(&token);
+        let (from, number) = requester.expect("each request gets one response");
+        out.peer.push((from, PeerMessage::Answer { number, outcome, index }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removing_a_leader_that_exits_before_responding_succeeds() {
+        let (mut own, mut out) = (VecDeque::new(), Output::default());
+        let mut forwarding = Forwarding::default();
+        let ticket = Ticket { core: 1, token: 7 };
+        let mut mail = Outbox { own: &mut own, out: &mut out };
+        let request = Request::ChangeMember(MemberChange::Remove { id: 2 });
+        forwarding.take(ticket, request, 1_000, &mut mail);
+        forwarding.send(2, mail.out);
+        let lost = (1, Err(StoreError::LeaderChanged), 0);
+        assert!(forwarding.on_response(2, lost, 0, &mut mail).is_none());
+        forwarding.tick(100, &mut mail);
+        forwarding.send(3, mail.out);
+        let gone = (2, Err(StoreError::MemberNotFound(2)), 0);
+        let released = forwarding.on_response(3, gone, 0, &mut mail).expect("it is done");
+        assert_eq!((released.core, released.token), (1, 7));
+        assert!(out.messages.is_empty(), "{out:?}");
+    }
+
+    #[test]
+    fn a_response_to_an_earlier_process_is_ignored() {
+        let forward = |seed: u64| {
+            let (mut own, mut out) = (VecDeque::new(), Output::default());
+            let mut forwarding = Forwarding::numbered_from(seed);
+            let ticket = Ticket { core: 1, token: 7 };
+            let mut mail = Outbox { own: &mut own, out: &mut out };
+            forwarding.take(ticket, Request::Leases, 1_000, &mut mail);
+            forwarding.send(2, &mut out);
+            let [(2, PeerMessage::Request { number, .. })] = out.peer[..] else {
+                panic!("{out:?}")
+            };
+            (forwarding, number)
+        };
+        let ((_, before), (mut forwarding, _)) = (forward(1 << 40), forward(1 << 50));
+        let (mut own, mut out) = (VecDeque::new(), Output::default());
+        let mut mail = Outbox { own: &mut own, out: &mut out };
+        let released =
+            forwarding.on_response(2, (before, Err(StoreError::Stopped), 0), 0, &mut mail);
+        assert!(released.is_none());
+        assert!(out.messages.is_empty(), "{out:?}");
+    }
+}

@@ -1,0 +1,12 @@
+//! The write path: evaluation on one shard or several, forwarding to the leader, and commit.
+
+pub(super) mod applying;
+pub(super) mod collect;
+pub(super) mod committing;
+pub(super) mod coordinator;
+pub(super) mod forwarding;
+pub(super) mod offloaded;
+pub(super) mod responses;
+#[cfg(test)]
+mod stalled_tests;
+pub(super) mod work;

@@ -1,0 +1,180 @@
+//! Transactions over so many keys that they are evaluated on another thread.
+//!
+//! Their keys are frozen and collected first, so the evaluation is a pure function and may take
+//! long. It runs before the transaction has a revision, so that later writes need not wait for it;
+//! the revision is filled in afterwards.
+
+use crate::effect::{Change, Deleted};
+use crate::error::StoreError;
+use crate::log::encode::encode_deletion;
+use crate::mvcc::{self, Evaluation};
+use crate::record::{Record, Revision};
+use crate::replica::thresholds::Threshold;
+use crate::request::{KeyRange, Operation, OperationResponse, Transaction, TransactionResponse};
+use crate::sequencer::Payload;
+
+/// Stands for the revision that is taken later.
+const PLACEHOLDER_REVISION: Revision = Revision::MAX / 2;
+
+/// Deletions of more keys than this are installed and logged as a
+/// [`Deletion`](crate::effect::Deletion).
+const MANY_KEYS: Threshold = Threshold { normal: 1024, small: 1 };
+
+/// An evaluation to be run on some other thread.
+#[derive(Debug)]
+pub struct Heavy {
+    pub(crate) job: u64,
+    pub(crate) transaction: Transaction,
+    pub(crate) view: mvcc::Gathered,
+    pub(crate) committed: Revision,
+}
+
+/// The result of a [`Heavy`] evaluation.
+#[derive(Debug)]
+pub struct HeavyDone {
+    pub(crate) job: u64,
+    result: Result<TransactionResponse, StoreError>,
+    /// Used if it changes nothing.
+    visible_at: Revision,
+    changes: Vec<Change>,
+    deletion: Option<HeavyDeletion>,
+}
+
+/// A bulk deletion that lacks only its revision.
+#[derive(Debug)]
+pub(crate) struct HeavyDeletion {
+    pub(crate) deleted: Deleted,
+    /// All live keys in these ranges are deleted.
+    pub(crate) ranges: Vec<KeyRange>,
+    pub(crate) payload: Payload,
+}
+
+/// What a heavy transaction does, with its revision.
+pub(crate) struct Settled {
+    pub(crate) result: Result<TransactionResponse, StoreError>,
+    pub(crate) visible_at: Revision,
+    pub(crate) changes: Vec<Change>,
+    pub(crate) deletion: Option<HeavyDeletion>,
+}
+
+impl Heavy {
+    /// Evaluates. May take seconds for millions of keys.
+    pub fn run(self) -> HeavyDone {
+        let Heavy { job, transaction, view, committed } = self;
+        let view = view.ready();
+        let Evaluation { result, changes, visible_at } =
+            mvcc::evaluate(&view, committed, || PLACEHOLDER_REVISION, &transaction);
+        let mut done = HeavyDone { job, result, visible_at, changes, deletion: None };
+        let ended = |change: &Change| change.record.is_tombstone() && change.previous.is_some();
+        if let Ok(response) = &done.result
+            && done.changes.len() > MANY_KEYS.get()
+            && done.changes.iter().all(ended)
+            && !puts(&transaction, response)
+        {
+            let previous = done.changes.drain(..).filter_map(|change| change.previous);
+            let deleted = Deleted::new(previous.collect());
+            let data = encode_deletion(deleted.records()).into();
+            let payload = Payload { data, staged: None };
+            let mut ranges = Vec::new();
+            deleted_ranges(&transaction, response, &mut ranges);
+            done.deletion = Some(HeavyDeletion { deleted, ranges, payload });
+        }
+        done
+    }
+}
+
+impl HeavyDone {
+    /// The log payload, if it is large enough to be written ahead.
+    pub fn payload(&mut self) -> Option<&mut Payload> {
+        self.deletion.as_mut().map(|deletion| &mut deletion.payload)
+    }
+
+    /// Takes a revision if there is a change, and fills it in.
+    pub(crate) fn assign_revision(self, take: impl FnOnce() -> Revision) -> Settled {
+        let HeavyDone { mut result, mut visible_at, mut changes, deletion, .. } = self;
+        if !changes.is_empty() || deletion.is_some() {
+            visible_at = take();
+            for change in &mut changes {
+                assign_to_record(&mut change.record, visible_at);
+            }
+            if let Ok(response) = &mut result {
+                assign_to_response(response, visible_at, deletion.is_none());
+            }
+        }
+        Settled { result, visible_at, changes, deletion }
+    }
+}
+
+/// The operations that were done, with their responses.
+fn done<'a>(
+    transaction: &'a Transaction,
+    response: &'a TransactionResponse,
+) -> impl Iterator<Item = (&'a Operation, &'a OperationResponse)> {
+    let branch = if response.succeeded { &transaction.success } else { &transaction.failure };
+    branch.iter().zip(&response.responses)
+}
+
+/// Whether a put was done.
+fn puts(transaction: &Transaction, response: &TransactionResponse) -> bool {
+    done(transaction, response).any(|done| match done {
+        (Operation::Put(_), _) => true,
+        (Operation::Transaction(nested), OperationResponse::Transaction(response)) => {
+            puts(nested, response)
+        }
+        _ => false,
+    })
+}
+
+fn deleted_ranges(
+    transaction: &Transaction,
+    response: &TransactionResponse,
+    ranges: &mut Vec<KeyRange>,
+) {
+    for done in done(transaction, response) {
+        match done {
+            (Operation::DeleteRange(delete), _) => ranges.push(delete.range.clone()),
+            (Operation::Transaction(nested), OperationResponse::Transaction(response)) => {
+                deleted_ranges(nested, response, ranges);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn assign_to_record(record: &mut Record, revision: Revision) {
+    if record.mod_revision() != PLACEHOLDER_REVISION {
+        return;
+    }
+    *record = if record.is_tombstone() {
+        Record::tombstone(record.key(), revision)
+    } else {
+        let created = record.create_revision();
+        let created = if created == PLACEHOLDER_REVISION { revision } else { created };
+        let (version, lease) = (record.version(), record.lease());
+        Record::new(record.key(), record.value(), created, revision, version, lease)
+    };
+}
+
+/// `records` says whether there may be new ones among the response's.
+fn assign_to_response(response: &mut TransactionResponse, revision: Revision, records: bool) {
+    response.revision = revision;
+    for response in &mut response.responses {
+        let returned = match response {
+            OperationResponse::Transaction(nested) => {
+                assign_to_response(nested, revision, records);
+                continue;
+            }
+            OperationResponse::Range(range) => {
+                if range.revision >= PLACEHOLDER_REVISION - 1 {
+                    range.revision = range.revision - PLACEHOLDER_REVISION + revision;
+                }
+                &mut range.records[..]
+            }
+            OperationResponse::Put { previous } => previous.as_mut_slice(),
+            OperationResponse::DeleteRange { previous, .. } => &mut previous[..],
+        };
+        if records {
+            returned.iter_mut().for_each(|record| assign_to_record(record, revision));
+        }
+    }
+}

@@ -1,0 +1,368 @@
+//! In-memory index of the revisions and keys in WAL segments.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use super::HistoryError;
+use super::deleted_keys::DeletedKeys;
+use super::keys::{ChangedKey, OpenKeys};
+use super::lookup::Base;
+use crate::log::frame::{FrameHeader, FrameKind};
+use crate::log::key_index::KeyPosition;
+use crate::log::replay::FramePosition;
+use crate::record::Revision;
+use crate::runtime::disk::file::SegmentFile;
+
+/// WAL bytes between two index points.
+const POINT_BYTES: u64 = 256 << 10;
+
+/// Number of large deletions whose index is cached. Each takes about a thousandth of its frame.
+const CACHED_DELETIONS: usize = 4;
+
+/// Maps revisions and entry indexes to disk positions.
+#[derive(Debug, Default)]
+pub(crate) struct HistoryIndex {
+    segments: VecDeque<SegmentIndex>,
+    /// Segment files by sequence number.
+    pub(crate) files: BTreeMap<u64, Arc<SegmentFile>>,
+    /// The revision before the oldest entry.
+    pub(crate) begins_after: Revision,
+    /// Segments that precede the latest `Restart` segment.
+    obsolete: Vec<u64>,
+    /// Truncation points whose replacement entries have no segment yet, oldest first.
+    cuts: VecDeque<Cut>,
+    /// Indexes of recently read large deletions.
+    deletions: VecDeque<Arc<DeletedKeys>>,
+    /// The source of versions older than the WAL.
+    pub(crate) base: Option<Arc<dyn Base>>,
+    /// The index of the newest entry.
+    reached: u64,
+    /// The revision after the newest entry.
+    reached_revision: Revision,
+    /// Whether the WAL is being written, so that the newest segment's keys are held in memory.
+    writing: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct SegmentIndex {
+    sequence: u64,
+    /// Index of the segment's first entry, even if it has none yet.
+    pub(crate) first_index: u64,
+    pub(crate) revision_before: Revision,
+    /// Sampled entry positions, ascending.
+    points: Vec<Point>,
+    /// End offset of the last durable entry.
+    pub(crate) end: u64,
+    /// Whether `points` and `end` are known. False for segments that recovery skipped.
+    pub(crate) outlined: bool,
+    pub(crate) keys: Keys,
+    /// Entries after this point were overwritten by a new leader, in later segments.
+    pub(crate) upto: Cut,
+}
+
+/// The position of an entry.
+#[derive(Debug, Clone, Copy)]
+struct Point {
+    index: u64,
+    revision_before: Revision,
+    offset: u64,
+}
+
+/// A truncation point: the last entry that remains, and the revision after it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Cut {
+    pub(crate) index: u64,
+    pub(crate) revision: Revision,
+}
+
+impl Cut {
+    const NONE: Cut = Cut { index: u64::MAX, revision: Revision::MAX };
+
+    fn earlier(self, other: Cut) -> Cut {
+        if other.index < self.index { other } else { self }
+    }
+}
+
+/// The location of a segment's key index.
+#[derive(Debug)]
+pub(crate) enum Keys {
+    /// In the key index file, if that is intact.
+    File,
+    /// In memory, while the segment or its key index file is being written.
+    Memory(OpenKeys),
+}
+
+impl HistoryIndex {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.segments.is_empty()
+    }
+
+    /// Registers a segment's file. Required before reading from the segment.
+    pub(crate) fn add_file(&mut self, file: Arc<SegmentFile>) {
+        self.files.insert(file.sequence, file);
+    }
+
+    /// Switches from recovery to writing: subsequent frames are added with their keys.
+    pub(crate) fn begin_writing(&mut self) {
+        self.writing = true;
+        if let Some(last) = self.segments.back_mut() {
+            last.keys = Keys::Memory(OpenKeys::new(last.revision_before, last.end));
+        }
+    }
+
+    /// Records a durable frame and the keys that it changes. Frames arrive in WAL order.
+    pub(crate) fn add(&mut self, position: FramePosition, keys: &[ChangedKey]) {
+        if position.kind.begins_segment() {
+            self.begin_segment(&position);
+            return;
+        }
+        if position.kind.is_entry() {
+            (self.reached, self.reached_revision) = (position.index, position.revision_after);
+        }
+        if let Some(segment) = self.segments.back_mut() {
+            segment.add(position);
+            if let Keys::Memory(memory) = &mut segment.keys {
+                memory.add(position.offset, keys);
+            }
+        }
+    }
+
+    fn begin_segment(&mut self, position: &FramePosition) {
+        if position.kind == FrameKind::Restart {
+            self.obsolete.extend(self.segments.drain(..).map(|segment| segment.sequence));
+            self.cuts.clear();
+        } else {
+            let cut = Cut { index: position.index, revision: position.revision_after };
+            if position.index < self.reached {
+                // The entries that follow overwrite earlier ones.
+                self.cuts.pop_front_if(|first| *first == cut);
+            }
+            // Always cut: skipped segments may contain overwritten entries.
+            self.apply_cut(cut);
+        }
+        (self.reached, self.reached_revision) = (position.index, position.revision_after);
+        if self.segments.is_empty() {
+            self.begins_after = position.revision_after;
+        }
+        self.segments.push_back(SegmentIndex {
+            sequence: position.segment,
+            first_index: position.index + 1,
+            revision_before: position.revision_after,
+            points: Vec::new(),
+            end: position.end,
+            outlined: true,
+            keys: match self.writing {
+                true => Keys::Memory(OpenKeys::new(position.revision_after, 0)),
+                false => Keys::File,
+            },
+            upto: self.cuts.iter().fold(Cut::NONE, |all, &cut| all.earlier(cut)),
+        });
+    }
+
+    /// Hides the entries after `cut` from readers immediately, before their replacements have a
+    /// segment.
+    pub(crate) fn truncate_after(&mut self, cut: Cut) {
+        self.cuts.push_back(cut);
+        self.apply_cut(cut);
+    }
+
+    /// The newest entry that is durable and not overwritten.
+    pub(crate) fn end(&self) -> Cut {
+        let newest = Cut { index: self.reached, revision: self.reached_revision };
+        self.cuts.iter().fold(newest, |end, &cut| end.earlier(cut))
+    }
+
+    fn apply_cut(&mut self, cut: Cut) {
+        for segment in &mut self.segments {
+            segment.upto = segment.upto.earlier(cut);
+        }
+    }
+
+    /// Records a segment that recovery skips, given its first frame.
+    pub(crate) fn add_unread(&mut self, start: &FrameHeader) {
+        let position = FramePosition {
+            kind: start.kind,
+            segment: start.segment,
+            offset: 0,
+            end: 0,
+            index: start.index,
+            term: start.term,
+            revision_before: start.revision_before,
+            revision_after: start.revision_after,
+        };
+        self.add(position, &[]);
+        if let Some(segment) = self.segments.back_mut() {
+            segment.outlined = false;
+        }
+    }
+
+    /// Adds the frame positions of a segment that recovery skipped.
+    pub(crate) fn add_outline(&mut self, sequence: u64, positions: &[FramePosition]) {
+        let unread =
+            |segment: &&mut SegmentIndex| segment.sequence == sequence && !segment.outlined;
+        if let Some(segment) = self.segments.iter_mut().find(unread) {
+            positions.iter().for_each(|&position| segment.add(position));
+            segment.outlined = true;
+        }
+    }
+
+    /// The segments with their files, oldest first.
+    pub(crate) fn segments(&self) -> impl Iterator<Item = (&SegmentIndex, &Arc<SegmentFile>)> {
+        let files = |segment: &SegmentIndex| self.files.get(&segment.sequence);
+        self.segments.iter().filter_map(move |segment| Some((segment, files(segment)?)))
+    }
+
+    fn segment_mut(&mut self, sequence: u64) -> Option<&mut SegmentIndex> {
+        self.segments.iter_mut().find(|segment| segment.sequence == sequence)
+    }
+
+    /// Caches the key changes that were written before this process started.
+    pub(crate) fn set_early(&mut self, sequence: u64, positions: &Arc<Vec<KeyPosition>>) {
+        if let Some(SegmentIndex { keys: Keys::Memory(keys), .. }) = self.segment_mut(sequence) {
+            keys.early = Some(Arc::clone(positions));
+        }
+    }
+
+    /// Drops a segment's in-memory keys. If its key index file is missing it is rebuilt on demand.
+    pub(crate) fn keys_are_in_file(&mut self, sequence: u64) {
+        if let Some(segment) = self.segment_mut(sequence) {
+            segment.keys = Keys::File;
+        }
+    }
+
+    /// Releases obsolete segments and those that contain only entries before `index`. Never
+    /// releases the newest segment.
+    pub(crate) fn release_before(&mut self, index: u64) -> Vec<Arc<SegmentFile>> {
+        let obsolete = std::mem::take(&mut self.obsolete);
+        let mut released: Vec<Arc<SegmentFile>> =
+            obsolete.iter().filter_map(|sequence| self.files.remove(sequence)).collect();
+        while self.segments.get(1).is_some_and(|second| second.first_index <= index) {
+            if let Some(first) = self.segments.pop_front() {
+                released.extend(self.files.remove(&first.sequence));
+            }
+            self.begins_after = self.segments[0].revision_before;
+        }
+        let files = &self.files;
+        self.deletions.retain(|keys| files.contains_key(&keys.segment()));
+        released
+    }
+
+    /// The cached index of the large deletion at this position.
+    pub(crate) fn deleted_keys(&self, segment: u64, offset: u64) -> Option<Arc<DeletedKeys>> {
+        self.deletions.iter().find(|keys| keys.is_at(segment, offset)).cloned()
+    }
+
+    /// Caches the index of a large deletion, evicting the oldest.
+    pub(crate) fn add_deleted_keys(&mut self, keys: Arc<DeletedKeys>) {
+        if self.files.contains_key(&keys.segment()) {
+            self.deletions.truncate(CACHED_DELETIONS - 1);
+            self.deletions.push_front(keys);
+        }
+    }
+
+    /// The extent in which to start searching for `revision`.
+    pub(crate) fn find(&self, revision: Revision) -> Result<Option<Extent>, HistoryError> {
+        if revision <= self.begins_after {
+            return Err(HistoryError::Released {
+                requested: revision,
+                begins_after: self.begins_after,
+            });
+        }
+        Ok(self.find_where(
+            |segment| segment.revision_before < revision,
+            |point| point.revision_before < revision,
+        ))
+    }
+
+    /// The extent in which to start searching for entry `index`. `None` if the entry was released
+    /// or is not durable yet.
+    pub(crate) fn find_entry(&self, index: u64) -> Option<Extent> {
+        self.find_where(|segment| segment.first_index <= index, |point| point.index <= index)
+    }
+
+    /// Finds the newest segment, and the last point in it, that satisfy the predicates.
+    fn find_where(
+        &self,
+        begins_before: impl Fn(&SegmentIndex) -> bool,
+        is_before: impl Fn(&Point) -> bool,
+    ) -> Option<Extent> {
+        // After a truncation, a later segment can start at a lower index than an earlier one.
+        let segment = self.segments.iter().rfind(|segment| begins_before(segment))?;
+        if !segment.outlined {
+            return self.extent(segment, 0);
+        }
+        let point = segment.points.partition_point(is_before);
+        match point.checked_sub(1).and_then(|number| segment.points.get(number)) {
+            Some(point) => self.extent(segment, point.offset),
+            None => self.after(segment.sequence, segment.end),
+        }
+    }
+
+    /// The extent that follows `end` in segment `sequence`: newly durable frames, or the next
+    /// segment. `None` if that segment was released.
+    pub(crate) fn after(&self, sequence: u64, end: u64) -> Option<Extent> {
+        let number = self.segments.partition_point(|segment| segment.sequence < sequence);
+        let segment = self.segments.get(number)?;
+        if segment.sequence == sequence && segment.end > end {
+            return self.extent(segment, end);
+        }
+        let next = if segment.sequence == sequence { number + 1 } else { number };
+        let next = self.segments.get(next).filter(|next| next.sequence == sequence + 1)?;
+        self.extent(next, 0)
+    }
+
+    /// All frames of a segment, unless it was released.
+    pub(crate) fn whole(&self, sequence: u64) -> Option<Extent> {
+        let segment = self.segments.iter().find(|segment| segment.sequence == sequence)?;
+        self.extent(segment, 0)
+    }
+
+    fn extent(&self, segment: &SegmentIndex, offset: u64) -> Option<Extent> {
+        let file = Arc::clone(self.files.get(&segment.sequence)?);
+        let next = self.files.get(&(segment.sequence + 1)).filter(|_| !segment.outlined);
+        let upto_index = segment.upto.index;
+        Some(Extent { file, offset, end: segment.end, upto_index, outline_before: next.cloned() })
+    }
+}
+
+impl SegmentIndex {
+    fn add(&mut self, position: FramePosition) {
+        self.end = position.end;
+        let newest = self.points.last();
+        if position.kind.is_entry()
+            && newest.is_none_or(|newest| position.offset >= newest.offset + POINT_BYTES)
+        {
+            let FramePosition { index, revision_before, offset, .. } = position;
+            self.points.push(Point { index, revision_before, offset });
+        }
+    }
+}
+
+/// A range of durable frames in one segment.
+#[derive(Debug)]
+pub(crate) struct Extent {
+    pub(crate) file: Arc<SegmentFile>,
+    pub(crate) offset: u64,
+    pub(crate) end: u64,
+    /// Entries with a larger index were overwritten.
+    pub(crate) upto_index: u64,
+    /// Set if the segment is not indexed yet: the next segment, which is needed to index it.
+    pub(crate) outline_before: Option<Arc<SegmentFile>>,
+}
+
+impl Extent {
+    /// An extent of an indexed segment.
+    pub(crate) fn of(file: &Arc<SegmentFile>, offset: u64, end: u64) -> Extent {
+        let (file, upto_index) = (Arc::clone(file), u64::MAX);
+        Extent { file, offset, end, upto_index, outline_before: None }
+    }
+
+    /// Whether the frame has not been overwritten.
+    pub(crate) fn is_current(&self, header: &FrameHeader) -> bool {
+        !header.kind.is_entry() || header.index <= self.upto_index
+    }
+
+    pub(crate) fn damaged(&self, offset: u64, reason: String) -> HistoryError {
+        HistoryError::Damaged { file: self.file.path.display().to_string(), offset, reason }
+    }
+}

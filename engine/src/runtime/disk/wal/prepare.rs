@@ -1,0 +1,329 @@
+//! The thread that preallocates segments, writes the key indexes of full ones, removes released
+//! ones and raises the format of the directory.
+//!
+//! A released segment becomes a spare (`NAME.spare`) and is later renamed to be the next segment.
+//! Its blocks are already allocated, and its old frames are invalid under the new sequence number.
+
+use std::collections::VecDeque;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError};
+use std::thread::{Builder, JoinHandle};
+use std::time::Duration;
+
+use super::state::{Shared, State};
+use crate::log::segment::file_name;
+use crate::runtime::disk::directory::{FORMAT_MEMBERS, raise_format};
+use crate::runtime::disk::error::LogFailure;
+use crate::runtime::disk::file::{OpenMode, SegmentFile, create_zeroed, install};
+use crate::runtime::disk::fs::{self, free_bytes, sync_directory};
+use crate::runtime::disk::history::HistoryReader;
+use crate::runtime::disk::history::keys::key_file;
+use crate::runtime::disk::recovery::newest;
+use crate::runtime::local::AbortOnPanic;
+
+/// Delay before retrying a failed segment release.
+const RELEASE_RETRY: Duration = Duration::from_secs(30);
+
+/// Maximum number of spare segments.
+const SPARES: usize = 2;
+
+pub(crate) enum Command {
+    Prepare {
+        sequence: u64,
+        capacity: u64,
+    },
+    /// Write the key index of a full segment.
+    IndexKeys {
+        sequence: u64,
+    },
+    /// Recycle or delete a segment that left the WAL.
+    Release(Arc<SegmentFile>),
+    /// Raise the directory to the format of a cluster member.
+    RaiseFormat,
+    Stop,
+}
+
+/// The thread's handle. Dropping it joins the thread.
+pub(crate) struct Preparer {
+    commands: Sender<Command>,
+    thread: Option<JoinHandle<()>>,
+}
+
+/// What the thread works with.
+pub(crate) struct Work {
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) commands: Receiver<Command>,
+    pub(crate) files: Files,
+    pub(crate) history: HistoryReader,
+    /// The data directory.
+    pub(crate) root: PathBuf,
+}
+
+impl Work {
+    fn run(mut self) {
+        while let Some(command) = self.files.next_command(&self.commands) {
+            if matches!(command, Command::Stop) {
+                return self.carry_out_and_release(command);
+            }
+            self.carry_out(command);
+        }
+    }
+
+    fn carry_out(&mut self, command: Command) {
+        let shared = &self.shared;
+        match command {
+            Command::Prepare { sequence, capacity } => {
+                match self.files.prepare(sequence, capacity, shared) {
+                    Ok(segment) => shared.change(|state| state.add_prepared(segment)),
+                    Err(failure) => shared.change(|state| state.prepare_failed(failure)),
+                }
+            }
+            Command::IndexKeys { sequence } => self.history.write_keys(sequence),
+            Command::Release(segment) => self.files.released.push_back(segment),
+            Command::RaiseFormat => {
+                match raise_format(&self.root, self.history.salt, FORMAT_MEMBERS) {
+                    Ok(()) => shared.change(State::format_raised),
+                    Err(error) => {
+                        let path = self.root.join("FORMAT");
+                        let failure = LogFailure::new(&path, 0, "raising the format", &error);
+                        shared.change(|state| state.fail(failure));
+                    }
+                }
+            }
+            Command::Stop => {}
+        }
+    }
+
+    /// Carries out a command, then releases every segment that can be released.
+    pub(crate) fn carry_out_and_release(&mut self, command: Command) {
+        self.carry_out(command);
+        while !self.files.released.is_empty() && self.files.release_next() {}
+    }
+
+    pub(crate) fn try_receive(&self) -> Option<Command> {
+        self.commands.try_recv().ok()
+    }
+
+    /// Carries out the next command. Returns false if there is none.
+    pub(crate) fn carry_out_next(&mut self) -> bool {
+        self.try_receive().map(|command| self.carry_out_and_release(command)).is_some()
+    }
+}
+
+impl Preparer {
+    pub(crate) fn spawn(commands: Sender<Command>, work: Work) -> io::Result<Preparer> {
+        let thread = Builder::new().name("log-prepare".to_owned()).spawn(move || {
+            let _guard = AbortOnPanic;
+            work.run();
+        })?;
+        Ok(Preparer { commands, thread: Some(thread) })
+    }
+
+    /// The handle of a preparer whose [`Work`] the simulated writer does.
+    pub(crate) fn without_thread(commands: Sender<Command>) -> Preparer {
+        Preparer { commands, thread: None }
+    }
+
+    pub(crate) fn release(&self, segments: Vec<Arc<SegmentFile>>) {
+        for segment in segments {
+            // If the thread has exited, the next start releases the segment.
+            let _ = self.commands.send(Command::Release(segment));
+        }
+    }
+}
+
+impl Drop for Preparer {
+    fn drop(&mut self) {
+        let _ = self.commands.send(Command::Stop);
+        if let Some(thread) = self.thread.take() {
+            let _ = thread.join();
+        }
+    }
+}
+
+/// Whether preparation, at progress `done`, is on schedule for a current segment that is `used`
+/// full. It starts at one quarter, unless a write is waiting, and should finish by three quarters.
+pub(crate) fn has_time(used: f64, done: f64) -> bool {
+    const START: f64 = 0.25;
+    /// Slack, so that the first write does not already count as late.
+    const HEAD_START: f64 = 0.3;
+    const READY: f64 = 0.75;
+    (START..HEAD_START + (READY - HEAD_START) * done).contains(&used)
+}
+
+/// An earlier attempt may have completed this step.
+fn ignore_not_found(result: io::Result<()>) -> io::Result<()> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
+/// Segment files outside the WAL.
+pub(crate) struct Files {
+    wal: PathBuf,
+    mode: OpenMode,
+    /// The size of spare segments.
+    segment_bytes: u64,
+    spares: Vec<PathBuf>,
+    /// Segments to release, oldest first. The order ensures that a crash leaves no gap in the WAL.
+    released: VecDeque<Arc<SegmentFile>>,
+    /// The last release failed and a warning was logged.
+    release_failed: bool,
+}
+
+impl Files {
+    /// Returns the next command, releasing segments while there is none. `None` when the channel is
+    /// closed.
+    fn next_command(&mut self, commands: &Receiver<Command>) -> Option<Command> {
+        loop {
+            match commands.try_recv() {
+                Ok(command) => return Some(command),
+                Err(TryRecvError::Disconnected) => return None,
+                Err(TryRecvError::Empty) => {}
+            }
+            if self.released.is_empty() {
+                return commands.recv().ok();
+            }
+            if !self.release_next() {
+                match commands.recv_timeout(RELEASE_RETRY) {
+                    Err(RecvTimeoutError::Timeout) => {}
+                    result => return result.ok(),
+                }
+            }
+        }
+    }
+
+    /// Releases the oldest segment. A failure only leaves the WAL larger; it is retried later and
+    /// at the next start.
+    fn release_next(&mut self) -> bool {
+        let Some(segment) = self.released.pop_front() else { return true };
+        match self.release(&segment) {
+            Ok(()) => {
+                self.release_failed = false;
+                true
+            }
+            Err(error) => {
+                if !self.release_failed {
+                    tracing::warn!(
+                        "{} is no longer needed but cannot be removed: {error}. It \
+                         is retried every {} seconds; until then the log grows",
+                        segment.path.display(),
+                        RELEASE_RETRY.as_secs()
+                    );
+                }
+                self.release_failed = true;
+                self.released.push_front(segment);
+                false
+            }
+        }
+    }
+
+    /// Adopts the spares of an earlier run, and deletes temporary files and orphaned key indexes.
+    pub(crate) fn open(wal: &Path, mode: OpenMode, segment_bytes: u64) -> io::Result<Files> {
+        let mut files = Files {
+            wal: wal.to_owned(),
+            mode,
+            segment_bytes,
+            spares: Vec::new(),
+            released: VecDeque::new(),
+            release_failed: false,
+        };
+        for path in fs::list(wal)? {
+            let is = |extension| path.extension().is_some_and(|found| found == extension);
+            if is("spare") {
+                files.keep_or_delete(path)?;
+            } else if (is("tmp") && !newest::is_marker(&path))
+                || (is("keys") && !fs::exists(&path.with_extension("log")))
+            {
+                fs::remove_file(&path)?;
+            }
+        }
+        Ok(files)
+    }
+
+    pub(crate) fn prepare(
+        &mut self,
+        sequence: u64,
+        capacity: u64,
+        shared: &Shared,
+    ) -> Result<Arc<SegmentFile>, LogFailure> {
+        let path = self.wal.join(file_name(sequence));
+        let prepared = self.make(sequence, capacity, shared);
+        prepared
+            .map(Arc::new)
+            .map_err(|error| LogFailure::new(&path, 0, "preparing the next segment", &error))
+    }
+
+    fn make(&mut self, sequence: u64, capacity: u64, shared: &Shared) -> io::Result<SegmentFile> {
+        let spare = if capacity <= self.segment_bytes { self.spares.pop() } else { None };
+        let draft = match spare {
+            Some(spare) => spare,
+            None => {
+                let reserve = shared.reserve_bytes.load(Ordering::Relaxed);
+                if free_bytes(&self.wal)? < capacity.saturating_add(reserve) {
+                    return Err(io::ErrorKind::StorageFull.into());
+                }
+                let draft = self.wal.join(format!("{}.tmp", file_name(sequence)));
+                let is_urgent = |done| shared.lock().outruns_preparing(done);
+                if let Err(error) = create_zeroed(&draft, capacity, self.mode.direct, is_urgent) {
+                    // Free the space of the partial file.
+                    let _ = fs::remove_file(&draft);
+                    return Err(error);
+                }
+                draft
+            }
+        };
+        install(&draft, &self.wal, sequence)?;
+        newest::record(&self.wal, sequence)?;
+        SegmentFile::open(&self.wal, sequence, self.mode)
+    }
+
+    fn release(&mut self, segment: &Arc<SegmentFile>) -> io::Result<()> {
+        // The key index may not exist.
+        let _ = fs::remove_file(&key_file(&segment.path));
+        // The history index dropped its reference, so no new reader can appear.
+        if Arc::strong_count(segment) == 1 {
+            let spare = segment.path.with_extension("spare");
+            ignore_not_found(fs::rename(&segment.path, &spare))?;
+            if fs::exists(&spare) {
+                self.keep_or_delete(spare)?;
+            }
+        } else {
+            // A reader still has it open, so its blocks must not be reused.
+            ignore_not_found(fs::remove_file(&segment.path))?;
+        }
+        sync_directory(&self.wal)
+    }
+
+    fn keep_or_delete(&mut self, spare: PathBuf) -> io::Result<()> {
+        let standard = fs::metadata(&spare)?.length == self.segment_bytes;
+        if standard && self.spares.contains(&spare) {
+            return Ok(());
+        }
+        if standard && self.spares.len() < SPARES {
+            self.spares.push(spare);
+            return Ok(());
+        }
+        fs::remove_file(&spare)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn preparation_is_urgent_when_requested_early_or_behind() {
+        for (used, done, expected) in [
+            (0.1, 0.5, false),
+            (0.26, 0.0, true),
+            (0.5, 0.1, false),
+            (0.5, 0.6, true),
+            (0.76, 0.99, false),
+        ] {
+            assert_eq!(super::has_time(used, done), expected, "{used} used, {done} done");
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! Tests of the WAL on io_uring, with real files.
+
+use std::sync::atomic::Ordering;
+
+use super::*;
+use crate::log::encode::encode;
+use crate::runtime::disk::wal::tests::{TestDirectory, batch};
+use crate::runtime::disk::{DataDirectory, Durability, Log, LogOptions};
+use crate::runtime::io_backend::{self, IoBackend};
+use crate::runtime::{run_standalone, timer};
+
+fn on_a_core<F: Future<Output = ()> + 'static>(test: impl FnOnce() -> F + Send + 'static) {
+    if io_backend::current() != IoBackend::IoUring {
+        return mainstay_test_support::skip("the WAL on io_uring", "the kernel refuses io_uring");
+    }
+    run_standalone(test).unwrap();
+}
+
+fn open(directory: &TestDirectory, direct_io: bool, ring: RingOptions) -> Log {
+    let opened = DataDirectory::open(&directory.0).unwrap();
+    let recovery = opened.recover(crate::log::replay::Commitment::EveryEntry).unwrap();
+    let (durability, first_segment_bytes) = (Durability::DataSync, 64 << 10);
+    let options =
+        LogOptions { durability, direct_io, first_segment_bytes, ..LogOptions::default() };
+    let mut log = recovery.start(options).unwrap();
+    log.writer.switch_to_ring(ring).unwrap();
+    assert!(log.writer.threads.is_empty());
+    log
+}
+
+/// Frames that fit a registered buffer, that do not, and that take several writes.
+fn size(index: u64) -> usize {
+    [100, 5000, 70_000, 100, 300_000][index as usize % 5]
+}
+
+#[test]
+fn every_method_writes_frames_of_every_size_across_segments() {
+    use SyncMethod::{Dsync, Linked};
+    for (sync, direct_io, sqpoll) in [
+        (None, true, false),
+        (Some(Dsync), true, false),
+        (Some(Dsync), false, false),
+        (Some(Linked), true, false),
+        (Some(Linked), false, false),
+        (Some(Linked), true, true),
+    ] {
+        on_a_core(move || async move {
+            let directory = TestDirectory::new();
+            let ring = RingOptions { sync, sqpoll, ..RingOptions::default() };
+            let mut log = open(&directory, direct_io, ring);
+            for index in 1..=40 {
+                let number = log.writer.append(encode(&batch(index, size(index)))).unwrap();
+                if index % 8 < 2 {
+                    assert_eq!(log.writer.durable(number - 1).await, Ok(number));
+                    let read = log.history.read_from_blocking(index as i64 + 1, 1).unwrap();
+                    assert!(*read[0] == batch(index, size(index)));
+                }
+            }
+            log.writer.close().await.unwrap();
+            let (log, batches) = directory.open();
+            assert!(batches.into_iter().eq((1..=40).map(|index| batch(index, size(index)))));
+            assert!(log.warnings.is_empty() && directory.segments().len() >= 3);
+        });
+    }
+}
+
+#[test]
+fn dropping_the_writer_finishes_its_appends() {
+    on_a_core(|| async {
+        let directory = TestDirectory::new();
+        let mut log = open(&directory, true, RingOptions::default());
+        for index in 1..=30 {
+            log.writer.append(encode(&batch(index, 5000))).unwrap();
+        }
+        drop(log);
+        assert_eq!(directory.open().1.len(), 30);
+    });
+}
+
+#[test]
+fn appends_wait_for_space_and_resume() {
+    on_a_core(|| async {
+        let directory = TestDirectory::new();
+        let mut log = open(&directory, true, RingOptions::default());
+        log.writer.shared.reserve_bytes.store(u64::MAX, Ordering::Relaxed);
+        // The segment has 16 blocks: its start and 15 frames.
+        for index in 1..=16 {
+            log.writer.append(encode(&batch(index, 10))).unwrap();
+        }
+        assert_eq!(log.writer.durable(14).await, Ok(15));
+        while log.writer.space_warning().is_none() {
+            timer::sleep(Duration::from_millis(1)).await;
+        }
+        assert_eq!(log.writer.durable_now(), 15);
+        log.writer.shared.reserve_bytes.store(0, Ordering::Relaxed);
+        log.writer.look_for_space();
+        assert_eq!(log.writer.durable(15).await, Ok(16));
+    });
+}
+
+#[test]
+fn device_without_poll_queues_is_named() {
+    let error = check_device_can_poll(Path::new("/proc")).unwrap_err().to_string();
+    assert!(error.contains("/proc, cannot poll") && error.contains("poll_queues"), "{error}");
+}

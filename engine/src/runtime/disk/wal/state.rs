@@ -1,0 +1,640 @@
+//! State shared by the WAL writer, its I/O back end and waiting tasks.
+
+use std::collections::VecDeque;
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::Sender;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::Waker;
+use std::thread::{self, Thread};
+
+use bytes::Bytes;
+use mainstay_raft::Membership;
+
+use super::prepare::{Command, has_time};
+use super::staged::Staged;
+use crate::limits;
+use crate::log::HardState;
+use crate::log::append::{Appender, EntryMeta, FrameMeta};
+use crate::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes, payload_crc};
+use crate::log::replay::{FramePosition, Reached};
+use crate::log::scan::{KnownEnd, LogEnd};
+use crate::log::segment::{FORMAT_VERSION, Restart, SegmentStart};
+use crate::log::terms::Terms;
+use crate::runtime::disk::buffer::AlignedBuffer;
+use crate::runtime::disk::error::LogFailure;
+use crate::runtime::disk::file::SegmentFile;
+use crate::runtime::disk::history::index::HistoryIndex;
+use crate::runtime::disk::history::keys::{ChangedKey, changed_keys};
+
+/// Number and maximum size of pooled buffers.
+const POOL_BUFFERS: usize = 16;
+const POOL_BUFFER_BYTES: usize = limits::ENTRY_BYTES + BLOCK_BYTES;
+
+/// A frame that has not been assigned a position.
+pub(crate) struct Waiting {
+    meta: FrameMeta,
+    contents: Contents,
+}
+
+enum Contents {
+    /// The payload, after space for the header.
+    Frame(AlignedBuffer),
+    /// A payload staged under this number, with a copy in case it has to be written normally.
+    Staged(u64, Bytes),
+    /// A restart segment, with the hard state and membership at that point.
+    Restart(HardState, Membership),
+}
+
+impl Waiting {
+    /// Copies `payload` into `buffer`, which must also have space for the header.
+    pub(crate) fn new(
+        kind: FrameKind,
+        payload: &[u8],
+        entry: Option<EntryMeta>,
+        mut buffer: AlignedBuffer,
+    ) -> Waiting {
+        assert!(payload.len() <= limits::LOG_PAYLOAD_BYTES);
+        buffer.bytes_mut()[HEADER_BYTES..][..payload.len()].copy_from_slice(payload);
+        let meta = FrameMeta {
+            kind,
+            payload_length: payload.len() as u32,
+            payload_crc: payload_crc(payload),
+            entry,
+        };
+        Waiting { meta, contents: Contents::Frame(buffer) }
+    }
+
+    /// A frame that restarts the log in a new segment.
+    pub(crate) fn restart(
+        reached: Reached,
+        hard_state: HardState,
+        membership: Membership,
+    ) -> Waiting {
+        let meta = FrameMeta {
+            kind: FrameKind::Restart,
+            // Filled in once the segment is known.
+            payload_length: 0,
+            payload_crc: 0,
+            entry: Some(EntryMeta { revision_before: reached.revision, reached }),
+        };
+        Waiting { meta, contents: Contents::Restart(hard_state, membership) }
+    }
+
+    /// An entry whose payload was staged under `number`.
+    pub(crate) fn staged(number: u64, payload: Bytes, entry: EntryMeta) -> Waiting {
+        let meta = FrameMeta {
+            kind: FrameKind::Entry,
+            payload_length: payload.len() as u32,
+            // Computed by the stager.
+            payload_crc: 0,
+            entry: Some(entry),
+        };
+        Waiting { meta, contents: Contents::Staged(number, payload) }
+    }
+}
+
+/// A positioned frame, ready to be written.
+pub(crate) struct Write {
+    pub(crate) position: u64,
+    pub(crate) file: Arc<SegmentFile>,
+    pub(crate) frame_position: FramePosition,
+    payload_length: usize,
+    /// The frame, or only its first block if it was staged.
+    pub(crate) buffer: AlignedBuffer,
+    staged: bool,
+}
+
+impl Write {
+    /// The keys that the frame changes.
+    pub(crate) fn changed_keys(&self) -> Vec<ChangedKey> {
+        // A staged frame has many keys; they are indexed on demand.
+        if self.frame_position.kind != FrameKind::Entry || self.staged {
+            return Vec::new();
+        }
+        let payload = &self.buffer.bytes()[HEADER_BYTES..][..self.payload_length];
+        changed_keys(
+            self.frame_position.revision_before,
+            self.frame_position.revision_after,
+            payload,
+        )
+    }
+}
+
+/// Tracks a [`Write`] until it and all earlier ones are durable.
+struct InFlight {
+    position: u64,
+    segment: Arc<SegmentFile>,
+    /// The append number; 0 for segment start frames.
+    number: u64,
+    frame_position: FramePosition,
+    /// Set when the write completes.
+    keys: Option<Vec<ChangedKey>>,
+    staged: bool,
+}
+
+pub(crate) struct State {
+    pub(crate) waiting: VecDeque<Waiting>,
+    in_flight: VecDeque<InFlight>,
+    appender: Appender,
+    /// The segment being appended to.
+    segment: Arc<SegmentFile>,
+    prepared: VecDeque<Arc<SegmentFile>>,
+    preparing: bool,
+    /// The staged frame in the first prepared segment.
+    staged: Option<Staged>,
+    staged_number: u64,
+    /// The last attempt to prepare a segment failed. It is retried only when a segment is needed.
+    pub(crate) prepare_failure: Option<LogFailure>,
+    /// The next frame is waiting for a segment of this size.
+    blocked: Option<u64>,
+    /// No more appends will come, so a full disk is an error instead of a wait.
+    pub(crate) closing: bool,
+    /// The first append that must wait until the directory has the format of a cluster member.
+    needs_format: Option<u64>,
+    is_raising_format: bool,
+    prepare: Sender<Command>,
+    /// The size of new segments.
+    segment_bytes: u64,
+    /// The number of appends so far.
+    pub(crate) appended: u64,
+    /// The number of appends that have been assigned a position.
+    placed: u64,
+    /// Tasks waiting for `placed` to grow.
+    pub(crate) placed_wakers: Vec<Waker>,
+    pub(crate) durable: u64,
+    durable_position: u64,
+    pub(crate) failure: Option<LogFailure>,
+    pub(crate) wakers: Vec<Waker>,
+    pub(crate) stopping: bool,
+    pool: Vec<AlignedBuffer>,
+    /// Parked writer threads.
+    idle: Vec<Thread>,
+    /// The writer threads must exit, because io_uring takes over.
+    pub(crate) threads_retired: bool,
+    /// The io_uring task, while it waits for a frame to write.
+    pub(crate) ring_task: Option<Waker>,
+}
+
+pub(crate) struct Shared {
+    /// Free space that a new segment must leave on the file system.
+    pub(crate) reserve_bytes: AtomicU64,
+    /// The latency of the most recent durable write.
+    pub(crate) write_us: AtomicU64,
+    state: Mutex<State>,
+    pub(crate) history: Arc<Mutex<HistoryIndex>>,
+}
+
+impl Shared {
+    pub(crate) fn new(state: State, history: Arc<Mutex<HistoryIndex>>) -> Shared {
+        Shared {
+            reserve_bytes: AtomicU64::new(limits::DISK_RESERVE_BYTES),
+            write_us: AtomicU64::new(0),
+            state: Mutex::new(state),
+            history,
+        }
+    }
+
+    pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
+        // A panic aborts the process; in tests the state is still consistent.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records the completion of a write and wakes its waiters.
+    pub(crate) fn complete(&self, write: Write, elapsed_us: u64, result: io::Result<()>) {
+        self.write_us.store(elapsed_us, Ordering::Relaxed);
+        let result = result.map_err(|error| {
+            LogFailure::new(
+                &write.file.path,
+                write.frame_position.offset,
+                "a durable write",
+                &error,
+            )
+        });
+        // Index the keys outside the lock, while the payload is available.
+        let keys = write.changed_keys();
+        self.update(|state| match result {
+            Ok(()) => state.written(write, keys, &self.history),
+            Err(failure) => state.fail(failure),
+        });
+    }
+
+    /// Applies a state change and wakes all waiting tasks and writers.
+    pub(crate) fn change(&self, change: impl FnOnce(&mut State)) {
+        self.update(change);
+        self.wake_writers();
+    }
+
+    /// Parks the calling thread. Wake-ups may be spurious.
+    pub(crate) fn park<'a>(&'a self, mut state: MutexGuard<'a, State>) -> MutexGuard<'a, State> {
+        let own = thread::current();
+        state.idle.push(own.clone());
+        drop(state);
+        thread::park();
+        let mut state = self.lock();
+        state.idle.retain(|idle| idle.id() != own.id());
+        state
+    }
+
+    pub(crate) fn wake_writers(&self) {
+        let mut state = self.lock();
+        let (idle, task) = (std::mem::take(&mut state.idle), state.ring_task.take());
+        drop(state);
+        idle.iter().for_each(Thread::unpark);
+        task.into_iter().for_each(Waker::wake);
+    }
+
+    /// Releases the lock and, if a frame is waiting, wakes the io_uring task or the most recently
+    /// active thread, whose stack is still cached.
+    pub(crate) fn unlock_and_wake_writer(mut state: MutexGuard<'_, State>) {
+        if state.waiting.is_empty() {
+            return;
+        }
+        let (thread, task) = (state.idle.pop(), state.ring_task.take());
+        drop(state);
+        thread.iter().for_each(Thread::unpark);
+        task.into_iter().for_each(Waker::wake);
+    }
+
+    /// Changes the state, then wakes waiting tasks outside the lock.
+    fn update(&self, change: impl FnOnce(&mut State)) {
+        let mut state = self.lock();
+        change(&mut state);
+        let wakers = std::mem::take(&mut state.wakers);
+        drop(state);
+        for waker in wakers {
+            waker.wake();
+        }
+    }
+}
+
+/// The state of the WAL when writing starts.
+pub(crate) struct Start {
+    pub(crate) salt: u64,
+    pub(crate) segment: Arc<SegmentFile>,
+    pub(crate) end: LogEnd,
+    pub(crate) reached: Reached,
+    pub(crate) terms: Terms,
+    pub(crate) prepared: Option<Arc<SegmentFile>>,
+    /// The size of new segments.
+    pub(crate) segment_bytes: u64,
+}
+
+impl State {
+    pub(crate) fn new(start: Start, prepare: Sender<Command>) -> State {
+        let capacity = start.segment.capacity;
+        State {
+            waiting: VecDeque::new(),
+            in_flight: VecDeque::new(),
+            appender: Appender::new(start.salt, &start.end, capacity, start.reached)
+                .with_terms(start.terms),
+            segment: start.segment,
+            prepared: start.prepared.into_iter().collect(),
+            preparing: false,
+            staged: None,
+            staged_number: 0,
+            prepare_failure: None,
+            blocked: None,
+            closing: false,
+            needs_format: None,
+            is_raising_format: false,
+            prepare,
+            segment_bytes: start.segment_bytes,
+            appended: 0,
+            placed: 0,
+            placed_wakers: Vec::new(),
+            durable: 0,
+            durable_position: start.end.position,
+            failure: None,
+            wakers: Vec::new(),
+            stopping: false,
+            pool: Vec::new(),
+            idle: Vec::new(),
+            threads_retired: false,
+            ring_task: None,
+        }
+    }
+
+    /// Returns a buffer of at least `length` bytes whose last block is zeroed.
+    pub(crate) fn take_buffer(&mut self, length: usize) -> AlignedBuffer {
+        let mut buffer = self.pool.pop().unwrap_or_default();
+        buffer.resize(length);
+        let bytes = buffer.bytes_mut();
+        let last_block = bytes.len() - BLOCK_BYTES;
+        bytes[last_block..].fill(0);
+        buffer
+    }
+
+    fn give_buffer(&mut self, buffer: AlignedBuffer) {
+        if self.pool.len() < POOL_BUFFERS && buffer.capacity() <= POOL_BUFFER_BYTES {
+            self.pool.push(buffer);
+        }
+    }
+
+    /// Returns the next write, if a frame is waiting and a segment has space for it.
+    pub(crate) fn next_write(&mut self) -> Option<Write> {
+        if self.failure.is_some() || self.in_flight.len() >= limits::LOG_FRAMES_IN_FLIGHT {
+            return None;
+        }
+        if self.awaits_format() {
+            return None;
+        }
+        let staged = self.settle_staged();
+        let first = self.waiting.front()?;
+        let length = frame_bytes(first.meta.payload_length as usize) as u64;
+        if self.appender.at_segment_start() {
+            return Some(self.start_segment());
+        }
+        let spans = first.meta.entry.is_none_or(|entry| self.appender.spans(entry.revision_before));
+        let begins = first.meta.kind == FrameKind::Restart || self.first_replaces();
+        let elsewhere = staged.is_some_and(|sequence| sequence != self.segment.sequence);
+        if !self.appender.fits(length) || !spans || elsewhere || begins {
+            return self.change_segment(length);
+        }
+        let waiting = self.waiting.pop_front()?;
+        self.placed += 1;
+        let number = self.placed;
+        let write = self.place(waiting, number);
+        if self.appender.offset() >= self.segment.capacity / 4 {
+            self.want_prepared(0);
+        }
+        Some(write)
+    }
+
+    /// Holds back the next append until the preparer has raised the format.
+    pub(crate) fn require_member_format(&mut self) {
+        self.needs_format.get_or_insert(self.appended + 1);
+    }
+
+    pub(crate) fn format_raised(&mut self) {
+        self.needs_format = None;
+    }
+
+    /// Whether the next frame must wait for the format. If so, has the preparer raise it.
+    fn awaits_format(&mut self) -> bool {
+        let is_due = self.needs_format.is_some_and(|first| self.placed + 1 >= first);
+        let Some(first) = self.waiting.front().filter(|_| is_due) else { return false };
+        // That format promises a WAL, so the first segment is started before it, if possible.
+        let is_empty = self.appender.position() == 0;
+        if is_empty && first.meta.kind != FrameKind::Restart {
+            return false;
+        }
+        if (is_empty || self.durable_position > 0) && !self.is_raising_format {
+            // The preparer outlives the writer threads.
+            self.is_raising_format = self.prepare.send(Command::RaiseFormat).is_ok();
+        }
+        true
+    }
+
+    fn change_segment(&mut self, frame_bytes: u64) -> Option<Write> {
+        let needed = frame_bytes + BLOCK_BYTES as u64;
+        let Some(next) = self.prepared.pop_front() else {
+            self.blocked = Some(needed);
+            self.want_prepared(needed);
+            return None;
+        };
+        self.blocked = None;
+        let staged = self.staged.as_ref().map(|staged| staged.sequence);
+        if staged == Some(next.sequence) && self.settle_staged() != staged {
+            // Another frame comes first and needs the staged segment.
+            self.staged = None;
+        }
+        // If this segment is too small as well, it stays nearly empty and the next one is used.
+        self.appender.change_segment(next.capacity);
+        assert_eq!(self.appender.segment(), next.sequence);
+        self.segment = next;
+        Some(self.start_segment())
+    }
+
+    /// Whether the next frame overwrites an earlier entry.
+    fn first_replaces(&self) -> bool {
+        let first = self.waiting.front().filter(|first| first.meta.kind.is_entry());
+        let entry = first.and_then(|first| first.meta.entry);
+        entry.is_some_and(|entry| self.appender.replaces(&entry))
+    }
+
+    fn start_segment(&mut self) -> Write {
+        let start =
+            SegmentStart { format_version: FORMAT_VERSION, capacity: self.segment.capacity };
+        let first = self.waiting.front();
+        if let Some(Waiting { contents: Contents::Restart(hard_state, membership), .. }) = first {
+            let (hard_state, membership) = (*hard_state, membership.clone());
+            let payload = Restart { start, hard_state, membership }.encode();
+            let waiting = self.waiting.pop_front().expect("just seen");
+            self.placed += 1;
+            let buffer = self.take_buffer(frame_bytes(payload.len()));
+            let waiting = Waiting::new(FrameKind::Restart, &payload, waiting.meta.entry, buffer);
+            return self.place(waiting, self.placed);
+        }
+        if self.first_replaces()
+            && let Some(entry) = self.waiting.front().and_then(|first| first.meta.entry)
+        {
+            self.appender.begin_replacing(&entry);
+        }
+        let payload = start.encode();
+        let buffer = self.take_buffer(frame_bytes(payload.len()));
+        self.place(Waiting::new(FrameKind::SegmentStart, &payload, None, buffer), 0)
+    }
+
+    /// If the next frame was staged, returns its segment. A staged frame that lost its segment
+    /// becomes a normal frame.
+    fn settle_staged(&mut self) -> Option<u64> {
+        let Contents::Staged(number, payload) = &self.waiting.front()?.contents else {
+            return None;
+        };
+        let staged = self.staged.as_ref().filter(|staged| staged.number == *number);
+        if let Some(staged) = staged {
+            return Some(staged.sequence);
+        }
+        let payload = payload.clone();
+        let buffer = self.take_buffer(frame_bytes(payload.len()));
+        let first = self.waiting.front_mut()?;
+        *first = Waiting::new(first.meta.kind, &payload, first.meta.entry, buffer);
+        None
+    }
+
+    fn place(&mut self, mut waiting: Waiting, number: u64) -> Write {
+        let (buffer, staged) = match waiting.contents {
+            Contents::Frame(buffer) => (buffer, false),
+            Contents::Staged(..) => {
+                let staged = self.staged.take().expect("settled just now");
+                assert_eq!(staged.payload_length, waiting.meta.payload_length);
+                waiting.meta.payload_crc = staged.payload_crc;
+                (staged.first_block, true)
+            }
+            Contents::Restart(..) => unreachable!("it begins a segment"),
+        };
+        self.place_buffer(&waiting.meta, buffer, staged, number)
+    }
+
+    fn place_buffer(
+        &mut self,
+        meta: &FrameMeta,
+        mut buffer: AlignedBuffer,
+        staged: bool,
+        number: u64,
+    ) -> Write {
+        let frame = buffer.bytes_mut();
+        let frame_position = match staged {
+            true => self.appender.place_beginning(meta, self.durable_position, frame),
+            false => self.appender.place(meta, self.durable_position, frame),
+        };
+        let position = self.appender.position();
+        let segment = Arc::clone(&self.segment);
+        self.in_flight.push_back(InFlight {
+            position,
+            segment,
+            number,
+            frame_position,
+            keys: None,
+            staged,
+        });
+        let file = Arc::clone(&self.segment);
+        let payload_length = meta.payload_length as usize;
+        Write { position, file, frame_position, payload_length, buffer, staged }
+    }
+
+    fn written(&mut self, write: Write, keys: Vec<ChangedKey>, history: &Mutex<HistoryIndex>) {
+        if self.failure.is_some() {
+            return;
+        }
+        let position = write.position;
+        self.give_buffer(write.buffer);
+        let mut in_flight = self.in_flight.iter_mut();
+        let written = in_flight.find(|in_flight| in_flight.position == position);
+        written.expect("what was written was in flight").keys = Some(keys);
+        if self.in_flight.front().is_none_or(|first| first.keys.is_none()) {
+            return;
+        }
+        let mut history = history.lock().unwrap_or_else(PoisonError::into_inner);
+        while let Some(first) = self.in_flight.pop_front_if(|first| first.keys.is_some()) {
+            assert!(first.position == self.durable_position + 1);
+            self.durable_position = first.position;
+            self.durable = self.durable.max(first.number);
+            if first.frame_position.kind.begins_segment() {
+                history.add_file(first.segment);
+                // The preparer outlives the writer threads.
+                let sequence = first.frame_position.segment - 1;
+                let _ = self.prepare.send(Command::IndexKeys { sequence });
+            }
+            history.add(first.frame_position, &first.keys.unwrap_or_default());
+            if first.staged {
+                history.keys_are_in_file(first.frame_position.segment);
+            }
+        }
+    }
+
+    pub(crate) fn fail(&mut self, failure: LogFailure) {
+        self.failure.get_or_insert(failure);
+    }
+
+    /// Whether frames remain that can be written once their segment is prepared.
+    pub(crate) fn awaits_segment(&self) -> bool {
+        self.failure.is_none() && !self.waiting.is_empty()
+    }
+
+    /// The end of the WAL, if every append is durable.
+    pub(crate) fn known_end(&self) -> Option<KnownEnd> {
+        let idle = self.in_flight.is_empty() && self.waiting.is_empty();
+        (idle && self.failure.is_none()).then(|| self.appender.known_end())
+    }
+
+    /// Entries up to `index` will never be overwritten.
+    pub(crate) fn forget_terms_before(&mut self, index: u64) {
+        self.appender.forget_terms_before(index);
+    }
+
+    /// The number of appends whose write has started.
+    pub(crate) fn placed(&self) -> u64 {
+        self.placed
+    }
+
+    pub(crate) fn in_flight(&self) -> u64 {
+        self.appended - self.durable
+    }
+
+    /// Requests the next segment, of at least `needed` bytes (0 for the default size).
+    pub(crate) fn want_prepared(&mut self, needed: u64) {
+        // On a full disk only `retry_prepare` tries again.
+        let failure = self.prepare_failure.as_ref();
+        let hopeless =
+            failure.is_some_and(|failure| needed == 0 || (failure.out_of_space && !self.closing));
+        if self.preparing || hopeless || !self.prepared.is_empty() {
+            return;
+        }
+        let capacity = (self.segment.capacity * 4).min(self.segment_bytes);
+        let capacity = capacity.max(needed);
+        let sequence = self.segment.sequence + 1;
+        // The preparer outlives the writer threads.
+        self.preparing = self.prepare.send(Command::Prepare { sequence, capacity }).is_ok();
+    }
+
+    /// Whether segment preparation, at progress `done`, is behind schedule.
+    pub(crate) fn outruns_preparing(&self, done: f64) -> bool {
+        let used = self.appender.offset() as f64 / self.segment.capacity as f64;
+        self.blocked.is_some() || self.closing || self.stopping || !has_time(used, done)
+    }
+
+    pub(crate) fn next_staged_number(&mut self) -> u64 {
+        self.staged_number += 1;
+        self.staged_number
+    }
+
+    pub(crate) fn has_staged(&self) -> bool {
+        self.staged.is_some()
+    }
+
+    /// Takes the prepared segment temporarily. No other is prepared meanwhile.
+    pub(crate) fn borrow_prepared(&mut self) -> Option<Arc<SegmentFile>> {
+        if self.preparing || self.prepared.len() != 1 {
+            return None;
+        }
+        self.preparing = true;
+        self.prepared.pop_front()
+    }
+
+    /// Adds a staged frame's segment, followed by the borrowed one.
+    pub(crate) fn add_staged(&mut self, segments: [Arc<SegmentFile>; 2], staged: Staged) {
+        self.preparing = false;
+        self.staged = Some(staged);
+        self.prepared.extend(segments);
+    }
+
+    /// Adds a prepared segment.
+    pub(crate) fn add_prepared(&mut self, segment: Arc<SegmentFile>) {
+        self.preparing = false;
+        self.prepare_failure = None;
+        self.prepared.push_back(segment);
+    }
+
+    /// Records a failure to prepare a segment. It is fatal only if a frame is waiting and the cause
+    /// is not a full disk, or the WAL is closing.
+    pub(crate) fn prepare_failed(&mut self, failure: LogFailure) {
+        self.preparing = false;
+        if self.blocked.is_some() && (self.closing || !failure.out_of_space) {
+            self.fail(failure);
+        } else {
+            self.prepare_failure = Some(failure);
+        }
+    }
+
+    /// Retries segment preparation after a full disk.
+    pub(crate) fn retry_prepare(&mut self) {
+        if self.prepare_failure.as_ref().is_some_and(|failure| failure.out_of_space) {
+            let failure = self.prepare_failure.take();
+            self.want_prepared(self.blocked.unwrap_or(0));
+            // Keep reporting a full disk until the retry succeeds.
+            self.prepare_failure = failure;
+        }
+    }
+
+    /// Marks the WAL as closing. A frame that is blocked on space then fails.
+    pub(crate) fn close(&mut self) {
+        self.closing = true;
+        if self.blocked.is_some()
+            && let Some(failure) = self.prepare_failure.take()
+        {
+            self.fail(failure);
+        }
+    }
+}
