@@ -1,7 +1,7 @@
 //! Mainstay's storage engine: write-ahead log, MVCC, leases, watch, sharding and replication.
 //!
 //! Everything outside [`runtime`] is a pure state machine, without clock, I/O or threads. Only
-//! `runtime` uses glommio, io_uring, files, sockets and the clock. [`Store`] is the handle through
+//! `runtime` uses io_uring, files, sockets and the clock. [`Store`] is the handle through
 //! which the API layers send requests.
 
 pub mod cluster;

@@ -1,5 +1,9 @@
 //! The engine's limits, each with its reason. The API layers have their own.
 
+pub use mainstay_runtime::limits::{
+    BATCHED_BYTES, BLOCKING_THREADS, CORES, SENDS_AT_ONCE, SOCKETS_AT_ONCE,
+};
+
 use std::time::Duration;
 
 #[doc(hidden)]
@@ -103,9 +107,6 @@ pub const COORDINATED_REQUESTS: usize = 1024;
 /// a few hops between cores, or the second that deleting a million keys takes.
 pub const DEFERRED_REQUESTS: usize = 1024;
 
-/// Cores that one store may use. The mesh between them is quadratic.
-pub const CORES: usize = 64;
-
 /// The most cores that a store uses by default. Every write passes through core 0, so more cores
 /// mainly add wake-ups and memory.
 pub(crate) const DEFAULT_CORES_MAX: usize = 8;
@@ -151,34 +152,6 @@ pub const LOOKUPS_WAITING: usize = 256 * 1024;
 /// Lookup batches that run concurrently per core: fewer than its blocking threads, so that watchers
 /// that read the log also get one.
 pub const LOOKUP_BUNCHES: usize = 2;
-
-/// Threads per core for blocking work: log lookups and reads, and that of the API layers.
-pub const BLOCKING_THREADS: usize = 4;
-
-/// Threads for DNS lookups, started on demand. This many different names can hang before a lookup
-/// of another name has to wait.
-pub(crate) const DNS_THREADS: usize = 64;
-
-/// Different names whose lookups may be running or queued. More than a server has webhooks, peers
-/// and nodes that it connects to at once.
-pub(crate) const DNS_NAMES: usize = 4096;
-
-/// Ready sockets that a core takes at once. Serving them takes a few milliseconds before it checks
-/// the log and its timers again, and their requests are still in the CPU cache by then.
-pub const SOCKETS_AT_ONCE: usize = 128;
-
-/// Connections whose staged writes are sent in one system call. The first waits for the work of all
-/// others, and 128 were no cheaper.
-pub const SENDS_AT_ONCE: usize = 32;
-const _: () = assert!(SENDS_AT_ONCE <= SOCKETS_AT_ONCE);
-
-/// Bytes read ahead for a connection, or staged by it. Copying more costs as much as a separate
-/// system call.
-pub const BATCHED_BYTES: usize = 8 << 10;
-
-/// Accepted connections that may wait for another core. A core that is this far behind is stalled,
-/// and gets no more until it has caught up.
-pub(crate) const HANDED_OVER_CONNECTIONS: usize = 64;
 
 /// Bytes of entries sent to a member and not yet acknowledged as durable. A small entry counts as
 /// one log block.

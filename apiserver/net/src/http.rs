@@ -22,9 +22,9 @@ use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite};
 use http::{Request, Response, StatusCode};
 use hyper::body::Incoming;
 use hyper::service::service_fn;
-use mainstay_engine::runtime::net::Batching;
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::net::Batching;
+use mainstay_runtime::signal::Shutdown;
+use mainstay_runtime::timer;
 use rustls::pki_types::CertificateDer;
 
 use super::body::{BoxedBody, RequestBody};

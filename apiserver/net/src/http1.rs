@@ -12,7 +12,7 @@ use http::header::{CONNECTION, CONTENT_TYPE, EXPECT, HOST, TRANSFER_ENCODING};
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use http_body::{Body, Frame, SizeHint};
 use hyper::body::Incoming;
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 
 use crate::{BoxError, BoxedBody, ConnectionInfo, RequestBody, limits};
 

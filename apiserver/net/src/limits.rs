@@ -281,7 +281,9 @@ pub(crate) const BYTES_PER_WINDOW_UPDATE: usize = 512;
 pub(crate) const METRIC_SERIES: usize = 8192;
 
 /// Key prefixes that the status page shows.
+#[cfg(feature = "store-summary")]
 pub(crate) const SUMMARY_PREFIXES: usize = 12;
 
 /// How often open status pages may cause a scan of all keys.
+#[cfg(feature = "store-summary")]
 pub(crate) const SUMMARY_SCAN_INTERVAL_MS: u64 = 30_000;

@@ -13,8 +13,8 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::{Either, select};
 use http::{Request, Response};
-use mainstay_engine::runtime::net::{Listener, Stream};
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_runtime::net::{Listener, Stream};
+use mainstay_runtime::{spawn_local, timer};
 
 use super::body::{BoxedBody, RequestBody};
 use super::http::{ConnectionInfo, Server};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 
 use super::limits;
 

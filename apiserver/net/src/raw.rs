@@ -10,7 +10,7 @@ use std::{fmt, io};
 use bytes::{Buf, Bytes};
 use futures_util::future::{join, select};
 use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 
 use super::limits;
 

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use bytes::BytesMut;
 use futures_util::io::{AsyncRead, AsyncWrite, AsyncWriteExt};
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_runtime::{spawn_local, timer};
 
 use super::held::{self, Pressure};
 use super::http::{self, Protocol};

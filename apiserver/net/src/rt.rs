@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use bytes::{Buf, Bytes};
 use futures_util::io::{AsyncRead, AsyncWrite};
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_runtime::{spawn_local, timer};
 
 use super::limits;
 use super::raw::{Duplex, Prefixed, RawStream};

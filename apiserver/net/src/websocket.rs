@@ -14,7 +14,7 @@ use futures_util::io::{AsyncReadExt, AsyncWriteExt, BufReader, ReadHalf, WriteHa
 use futures_util::lock::Mutex;
 use http::header::{self, HeaderName};
 use http::{HeaderMap, HeaderValue, Method, Response, StatusCode};
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 
 use crate::held::Held;
 use crate::raw::RawStream;

@@ -12,13 +12,12 @@ pub mod outbox;
 pub mod session;
 #[cfg(test)]
 mod tests;
-mod url;
 pub mod wire;
 
+pub use mainstay_runtime::peer::{PeerUrl, UrlError};
 pub use message::{Hello, Identity, JoinResponse, PeerMessage, Refusal, RefusalReason};
 pub use outbox::Outbox;
 pub use session::{Event, PeerFacts, Roster, Session, SessionError};
-pub use url::{PeerUrl, UrlError};
 
 #[doc(hidden)]
 pub use crate::compat::peer::*;

@@ -60,7 +60,7 @@ pub struct Output {
 
 /// Collects core 0's outgoing messages. Those to core 0 itself are queued until the current step
 /// ends.
-pub(super) struct Outbox<'a> {
+pub(crate) struct Outbox<'a> {
     pub(super) own: &'a mut VecDeque<Message>,
     pub(super) out: &'a mut Output,
 }

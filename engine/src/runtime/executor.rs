@@ -1,6 +1,5 @@
 //! Starts one executor per core and runs the server on each.
 
-use std::cell::Cell;
 use std::future::Future;
 use std::path::PathBuf;
 use std::sync::mpsc;
@@ -18,15 +17,6 @@ use super::{affinity, recycling, scheduler};
 pub use crate::compat::runtime_executor::*;
 use crate::durability::Classes;
 use crate::snapshot::policy::Pace;
-
-thread_local! {
-    static POSITION: Cell<Option<(usize, usize)>> = const { Cell::new(None) };
-}
-
-/// The index of the calling core and the number of cores; `None` on any other thread.
-pub(super) fn position() -> Option<(usize, usize)> {
-    POSITION.get()
-}
 
 /// Options for starting a store.
 #[derive(Debug, Clone, Default)]
@@ -269,7 +259,7 @@ where
             let _guard = AbortOnPanic;
             // The CPU may have left the process's cpuset. The core then runs unpinned.
             let _pinned = cpu.map(affinity::pin);
-            POSITION.set(Some((core, cores)));
+            scheduler::set_position(core, cores);
             recycling::begin_on_this_thread();
             let result = scheduler::run(backend, Some(core), move || body(core, setup));
             let _ = sender.send(result.unwrap_or_else(|error| Err(failed(error))));

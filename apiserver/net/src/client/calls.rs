@@ -11,7 +11,7 @@ use http::{HeaderName, HeaderValue};
 use http::{Request, Uri, header};
 use http_body_util::BodyExt as _;
 use hyper::client::conn::http2::SendRequest;
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 use prost::Message;
 
 use super::connect::{Connector, Destination};

@@ -10,8 +10,8 @@ use futures_rustls::TlsConnector;
 use http::Uri;
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper::client::conn::http2;
-use mainstay_engine::runtime::net::{Stream, look_up};
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_runtime::net::{Stream, look_up};
+use mainstay_runtime::{spawn_local, timer};
 use rustls::pki_types::ServerName;
 
 use super::proxy::{FROM_ENVIRONMENT, Proxy};

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 use std::{fs, io};
 
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 
 use super::TlsOptions;
 use crate::limits;

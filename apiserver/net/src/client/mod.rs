@@ -34,7 +34,7 @@ pub use files::{TlsFiles, TlsPaths};
 use futures_util::future::{Either, select};
 use http::{HeaderValue, Method, Request, Response, StatusCode, header};
 use hyper::client::conn::http1::SendRequest;
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_runtime::{spawn_local, timer};
 use pool::Pool;
 pub use response_body::ResponseBody;
 pub use tls::TlsOptions;

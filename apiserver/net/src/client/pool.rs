@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::rc::{Rc, Weak};
 
 use hyper::client::conn::http1::SendRequest;
-use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_runtime::{spawn_local, timer};
 
 use super::connect::Destination;
 use crate::{BoxedBody, limits};

@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use std::thread;
 
 use futures_util::io::{AsyncReadExt, AsyncWriteExt};
-use mainstay_engine::runtime::run_standalone;
+use mainstay_runtime::run_standalone;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;

@@ -10,7 +10,7 @@ use futures_util::stream::{Stream, StreamExt};
 use http::header::{ALLOW, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::{Body, Frame};
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 use prost::Message;
 
 use super::frame::{Messages, encode, too_busy, unknown_outcome};

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use clap::ValueEnum;
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 
 use self::format::{FieldValue, Record};
 use self::output::Output;

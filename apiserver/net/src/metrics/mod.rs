@@ -8,10 +8,12 @@ mod encoder;
 pub mod endpoint;
 mod family;
 pub mod process;
+#[cfg(feature = "store-summary")]
 mod summary;
 
 pub use encoder::{Buckets, CONTENT_TYPE, Encoder, MetricType};
 pub use family::{Counter, Gauge, Histogram, Registry};
+#[cfg(feature = "store-summary")]
 pub use summary::{Prefixes, summary};
 
 /// The labelled metrics of this process.

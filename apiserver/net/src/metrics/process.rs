@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use mainstay_engine::runtime::{busy_time, io_backend};
+use mainstay_runtime::{busy_time, io_backend};
 
 use super::{Encoder, MetricType};
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use mainstay_engine::Store;
 use mainstay_engine::request::PrefixUsage;
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 use serde_json::{Value, json};
 
 use crate::limits::{SUMMARY_PREFIXES, SUMMARY_SCAN_INTERVAL_MS};

@@ -4,8 +4,8 @@ use std::io;
 use std::net::IpAddr;
 
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
-use mainstay_engine::runtime::net::{look_up, look_up_name};
-use mainstay_engine::runtime::peers::LocalFuture;
+use mainstay_runtime::net::{look_up, look_up_name};
+use mainstay_runtime::peer::LocalFuture;
 use rustls::pki_types::CertificateDer;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
@@ -59,7 +59,7 @@ fn matches(pattern: &str, name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use mainstay_engine::runtime::run_standalone;
+    use mainstay_runtime::run_standalone;
 
     use super::*;
 

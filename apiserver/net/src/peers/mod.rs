@@ -15,11 +15,9 @@ use std::sync::Arc;
 
 use encryption::Encryption;
 use futures_rustls::TlsConnector;
-use mainstay_engine::peer::PeerUrl;
-use mainstay_engine::runtime::net::{Listener, Stream};
-use mainstay_engine::runtime::peers::{
-    BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork,
-};
+use mainstay_runtime::net::{Listener, Stream};
+use mainstay_runtime::peer::PeerUrl;
+use mainstay_runtime::peer::{BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork};
 use rustls::pki_types::ServerName;
 
 use self::flags::PeerTlsFlags;

@@ -11,7 +11,7 @@ use mainstay_engine::cluster::MemberInfo;
 use mainstay_engine::message::Request;
 use mainstay_engine::peer::{Identity, JoinResponse, PeerMessage};
 use mainstay_engine::runtime::peers::{Handler, PeerMetrics, Peers};
-use mainstay_engine::runtime::{run_standalone, timer};
+use mainstay_runtime::{run_standalone, timer};
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
     KeyPair,

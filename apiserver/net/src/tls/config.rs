@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 use rustls::RootCertStore;
 use rustls::client::WebPkiServerVerifier;
 use rustls::crypto::CryptoProvider;

@@ -34,7 +34,7 @@ use futures_rustls::TlsAcceptor;
 use futures_rustls::server::TlsStream;
 use futures_util::io::{AsyncRead, AsyncWrite};
 pub(crate) use host_name::alternative_names;
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 pub use named::Named;
 pub(crate) use piecewise::Piecewise;
 pub use policy::{CipherName, Curve, TlsPolicy, Version};

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use mainstay_engine::runtime::timer;
+use mainstay_runtime::timer;
 use rustls::ServerConfig;
 
 use super::config::{DeferredConfig, Material, Rules, server_config};

@@ -4,7 +4,7 @@ use crate::log::frame::BLOCK_BYTES;
 
 /// Zeroed bytes whose address and length are multiples of [`BLOCK_BYTES`].
 #[derive(Debug, Default)]
-pub(super) struct AlignedBuffer {
+pub(crate) struct AlignedBuffer {
     /// Never reallocated, so `start` stays aligned.
     bytes: Vec<u8>,
     start: usize,

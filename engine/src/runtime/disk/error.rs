@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
+use mainstay_runtime::kernel::Unsupported;
+
 use crate::log::LogError;
 use crate::snapshot::SnapshotError;
 
@@ -88,6 +90,12 @@ pub enum DiskError {
     /// The kernel or its configuration lacks something that the runtime needs.
     #[error("{0}")]
     Kernel(String),
+}
+
+impl From<Unsupported> for DiskError {
+    fn from(error: Unsupported) -> DiskError {
+        DiskError::Kernel(error.to_string())
+    }
 }
 
 impl DiskError {

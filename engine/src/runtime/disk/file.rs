@@ -23,7 +23,7 @@ const AHEAD_BYTES: u64 = 8 << 20;
 
 /// Open flags of a segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct OpenMode {
+pub(crate) struct OpenMode {
     /// O_DIRECT: bypass the page cache.
     pub(super) direct: bool,
     /// O_DSYNC: a write returns once it is durable.
@@ -32,7 +32,7 @@ pub(super) struct OpenMode {
 
 /// A segment file, usable from several threads at once.
 #[derive(Debug)]
-pub(super) struct SegmentFile {
+pub(crate) struct SegmentFile {
     pub(super) sequence: u64,
     pub(super) path: PathBuf,
     /// The fixed file size. Every block has been written at least once.

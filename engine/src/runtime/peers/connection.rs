@@ -4,8 +4,8 @@ use std::io;
 
 use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
+use super::BoxedStream;
 use super::limits::{HANDSHAKE_TIMEOUT, LINGER};
-use super::network::BoxedStream;
 use crate::peer::{Event, PeerFacts, Roster, Session, SessionError};
 use crate::runtime::timer::timeout;
 

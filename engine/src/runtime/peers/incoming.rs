@@ -13,7 +13,7 @@ use super::Inner;
 use super::connection::{Ended, close_gracefully, handshake, receive, send_output};
 use super::limits::{ACCEPT_RETRY, HANDSHAKE_TIMEOUT, IDLE_MS, PENDING_HANDSHAKES, PING_INTERVAL};
 use super::link::Link;
-use super::network::{BoxedStream, Incoming, PeerListener};
+use super::{BoxedStream, Incoming, PeerListener};
 use crate::error::StoreError;
 use crate::peer::session::removed;
 use crate::peer::{Event, PeerFacts, PeerMessage, RefusalReason, Session, limits, wire};

@@ -6,9 +6,9 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use futures_util::io::AsyncWriteExt;
 
+use super::PeerNetwork;
 use super::connection::{Ended, handshake, receive};
 use super::limits::{JOIN_DEADLINE, JOIN_PAUSE, JOIN_TIMEOUT, KNOWN_TIMEOUT};
-use super::network::PeerNetwork;
 use crate::cluster::bootstrap::Reaction;
 use crate::peer::{Event, Identity, JoinResponse, PeerUrl, Roster, Session, wire};
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};

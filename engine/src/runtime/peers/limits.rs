@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-/// Timeout for connecting to a peer, including TLS.
-pub(super) const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) use mainstay_runtime::limits::DIAL_TIMEOUT;
 
 /// Timeout for the protocol handshake.
 pub(super) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);

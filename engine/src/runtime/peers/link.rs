@@ -8,12 +8,12 @@ use std::sync::Arc;
 use futures_util::future::{Either, select};
 use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
+use super::BoxedStream;
 use super::Inner;
 use super::backoff::Backoff;
 use super::connection::{Ended, handshake, receive};
 use super::limits::{DIAL_TIMEOUT, LINGER, PING_INTERVAL, REMOVED_PAUSE, SILENCE_MS, WRITE_MS};
 use super::metrics::PeerCounters;
-use super::network::BoxedStream;
 use crate::error::StoreError;
 use crate::peer::frame::Kind;
 use crate::peer::outbox::Pushed;

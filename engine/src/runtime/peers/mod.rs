@@ -11,7 +11,6 @@ mod join;
 mod limits;
 mod link;
 mod metrics;
-mod network;
 #[cfg(test)]
 mod tests;
 pub(super) mod transport;
@@ -25,10 +24,10 @@ use std::sync::Arc;
 pub use join::{JoinError, probe_membership, request_join};
 pub(super) use join::{probe_acceptance, probe_all};
 use link::Link;
-pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
-pub use network::{
+pub use mainstay_runtime::peer::{
     BoxedStream, Incoming, LocalFuture, PeerListener, PeerNetwork, PeerStream, PlainNetwork,
 };
+pub use metrics::{PeerCounters, PeerCounts, PeerMetrics};
 
 use super::spawn_local;
 use super::timer::sleep;

@@ -6,13 +6,15 @@
 
 mod member;
 
-use std::cell::RefCell;
+use std::any::Any;
 use std::path::Path;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::Waker;
 use std::time::SystemTime;
 
+pub use mainstay_runtime::simulated::JobKind;
+pub(super) use mainstay_runtime::simulated::is_entered;
+use mainstay_runtime::simulated::{System, system};
 pub use member::{Core, CoreStart, recover, state_hash};
 
 pub use super::disk::fs::{Access, FileHandle, FileSystem, Metadata};
@@ -24,13 +26,6 @@ use crate::replica::Output;
 pub use crate::replica::thresholds::use_small_thresholds;
 use crate::restored::State;
 use crate::shared::Shared;
-
-/// What a job off the executors waits for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum JobKind {
-    Disk,
-    Computation,
-}
 
 /// The operating system and the peers of one simulated process.
 pub trait Host {
@@ -68,39 +63,49 @@ pub trait Host {
     fn stepped(&self, core: usize, shared: &Shared, out: &mut Output);
 }
 
-/// Lets a server skip the thread-local.
-static HAS_SIMULATED: AtomicBool = AtomicBool::new(false);
+/// A [`Host`] as the runtime sees it.
+struct HostSystem(Rc<dyn Host>);
 
-thread_local! {
-    static HOST: RefCell<Option<Rc<dyn Host>>> = const { RefCell::new(None) };
+impl System for HostSystem {
+    fn monotonic_us(&self) -> u64 {
+        self.0.monotonic_us()
+    }
+
+    fn wall_clock(&self) -> SystemTime {
+        self.0.wall_clock()
+    }
+
+    fn wake_at(&self, due_us: u64, waker: Waker) {
+        self.0.wake_at(due_us, waker);
+    }
+
+    fn spawn(&self, task: LocalFuture<'static, ()>) {
+        self.0.spawn(task);
+    }
+
+    fn run_job(&self, kind: JobKind, job: Box<dyn FnOnce() + Send>) {
+        self.0.run_job(kind, job);
+    }
+
+    fn random(&self) -> u64 {
+        self.0.random()
+    }
+
+    fn exit(&self, reason: String) -> ! {
+        self.0.exit(reason)
+    }
 }
 
 /// Runs `work` as part of the process that `host` simulates.
 pub fn enter<T>(host: Rc<dyn Host>, work: impl FnOnce() -> T) -> T {
-    struct Leave(Option<Rc<dyn Host>>);
-    impl Drop for Leave {
-        fn drop(&mut self) {
-            HOST.set(self.0.take());
-        }
-    }
-    HAS_SIMULATED.store(true, Ordering::Relaxed);
-    let _leave = Leave(HOST.replace(Some(host)));
-    work()
+    mainstay_runtime::simulated::enter(Rc::new(HostSystem(host)), work)
 }
 
 /// The host that this thread has entered.
 #[inline]
 pub(super) fn host() -> Option<Rc<dyn Host>> {
-    #[cold]
-    fn entered() -> Option<Rc<dyn Host>> {
-        HOST.try_with(|host| host.borrow().clone()).ok()?
-    }
-    if HAS_SIMULATED.load(Ordering::Relaxed) { entered() } else { None }
-}
-
-#[inline]
-pub(super) fn is_entered() -> bool {
-    host().is_some()
+    let system: Rc<dyn Any> = system()?;
+    system.downcast_ref::<HostSystem>().map(|system| system.0.clone())
 }
 
 /// `limit`, or in a simulation often less, so that work is interleaved more finely.

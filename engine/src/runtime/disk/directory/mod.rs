@@ -10,7 +10,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
-use self::identity::{self, Identity, IdentityFile};
+use self::identity::{Identity, IdentityFile};
 use super::error::DiskError;
 use super::fs::{self, Access, File};
 use super::offline::STAGING_DIRECTORY;

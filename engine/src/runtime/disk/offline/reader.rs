@@ -13,10 +13,11 @@ use crate::effect::Batch;
 use crate::log::replay::{Behind, Commitment, Replay, Voter};
 use crate::log::scan::{CutTail, LogEnd, ScannedFrame, Scanner};
 use crate::mvcc::Settled;
+use crate::runtime::disk::DiskError;
 use crate::runtime::disk::directory::identity::{self, Identity};
 use crate::runtime::disk::directory::read_salt;
 use crate::runtime::disk::file::{SegmentReader, open_segments};
-use crate::runtime::disk::{DiskError, stopped};
+use crate::runtime::disk::recovery::stopped;
 use crate::snapshot::format::{ALIGNMENT, BlockKind, parse_file_name};
 use crate::snapshot::{Document, Layout, LeaseRow, Owner, SnapshotBytes, SnapshotError};
 

@@ -17,7 +17,8 @@ use crate::log::frame::{
 };
 use crate::log::replay::Reached;
 use crate::log::segment::parse_file_name;
-use crate::runtime::disk::{DiskError, stopped};
+use crate::runtime::disk::DiskError;
+use crate::runtime::disk::recovery::stopped;
 
 /// What is known about the end of a WAL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

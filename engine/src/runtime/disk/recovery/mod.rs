@@ -9,7 +9,6 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
 
-use self::{newest, stopped};
 use super::buffer::AlignedBuffer;
 use super::directory::DataDirectory;
 use super::error::{DiskError, LogFailure};

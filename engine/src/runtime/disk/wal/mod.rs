@@ -12,6 +12,6 @@ pub(super) mod staged;
 mod staged_tests;
 pub(super) mod state;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 pub(super) mod worker;
 pub(super) mod writer;

@@ -12,7 +12,7 @@ use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 use futures_channel::oneshot;
 
 use crate::limits::{DNS_NAMES, DNS_THREADS};
-use crate::runtime::thread::Pool;
+use crate::thread::Pool;
 
 type Resolved = Result<Vec<SocketAddr>, Arc<io::Error>>;
 type Waiters = HashMap<String, Vec<oneshot::Sender<Resolved>>>;
@@ -131,7 +131,7 @@ mod tests {
     use futures_util::future::join_all;
 
     use super::*;
-    use crate::runtime::{blocking, run_standalone};
+    use crate::{blocking, run_standalone};
 
     #[test]
     fn hanging_lookups_share_a_thread_and_delay_nothing_else() {

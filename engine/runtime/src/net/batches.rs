@@ -61,18 +61,18 @@ impl Sockets {
     }
 
     /// Enables staging. The caller must [send](Sockets::send_staged) the staged writes.
-    pub(in crate::runtime) fn begin_staging(&self) {
+    pub(crate) fn begin_staging(&self) {
         self.is_staging.set(true);
     }
 
     /// Disables staging and sends what is staged.
-    pub(in crate::runtime) fn end_staging(&self) {
+    pub(crate) fn end_staging(&self) {
         self.is_staging.set(false);
         self.send_staged();
     }
 
     /// Sends the staged writes. What does not fit in a socket is sent when it becomes writable.
-    pub(in crate::runtime) fn send_staged(&self) {
+    pub(crate) fn send_staged(&self) {
         let (mut all, mut staged) = (self.all.borrow_mut(), self.staged.borrow_mut());
         while !staged.is_empty() {
             // A number may appear twice, or belong to another socket by now.

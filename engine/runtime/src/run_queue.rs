@@ -65,7 +65,7 @@ impl Drop for Handle {
 }
 
 /// Adds a task and polls it once.
-pub(super) fn spawn(task: Task) {
+pub(crate) fn spawn(task: Task) {
     let index = QUEUE.with_borrow_mut(|queue| queue.tasks.insert(Some(task)));
     poll_task(index, Handle::new(Some(index)));
 }
@@ -83,7 +83,7 @@ fn poll_task(index: usize, handle: Arc<Handle>) {
 }
 
 /// Runs tasks until `main` has completed and none is runnable, then drops the remaining ones.
-pub(super) fn run<F: Future>(main: F) -> F::Output {
+pub(crate) fn run<F: Future>(main: F) -> F::Output {
     let (mut main, mut output) = (pin!(main), None);
     Handle::new(None).wake();
     while let Some(handle) = QUEUE.with_borrow_mut(|queue| queue.runnable.pop_front()) {

@@ -19,7 +19,7 @@ use socket2::Socket;
 
 use super::ring::Ring;
 use crate::limits::SOCKETS_AT_ONCE;
-use crate::runtime::poller;
+use crate::poller;
 
 /// The epoll token of descriptors that only end the wait.
 const WAKE_TOKEN: u64 = u64::MAX;
@@ -28,7 +28,7 @@ const WAKE_TOKEN: u64 = u64::MAX;
 const WAIT_MAX: Duration = Duration::from_secs(3600);
 
 /// All connections of a core.
-pub(in crate::runtime) struct Sockets {
+pub(crate) struct Sockets {
     epoll: OwnedFd,
     pub(super) all: RefCell<Slab<State>>,
     pub(super) ring: RefCell<Ring>,
@@ -85,7 +85,7 @@ fn ignore_interruption(error: &io::Error) {
 }
 
 impl Sockets {
-    pub(in crate::runtime) fn new(ring: Ring) -> io::Result<Sockets> {
+    pub(crate) fn new(ring: Ring) -> io::Result<Sockets> {
         Ok(Sockets {
             epoll: epoll::create(CreateFlags::CLOEXEC)?,
             all: RefCell::default(),
@@ -96,7 +96,7 @@ impl Sockets {
     }
 
     /// Makes each new event on `descriptor` end a [`wait`](Sockets::wait).
-    pub(in crate::runtime) fn wake_on(&self, descriptor: BorrowedFd<'_>) -> io::Result<()> {
+    pub(crate) fn wake_on(&self, descriptor: BorrowedFd<'_>) -> io::Result<()> {
         let interest = EventFlags::IN | EventFlags::ET;
         Ok(epoll::add(&self.epoll, descriptor, EventData::new_u64(WAKE_TOKEN), interest)?)
     }
@@ -119,7 +119,7 @@ impl Sockets {
     }
 
     /// Wakes the tasks of ready sockets. Blocks until the first event, for at most `timeout`.
-    pub(in crate::runtime) fn wait(&self, timeout: Option<Duration>) {
+    pub(crate) fn wait(&self, timeout: Option<Duration>) {
         let mut room = [MaybeUninit::uninit(); SOCKETS_AT_ONCE];
         let timeout = timeout.map(|timeout| self.epoll_timeout(timeout));
         let events = match epoll::wait(&self.epoll, &mut room, timeout.as_ref()) {
@@ -233,14 +233,14 @@ impl Drop for Watched {
 }
 
 /// A descriptor other than a socket that this core reads from.
-pub(in crate::runtime) struct Readable(Watched);
+pub(crate) struct Readable(Watched);
 
 impl Readable {
-    pub(in crate::runtime) fn new(descriptor: OwnedFd) -> io::Result<Readable> {
+    pub(crate) fn new(descriptor: OwnedFd) -> io::Result<Readable> {
         Watched::new(descriptor.into()).map(Readable)
     }
 
-    pub(in crate::runtime) async fn read(&self, buffer: &mut [u8]) -> io::Result<usize> {
+    pub(crate) async fn read(&self, buffer: &mut [u8]) -> io::Result<usize> {
         std::future::poll_fn(|context| {
             self.0.attempt(Direction::Read, context, |own| Ok(rustix::io::read(own, &mut *buffer)?))
         })

@@ -26,12 +26,12 @@ thread_local! {
 }
 
 /// A core's tasks that other threads have woken.
-pub(super) struct Inbox {
+pub(crate) struct Inbox {
     state: Mutex<Woken>,
     /// Lets a busy core skip the lock.
     has_tasks: AtomicBool,
     /// An edge-triggered eventfd. It is never read: its counter has 64 bits.
-    pub(super) wake_fd: OwnedFd,
+    pub(crate) wake_fd: OwnedFd,
 }
 
 #[derive(Default)]
@@ -45,7 +45,7 @@ struct Woken {
 
 impl Inbox {
     /// Creates the inbox of the calling thread.
-    pub(super) fn install() -> io::Result<Arc<Inbox>> {
+    pub(crate) fn install() -> io::Result<Arc<Inbox>> {
         let wake_fd = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
         let (state, has_tasks) = Default::default();
         let inbox = Arc::new(Inbox { state, has_tasks, wake_fd });
@@ -79,7 +79,7 @@ impl Inbox {
     }
 
     /// Calls `wait`, which must return when the eventfd is signalled, unless tasks are queued.
-    pub(super) fn sleep(&self, wait: impl FnOnce()) {
+    pub(crate) fn sleep(&self, wait: impl FnOnce()) {
         {
             let mut woken = self.lock();
             if !woken.tasks.is_empty() {
@@ -92,7 +92,7 @@ impl Inbox {
     }
 
     /// Schedules the queued tasks.
-    pub(super) fn deliver(&self) {
+    pub(crate) fn deliver(&self) {
         if self.has_tasks.load(Ordering::Relaxed) {
             let mut woken = self.lock();
             self.has_tasks.store(false, Ordering::Relaxed);
@@ -104,7 +104,7 @@ impl Inbox {
     }
 
     /// Drops the queued wakers and all later ones.
-    pub(super) fn close(&self) {
+    pub(crate) fn close(&self) {
         let mut woken = self.lock();
         woken.is_closed = true;
         let tasks = take(&mut woken.tasks);
@@ -155,12 +155,12 @@ fn count_wake_up() {
 }
 
 /// A counter that changes whenever a task on this core may have become runnable.
-pub(super) fn wake_ups() -> u64 {
+pub(crate) fn wake_ups() -> u64 {
     WAKE_UPS.get()
 }
 
 /// Wraps `future` as the root future of a task on this core.
-pub(super) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
+pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
     let mut future = Box::pin(future);
     let inbox = INBOX.with(|own| own.get().cloned()).expect("this thread is a core");
     // Weak, so that the scheduler can drop a task that has no wakers left.
@@ -179,18 +179,18 @@ pub(super) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
 }
 
 /// Stops polling this core's tasks, so that its scheduler runs out of work.
-pub(super) fn stop() {
+pub(crate) fn stop() {
     IS_STOPPED.set(true);
 }
 
-pub(super) fn is_stopped() -> bool {
+pub(crate) fn is_stopped() -> bool {
     IS_STOPPED.get()
 }
 
 /// Spawns `future` on this core and polls it once before returning.
 pub fn spawn_local<F: Future<Output = ()> + 'static>(future: F) {
-    if let Some(host) = simulated::host() {
-        host.spawn(Box::pin(future));
+    if let Some(system) = simulated::system() {
+        system.spawn(Box::pin(future));
     } else if !is_stopped() {
         scheduler::spawn(task(future));
     }

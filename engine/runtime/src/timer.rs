@@ -7,8 +7,8 @@ use std::time::{Duration, Instant, SystemTime};
 
 use futures_util::future::{Either, select};
 
-use super::alarms::Alarm;
 use super::simulated;
+use super::timer_queue::Timer;
 
 /// Monotonic milliseconds since the first call.
 pub fn monotonic_ms() -> u64 {
@@ -22,20 +22,20 @@ pub fn monotonic_us() -> u64 {
 
 fn since_start() -> Duration {
     static START: OnceLock<Instant> = OnceLock::new();
-    if let Some(host) = simulated::host() {
-        return Duration::from_micros(host.monotonic_us());
+    if let Some(system) = simulated::system() {
+        return Duration::from_micros(system.monotonic_us());
     }
     START.get_or_init(Instant::now).elapsed()
 }
 
 /// The time of day.
 pub fn wall_clock() -> SystemTime {
-    simulated::host().map_or_else(SystemTime::now, |host| host.wall_clock())
+    simulated::system().map_or_else(SystemTime::now, |system| system.wall_clock())
 }
 
 /// Resolves when `duration` has passed.
 pub async fn sleep(duration: Duration) {
-    Alarm::after(duration).await;
+    Timer::after(duration).await;
 }
 
 /// Runs `future` for at most `duration`. On timeout, drops it and returns `None`.

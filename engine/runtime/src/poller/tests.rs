@@ -9,9 +9,9 @@ use std::thread;
 use futures_util::future::join_all;
 
 use super::*;
-use crate::runtime::scheduler::on_each_backend;
-use crate::runtime::timer::sleep;
-use crate::runtime::{blocking, spawn_local};
+use crate::scheduler::on_each_backend;
+use crate::timer::sleep;
+use crate::{blocking, spawn_local};
 
 /// A thread that wakes a task after a delay.
 struct Echo(Sender<(u64, Arc<AtomicBool>, Waker)>);

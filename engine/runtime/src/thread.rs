@@ -33,7 +33,7 @@ fn job<T: Send + 'static>(
 }
 
 /// Up to a fixed number of threads, started on demand. Callers bound the number of jobs.
-pub(super) struct Pool {
+pub(crate) struct Pool {
     name: &'static str,
     max_threads: usize,
     state: Mutex<PoolState>,
@@ -48,7 +48,7 @@ struct PoolState {
 }
 
 impl Pool {
-    pub(super) fn new(name: &'static str, max_threads: usize) -> Arc<Pool> {
+    pub(crate) fn new(name: &'static str, max_threads: usize) -> Arc<Pool> {
         Arc::new(Pool { name, max_threads, state: Mutex::default(), has_jobs: Condvar::new() })
     }
 
@@ -57,7 +57,7 @@ impl Pool {
     }
 
     /// Queues a job. If the pool has no thread and cannot start one, the caller runs it.
-    pub(super) fn submit(self: &Arc<Self>, job: Job) {
+    pub(crate) fn submit(self: &Arc<Self>, job: Job) {
         let mut state = self.lock();
         if state.jobs.len() >= state.idle_threads && state.threads < self.max_threads {
             let pool = Arc::clone(self);
@@ -101,15 +101,15 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
         static POOL: Arc<Pool> = Pool::new("blocking", BLOCKING_THREADS);
     }
     let (job, result) = job(work);
-    match simulated::host() {
-        Some(host) => host.run_job(JobKind::Disk, job),
+    match simulated::system() {
+        Some(system) => system.run_job(JobKind::Disk, job),
         None => POOL.with(|pool| pool.submit(job)),
     }
     result.await
 }
 
 /// Runs the store's `work` on a new thread.
-pub(super) async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+pub async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let guarded = move || {
         // A panic could leave the store's state half updated.
         let _guard = AbortOnPanic;
@@ -128,8 +128,8 @@ pub async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<T> {
     let (job, result) = job(work);
-    if let Some(host) = simulated::host() {
-        host.run_job(JobKind::Computation, job);
+    if let Some(system) = simulated::system() {
+        system.run_job(JobKind::Computation, job);
     } else {
         thread::Builder::new().name("heavy".to_owned()).spawn(move || {
             unpin_and_lower_priority();
@@ -145,8 +145,8 @@ mod tests {
     use futures_util::future::{join, join_all};
 
     use super::*;
-    use crate::runtime::affinity::{allowed_cpus, pin};
-    use crate::runtime::scheduler::on_each_backend;
+    use crate::affinity::{allowed_cpus, pin};
+    use crate::scheduler::on_each_backend;
 
     #[test]
     fn work_runs_unpinned_on_another_thread() {

@@ -8,13 +8,13 @@ use super::simulated;
 
 /// A flag that one task waits for and other tasks on the same core raise.
 #[derive(Default)]
-pub(super) struct Flag {
+pub struct Flag {
     raised: Cell<bool>,
     waker: RefCell<Option<Waker>>,
 }
 
 impl Flag {
-    pub(super) fn raise(&self) {
+    pub fn raise(&self) {
         self.raised.set(true);
         if let Some(waker) = self.waker.borrow_mut().take() {
             waker.wake();
@@ -22,12 +22,12 @@ impl Flag {
     }
 
     /// Clears the flag and returns whether it was raised.
-    pub(super) fn lower(&self) -> bool {
+    pub fn lower(&self) -> bool {
         self.raised.replace(false)
     }
 
     /// Waits until the flag is raised, then clears it.
-    pub(super) async fn lowered(&self) {
+    pub async fn lowered(&self) {
         poll_fn(|context| {
             if self.raised.replace(false) {
                 return Poll::Ready(());
@@ -41,7 +41,7 @@ impl Flag {
 
 /// Aborts the process if dropped during a panic, so that a half-updated state machine is never used
 /// again.
-pub(super) struct AbortOnPanic;
+pub struct AbortOnPanic;
 
 impl Drop for AbortOnPanic {
     fn drop(&mut self) {
@@ -53,10 +53,10 @@ impl Drop for AbortOnPanic {
 }
 
 /// Logs why the store cannot continue, and ends the process.
-pub(super) fn exit_after(reason: String) -> ! {
+pub fn exit_after(reason: String) -> ! {
     tracing::error!("{reason}");
-    match simulated::host() {
-        Some(host) => host.exit(reason),
+    match simulated::system() {
+        Some(system) => system.exit(reason),
         None => std::process::exit(1),
     }
 }

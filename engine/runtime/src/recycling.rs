@@ -63,7 +63,8 @@ thread_local! {
 
 /// Enables the cache on this thread. Call it once, on a thread that lives as long as the process:
 /// cached blocks leak when it exits.
-pub(super) fn begin_on_this_thread() {
+#[doc(hidden)]
+pub fn begin_on_this_thread() {
     let mut bytes = 0;
     for class in 0..CLASSES {
         bytes = class_of(bytes + 1).1;

@@ -11,7 +11,7 @@ struct Counter(AtomicU64);
 
 static BUSY_US: [Counter; CORES] = [const { Counter(AtomicU64::new(0)) }; CORES];
 
-pub(super) fn add(core: Option<usize>, us: u64) {
+pub(crate) fn add(core: Option<usize>, us: u64) {
     if let Some(core) = core {
         BUSY_US[core].0.fetch_add(us, Ordering::Relaxed);
     }

@@ -14,7 +14,8 @@ pub fn put_off() {
 }
 
 /// Enables huge pages if `bytes` reaches the threshold, and returns whether it does.
-pub(super) fn allow_for(bytes: u64) -> bool {
+#[doc(hidden)]
+pub fn allow_for(bytes: u64) -> bool {
     let is_large = bytes >= THRESHOLD_BYTES;
     if is_large {
         let _refused = disable_transparent_huge_pages(false);
@@ -23,7 +24,8 @@ pub(super) fn allow_for(bytes: u64) -> bool {
 }
 
 /// The resident size of this process; 0 if unknown.
-pub(super) fn resident_bytes() -> u64 {
+#[doc(hidden)]
+pub fn resident_bytes() -> u64 {
     if super::simulated::is_entered() {
         return 0;
     }

@@ -1,7 +1,7 @@
 //! Per-core timers. The [`poller`](super::poller) waits until the next one is due.
 //!
 //! Every connection, request and watch has a timeout, and most are cancelled within a millisecond.
-//! So alarms are only sorted if they still exist when the earliest deadline is reached.
+//! So timers are only sorted if they still exist when the earliest deadline is reached.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -14,27 +14,27 @@ use slab::Slab;
 use super::simulated;
 use super::timer::monotonic_us;
 
-/// Maximum number of unsorted alarms. Sorting that many takes about a millisecond.
+/// Maximum number of unsorted timers. Sorting that many takes about a millisecond.
 const UNSORTED: usize = 4096;
 
 /// Deadline and unique sequence number.
 type Key = (u64, u64);
 
 thread_local! {
-    static ALARMS: RefCell<Alarms> = const { RefCell::new(Alarms::new()) };
+    static TIMERS: RefCell<Timers> = const { RefCell::new(Timers::new()) };
 }
 
-struct Alarms {
+struct Timers {
     sorted: BTreeMap<Key, Waker>,
     unsorted: Slab<(Key, Waker)>,
     next_number: u64,
-    /// No alarm is due earlier; `u64::MAX` if there is none.
+    /// No timer is due earlier; `u64::MAX` if there is none.
     earliest_us: u64,
 }
 
-impl Alarms {
-    const fn new() -> Alarms {
-        Alarms {
+impl Timers {
+    const fn new() -> Timers {
+        Timers {
             sorted: BTreeMap::new(),
             unsorted: Slab::new(),
             next_number: 0,
@@ -42,7 +42,7 @@ impl Alarms {
         }
     }
 
-    /// Returns the slot in `unsorted`, if the alarm was stored there.
+    /// Returns the slot in `unsorted`, if the timer was stored there.
     fn add(&mut self, key: Key, waker: Waker) -> Option<usize> {
         self.earliest_us = self.earliest_us.min(key.0);
         if self.unsorted.len() < UNSORTED {
@@ -77,73 +77,73 @@ impl Alarms {
 }
 
 /// When [`wake_due`] must next be called.
-pub(super) fn next_due_us() -> Option<u64> {
-    Some(ALARMS.with_borrow(|alarms| alarms.earliest_us)).filter(|&due_us| due_us < u64::MAX)
+pub(crate) fn next_due_us() -> Option<u64> {
+    Some(TIMERS.with_borrow(|timers| timers.earliest_us)).filter(|&due_us| due_us < u64::MAX)
 }
 
-/// Wakes the tasks whose alarms are due.
-pub(super) fn wake_due(now_us: u64) {
-    ALARMS.with_borrow_mut(|alarms| alarms.take_due(now_us)).into_iter().for_each(Waker::wake);
+/// Wakes the tasks whose timers are due.
+pub(crate) fn wake_due(now_us: u64) {
+    TIMERS.with_borrow_mut(|timers| timers.take_due(now_us)).into_iter().for_each(Waker::wake);
 }
 
-/// Drops the wakers of all alarms, when the core stops.
-pub(super) fn clear() {
-    drop(ALARMS.replace(Alarms::new()));
+/// Drops the wakers of all timers, when the core stops.
+pub(crate) fn clear() {
+    drop(TIMERS.replace(Timers::new()));
 }
 
 /// A future that resolves at a deadline.
-pub(super) struct Alarm {
+pub(crate) struct Timer {
     due_us: u64,
-    /// Set once the alarm is registered.
+    /// Set once the timer is registered.
     number: Option<u64>,
-    /// The result of [`Alarms::add`].
+    /// The result of [`Timers::add`].
     slot: Option<usize>,
 }
 
-impl Alarm {
-    pub(super) fn after(duration: Duration) -> Alarm {
+impl Timer {
+    pub(crate) fn after(duration: Duration) -> Timer {
         // The clock truncates to microseconds, so add one to never fire early.
         let duration_us = u64::try_from(duration.as_micros() + 1).unwrap_or(u64::MAX);
-        Alarm { due_us: monotonic_us().saturating_add(duration_us), number: None, slot: None }
+        Timer { due_us: monotonic_us().saturating_add(duration_us), number: None, slot: None }
     }
 }
 
-impl Future for Alarm {
+impl Future for Timer {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        if let Some(host) = simulated::host() {
-            if host.monotonic_us() >= self.due_us {
+        if let Some(system) = simulated::system() {
+            if system.monotonic_us() >= self.due_us {
                 return Poll::Ready(());
             }
-            host.wake_at(self.due_us, context.waker().clone());
+            system.wake_at(self.due_us, context.waker().clone());
             return Poll::Pending;
         }
-        // Skip the clock read on the first poll: the alarm was just created.
+        // Skip the clock read on the first poll: the timer was just created.
         if self.number.is_some() && monotonic_us() >= self.due_us {
             return Poll::Ready(());
         }
-        // Drop the replaced waker after the borrow ends: it may own a task that has alarms.
-        let _replaced = ALARMS.with_borrow_mut(|alarms| {
+        // Drop the replaced waker after the borrow ends: it may own a task that has timers.
+        let _replaced = TIMERS.with_borrow_mut(|timers| {
             let replaced =
-                self.number.and_then(|number| alarms.remove((self.due_us, number), self.slot));
+                self.number.and_then(|number| timers.remove((self.due_us, number), self.slot));
             let number = *self.number.get_or_insert_with(|| {
-                alarms.next_number += 1;
-                alarms.next_number
+                timers.next_number += 1;
+                timers.next_number
             });
-            self.slot = alarms.add((self.due_us, number), context.waker().clone());
+            self.slot = timers.add((self.due_us, number), context.waker().clone());
             replaced
         });
         Poll::Pending
     }
 }
 
-impl Drop for Alarm {
+impl Drop for Timer {
     fn drop(&mut self) {
         if let Some(number) = self.number {
             // The thread-local may already be destroyed at thread exit.
-            let _removed = ALARMS
-                .try_with(|alarms| alarms.borrow_mut().remove((self.due_us, number), self.slot));
+            let _removed = TIMERS
+                .try_with(|timers| timers.borrow_mut().remove((self.due_us, number), self.slot));
         }
     }
 }
@@ -153,20 +153,20 @@ mod tests {
     use std::time::Instant;
 
     use super::*;
-    use crate::runtime::scheduler::on_each_backend;
+    use crate::scheduler::on_each_backend;
 
     #[test]
-    fn alarms_fire_and_dropped_alarms_are_removed() {
+    fn timers_fire_and_dropped_timers_are_removed() {
         on_each_backend(|| async {
             let after = |wait_ms: u64| async move {
                 let started = Instant::now();
-                Alarm::after(Duration::from_millis(wait_ms)).await;
+                Timer::after(Duration::from_millis(wait_ms)).await;
                 started.elapsed() >= Duration::from_millis(wait_ms)
             };
-            let mut cancelled = Box::pin(Alarm::after(Duration::from_secs(3600)));
+            let mut cancelled = Box::pin(Timer::after(Duration::from_secs(3600)));
             assert!(futures_util::poll!(&mut cancelled).is_pending());
             assert_eq!(futures_util::join!(after(60), after(20), after(40)), (true, true, true));
-            let count = || ALARMS.with_borrow(|all| all.sorted.len() + all.unsorted.len());
+            let count = || TIMERS.with_borrow(|all| all.sorted.len() + all.unsorted.len());
             assert_eq!(count(), 1);
             drop(cancelled);
             assert_eq!(count(), 0);
@@ -174,17 +174,17 @@ mod tests {
     }
 
     #[test]
-    fn removing_an_alarm_leaves_the_new_owner_of_its_slot() {
-        let (mut alarms, waker) = (Alarms::new(), Waker::noop());
-        let slot = alarms.add((10, 0), waker.clone());
-        alarms.add((5, 0), waker.clone());
-        assert_eq!(alarms.take_due(5).len(), 1);
+    fn removing_an_timer_leaves_the_new_owner_of_its_slot() {
+        let (mut timers, waker) = (Timers::new(), Waker::noop());
+        let slot = timers.add((10, 0), waker.clone());
+        timers.add((5, 0), waker.clone());
+        assert_eq!(timers.take_due(5).len(), 1);
         for number in 1..=2 * UNSORTED as u64 {
-            alarms.add((20, number), waker.clone());
+            timers.add((20, number), waker.clone());
         }
-        assert_eq!(alarms.unsorted.len(), UNSORTED);
-        assert!(alarms.remove((10, 0), slot).is_some());
-        assert!(alarms.take_due(19).is_empty());
-        assert_eq!(alarms.take_due(20).len(), 2 * UNSORTED);
+        assert_eq!(timers.unsorted.len(), UNSORTED);
+        assert!(timers.remove((10, 0), slot).is_some());
+        assert!(timers.take_due(19).is_empty());
+        assert_eq!(timers.take_due(20).len(), 2 * UNSORTED);
     }
 }

@@ -33,7 +33,7 @@ pub use resolver::{look_up, look_up_name};
 use socket2::{Domain, Protocol, Socket, Type};
 pub use unix::{UnixSocket, check_free as check_path_free};
 
-use super::{executor, timer};
+use super::{scheduler, timer};
 
 /// Length of the accept queue.
 const BACKLOG: i32 = 1024;
@@ -69,7 +69,7 @@ impl Listener {
     pub fn balanced(self) -> Listener {
         let of_unix = || self.unix.as_ref().map(|unix| &unix.balancer);
         let balancer = self.port.as_ref().map(|port| &port.balancer).or_else(of_unix);
-        let position = executor::position().filter(|&(_, cores)| cores > 1);
+        let position = scheduler::position().filter(|&(_, cores)| cores > 1);
         let share = balancer.zip(position).map(|(balancer, (core, cores))| {
             balancer.get_or_init(|| Balancer::new(cores)).join(core)
         });

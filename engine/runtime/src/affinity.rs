@@ -15,12 +15,12 @@ fn mask_of(thread: libc::pid_t) -> io::Result<libc::cpu_set_t> {
 }
 
 /// The affinity mask of the main thread, which is never pinned.
-pub(super) fn process_mask() -> io::Result<libc::cpu_set_t> {
+pub fn process_mask() -> io::Result<libc::cpu_set_t> {
     mask_of(rustix::process::getpid().as_raw_nonzero().get())
 }
 
 /// The CPUs in the calling thread's affinity mask, ascending.
-pub(super) fn allowed_cpus() -> io::Result<Vec<usize>> {
+pub fn allowed_cpus() -> io::Result<Vec<usize>> {
     let set = mask_of(0)?;
     let limit = libc::CPU_SETSIZE as usize;
     // SAFETY: every index is below CPU_SETSIZE, and the set is initialised.
@@ -28,7 +28,7 @@ pub(super) fn allowed_cpus() -> io::Result<Vec<usize>> {
 }
 
 /// Pins the calling thread to `cpu`. Threads that it spawns inherit the pinning.
-pub(super) fn pin(cpu: usize) -> io::Result<()> {
+pub fn pin(cpu: usize) -> io::Result<()> {
     let mut only = CpuSet::new();
     only.set(cpu);
     Ok(sched_setaffinity(None, &only)?)
@@ -36,7 +36,7 @@ pub(super) fn pin(cpu: usize) -> io::Result<()> {
 
 /// Resets the calling thread's affinity to the process's mask and lowers its priority. Best effort:
 /// a failure only affects performance.
-pub(super) fn unpin_and_lower_priority() {
+pub fn unpin_and_lower_priority() {
     if let Ok(set) = process_mask() {
         // SAFETY: the size is that of the set, which outlives the call; 0 means the calling thread.
         unsafe { libc::sched_setaffinity(0, mem::size_of_val(&set), &raw const set) };

@@ -18,7 +18,7 @@ use super::net::readiness::Sockets;
 use super::net::ring::Ring;
 use super::tasks::{self, Inbox, yield_now};
 use super::timer::monotonic_us;
-use super::{alarms, busy_time};
+use super::{busy_time, timer_queue};
 
 /// How often a core with runnable tasks polls its sockets. This bounds the delay that a long job
 /// adds to other requests, as long as the job yields.
@@ -28,7 +28,7 @@ thread_local! {
     static CURRENT: RefCell<Weak<Poller>> = const { RefCell::new(Weak::new()) };
 }
 
-pub(super) struct Poller {
+pub(crate) struct Poller {
     sockets: Rc<Sockets>,
     inbox: Arc<Inbox>,
     /// See [`watch_ring`].
@@ -41,7 +41,7 @@ pub(super) struct Poller {
 
 impl Poller {
     /// Creates the poller of the calling thread.
-    pub(super) fn install(ring: Ring, core: Option<usize>) -> io::Result<Rc<Poller>> {
+    pub(crate) fn install(ring: Ring, core: Option<usize>) -> io::Result<Rc<Poller>> {
         let inbox = Inbox::install()?;
         let sockets = Rc::new(Sockets::new(ring)?);
         sockets.wake_on(std::os::fd::AsFd::as_fd(&inbox.wake_fd))?;
@@ -52,7 +52,7 @@ impl Poller {
     }
 
     /// Runs until the core stops.
-    pub(super) async fn run(self: Rc<Self>) {
+    pub(crate) async fn run(self: Rc<Self>) {
         self.sockets.begin_staging();
         let mut counted_us = monotonic_us();
         while !tasks::is_stopped() {
@@ -65,7 +65,8 @@ impl Poller {
             counted_us = now_us;
             self.wake_ready_tasks(now_us);
             if tasks::wake_ups() == wake_ups && !tasks::is_stopped() {
-                let timeout = alarms::next_due_us().map(|due_us| due_us.saturating_sub(now_us));
+                let timeout =
+                    timer_queue::next_due_us().map(|due_us| due_us.saturating_sub(now_us));
                 self.inbox.sleep(|| self.sockets.wait(timeout.map(Duration::from_micros)));
                 counted_us = monotonic_us();
                 self.polled_us.set(counted_us);
@@ -82,7 +83,7 @@ impl Poller {
     fn wake_ready_tasks(&self, now_us: u64) {
         self.check_ring.borrow().iter().for_each(|check| check());
         self.inbox.deliver();
-        alarms::wake_due(now_us);
+        timer_queue::wake_due(now_us);
     }
 
     fn poll_sockets(&self, now_us: u64) {
@@ -96,14 +97,14 @@ fn current() -> Rc<Poller> {
 }
 
 /// The sockets of this core.
-pub(super) fn sockets() -> Rc<Sockets> {
+pub(crate) fn sockets() -> Rc<Sockets> {
     current().sockets.clone()
 }
 
 /// Makes completions on `ring` end this core's wait, and calls `check` once per round and after
 /// each wait. `check` must wake the task that reaps the ring if there are completions. A core
 /// watches one ring; a new one replaces it.
-pub(super) fn watch_ring(ring: BorrowedFd<'_>, check: impl Fn() + 'static) -> io::Result<()> {
+pub fn watch_ring(ring: BorrowedFd<'_>, check: impl Fn() + 'static) -> io::Result<()> {
     let poller = current();
     poller.sockets.wake_on(ring)?;
     poller.check_ring.replace(Some(Box::new(check)));
@@ -112,7 +113,7 @@ pub(super) fn watch_ring(ring: BorrowedFd<'_>, check: impl Fn() + 'static) -> io
 
 /// Serves ready sockets and wake-ups in rounds while they advance `progress`. Never blocks, and
 /// starts no round after `limit_us`.
-pub(super) async fn gather(limit_us: u64, progress: impl Fn() -> i64) {
+pub async fn gather(limit_us: u64, progress: impl Fn() -> i64) {
     if super::simulated::is_entered() {
         return;
     }

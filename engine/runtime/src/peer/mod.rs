@@ -1,4 +1,6 @@
-//! The peer transport: plain TCP, or TLS supplied by the server crate.
+//! Connections between members: plain TCP, or TLS supplied by the network layer.
+
+mod url;
 
 use std::future::Future;
 use std::io;
@@ -7,9 +9,10 @@ use std::pin::Pin;
 
 use futures_util::io::{AsyncRead, AsyncWrite};
 
-use super::limits::DIAL_TIMEOUT;
-use crate::peer::PeerUrl;
-use crate::runtime::net::{Listener, Stream};
+pub use url::{PeerUrl, UrlError};
+
+use crate::limits::DIAL_TIMEOUT;
+use crate::net::{Listener, Stream};
 
 /// A boxed future that stays on its core.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;

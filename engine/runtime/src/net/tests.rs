@@ -9,7 +9,7 @@ use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
 use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE};
-use crate::runtime::scheduler::on_each_backend;
+use crate::scheduler::on_each_backend;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// Long enough for the core to process pending events.

@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::io_backend::{self, IoBackend};
 use super::net::ring::Ring;
 use super::poller::Poller;
-use super::{alarms, run_queue, tasks};
+use super::{run_queue, tasks, timer_queue};
 
 /// glommio's preemption timer must never fire. The poller handles all events, and glommio 0.12
 /// parks with runnable tasks if the timer expires while its thread is descheduled.
@@ -19,11 +19,22 @@ const PREEMPT_NEVER: Duration = Duration::from_secs(20 * 365 * 24 * 3600);
 
 thread_local! {
     static BACKEND: Cell<IoBackend> = const { Cell::new(IoBackend::Threads) };
+    static POSITION: Cell<Option<(usize, usize)>> = const { Cell::new(None) };
+}
+
+/// Makes the calling thread core `number` of a server's `cores`.
+pub fn set_position(number: usize, cores: usize) {
+    POSITION.set(Some((number, cores)));
+}
+
+/// The index of the calling core and the number of cores; `None` on any other thread.
+pub(crate) fn position() -> Option<(usize, usize)> {
+    POSITION.get()
 }
 
 /// Runs `first` and the tasks that it spawns on this thread, until `first` completes. A thread can
 /// do this once. `core` is the index under which the busy time is reported.
-pub(super) fn run<F: Future>(
+pub fn run<F: Future>(
     backend: IoBackend,
     core: Option<usize>,
     first: impl FnOnce() -> F,
@@ -40,7 +51,7 @@ pub(super) fn run<F: Future>(
         spawn(poller.run());
         let output = tasks::task(async { first().await }).await;
         tasks::stop();
-        alarms::clear();
+        timer_queue::clear();
         output
     };
     Ok(match executor {
@@ -64,12 +75,12 @@ fn open_io_uring() -> io::Result<(glommio::LocalExecutor, Ring)> {
 }
 
 /// The back end of the calling core.
-pub(super) fn backend() -> IoBackend {
+pub fn backend() -> IoBackend {
     BACKEND.get()
 }
 
 /// Adds a task and polls it once before returning.
-pub(super) fn spawn(task: impl Future<Output = ()> + 'static) {
+pub(crate) fn spawn(task: impl Future<Output = ()> + 'static) {
     match backend() {
         IoBackend::IoUring => drop(glommio::spawn_local(task).detach()),
         IoBackend::Threads => run_queue::spawn(Box::pin(task)),
@@ -78,7 +89,7 @@ pub(super) fn spawn(task: impl Future<Output = ()> + 'static) {
 
 /// Runs a test on a new core with each back end.
 #[cfg(test)]
-pub(super) fn on_each_backend<F: Future<Output = ()> + 'static>(test: fn() -> F) {
+pub(crate) fn on_each_backend<F: Future<Output = ()> + 'static>(test: fn() -> F) {
     for backend in [IoBackend::Threads, io_backend::current()] {
         let (sender, ended) = std::sync::mpsc::channel();
         std::thread::spawn(move || sender.send(run(backend, None, test)));

@@ -13,7 +13,7 @@ use io_uring::{IoUring, opcode, squeue, types};
 
 use super::readiness::Direction;
 use crate::limits::SOCKETS_AT_ONCE;
-use crate::runtime::local::AbortOnPanic;
+use crate::local::AbortOnPanic;
 
 /// Maximum failed submissions, caused by signals or memory pressure.
 const ATTEMPTS: usize = 1000;
@@ -86,14 +86,14 @@ impl Transfer {
 }
 
 /// A core's io_uring, empty between calls. The threads back end has none.
-pub(in crate::runtime) struct Ring(Option<IoUring>);
+pub(crate) struct Ring(Option<IoUring>);
 
 impl Ring {
-    pub(in crate::runtime) fn io_uring() -> io::Result<Ring> {
+    pub(crate) fn io_uring() -> io::Result<Ring> {
         Ok(Ring(Some(IoUring::new(SOCKETS_AT_ONCE as u32)?)))
     }
 
-    pub(in crate::runtime) fn plain() -> Ring {
+    pub(crate) fn plain() -> Ring {
         Ring(None)
     }
 

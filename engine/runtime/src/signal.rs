@@ -161,7 +161,8 @@ impl Shutdown {
 
 /// Blocks the stop signals for [`handle_signals`]. Call it before spawning threads, which inherit
 /// the mask.
-pub(super) fn block_signals() -> io::Result<()> {
+#[doc(hidden)]
+pub fn block_signals() -> io::Result<()> {
     // SAFETY: the set outlives the call, and the old mask is not requested.
     match unsafe { libc::pthread_sigmask(libc::SIG_BLOCK, &stop_set(), std::ptr::null_mut()) } {
         0 => Ok(()),
@@ -204,7 +205,8 @@ impl Signals {
 }
 
 /// Handles stop signals on this core. Only one core needs to.
-pub(super) fn handle_signals(shutdown: &Shutdown) {
+#[doc(hidden)]
+pub fn handle_signals(shutdown: &Shutdown) {
     if super::simulated::is_entered() {
         return;
     }

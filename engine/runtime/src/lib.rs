@@ -1,0 +1,64 @@
+//! The thread-per-core runtime beneath the storage engine and the network layer: tasks, timers,
+//! sockets, signals and thread pools. It knows neither the store nor HTTP.
+//!
+//! `scheduler` runs a core on a thread, and the `poller` waits when none of its tasks is runnable.
+//! [`io_backend`] chooses between io_uring and threads, and `simulated` lets a simulator take the
+//! place of both. Modules that are hidden from the documentation serve only the engine.
+
+#[doc(hidden)]
+pub mod affinity;
+pub mod barriers;
+pub mod busy_time;
+pub mod huge_pages;
+pub mod io_backend;
+#[doc(hidden)]
+pub mod kernel;
+#[doc(hidden)]
+pub mod limits;
+#[doc(hidden)]
+pub mod local;
+pub mod net;
+pub mod peer;
+#[doc(hidden)]
+pub mod poller;
+pub mod recycling;
+mod run_queue;
+#[doc(hidden)]
+pub mod scheduler;
+pub mod signal;
+#[doc(hidden)]
+pub mod simulated;
+mod tasks;
+#[doc(hidden)]
+pub mod thread;
+pub mod timer;
+mod timer_queue;
+
+pub use tasks::{spawn_local, yield_now};
+pub use thread::{blocking, run_blocking};
+
+/// Runs a future on a temporary executor and waits for it. For work that precedes the store's
+/// start.
+///
+/// # Errors
+/// The executor cannot be created, or the future panicked.
+pub fn run_standalone<T, F>(make: impl FnOnce() -> F + Send + 'static) -> std::io::Result<T>
+where
+    T: Send + 'static,
+    F: Future<Output = T> + 'static,
+{
+    let run = move || scheduler::run(io_backend::current(), None, make);
+    let thread = std::thread::Builder::new().name("mainstay-alone".to_owned()).spawn(run)?;
+    thread.join().map_err(|_| std::io::Error::other("the executor's task panicked"))?
+}
+
+/// A random number from the kernel.
+pub fn random() -> std::io::Result<u64> {
+    use std::io::Read;
+    if let Some(system) = simulated::system() {
+        return Ok(system.random());
+    }
+    let mut bytes = [0; 8];
+    std::fs::File::open("/dev/urandom")?.read_exact(&mut bytes)?;
+    Ok(u64::from_le_bytes(bytes))
+}
