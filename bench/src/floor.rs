@@ -7,7 +7,7 @@ use std::io::{self, Read, Write};
 use std::mem::ManuallyDrop;
 use std::net::{TcpListener, TcpStream};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -19,6 +19,7 @@ use futures_rustls::rustls::{
 use indicatif::ProgressIterator;
 use rustix::time::{ClockId, clock_gettime};
 
+use crate::cli::floor::FloorArgs;
 use crate::compare::server::ScratchDirectory;
 use crate::compare::statistics::Spread;
 
@@ -29,19 +30,11 @@ const BLOCK_BYTES: usize = 4096;
 /// About the size of a Lease with its HTTP headers.
 const REQUEST_BYTES: usize = 1024;
 
-/// Options of `mainstay-bench floor`.
-#[derive(clap::Args, Clone, Debug)]
-pub struct FloorOptions {
-    /// A directory on the disk that is to be measured.
-    #[arg(long, default_value = ".")]
-    pub directory: PathBuf,
-}
-
 /// Runs the command.
 ///
 /// # Errors
 /// When the directory takes no direct writes, or there is no loopback.
-pub fn run(options: &FloorOptions) -> Result<ExitCode, String> {
+pub(crate) fn execute(options: &FloorArgs) -> Result<ExitCode, String> {
     let directory = ScratchDirectory::create(&options.directory, "floor")?;
     let file = directory.path().join("log");
     println!("processor time of a thread that does nothing else: median (range) of {RUNS} runs");
@@ -190,6 +183,9 @@ fn connect(count: usize) -> Result<(Ends<ServerConnection>, Ends<ClientConnectio
     };
     (0..count).map(pair).collect()
 }
+
+#[doc(hidden)]
+pub use crate::compat::floor::*;
 
 #[cfg(test)]
 mod tests {

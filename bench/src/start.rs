@@ -1,46 +1,27 @@
 //! `mainstay-bench start`: from exec to the first `ok` of `/readyz`, and the memory then, with an empty
 //! directory and with the Leases of many nodes.
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Parser;
 use indicatif::{ProgressBar, ProgressIterator};
 
-use crate::cli::{Cli, Command};
+use crate::cli::{self, kube::KubeArgs, start::StartArgs};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
 use crate::kube::api_server::ApiServer;
 use crate::kube::objects::{self, OWN_LEASES};
 use crate::load::run::{self, Observer};
-use crate::{limits, proc};
+use crate::proc;
 
 /// The pause before memory is sampled: controllers start once the server is ready.
 const SETTLING: Duration = Duration::from_secs(1);
-
-/// Options of `mainstay-bench start`.
-#[derive(clap::Args, Clone, Debug)]
-pub struct StartOptions {
-    /// The program.
-    #[arg(long, default_value = "target/release/mainstay")]
-    pub mainstay_bin: PathBuf,
-    /// A directory on the disk that is to be measured.
-    #[arg(long, default_value = ".")]
-    pub directory: PathBuf,
-    /// Leases to restart with; 0 for no restarts.
-    #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u64).range(..=limits::KEY_SPACE_MAX))]
-    pub leases: u64,
-    /// Starts of each kind.
-    #[arg(long, default_value_t = 9, value_parser = clap::value_parser!(u8).range(1..))]
-    pub rounds: u8,
-}
 
 /// Runs the command.
 ///
 /// # Errors
 /// When the server does not start, refuses the Leases, or lacks the last one after a start.
-pub fn run(options: &StartOptions) -> Result<ExitCode, String> {
+pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
     let (name, path) = ("mainstay".to_owned(), options.mainstay_bin.clone());
     let peer = Peer { name, kind: PeerKind::Mainstay, path, arguments: Vec::new(), store: None }
         .locate()?;
@@ -106,18 +87,15 @@ fn report(what: &str, starts: &[Start]) {
 fn fill(api_server: &ApiServer, leases: u64) -> Result<(), String> {
     struct NoObserver;
     impl Observer for NoObserver {}
-    let words = format!(
-        "bench kube --warmup=0s --duration=100ms --objects={leases} --clients={}",
-        leases.min(256)
-    );
-    let cli = Cli::try_parse_from(words.split(' ')).map_err(|error| error.to_string())?;
-    let Command::Kube(load) = cli.command else {
-        unreachable!("these words name the kube command")
-    };
-    let mut plan = load.plan()?;
+    let words =
+        format!("--warmup=0s --duration=100ms --objects={leases} --clients={}", leases.min(256));
+    let mut plan = cli::parse::<KubeArgs>(words.split(' '))?.plan()?;
     plan.endpoints = vec![api_server.target().endpoint.clone()];
     plan.target = Some(api_server.target().clone());
     let spinner = ProgressBar::new_spinner().with_message("making the Leases");
     spinner.enable_steady_tick(Duration::from_millis(200));
     run::run(&plan, &mut NoObserver).map(drop).map_err(|error| error.to_string())
 }
+
+#[doc(hidden)]
+pub use crate::compat::start::*;

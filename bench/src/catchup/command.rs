@@ -4,12 +4,10 @@ use crate::report::output;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Parser;
-
 use super::measure;
 use super::report::{self, Report};
-use crate::cli::{self, CatchUpOptions, Cli, Command};
-use crate::compare::command::{check_peers, peer_facts, peers_of};
+use crate::cli::{self, catchup::CatchUpArgs, etcd::EtcdArgs};
+use crate::compare::command::{check_peers, locate_peers, peer_facts};
 use crate::compare::facts::Facts;
 use crate::compare::peer::Peer;
 use crate::limits;
@@ -19,7 +17,7 @@ use crate::load::run::{End, Plan};
 ///
 /// # Errors
 /// When a binary is missing, a cluster does not work, or the report cannot be written.
-pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
+pub(crate) fn execute(options: &CatchUpArgs) -> Result<ExitCode, String> {
     cli::check_members(options.members, 2)?;
     if options.members == limits::MEMBERS_MAX {
         return Err(format!(
@@ -29,7 +27,7 @@ pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
     }
     output::check_writable([&options.json, &options.output])?;
     let peers: Vec<Peer> =
-        peers_of(&options.peers)?.into_iter().map(Peer::with_large_quota).collect();
+        locate_peers(&options.peers)?.into_iter().map(Peer::with_large_quota).collect();
     check_peers(&peers, false)?;
     let (fill, load) = (fill_plan(options)?, load_plan(options)?);
     let mut report = Report {
@@ -42,7 +40,7 @@ pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
         outcomes: Vec::new(),
     };
     for peer in &peers {
-        report.outcomes.push(measure::measure(peer, options, &fill, &load)?);
+        report.outcomes.push(measure::measure_cluster(peer, options, &fill, &load)?);
     }
     print!("{}", report::text(&report));
     output::write(&options.output, || report::page(&report))?;
@@ -51,14 +49,14 @@ pub fn run(options: &CatchUpOptions) -> Result<ExitCode, String> {
 }
 
 /// Writes every key once, then reads one.
-fn fill_plan(options: &CatchUpOptions) -> Result<Plan, String> {
+fn fill_plan(options: &CatchUpArgs) -> Result<Plan, String> {
     let mut plan = plan(options, &["--workload", "range"])?;
     plan.end = End::Total(1);
     Ok(plan)
 }
 
 /// Puts at a constant rate until the observer ends the run.
-fn load_plan(options: &CatchUpOptions) -> Result<Plan, String> {
+fn load_plan(options: &CatchUpArgs) -> Result<Plan, String> {
     let rate = options.rate.to_string();
     let mut plan = plan(options, &["--workload", "put", "--rate", &rate])?;
     plan.end = End::After(options.beside * 2 + options.patience + Duration::from_secs(60));
@@ -67,10 +65,10 @@ fn load_plan(options: &CatchUpOptions) -> Result<Plan, String> {
 }
 
 /// A plan, validated like the options of `mainstay-bench etcd`.
-fn plan(options: &CatchUpOptions, workload: &[&str]) -> Result<Plan, String> {
+fn plan(options: &CatchUpArgs, workload: &[&str]) -> Result<Plan, String> {
     let (clients, keys) = (options.clients.to_string(), options.keys.to_string());
     let value_size = options.value_size.to_string();
-    let words = ["mainstay-bench", "etcd"].into_iter().chain(workload.iter().copied()).chain([
+    let words = workload.iter().copied().chain([
         "--clients",
         &clients,
         "--key-space",
@@ -78,23 +76,18 @@ fn plan(options: &CatchUpOptions, workload: &[&str]) -> Result<Plan, String> {
         "--value-size",
         &value_size,
     ]);
-    let cli = Cli::try_parse_from(words).map_err(|error| error.to_string())?;
-    match cli.command {
-        Command::Etcd(load) => load.plan(),
-        _ => unreachable!("these words name the etcd command"),
-    }
+    cli::parse::<EtcdArgs>(words)?.plan()
 }
+
+#[doc(hidden)]
+pub use crate::compat::catchup_command::*;
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn options(arguments: &str) -> CatchUpOptions {
-        let words = ["bench", "catchup"].into_iter().chain(arguments.split_whitespace());
-        match Cli::try_parse_from(words).unwrap().command {
-            Command::Catchup(options) => *options,
-            _ => panic!("the catchup command"),
-        }
+    fn options(arguments: &str) -> CatchUpArgs {
+        crate::cli::parse(arguments.split_whitespace()).unwrap()
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use crate::cli::CatchUpOptions;
+use crate::cli::catchup::CatchUpArgs;
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
 #[doc(hidden)]
@@ -63,9 +63,9 @@ const AFTER: usize = 2;
 ///
 /// # Errors
 /// A member does not start, requests fail while filling, or the catch-up times out.
-pub fn measure(
+pub(crate) fn measure_cluster(
     peer: &Peer,
-    options: &CatchUpOptions,
+    options: &CatchUpArgs,
     fill: &Plan,
     load: &Plan,
 ) -> Result<Outcome, String> {
@@ -125,7 +125,7 @@ struct Joined {
     written_bytes: f64,
 }
 
-fn join(fleet: &mut Fleet, options: &CatchUpOptions, phase: &Phase) -> Result<Joined, String> {
+fn join(fleet: &mut Fleet, options: &CatchUpArgs, phase: &Phase) -> Result<Joined, String> {
     std::thread::sleep(options.beside);
     let (member, added) = fleet.add()?;
     phase.now.store(DURING, Ordering::Relaxed);

@@ -1,80 +1,69 @@
-//! The complete command line. The commands of [`Command`] get further options here, because its
-//! types are public and their fields are fixed.
+//! The list of commands, and the call of each.
 
-use super::loads::{LoadOptions, MoreEtcdOptions, MoreKubeOptions};
+use super::catchup::CatchUpArgs;
+use super::compare::CompareArgs;
+use super::data::DataArgs;
+use super::failover::FailoverArgs;
+use super::floor::FloorArgs;
+use super::loads::LoadArgs;
 use super::simulation::ClusterOptions;
-use super::{Cli, Command};
-use crate::compare::command::MoreCompareOptions;
+use super::start::StartArgs;
+use super::{Given, check_peer_flags};
 use crate::report::command::ReportOptions;
 use crate::scaling::command::ScalingOptions;
-use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Subcommand};
-use std::collections::BTreeSet;
+use clap::{ArgMatches, FromArgMatches, Subcommand};
 use std::process::ExitCode;
 
+/// Load and side-by-side measurement of etcd v3 servers and Kubernetes API servers, over public
+/// protocols.
 #[derive(Subcommand)]
-enum MoreCommands {
+enum Command {
     /// Simulate the nodes and controllers of a Kubernetes cluster, and judge the control plane by
     /// Kubernetes' scalability SLOs.
-    #[command(display_order = 0)]
     Cluster(Box<ClusterOptions>),
+    #[command(flatten)]
+    Load(LoadArgs),
+    /// Start each server in turn, put the same load on it, and write a comparison report.
+    Compare(Box<CompareArgs>),
+    /// Measure memory, disk use and restart time of filled servers, and memory under constant
+    /// rewrites.
+    Data(Box<DataArgs>),
+    /// Kill the leader of a cluster repeatedly and measure how long writes are unavailable.
+    Failover(Box<FailoverArgs>),
+    /// Add a member to a filled cluster under load; measure the catch-up time and client latency.
+    Catchup(Box<CatchUpArgs>),
+    /// Measure this machine's minimum CPU cost of a durable write, a TLS response and a watch
+    /// event.
+    Floor(FloorArgs),
+    /// Measure start time and memory of `mainstay serve`, empty and with many Leases.
+    Start(StartArgs),
     /// Compare or merge saved runs, draw them, and check thresholds.
     Report(Box<ReportOptions>),
     /// Run Mainstay with 1 to N executors: throughput, CPU per operation and the busiest thread.
     Scaling(Box<ScalingOptions>),
 }
 
-/// The flags that the user typed, by field name, as opposed to defaults and environment variables.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Given(BTreeSet<String>);
-
-impl Given {
-    fn of(matches: &ArgMatches) -> Self {
-        let ids = matches.ids().map(clap::Id::as_str);
-        let typed = ids.filter(|id| matches.value_source(id) == Some(ValueSource::CommandLine));
-        Self(typed.map(str::to_owned).collect())
-    }
-
-    pub(crate) fn has(&self, flag: &str) -> bool {
-        self.0.contains(flag)
-    }
-
-    /// If `applies`, fails when one of `flags` was typed.
-    pub(crate) fn refuse(&self, applies: bool, flags: &[&str], when: &str) -> Result<(), String> {
-        match flags.iter().find(|flag| applies && self.has(flag)) {
-            Some(&"page") => Err(format!("--output has no effect {when}")),
-            Some(flag) => Err(format!("--{} has no effect {when}", flag.replace('_', "-"))),
-            None => Ok(()),
-        }
-    }
+/// The complete command line, for manual pages and shell completions.
+#[doc(hidden)]
+#[must_use]
+pub fn definition() -> clap::Command {
+    let program = clap::Command::new("mainstay-bench").version(env!("CARGO_PKG_VERSION"));
+    Command::augment_subcommands(program).subcommand_required(true).arg_required_else_help(true)
 }
 
-fn definition() -> clap::Command {
-    let command = Cli::command()
-        .mut_subcommand("etcd", MoreEtcdOptions::augment_args)
-        .mut_subcommand("kube", MoreKubeOptions::augment_args)
-        .mut_subcommand("compare", MoreCompareOptions::augment_args);
-    MoreCommands::augment_subcommands(command)
-}
-
-fn parsed<T: FromArgMatches>(matches: &ArgMatches) -> Result<T, String> {
-    T::from_arg_matches(matches).map_err(|error| error.to_string())
-}
-
-fn load_options(matches: &ArgMatches) -> Result<Option<(LoadOptions, Given)>, String> {
-    let options = match matches.subcommand() {
-        Some(("etcd", own)) => (LoadOptions::Etcd(parsed(own)?, parsed(own)?), Given::of(own)),
-        Some(("kube", own)) => (LoadOptions::Kube(parsed(own)?, parsed(own)?), Given::of(own)),
-        _ => return Ok(None),
-    };
-    Ok(Some(options))
+fn command_of(matches: &ArgMatches) -> Result<(Command, Given), String> {
+    let (_, own) = matches.subcommand().ok_or("a command is required")?;
+    let command = Command::from_arg_matches(matches).map_err(|error| error.to_string())?;
+    Ok((command, Given::of(own)))
 }
 
 /// Parses the words of an `etcd` or `kube` command, without the program's name.
-pub(crate) fn parse_load(words: &[String]) -> Result<(LoadOptions, Given), String> {
+pub(crate) fn parse_load(words: &[String]) -> Result<(LoadArgs, Given), String> {
     let matches = definition().no_binary_name(true).try_get_matches_from(words);
-    let matches = matches.map_err(|error| format!("load options: {error}"))?;
-    load_options(&matches)?.ok_or_else(|| "load options: expected those of one load".to_owned())
+    match command_of(&matches.map_err(|error| format!("load options: {error}"))?)? {
+        (Command::Load(args), given) => Ok((args, given)),
+        _ => Err("load options: expected those of one load".to_owned()),
+    }
 }
 
 /// Parses the process's arguments and runs the command. Usage errors end the process.
@@ -82,48 +71,36 @@ pub(crate) fn parse_load(words: &[String]) -> Result<(LoadOptions, Given), Strin
 /// # Errors
 /// The command could not be carried out.
 pub fn run() -> Result<ExitCode, String> {
-    let matches = definition().get_matches();
+    let (command, given) = command_of(&definition().get_matches())?;
     crate::interrupt::watch();
     crate::sys::raise_open_file_limit();
-    if let Some((options, given)) = load_options(&matches)? {
-        let (output, run, pids) = options.outputs();
-        return crate::load::command::run_jobs(&options.connected(&given)?, output, run, pids);
-    }
-    let (name, own) = matches.subcommand().ok_or("a command is required")?;
-    let given = Given::of(own);
-    if MoreCommands::has_subcommand(name) {
-        return match parsed(&matches)? {
-            MoreCommands::Cluster(options) => crate::cluster::command::run(&options, &given),
-            MoreCommands::Report(options) => crate::report::command::run(&options),
-            MoreCommands::Scaling(options) => crate::scaling::command::run(&options, &given),
-        };
-    }
-    if let Ok(Some(peers)) = own.try_get_many::<String>("peer") {
-        check_peer_flags(&peers.cloned().collect::<Vec<_>>(), &given)?;
-    }
-    match parsed::<Cli>(&matches)?.command {
-        Command::Etcd(_) | Command::Kube(_) => unreachable!("loads were run above"),
-        Command::Compare(options) => crate::compare::command::run_with(&options, &parsed(own)?),
-        Command::Data(options) => {
-            given.refuse(options.rewrite.is_zero(), &["rewrite_keys"], "with --rewrite 0s")?;
-            crate::data::command::run(&options)
+    match command {
+        Command::Cluster(args) => crate::cluster::command::run(&args, &given),
+        Command::Load(args) => {
+            crate::load::command::run_jobs(&args.connected(&given)?, args.run_args())
         }
-        Command::Failover(options) => crate::failover::command::run(&options),
-        Command::Catchup(options) => crate::catchup::command::run(&options),
-        Command::Floor(options) => crate::floor::run(&options),
-        Command::Start(options) => crate::start::run(&options),
+        Command::Compare(args) => {
+            check_peer_flags(&args.peers.peer, &given)?;
+            crate::compare::command::execute(&args)
+        }
+        Command::Data(args) => {
+            check_peer_flags(&args.peers.peer, &given)?;
+            given.refuse(args.rewrite.is_zero(), &["rewrite_keys"], "with --rewrite 0s")?;
+            crate::data::command::execute(&args)
+        }
+        Command::Failover(args) => {
+            check_peer_flags(&args.peers.peer, &given)?;
+            crate::failover::command::execute(&args)
+        }
+        Command::Catchup(args) => {
+            check_peer_flags(&args.peers.peer, &given)?;
+            crate::catchup::command::execute(&args)
+        }
+        Command::Floor(args) => crate::floor::execute(&args),
+        Command::Start(args) => crate::start::execute(&args),
+        Command::Report(args) => crate::report::command::run(&args),
+        Command::Scaling(args) => crate::scaling::command::run(&args, &given),
     }
-}
-
-/// Refuses the flags that `--peer` overrides.
-pub(crate) fn check_peer_flags(peers: &[String], given: &Given) -> Result<(), String> {
-    given.refuse(!peers.is_empty(), &["mainstay_bin"], "with --peer")?;
-    let needs_etcd = peers.iter().any(|peer| peer.contains("=kube-apiserver:"));
-    given.refuse(
-        !peers.is_empty() && !needs_etcd,
-        &["etcd_bin"],
-        "unless a --peer is a kube-apiserver",
-    )
 }
 
 #[cfg(test)]
@@ -176,8 +153,10 @@ mod tests {
         ] {
             let matches = definition().get_matches_from(format!("bench cluster {line}").split(' '));
             let own = matches.subcommand().unwrap().1;
-            let error =
-                parsed::<ClusterOptions>(own).unwrap().check(&Given::of(own)).expect_err(line);
+            let error = ClusterOptions::from_arg_matches(own)
+                .unwrap()
+                .check(&Given::of(own))
+                .expect_err(line);
             assert!(error.contains(expected), "{line}: {error}");
         }
     }

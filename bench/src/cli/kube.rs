@@ -1,45 +1,31 @@
-//! The options of `mainstay-bench kube`, and what all loads have in common.
+//! The options of `mainstay-bench kube`.
 
-use std::path::PathBuf;
-use std::time::Duration;
-
-use clap::Args;
-
-use super::parse_duration;
+use super::loads::Ignored;
+use super::run::RunArgs;
+use super::{Given, parse_duration};
 use crate::kube::mix::Mix;
+use crate::kube::resource_load::ResourceLoad;
 use crate::limits;
+use crate::load::job::{Driver, Job};
 use crate::load::run::{End, Kind, Plan};
-
-/// Output options of a run.
-#[derive(Args, Clone, Debug)]
-pub struct OutputOptions {
-    /// Write the figures to this file as JSON.
-    #[arg(long, value_name = "FILE")]
-    pub json: Option<PathBuf>,
-    /// Write an HdrHistogram interval log (V2) to this file.
-    #[arg(long, value_name = "FILE")]
-    pub hdr_log: Option<PathBuf>,
-    /// Write the percentile distribution to this file as text (.hgrm, milliseconds).
-    #[arg(long, value_name = "FILE")]
-    pub percentiles: Option<PathBuf>,
-    /// No progress bar.
-    #[arg(long)]
-    pub quiet: bool,
-    /// Exit with 0 even when requests failed.
-    #[arg(long)]
-    pub allow_errors: bool,
-}
+use clap::Args;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
 
 /// Options of `mainstay-bench kube`.
 #[derive(Args, Clone, Debug)]
-pub struct KubeOptions {
+pub(crate) struct KubeArgs {
     /// The kubeconfig whose current context names the server and the credentials.
     #[arg(long, env = "KUBECONFIG", default_value = "mainstay-data/admin.kubeconfig")]
-    pub kubeconfig: PathBuf,
+    pub(crate) kubeconfig: PathBuf,
+    /// The kubeconfig's context [default: the current one].
+    #[arg(long)]
+    pub(crate) context: Option<String>,
     /// Directory with ca.crt and ca.key, for mixes that sign node certificates [default: pki beside
     /// the kubeconfig].
     #[arg(long, value_name = "DIR")]
-    pub cert_dir: Option<PathBuf>,
+    pub(crate) cert_dir: Option<PathBuf>,
     /// What to send: a built-in mix, a JSON file that weights their actions, or a YAML file with a
     /// load on any resource.
     ///
@@ -49,56 +35,67 @@ pub struct KubeOptions {
     /// Everyday requests: pod-create, pod-status, apply-deployment, apply-custom, pods-by-label,
     /// pods-table, pods-metadata, pods-protobuf, pods-json, pod-watch, pod-events, lease-rebuilt.
     #[arg(long, default_value = "lease")]
-    pub mix: String,
+    pub(crate) mix: String,
     /// Clients, each with one request in flight.
     #[arg(long, default_value_t = 64)]
-    pub clients: usize,
+    pub(crate) clients: usize,
     /// HTTP/2 connections shared by the clients [default: as many as clients, at most 16].
     #[arg(long)]
-    pub connections: Option<usize>,
+    pub(crate) connections: Option<usize>,
     /// Load generator threads.
     #[arg(long, default_value_t = 1)]
-    pub threads: usize,
+    pub(crate) threads: usize,
     /// Length of the measuring window.
     #[arg(long, value_parser = parse_duration, default_value = "10s")]
-    pub duration: Duration,
+    pub(crate) duration: Duration,
     /// Load before the measuring window; it is not measured.
     #[arg(long, value_parser = parse_duration, default_value = "1s")]
-    pub warmup: Duration,
+    pub(crate) warmup: Duration,
     /// Open loop: offer this many requests per second, and measure latency from the time at
     /// which each should have been sent.
     #[arg(long)]
-    pub rate: Option<f64>,
+    pub(crate) rate: Option<f64>,
     /// Number of objects of each kind (nodes, Leases, pods, ConfigMaps).
     #[arg(long, default_value_t = 1_000)]
-    pub objects: u64,
+    pub(crate) objects: u64,
     /// Timeout of each request.
     #[arg(long, value_parser = parse_duration, default_value = "30s")]
-    pub request_timeout: Duration,
+    pub(crate) request_timeout: Duration,
     /// Seed for the choice of objects.
     #[arg(long, default_value_t = 1)]
-    pub seed: u64,
+    pub(crate) seed: u64,
     /// Length of an interval of the HDR log.
     #[arg(long, value_parser = parse_duration, default_value = "1s")]
-    pub interval: Duration,
-    /// Process IDs of the server, to read its CPU time and memory from /proc instead of /metrics.
-    #[arg(long, value_delimiter = ',', value_name = "PID")]
-    pub server_pids: Vec<u32>,
-    /// Output options.
+    pub(crate) interval: Duration,
     #[command(flatten)]
-    pub output: OutputOptions,
+    pub(crate) run: RunArgs,
 }
 
-impl KubeOptions {
+impl KubeArgs {
     /// Validates the options and builds a plan, without a target.
-    ///
-    /// # Errors
-    /// Names the option that is out of range, and the range.
-    pub fn plan(&self) -> Result<Plan, String> {
+    pub(crate) fn plan(&self) -> Result<Plan, String> {
         self.plan_of(Mix::find(&self.mix)?)
     }
 
-    pub(crate) fn plan_of(&self, mix: Mix) -> Result<Plan, String> {
+    /// The job, without its server.
+    pub(super) fn job(&self, given: &Given) -> Result<(Job, Ignored), String> {
+        let mut job = match ResourceLoad::find(&self.mix)? {
+            None => Job::of(&self.plan()?),
+            Some(load) => {
+                let plan = self.plan_of(load.as_mix())?;
+                Job { driver: Driver::Resources(Arc::new(load)), ..Job::of(&plan) }
+            }
+        };
+        let as_nodes = matches!(job.plan.kind, Kind::Kube(mix) if mix.as_nodes);
+        if as_nodes && given.has("objects") {
+            // Each client is one node; the other nodes are silent.
+            job.plan.key_space = job.plan.key_space.max(self.objects);
+        }
+        let too_few = as_nodes && self.objects < self.clients as u64;
+        Ok((job, vec![("cert_dir", !as_nodes), ("connections", as_nodes), ("objects", too_few)]))
+    }
+
+    fn plan_of(&self, mix: Mix) -> Result<Plan, String> {
         // Leaked once per workload on the command line.
         let mix: &'static Mix = Box::leak(Box::new(mix));
         let shared = self.connections.unwrap_or(self.clients.min(16));

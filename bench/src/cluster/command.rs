@@ -13,8 +13,8 @@ use super::window::{WindowPlan, sleep_until};
 use super::{page, text};
 use crate::cli::connection::cost_source;
 use crate::cli::simulation::{Api, ClusterOptions, Scenario, Shape};
-use crate::cli::{Given, PeerOptions, check_peer_flags};
-use crate::compare::command::{api_server_facts, check_peers, peer_facts, peers_of};
+use crate::cli::{Given, check_peer_flags, peers::PeerArgs};
+use crate::compare::command::{api_server_facts, check_peers, locate_peers, peer_facts};
 use crate::compare::comparison::PeerFacts;
 use crate::compare::facts::Facts;
 use crate::compare::subject::Subject;
@@ -104,7 +104,7 @@ fn on_started_servers(
     results: &mut Vec<ServerResult>,
 ) -> Result<(), String> {
     let (etcd_bin, peer) = (options.etcd_bin.clone(), options.peer.clone());
-    let peers = peers_of(&PeerOptions { etcd_bin, mainstay_bin: None, peer })?;
+    let peers = locate_peers(&PeerArgs { etcd_bin, mainstay_bin: None, peer })?;
     check_peers(&peers, options.api == Api::Kubernetes)?;
     for peer in peers.into_iter().take_while(|_| !interrupt::requested()) {
         let peer = peer.with_large_quota();

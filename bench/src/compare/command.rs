@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use clap::{Args, ValueEnum};
+use clap::ValueEnum;
 
 use super::comparison::{Comparison, PeerFacts};
 use super::facts::{self, Facts};
@@ -13,7 +13,7 @@ use super::measure::{self, Measured, Request};
 use super::page;
 use super::peer::{MemberConfig, Peer, PeerKind};
 use crate::cli::connection::EtcdConnection;
-use crate::cli::{self, CompareOptions, PeerOptions};
+use crate::cli::{self, compare::CompareArgs, peers::PeerArgs};
 use crate::kube::resource_load::EVERYDAY;
 use crate::load::job::Job;
 use crate::load::run::End;
@@ -45,30 +45,14 @@ const RESERVED: [&str; 17] = [
     "keep_data",
 ];
 
-// Further options of `compare`.
-#[derive(Args, Clone, Debug, Default)]
-pub(crate) struct MoreCompareOptions {
-    /// Compare under this mix of `mainstay-bench etcd` instead, for example put=1,range=9. Repeat it
-    /// for several.
-    #[arg(long, conflicts_with_all = ["workloads", "kube"], value_name = "KIND=WEIGHT,...")]
-    mix: Vec<String>,
-}
-
 /// Runs the command.
 ///
 /// # Errors
 /// When a binary is missing, a server does not work, or the report cannot be written.
-pub fn run(options: &CompareOptions) -> Result<ExitCode, String> {
-    run_with(options, &MoreCompareOptions::default())
-}
-
-pub(crate) fn run_with(
-    options: &CompareOptions,
-    more: &MoreCompareOptions,
-) -> Result<ExitCode, String> {
-    let peers = peers_of(&options.peers)?;
+pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
+    let peers = locate_peers(&options.peers)?;
     check_peers(&peers, !options.kube.is_empty())?;
-    let plans = plans(options, more)?;
+    let plans = plans(options)?;
     let page_path = Some(options.output.clone());
     output::check_writable([&page_path, &options.json])?;
     let has_rates = plans.iter().any(|job| job.plan.rate != plans[0].plan.rate);
@@ -202,7 +186,7 @@ fn turns(peers: usize, plans: usize, rounds: usize) -> Vec<Turn> {
 ///
 /// # Errors
 /// An option is invalid, or a binary is missing (with installation advice).
-pub fn peers_of(options: &PeerOptions) -> Result<Vec<Peer>, String> {
+pub(crate) fn locate_peers(options: &PeerArgs) -> Result<Vec<Peer>, String> {
     let mut peers = Vec::new();
     for text in &options.peer {
         let mut peer = Peer::parse(text)?;
@@ -272,14 +256,14 @@ pub(crate) fn api_server_facts(peer: &Peer) -> PeerFacts {
 }
 
 /// One job per workload, client count and rate.
-fn plans(options: &CompareOptions, more: &MoreCompareOptions) -> Result<Vec<Job>, String> {
+fn plans(options: &CompareArgs) -> Result<Vec<Job>, String> {
     let words = |command: &str, flag: &str, value: &str| [command, flag, value].map(str::to_owned);
     let mixes = options.kube.iter().flat_map(|mix| match mix.as_str() {
         "everyday" => EVERYDAY.map(|(name, _)| name).to_vec(),
         mix => vec![mix],
     });
     let mut loads: Vec<_> = mixes.map(|mix| words("kube", "--mix", mix)).collect();
-    loads.extend(more.mix.iter().map(|mix| words("etcd", "--mix", mix)));
+    loads.extend(options.mix.iter().map(|mix| words("etcd", "--mix", mix)));
     if loads.is_empty() {
         let names = options.workloads.iter().filter_map(ValueEnum::to_possible_value);
         loads.extend(names.map(|name| words("etcd", "--workload", name.get_name())));
@@ -318,18 +302,15 @@ pub(crate) fn jobs(
     Ok(jobs)
 }
 
+#[doc(hidden)]
+pub use crate::compat::compare_command::*;
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::{Cli, Command};
-    use clap::Parser;
 
-    fn options(arguments: &str) -> CompareOptions {
-        let words = ["bench", "compare"].into_iter().chain(arguments.split_whitespace());
-        match Cli::try_parse_from(words).unwrap().command {
-            Command::Compare(options) => *options,
-            _ => panic!("the compare command"),
-        }
+    fn options(arguments: &str) -> CompareArgs {
+        crate::cli::parse(arguments.split_whitespace()).unwrap()
     }
 
     #[test]
@@ -355,7 +336,7 @@ mod tests {
     fn plans_take_load_options() {
         let options =
             options("--clients 1,64 --workloads put,lease-flood --duration 3s -- --value-size 99");
-        let jobs = plans(&options, &MoreCompareOptions::default()).unwrap();
+        let jobs = plans(&options).unwrap();
         let plans: Vec<_> = jobs.into_iter().map(|job| job.plan).collect();
         let actual: Vec<_> = plans.iter().map(|plan| (plan.kind.name(), plan.clients)).collect();
         assert_eq!(actual, [("put", 1), ("put", 64), ("lease-flood", 1), ("lease-flood", 64)]);
@@ -370,16 +351,16 @@ mod tests {
             ("-- --json x", "--json has no effect"),
             ("--workloads put,range -- --watchers 5", "--watchers has no effect on any"),
         ] {
-            let error = plans(&options(arguments), &MoreCompareOptions::default()).unwrap_err();
+            let error = plans(&options(arguments)).unwrap_err();
             assert!(error.contains(expected), "{arguments}: {error}");
         }
     }
 
     #[test]
     fn missing_etcd_error_explains_how_to_install_it() {
-        let error = peers_of(&options("--etcd-bin /no/etcd").peers).unwrap_err();
+        let error = locate_peers(&options("--etcd-bin /no/etcd").peers).unwrap_err();
         assert!(error.contains("apt-get install etcd-server"), "{error}");
-        let error = peers_of(&options("--peer a=etcd:/x --peer a=etcd:/x").peers).unwrap_err();
+        let error = locate_peers(&options("--peer a=etcd:/x --peer a=etcd:/x").peers).unwrap_err();
         assert!(error.contains("two peers"), "{error}");
     }
 }

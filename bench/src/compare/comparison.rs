@@ -282,17 +282,14 @@ pub(crate) fn distinct<T: PartialEq>(values: impl Iterator<Item = T>) -> Vec<T> 
 pub mod tests {
     use std::time::{Duration, SystemTime};
 
-    use clap::Parser;
-
     use super::*;
-    use crate::cli::{Cli, Command};
+    use crate::cli::{self, etcd::EtcdArgs};
     use crate::load::recorder::Metrics;
     use crate::load::run::Finished;
 
     /// A run with `operations` in a second, latencies growing evenly up to `slowest_us`.
     fn run(peer: &str, clients: usize, round: usize, operations: u64, slowest_us: u64) -> Run {
-        let cli = Cli::try_parse_from(["bench", "etcd", "--endpoints", "a:1"]).unwrap();
-        let Command::Etcd(options) = cli.command else { panic!("the etcd command") };
+        let options: EtcdArgs = cli::parse(["--endpoints", "a:1"]).unwrap();
         let mut measures = Metrics::default();
         for number in 1..=operations {
             measures.success(Duration::from_micros(slowest_us * number / operations));

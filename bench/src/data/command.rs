@@ -4,12 +4,10 @@ use crate::report::output;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Parser;
-
 use super::measure;
 use super::report::{self, Report};
-use crate::cli::{Cli, Command, DataOptions};
-use crate::compare::command::{check_peers, peer_facts, peers_of};
+use crate::cli::{self, data::DataArgs, etcd::EtcdArgs};
+use crate::compare::command::{check_peers, locate_peers, peer_facts};
 use crate::compare::facts::Facts;
 use crate::interrupt;
 use crate::load::run::{End, Plan};
@@ -18,8 +16,8 @@ use crate::load::run::{End, Plan};
 ///
 /// # Errors
 /// When a binary is missing, a server does not work, or the report cannot be written.
-pub fn run(options: &DataOptions) -> Result<ExitCode, String> {
-    let peers = peers_of(&options.peers)?;
+pub(crate) fn execute(options: &DataArgs) -> Result<ExitCode, String> {
+    let peers = locate_peers(&options.peers)?;
     check_peers(&peers, false)?;
     output::check_writable([&options.json, &options.output])?;
     let (fill, rewrite) = (fill_plan(options)?, rewrite_plan(options)?);
@@ -63,13 +61,13 @@ fn check_interrupt() -> Result<(), String> {
 }
 
 /// Writes every key once, then reads one.
-fn fill_plan(options: &DataOptions) -> Result<Plan, String> {
+fn fill_plan(options: &DataArgs) -> Result<Plan, String> {
     let mut plan = plan(options, "range", options.keys)?;
     plan.end = End::Total(1);
     Ok(plan)
 }
 
-fn rewrite_plan(options: &DataOptions) -> Result<Option<Plan>, String> {
+fn rewrite_plan(options: &DataArgs) -> Result<Option<Plan>, String> {
     if options.rewrite.is_zero() {
         return Ok(None);
     }
@@ -80,34 +78,28 @@ fn rewrite_plan(options: &DataOptions) -> Result<Option<Plan>, String> {
 }
 
 /// A plan, validated like the options of `mainstay-bench etcd`.
-fn plan(options: &DataOptions, workload: &str, keys: u64) -> Result<Plan, String> {
+fn plan(options: &DataArgs, workload: &str, keys: u64) -> Result<Plan, String> {
     let (clients, keys) = (options.clients.to_string(), keys.to_string());
     let value_size = options.value_size.to_string();
     let words = [
-        ["mainstay-bench", "etcd"],
         ["--workload", workload],
         ["--clients", &clients],
         ["--key-space", &keys],
         ["--value-size", &value_size],
     ];
-    let cli = Cli::try_parse_from(words.concat()).map_err(|error| error.to_string())?;
-    match cli.command {
-        Command::Etcd(load) => load.plan(),
-        _ => unreachable!("these words name the etcd command"),
-    }
+    cli::parse::<EtcdArgs>(words.concat())?.plan()
 }
+
+#[doc(hidden)]
+pub use crate::compat::data_command::*;
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::load::run::Kind;
 
-    fn options(arguments: &str) -> DataOptions {
-        let words = ["bench", "data"].into_iter().chain(arguments.split_whitespace());
-        match Cli::try_parse_from(words).unwrap().command {
-            Command::Data(options) => *options,
-            _ => panic!("the data command"),
-        }
+    fn options(arguments: &str) -> DataArgs {
+        crate::cli::parse(arguments.split_whitespace()).unwrap()
     }
 
     #[test]

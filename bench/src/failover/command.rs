@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use super::measure;
 use super::report::{self, Report};
-use crate::cli::{self, FailoverOptions};
-use crate::compare::command::{check_peers, peer_facts, peers_of};
+use crate::cli::{self, failover::FailoverArgs};
+use crate::compare::command::{check_peers, locate_peers, peer_facts};
 use crate::compare::facts::Facts;
 use crate::limits;
 
@@ -14,8 +14,8 @@ use crate::limits;
 ///
 /// # Errors
 /// When a binary is missing, a cluster does not work, or the report cannot be written.
-pub fn run(options: &FailoverOptions) -> Result<ExitCode, String> {
-    let peers = peers_of(&options.peers)?;
+pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
+    let peers = locate_peers(&options.peers)?;
     check_peers(&peers, false)?;
     output::check_writable([&options.json, &options.output])?;
     // Two members cannot lose one.
@@ -34,10 +34,13 @@ pub fn run(options: &FailoverOptions) -> Result<ExitCode, String> {
         outcomes: Vec::new(),
     };
     for peer in &peers {
-        report.outcomes.push(measure::measure(peer, options)?);
+        report.outcomes.push(measure::measure_cluster(peer, options)?);
     }
     print!("{}", report::text(&report));
     output::write(&options.output, || report::page(&report))?;
     output::write_json(&options.json, &report)?;
     Ok(ExitCode::SUCCESS)
 }
+
+#[doc(hidden)]
+pub use crate::compat::failover_command::*;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use super::prober::{self, ProbeResults, Prober};
-use crate::cli::FailoverOptions;
+use crate::cli::failover::FailoverArgs;
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
 use crate::{interrupt, limits};
@@ -41,7 +41,7 @@ pub struct Outcome {
 ///
 /// # Errors
 /// When a member does not start, or writes are not answered any more.
-pub fn measure(peer: &Peer, options: &FailoverOptions) -> Result<Outcome, String> {
+pub(crate) fn measure_cluster(peer: &Peer, options: &FailoverArgs) -> Result<Outcome, String> {
     let mut fleet = Fleet::start(peer, &options.dir, "failover", options.members)?;
     let prober = Prober::start(fleet.endpoints()?, options.every, options.request_timeout)?;
     let mut outcome = Outcome {
@@ -114,3 +114,6 @@ fn wait_for_ack(prober: &Prober, since: Instant) -> Result<Instant, String> {
     }
     Err(format!("no write was answered within {:?}", limits::GAP_MAX))
 }
+
+#[doc(hidden)]
+pub use crate::compat::failover_measure::*;

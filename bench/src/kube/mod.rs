@@ -7,7 +7,6 @@ pub mod api_server;
 pub(crate) mod cleanup;
 pub mod client;
 pub mod clients;
-pub mod command;
 pub mod config;
 mod discovery;
 pub(crate) mod encoder;

@@ -5,8 +5,7 @@ use super::job::Job;
 use super::recorder::Metrics;
 use super::run::{self, End, Observer, Plan};
 use crate::cli::connection::cost_source;
-use crate::cli::loads::RunOptions;
-use crate::cli::{EtcdOptions, OutputOptions};
+use crate::cli::run::RunArgs;
 use crate::compare::facts::Facts;
 use crate::report::{self, output};
 use crate::result::cost::CostSource;
@@ -23,42 +22,21 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
-/// Runs the command.
-///
-/// # Errors
-/// When options are wrong, the server cannot be reached, or a file cannot be written.
-pub fn run(options: &EtcdOptions) -> Result<ExitCode, String> {
-    run_plan(&options.plan()?, &options.output, &[])
-}
-
-/// Runs any plan. `server` names the processes whose cost is reported.
-///
-/// # Errors
-/// When the server cannot be reached, a process is not there, or a file cannot be written.
-pub fn run_plan(plan: &Plan, options: &OutputOptions, server: &[u32]) -> Result<ExitCode, String> {
-    run_jobs(&[Job::of(plan)], options, &RunOptions::default(), server)
-}
-
 /// Runs jobs that differ only in their rate.
-pub(crate) fn run_jobs(
-    jobs: &[Job],
-    options: &OutputOptions,
-    more: &RunOptions,
-    pids: &[u32],
-) -> Result<ExitCode, String> {
-    let costs = cost_source(pids, &more.metrics_urls, &jobs[0].plan.endpoints)?;
-    output::check_writable([&options.json, &options.hdr_log, &options.percentiles, &more.page])?;
+pub(crate) fn run_jobs(jobs: &[Job], options: &RunArgs) -> Result<ExitCode, String> {
+    let costs = cost_source(&options.server_pids, &options.metrics_urls, &jobs[0].plan.endpoints)?;
+    output::check_writable([&options.json, &options.hdr_log, &options.percentiles, &options.page])?;
     let measured = jobs.iter().take_while(|_| !interrupt::requested());
-    let results = measured.map(|job| run_job(job, options, more, costs.clone()));
+    let results = measured.map(|job| run_job(job, options, costs.clone()));
     let outcome = results.collect::<Result<Vec<_>, _>>().and_then(|results| {
-        write_results(&results, options, more)?;
+        write_results(&results, options)?;
         let is_sound = |RunResult { figures, .. }: &RunResult| {
             (figures.error_count() == 0 || options.allow_errors) && figures.operations > 0
         };
         Ok(results.iter().all(is_sound) && !interrupt::requested())
     });
     let is_unreachable = outcome.as_ref().is_err_and(|error| error.contains("cannot connect"));
-    if !more.keep_data
+    if !options.keep_data
         && !is_unreachable
         && let Err(error) = jobs[0].clean_up()
     {
@@ -67,12 +45,7 @@ pub(crate) fn run_jobs(
     Ok(if outcome? { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn run_job(
-    job: &Job,
-    options: &OutputOptions,
-    more: &RunOptions,
-    costs: CostSource,
-) -> Result<RunResult, String> {
+fn run_job(job: &Job, options: &RunArgs, costs: CostSource) -> Result<RunResult, String> {
     let create = |path: &Path| match File::create(path) {
         Ok(file) => Ok(HdrLog::new(BufWriter::new(file))),
         Err(error) => Err(format!("cannot write {}: {error}", path.display())),
@@ -83,7 +56,7 @@ fn run_job(
     let mut observer = RunObserver { job, bar: bar(plan, options.quiet), log, collector };
     let finished = run::run_job(job, &mut observer).map_err(|error| error.to_string())?;
     observer.bar.finish_and_clear();
-    let label = more.label.as_deref().unwrap_or_default();
+    let label = options.label.as_deref().unwrap_or_default();
     let mut result = observer.collector.finish(job, &finished, label);
     result.details.machine = Some(Facts::collect(Path::new(".")));
     result.details.warnings.extend(missing_keys);
@@ -95,16 +68,12 @@ fn run_job(
     Ok(result)
 }
 
-fn write_results(
-    results: &[RunResult],
-    options: &OutputOptions,
-    more: &RunOptions,
-) -> Result<(), String> {
+fn write_results(results: &[RunResult], options: &RunArgs) -> Result<(), String> {
     let name = |result: &RunResult| result.figures.asked.endpoints.join(", ");
     let runs: Vec<_> =
         results.iter().map(|result| result.saved().or_labelled(&name(result))).collect();
     print!("{}", report::rates::text(&runs));
-    output::write(&more.page, || report::page::page(&runs, &[]))?;
+    output::write(&options.page, || report::page::page(&runs, &[]))?;
     match results {
         [only] => output::write_json(&options.json, only),
         _ => output::write_json(&options.json, &serde_json::json!({"runs": results})),
@@ -193,3 +162,6 @@ fn bar(plan: &Plan, quiet: bool) -> ProgressBar {
     bar.set_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()));
     bar
 }
+
+#[doc(hidden)]
+pub use crate::compat::load_command::*;

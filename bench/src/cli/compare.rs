@@ -1,0 +1,60 @@
+//! The options of `mainstay-bench compare`.
+
+use super::etcd::WorkloadName;
+use super::parse_duration;
+use super::peers::PeerArgs;
+use clap::Args;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Options of `mainstay-bench compare`.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct CompareArgs {
+    #[command(flatten)]
+    pub(crate) peers: PeerArgs,
+    /// Client counts.
+    #[arg(long, value_delimiter = ',', default_value = "1,64,1000")]
+    pub(crate) clients: Vec<usize>,
+    /// Workloads.
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "put,lease-flood")]
+    pub(crate) workloads: Vec<WorkloadName>,
+    /// Compare API servers instead, under these mixes of `mainstay-bench kube`; `everyday` stands for
+    /// all everyday requests.
+    #[arg(long, value_delimiter = ',', value_name = "MIX", conflicts_with = "workloads")]
+    pub(crate) kube: Vec<String>,
+    /// Compare under this mix of `mainstay-bench etcd` instead, for example put=1,range=9. Repeat it
+    /// for several.
+    #[arg(long, conflicts_with_all = ["workloads", "kube"], value_name = "KIND=WEIGHT,...")]
+    pub(crate) mix: Vec<String>,
+    /// Length of each measuring window.
+    #[arg(long, value_parser = parse_duration, default_value = "10s")]
+    pub(crate) duration: Duration,
+    /// Load before each measuring window.
+    #[arg(long, value_parser = parse_duration, default_value = "2s")]
+    pub(crate) warmup: Duration,
+    /// How long each server idles before the load.
+    #[arg(long, value_parser = parse_duration, default_value = "1s")]
+    pub(crate) idle: Duration,
+    /// Number of repetitions of each run.
+    #[arg(long, default_value_t = 3)]
+    pub(crate) rounds: usize,
+    /// Members of each cluster; server costs are summed over them.
+    #[arg(long, default_value_t = 1)]
+    pub(crate) members: usize,
+    /// Parent directory of the temporary data directories; selects the disk under test.
+    #[arg(long, default_value = ".")]
+    pub(crate) dir: PathBuf,
+    /// Write the HTML report to this file.
+    #[arg(long, default_value = "report.html")]
+    pub(crate) output: PathBuf,
+    /// All figures of all runs as JSON.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) json: Option<PathBuf>,
+    /// Exit with 0 even when requests failed.
+    #[arg(long)]
+    pub(crate) allow_errors: bool,
+    /// Further options of `mainstay-bench etcd` for the load, behind `--`: for example
+    /// `-- --value-size 1024 --rate 2000`.
+    #[arg(last = true, value_name = "LOAD OPTIONS")]
+    pub(crate) load_options: Vec<String>,
+}

@@ -1,0 +1,184 @@
+//! Released names of items that were renamed or moved. New code must not use them.
+
+pub(crate) mod cli;
+
+pub(crate) mod catchup_measure {
+    use crate::catchup::measure::{Outcome, measure_cluster};
+    use crate::compare::peer::Peer;
+    use crate::load::run::Plan;
+
+    #[doc(hidden)]
+    pub fn measure(
+        peer: &Peer,
+        options: &super::cli::CatchUpOptions,
+        fill: &Plan,
+        load: &Plan,
+    ) -> Result<Outcome, String> {
+        measure_cluster(peer, &options.into(), fill, load)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::catchup::measure::PhaseLatency as Felt;
+}
+
+pub(crate) mod compare_comparison {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::compare::comparison::{CLIENT_METRICS as SEEN, COST_METRICS as SPENT};
+}
+
+pub(crate) mod compare_peer {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::compare::peer::MemberConfig as MemberPlace;
+}
+
+pub(crate) mod failover_prober {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::failover::prober::{Ack as Answer, ProbeResults as Seen};
+}
+
+pub(crate) mod kube {
+    #[doc(hidden)]
+    pub mod command {
+        pub use crate::compat::kube_command::run;
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub mod door {
+        pub use crate::kube::api_server::ApiServer as Door;
+    }
+}
+
+pub(crate) mod kube_client {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::kube::client::ApiRequest as Ask;
+}
+
+pub(crate) mod load_recorder {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::load::recorder::Metrics as Measures;
+}
+
+pub(crate) mod load_wire {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::load::wire::{WriteResponse as WriteAnswer, write_response as write_answer};
+}
+
+pub(crate) mod result_figures {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed or moved")]
+    pub use crate::result::figures::Parameters as Asked;
+}
+
+impl crate::failover::prober::Prober {
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `acknowledged_since`")]
+    pub fn answered_since(&self, moment: std::time::Instant) -> Option<std::time::Instant> {
+        self.acknowledged_since(moment)
+    }
+}
+
+pub(crate) mod catchup_command {
+    #[doc(hidden)]
+    pub fn run(options: &super::cli::CatchUpOptions) -> Result<std::process::ExitCode, String> {
+        crate::catchup::command::execute(&options.into())
+    }
+}
+
+pub(crate) mod compare_command {
+    #[doc(hidden)]
+    pub fn peers_of(
+        options: &super::cli::PeerOptions,
+    ) -> Result<Vec<crate::compare::peer::Peer>, String> {
+        crate::compare::command::locate_peers(&options.into())
+    }
+
+    #[doc(hidden)]
+    pub fn run(options: &super::cli::CompareOptions) -> Result<std::process::ExitCode, String> {
+        crate::compare::command::execute(&options.into())
+    }
+}
+
+pub(crate) mod data_command {
+    #[doc(hidden)]
+    pub fn run(options: &super::cli::DataOptions) -> Result<std::process::ExitCode, String> {
+        crate::data::command::execute(&options.into())
+    }
+}
+
+pub(crate) mod failover_command {
+    #[doc(hidden)]
+    pub fn run(options: &super::cli::FailoverOptions) -> Result<std::process::ExitCode, String> {
+        crate::failover::command::execute(&options.into())
+    }
+}
+
+pub(crate) mod floor {
+    pub use super::cli::FloorOptions;
+
+    #[doc(hidden)]
+    pub fn run(options: &super::cli::FloorOptions) -> Result<std::process::ExitCode, String> {
+        crate::floor::execute(&options.into())
+    }
+}
+
+pub(crate) mod start {
+    pub use super::cli::StartOptions;
+
+    #[doc(hidden)]
+    pub fn run(options: &super::cli::StartOptions) -> Result<std::process::ExitCode, String> {
+        crate::start::execute(&options.into())
+    }
+}
+
+pub(crate) mod failover_measure {
+    use crate::compare::peer::Peer;
+    use crate::failover::measure::{Outcome, measure_cluster};
+
+    #[doc(hidden)]
+    pub fn measure(peer: &Peer, options: &super::cli::FailoverOptions) -> Result<Outcome, String> {
+        measure_cluster(peer, &options.into())
+    }
+}
+
+pub(crate) mod kube_command {
+    #[doc(hidden)]
+    pub fn run(options: &super::cli::KubeOptions) -> Result<std::process::ExitCode, String> {
+        let mut plan = options.plan()?;
+        let mut target = crate::kube::config::read(&options.kubeconfig)?;
+        target.certificates = options.cert_dir.clone().unwrap_or(target.certificates);
+        plan.endpoints = vec![target.at(&target.endpoint)];
+        plan.target = Some(target);
+        super::load_command::run_plan(&plan, &options.output, &options.server_pids)
+    }
+}
+
+pub(crate) mod load_command {
+    use super::cli::{EtcdOptions, OutputOptions};
+    use crate::cli::run::RunArgs;
+    use crate::load::job::Job;
+    use crate::load::run::Plan;
+    use std::process::ExitCode;
+
+    #[doc(hidden)]
+    pub fn run(options: &EtcdOptions) -> Result<ExitCode, String> {
+        run_plan(&options.plan()?, &options.output, &[])
+    }
+
+    #[doc(hidden)]
+    pub fn run_plan(
+        plan: &Plan,
+        options: &OutputOptions,
+        server: &[u32],
+    ) -> Result<ExitCode, String> {
+        let args = RunArgs { server_pids: server.to_vec(), ..options.into() };
+        crate::load::command::run_jobs(&[Job::of(plan)], &args)
+    }
+}
