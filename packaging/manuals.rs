@@ -3,8 +3,6 @@
 
 use std::error::Error;
 
-use clap::CommandFactory as _;
-
 fn main() -> Result<(), Box<dyn Error>> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let [program, format] = &arguments[..] else {
@@ -13,7 +11,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut command = match program.as_str() {
         "mainstay" => mainstay_apiserver::cli::Cli::full_command(),
         "mainstayctl" => mainstay_tools::command(),
-        "mainstay-bench" => mainstay_bench::cli::Cli::command(),
+        "mainstay-bench" => mainstay_bench::cli::definition(),
         _ => return Err(format!("unknown program {program}").into()),
     };
     let output = &mut std::io::stdout();
