@@ -360,8 +360,7 @@ impl<S: SegmentBytes> Scanner<S> {
             while offset + BLOCK_BYTES as u64 <= self.segments[number].length() {
                 if let Found::Frame(read, _) = self.frame_at(number, offset)? {
                     let header = read.header;
-                    let far = missing + limits::LOG_FRAMES_IN_FLIGHT as u64;
-                    if header.durable_position >= missing || header.position > far {
+                    if header.durable_position >= missing {
                         let evidence = format!(
                             "The frame at byte {offset} of {} is intact and was written after it \
                              had been acknowledged",

@@ -24,4 +24,7 @@ pub use crate::compat::peer::*;
 
 /// The oldest and the newest version of the protocol that this program speaks.
 pub const LEAST_VERSION: u16 = 1;
-pub const NEWEST_VERSION: u16 = 1;
+pub const NEWEST_VERSION: u16 = 2;
+
+/// A program that speaks this version reads format 4 of the data directory.
+pub(crate) const DENSE_FORMAT_VERSION: u16 = 2;

@@ -97,6 +97,11 @@ impl Outbox {
         self.version.is_some()
     }
 
+    /// The version of the open connection.
+    pub(crate) fn version(&self) -> Option<u16> {
+        self.version
+    }
+
     /// Records whether the peer has an inbound connection. On its loss, returns the requests that
     /// will get no response.
     pub fn set_heard(&mut self, has_inbound: bool) -> Vec<u64> {

@@ -131,6 +131,10 @@ pub(super) struct Connected {
 }
 
 impl Connected {
+    pub(super) fn transport(&self) -> Rc<dyn Transport> {
+        Rc::clone(&self.peers)
+    }
+
     /// Closes the connections.
     pub(super) fn close(&self) {
         self.peers.stop();

@@ -19,6 +19,7 @@ mod snapshots;
 mod start;
 pub mod store;
 mod transfers;
+mod upgrade;
 mod wal;
 mod watcher;
 

@@ -13,8 +13,8 @@ use mainstay_raft::Membership;
 use super::cluster_config::{ClusterConfig, Removed};
 use super::core::{CoreState, Envelope};
 use super::disk::{
-    self, DataDirectory, HistoryReader, IdentityFile, LogWriter, Partial, SnapshotFile,
-    SnapshotFolder,
+    self, DataDirectory, DirectoryFormat, HistoryReader, IdentityFile, LogWriter, Partial,
+    SnapshotFile, SnapshotFolder,
 };
 use super::executor::{Settings, StartError, Tuning};
 use super::mesh::{Mesh, mesh};
@@ -24,7 +24,7 @@ use super::signal::{Shutdown, handle_signals};
 use super::snapshots::SnapshotManager;
 use super::store::Store;
 use super::wal::WalHandle;
-use super::{bootstrap, random, simulated, spawn_local, timer};
+use super::{bootstrap, random, simulated, spawn_local, timer, upgrade};
 use crate::cluster::bootstrap::BootstrapError;
 use crate::cluster::{IDENTITY_DOCUMENT, MEMBER_PREFIX};
 use crate::limits::WATCH_RING_BYTES;
@@ -65,6 +65,7 @@ pub(super) struct CoreSetup {
 /// What core 0 needs in addition.
 struct CoordinatorSetup {
     writer: LogWriter,
+    format: DirectoryFormat,
     hard_state: log::HardState,
     /// The index of the newest WAL entry.
     newest_index: u64,
@@ -125,7 +126,7 @@ pub(super) fn replay(
     let directory = bootstrap::prepare(directory, cluster_config.as_ref(), tuning.log)?;
     let mut identity = directory.identity()?;
     let (identity_file, had_peers) = (directory.identity_file(), directory.has_members());
-    let mut folder = directory.snapshots()?;
+    let (format, mut folder) = (directory.format(), directory.snapshots()?);
     let mut restored = Restored::from(&folder, cores)?;
     let commitment = match &identity {
         Some(identity) => restored.commitment(identity)?,
@@ -201,11 +202,13 @@ pub(super) fn replay(
     leader.introduce(&shared);
     if !leader.is_clustered() {
         skip_lost_revisions(&mut leader, &shared, reached.revision);
+        upgrade::raise_alone(&format);
     }
     let cluster_config = cluster_config.map(|config| (config, identity_file));
     let (writer, newest_index, hard_state) = (log.writer, reached.index, recovered_state);
     let leader = CoordinatorSetup {
         writer,
+        format,
         hard_state,
         newest_index,
         partial,
@@ -284,6 +287,7 @@ fn core_setups(
 pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<Store, StartError> {
     let now_ms = timer::monotonic_ms();
     let index = setup.reached.index;
+    let format = setup.leader.as_ref().map(|coordinator| coordinator.format.clone());
     let (leader, wal, snapshots, cluster_config) = match setup.leader {
         Some(coordinator) => {
             let CoordinatorSetup { writer, hard_state, newest_index, partial, .. } = coordinator;
@@ -314,9 +318,14 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         core.set_heartbeat(cluster_config.heartbeat());
     }
     core.start();
+    let mut peers = None;
     if let (Some((config, file)), Some(identity)) = (cluster_config, &setup.identity) {
         let connected = config.connect(&core, identity, file, shutdown.clone(), setup.removed)?;
+        peers = Some(connected.transport());
         core.set_connected(connected);
+    }
+    if let Some(format) = format {
+        spawn_local(upgrade::run(Rc::clone(&core), format, peers));
     }
     if let Some(snapshots) = snapshots {
         SnapshotManager::start(Rc::clone(&core), snapshots)?;

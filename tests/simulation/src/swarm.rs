@@ -128,6 +128,8 @@ pub(crate) struct Swarm {
     /// Log bytes after which another snapshot is taken.
     pub(crate) snapshot_bytes: u64,
     pub(crate) log: LogOptions,
+    /// The time from which data directories may be raised to format 4.
+    pub(crate) dense_from_us: u64,
 }
 
 impl Swarm {
@@ -275,6 +277,7 @@ impl Swarm {
                 first_segment_bytes: segment_bytes / 2,
                 segment_bytes,
             },
+            dense_from_us: random.pick(&[0, 0, 0, 3_000_000, 10_000_000, u64::MAX]),
         }
     }
 }

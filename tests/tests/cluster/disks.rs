@@ -35,11 +35,11 @@ fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
     Etcdctl::new(cluster.client(cluster.leader())).ok(&["move-leader", &id(&cluster, 0)]);
     wait_for("it leads", || cluster.leader() == 0);
     put(cluster.client(1), "a", "before");
-    // A new member rewrites this file once, synchronously. A stall during that stops the whole
+    // A new member rewrites this file twice. A stall during that stops the whole
     // process, and the others elect a leader as after a crash.
     wait_for("the directory has the format of a member", || {
         let format = std::fs::read_to_string(cluster.data(0).join("FORMAT")).unwrap();
-        !format.starts_with("mainstay-format 1")
+        format.starts_with("mainstay-format 4") && format.contains("contents members")
     });
     put(cluster.client(0), "a", "settled");
 

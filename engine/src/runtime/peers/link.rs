@@ -81,6 +81,11 @@ impl Link {
         self.outbox.borrow().is_connected() && self.incoming_opened.get().1
     }
 
+    /// The protocol version of the outgoing connection, while it is open.
+    pub(super) fn version(&self) -> Option<u16> {
+        self.outbox.borrow().version()
+    }
+
     /// Records a new incoming connection. Returns its number, and the requests whose responses were
     /// lost with the previous one.
     pub(super) fn incoming_opened(&self) -> (u64, Vec<u64>) {
@@ -306,7 +311,8 @@ async fn watch(link: &Link, progress: &Progress) -> Ended {
         if since.is_some_and(|since| now_ms.saturating_sub(since) > WRITE_MS) {
             return Ended::TooSlow("write timed out");
         }
-        let ping = wire::ping(Kind::Ping, crate::peer::NEWEST_VERSION, monotonic_us());
+        let Some(version) = link.version() else { return Ended::Over };
+        let ping = wire::ping(Kind::Ping, version, monotonic_us());
         link.outbox.borrow_mut().say(&ping);
         link.wake.raise();
         sleep(PING_INTERVAL).await;

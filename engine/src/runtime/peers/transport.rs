@@ -12,6 +12,10 @@ pub trait Transport {
     fn set_members(&self, members: &[MemberInfo], removed: Vec<u64>);
     /// Closes all connections.
     fn stop(&self);
+    /// The protocol version that is agreed with this member, while it is connected.
+    fn version_of(&self, _id: u64) -> Option<u16> {
+        None
+    }
 }
 
 impl Transport for Peers {
@@ -26,5 +30,9 @@ impl Transport for Peers {
 
     fn stop(&self) {
         Peers::stop(self);
+    }
+
+    fn version_of(&self, id: u64) -> Option<u16> {
+        self.0.link(id)?.version()
     }
 }

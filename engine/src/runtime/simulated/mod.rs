@@ -49,6 +49,10 @@ pub trait Host {
     fn log_options(&self) -> LogOptions;
     fn watch_ring_bytes(&self) -> usize;
     fn tune_raft(&self, options: &mut mainstay_raft::Options);
+    /// False keeps the data directory from being raised to format 4, as an older member does.
+    fn allows_dense_format(&self) -> bool {
+        true
+    }
 
     /// Opens the peer transport.
     fn connect(&self, own: Identity, handler: Rc<dyn Handler>) -> Rc<dyn Transport>;

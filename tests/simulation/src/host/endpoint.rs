@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 
 use mainstay_engine::cluster::MemberInfo;
-use mainstay_engine::peer::{Identity, PeerMessage};
+use mainstay_engine::peer::{Identity, NEWEST_VERSION, PeerMessage};
 use mainstay_engine::runtime::peers::Handler;
 use mainstay_engine::runtime::simulated::Transport;
 
@@ -58,5 +58,9 @@ impl Transport for Endpoint {
 
     fn stop(&self) {
         drop(self.handler.take());
+    }
+
+    fn version_of(&self, _id: u64) -> Option<u16> {
+        Some(NEWEST_VERSION)
     }
 }

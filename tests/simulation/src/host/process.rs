@@ -289,6 +289,10 @@ impl Host for Process {
         (options.snapshot_part_bytes, options.entry_bytes) = (self.swarm.part_bytes, 0);
     }
 
+    fn allows_dense_format(&self) -> bool {
+        self.now_us.get() >= self.swarm.dense_from_us
+    }
+
     fn connect(&self, own: Identity, handler: Rc<dyn Handler>) -> Rc<dyn Transport> {
         let endpoint = Rc::new(Endpoint::new(own, handler));
         self.endpoint.replace(Some(Rc::clone(&endpoint)));

@@ -8,28 +8,18 @@ pub mod wal_dir;
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
 use self::identity::{Identity, IdentityFile};
 use super::error::DiskError;
+use super::format::{Contents, DirectoryFormat, FormatFile};
 use super::fs::{self, Access, File};
 use super::offline::STAGING_DIRECTORY;
 use super::recovery::Recovery;
 use super::snapshot::SnapshotFolder;
 use crate::log::replay::{Behind, Commitment};
 
-/// The initial format: the WAL holds the complete state.
-const FORMAT_LOG: u32 = 1;
-
-/// The format with snapshots. The WAL may be truncated, so versions without snapshot support must
-/// not open it.
-pub(super) const FORMAT_SNAPSHOTS: u32 = 2;
-
-/// The format of a cluster member: the WAL may hold uncommitted entries, overwritten entries and
-/// membership changes. The newest supported format.
-pub(super) const FORMAT_MEMBERS: u32 = 3;
-
-const FORMAT_NEWEST: u32 = FORMAT_MEMBERS;
+pub(super) const FORMAT_SNAPSHOTS: Contents = Contents::Snapshots;
+pub(super) const FORMAT_MEMBERS: Contents = Contents::Members;
 
 /// A data directory, locked exclusively for the lifetime of this value.
 #[derive(Debug)]
@@ -37,8 +27,8 @@ pub struct DataDirectory {
     path: PathBuf,
     wal: PathBuf,
     salt: u64,
-    /// The current format number.
-    version: u32,
+    contents: Contents,
+    format: DirectoryFormat,
     /// Dropping the file releases the lock.
     _lock: File,
 }
@@ -55,8 +45,9 @@ impl DataDirectory {
         }
         create_directories(&wal).map_err(DiskError::directory(path, "creating directories"))?;
         let lock = lock(path)?;
-        let (version, salt) = read_or_create_format(path, &wal)?;
-        Ok(DataDirectory { path: path.to_owned(), wal, salt, version, _lock: lock })
+        let file = read_or_create_format(path, &wal)?;
+        let (salt, contents, format) = (file.salt, file.contents, DirectoryFormat::new(path, file));
+        Ok(DataDirectory { path: path.to_owned(), wal, salt, contents, format, _lock: lock })
     }
 
     /// Starts WAL recovery from the first entry.
@@ -91,13 +82,18 @@ impl DataDirectory {
         self.salt
     }
 
+    /// The switch to format 4.
+    pub(in crate::runtime) fn format(&self) -> DirectoryFormat {
+        self.format.clone()
+    }
+
     pub(super) fn has_snapshots(&self) -> bool {
-        self.version >= FORMAT_SNAPSHOTS
+        self.contents >= FORMAT_SNAPSHOTS
     }
 
     /// Whether the WAL belongs to a current or former cluster member.
     pub fn has_members(&self) -> bool {
-        self.version >= FORMAT_MEMBERS
+        self.contents >= FORMAT_MEMBERS
     }
 
     /// Durably raises the format to that of a cluster member.
@@ -105,7 +101,7 @@ impl DataDirectory {
         if !self.has_members() {
             let failed = DiskError::directory(&self.path, "raising its format");
             raise_format(&self.path, self.salt, FORMAT_MEMBERS).map_err(failed)?;
-            self.version = FORMAT_MEMBERS;
+            self.contents = FORMAT_MEMBERS;
         }
         Ok(())
     }
@@ -114,7 +110,7 @@ impl DataDirectory {
     pub fn is_fresh(&self) -> Result<bool, DiskError> {
         let failed = DiskError::directory(&self.path, "looking whether there is a log");
         let files = fs::list(&self.wal).map_err(&failed)?;
-        Ok(files.is_empty() && self.version < FORMAT_SNAPSHOTS && self.identity()?.is_none())
+        Ok(files.is_empty() && !self.has_snapshots() && self.identity()?.is_none())
     }
 
     /// Reads the member identity, if one was written.
@@ -165,87 +161,38 @@ fn lock(path: &Path) -> Result<File, DiskError> {
 
 /// Reads the salt of an existing data directory.
 pub(super) fn read_salt(path: &Path) -> Result<u64, DiskError> {
-    let file = path.join("FORMAT");
-    let text = fs::read_to_string(&file)
-        .map_err(DiskError::directory(path, "reading the file FORMAT in it"))?;
-    parse_format(&file, &text).map(|(_, salt)| salt)
+    let failed = DiskError::directory(path, "reading the file FORMAT in it");
+    let missing = || failed(io::Error::from_raw_os_error(libc::ENOENT));
+    Ok(FormatFile::read(path)?.ok_or_else(missing)?.salt)
 }
 
-fn read_or_create_format(path: &Path, wal: &Path) -> Result<(u32, u64), DiskError> {
-    let file = path.join("FORMAT");
-    match fs::read_to_string(&file) {
-        Ok(text) => parse_format(&file, &text),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let failed = DiskError::directory(path, "creating the file FORMAT in it");
-            if !fs::list(wal).map_err(&failed)?.is_empty() {
-                return Err(DiskError::BadFormat {
-                    path: file,
-                    reason: "the file is missing while there is a log".to_owned(),
-                });
-            }
-            create_format(path, &file).map(|salt| (FORMAT_LOG, salt)).map_err(failed)
-        }
-        Err(error) => Err(DiskError::directory(path, "reading the file FORMAT in it")(error)),
+fn read_or_create_format(path: &Path, wal: &Path) -> Result<FormatFile, DiskError> {
+    if let Some(file) = FormatFile::read(path)? {
+        return Ok(file);
     }
-}
-
-fn create_format(path: &Path, file: &Path) -> io::Result<u64> {
-    // A killed process may have created the directory. The parent need not be readable.
-    let _ = path.parent().map(fs::sync_directory);
-    let salt = crate::runtime::random()?;
-    fs::replace(file, format_text(FORMAT_LOG, salt).as_bytes())?;
-    Ok(salt)
-}
-
-/// Durably raises the format to `version`, unless it is already at least that.
-pub(super) fn raise_format(path: &Path, salt: u64, version: u32) -> io::Result<()> {
-    // The WAL and the snapshots raise it from different threads.
-    static RAISING: Mutex<()> = Mutex::new(());
-    let _raising = RAISING.lock().unwrap_or_else(PoisonError::into_inner);
-    let file = path.join("FORMAT");
-    let text = fs::read_to_string(&file)?;
-    if (version..=FORMAT_NEWEST).any(|version| text == format_text(version, salt)) {
-        return Ok(());
-    }
-    fs::replace(&file, format_text(version, salt).as_bytes())
-}
-
-/// Whether the directory has the cluster member format. False if `FORMAT` is unreadable.
-pub(super) fn has_members(path: &Path, salt: u64) -> bool {
-    let text = fs::read_to_string(&path.join("FORMAT")).unwrap_or_default();
-    (FORMAT_MEMBERS..=FORMAT_NEWEST).any(|version| text == format_text(version, salt))
-}
-
-/// Three text lines. The last is the checksum of the first two.
-fn format_text(version: u32, salt: u64) -> String {
-    let text = format!("mainstay-format {version}\nsalt {salt:016x}\n");
-    let crc = crc32fast::hash(text.as_bytes());
-    format!("{text}crc32 {crc:08x}\n")
-}
-
-/// Returns the format number and the salt.
-fn parse_format(file: &Path, text: &str) -> Result<(u32, u64), DiskError> {
-    let mut lines = text.lines();
-    let version = lines
-        .next()
-        .and_then(|line| line.strip_prefix("mainstay-format "))
-        .and_then(|version| version.parse::<u32>().ok());
-    if let Some(found) = version.filter(|&found| found > FORMAT_NEWEST) {
-        return Err(DiskError::NewerFormat {
-            path: file.to_owned(),
-            found,
-            supported: FORMAT_NEWEST,
+    let failed = DiskError::directory(path, "creating the file FORMAT in it");
+    if !fs::list(wal).map_err(&failed)?.is_empty() {
+        return Err(DiskError::BadFormat {
+            path: path.join("FORMAT"),
+            reason: "the file is missing while there is a log".to_owned(),
         });
     }
-    let salt = lines
-        .next()
-        .and_then(|line| line.strip_prefix("salt "))
-        .and_then(|salt| u64::from_str_radix(salt, 16).ok());
-    match (version, salt) {
-        (Some(version), Some(salt)) if text == format_text(version, salt) => Ok((version, salt)),
-        _ => Err(DiskError::BadFormat {
-            path: file.to_owned(),
-            reason: "its lines or their checksum are wrong".to_owned(),
-        }),
-    }
+    // A killed process may have created the directory. The parent need not be readable.
+    let _ = path.parent().map(fs::sync_directory);
+    let salt = crate::runtime::random().map_err(&failed)?;
+    let file = FormatFile { salt, contents: Contents::Log, is_dense: false };
+    file.write(path).map_err(failed)?;
+    Ok(file)
+}
+
+/// Durably allows the directory to hold `contents`, unless it may already.
+pub(super) fn raise_format(path: &Path, salt: u64, contents: Contents) -> io::Result<()> {
+    let raise = |file: FormatFile| FormatFile { contents: file.contents.max(contents), ..file };
+    FormatFile::update(path, salt, raise)
+}
+
+/// Whether the directory may hold what a cluster member writes. False if `FORMAT` is unreadable.
+pub(super) fn has_members(path: &Path, salt: u64) -> bool {
+    let file = FormatFile::read(path).ok().flatten();
+    file.is_some_and(|file| file.salt == salt && file.contents == Contents::Members)
 }
