@@ -1,5 +1,24 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+pub use crate::filters::{chain, cors, deadline};
+pub use crate::handlers::{health, non_resource as documents};
+pub use crate::registry::subresources::scale;
+pub use crate::response::{encoding, lists, shape};
+
+pub mod callout {
+    pub use crate::webhook::{Callee, ServiceAddress, resolve};
+}
+
+pub mod dispatch {
+    #[allow(deprecated)]
+    pub use crate::handlers::{dispatch, heartbeat};
+}
+
+pub mod external {
+    pub use crate::config_file::file_reload;
+    pub use crate::webhook::{ReviewCache, Reviewer};
+}
+
 impl crate::Kube {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `start_informers`")]
@@ -40,7 +59,7 @@ impl crate::authz::Decision {
     }
 }
 
-impl crate::callout::Callee {
+impl crate::webhook::Callee {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `call`")]
     pub async fn ask(
@@ -70,19 +89,19 @@ impl crate::controllers::namespace::conditions::Remaining {
     }
 }
 
-impl crate::cors::CorsPolicy {
+impl crate::filters::cors::CorsPolicy {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `response_headers`")]
     pub fn tell(
         &self,
         method: &http::Method,
         request: &http::HeaderMap,
-    ) -> (crate::cors::CorsRequest, http::HeaderMap) {
+    ) -> (crate::filters::cors::CorsRequest, http::HeaderMap) {
         self.response_headers(method, request)
     }
 }
 
-impl crate::external::Reviewer {
+impl crate::webhook::Reviewer {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `review`")]
     pub async fn ask(

@@ -5,7 +5,7 @@ use std::time::Duration;
 use mainstay_machinery::limits::WATCH_SECONDS_MAX;
 
 use super::allocator::PortRange;
-use super::cors::CorsPolicy;
+use crate::filters::cors::CorsPolicy;
 use crate::random::Random;
 
 #[derive(Debug)]

@@ -14,7 +14,7 @@ use super::extension::reinvocation::Rounds;
 use crate::authn::User;
 use crate::registry::context::WriteContext;
 use crate::registry::hooks::Deletion;
-use crate::registry::scale::{scale_of, set_replicas};
+use crate::registry::subresources::scale::{scale_of, set_replicas};
 use crate::registry::{Registry, Target};
 use crate::request_context::RequestContext;
 

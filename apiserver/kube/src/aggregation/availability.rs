@@ -7,14 +7,14 @@ use bytes::Bytes;
 use http::Request;
 use mainstay_machinery::object;
 use mainstay_net::client::{Bounds, Failure, Route};
+use mainstay_net::metrics::{Counter, REGISTRY};
 
-use super::Remote;
 use super::objects::Condition;
-use super::resolve;
-use crate::callout::service::{self, port_name};
+use super::{Remote, resolve};
 use crate::registry::lifecycle::LOCAL_API_SERVICE_MESSAGE;
 use crate::server::Kube;
-use mainstay_net::metrics::{Counter, REGISTRY};
+use crate::webhook::service;
+use crate::webhook::service::port_name;
 
 /// A healthy server responds quickly.
 const TIMEOUT: Duration = Duration::from_secs(5);

@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 
 use mainstay_engine::runtime::net::look_up;
 
-use crate::callout::{ServiceAddress, resolve};
 use crate::registry::Registry;
+use crate::webhook::{ServiceAddress, resolve};
 
 /// The address to connect to for a Service port.
 ///

@@ -27,8 +27,8 @@ use crate::authn::User;
 use crate::authz::authorizers::Decision;
 use crate::fairness::is_long_running;
 use crate::request_context::RequestContext;
-use crate::response::HttpResponse;
-use crate::{encoding, response};
+use crate::response;
+use crate::response::{HttpResponse, encoding};
 
 /// The largest response body that is captured.
 const RESPONSE_BYTES: usize = 32 << 20;

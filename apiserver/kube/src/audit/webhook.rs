@@ -17,7 +17,7 @@ use mainstay_net::client::Client;
 use super::waiting::{Settings, Waiter, Waiting};
 use super::written::{Mode, Written};
 use crate::authz::configuration;
-use crate::external::Reviewer;
+use crate::webhook::Reviewer;
 
 /// Batches in flight, so that one slow response does not block the others.
 const SENDERS: usize = 4;

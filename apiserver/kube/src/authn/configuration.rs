@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_gate::configuration::authentication::{self, Configuration};
+use mainstay_gate::configuration::authentication;
+use mainstay_gate::configuration::authentication::Configuration;
 
 use super::Authentication;
-use crate::config_file::{self, Shape};
-use crate::external::file_reload;
+use crate::config_file;
+use crate::config_file::{Shape, file_reload};
 
 /// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts.
 pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String> {

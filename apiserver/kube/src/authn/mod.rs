@@ -18,8 +18,6 @@ use std::sync::Arc;
 
 use http::HeaderMap;
 use mainstay_engine::runtime::timer;
-pub use mainstay_gate::User;
-pub use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
 use mainstay_gate::oidc::Authenticator;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
@@ -27,11 +25,15 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
 use mainstay_net::tls::has_rejected_certificate;
 
+use crate::registry::Registry;
+use crate::webhook::ReviewCache;
+
+pub use mainstay_gate::User;
+pub use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
+
 pub use self::certificate::Authorities;
 pub use self::impersonated::impersonated;
 pub use self::settings::Settings;
-use crate::external::ReviewCache;
-use crate::registry::Registry;
 
 /// One core's authenticators.
 pub struct Authentication {

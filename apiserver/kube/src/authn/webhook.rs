@@ -8,7 +8,7 @@ use mainstay_net::client::Client;
 
 use super::User;
 use super::bearer::{Authenticated, TokenResult};
-use crate::external::Reviewer;
+use crate::webhook::Reviewer;
 
 /// The webhook and the time for which its responses are cached.
 #[derive(Debug)]

@@ -16,8 +16,8 @@ use super::rule::Rule;
 use super::webhook::{DecisionCache, Webhook};
 use super::{Attributes, node};
 use crate::authn::{MASTERS_GROUP, User};
-use crate::external::ReviewCache;
 use crate::registry::Registry;
+use crate::webhook::ReviewCache;
 
 /// An authorizer.
 #[derive(Debug, Clone)]

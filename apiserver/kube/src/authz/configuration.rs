@@ -7,15 +7,17 @@ use std::time::Duration;
 use mainstay_duration as duration;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_gate::abac::Policies;
-use mainstay_gate::configuration::authorization::{self, Kind};
+use mainstay_gate::configuration::authorization;
+use mainstay_gate::configuration::authorization::Kind;
 use mainstay_gate::kubeconfig;
 
 use super::Settings;
 use super::authorizers::{Authorizer, Verdict};
 use super::webhook::Webhook;
-use crate::config_file::{self, Shape};
-use crate::external::{Reviewer, file_reload};
+use crate::config_file;
+use crate::config_file::{Shape, file_reload};
 use crate::registry::Registry;
+use crate::webhook::Reviewer;
 
 /// Reads an `AuthorizationConfiguration`. `policies` is the ABAC policy file, if there is one.
 pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Authorizer>, String> {

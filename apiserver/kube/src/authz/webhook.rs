@@ -12,8 +12,8 @@ use mainstay_net::metrics::{Counter, Histogram, REGISTRY};
 use super::authorizers::{Decision, Verdict};
 use super::{Attributes, user_info};
 use crate::authn::User;
-use crate::external::{ReviewCache, Reviewer};
 use crate::registry::Registry;
+use crate::webhook::{ReviewCache, Reviewer};
 
 /// Larger reviews are not cached, so that clients cannot fill memory with them.
 const MAX_CACHE_KEY_BYTES: usize = 10_000;

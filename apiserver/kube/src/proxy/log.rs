@@ -51,7 +51,9 @@ pub(super) async fn serve(proxied: &ProxyRequest<'_>) -> Result<HttpResponse, Ap
     }
     let body = BoxedBody::new(response.into_body());
     match mainstay_net::websocket::is_requested(&proxied.call.head.headers) {
-        true => crate::websocket::stream_bytes(&proxied.call.head, proxied.connection, body),
+        true => {
+            crate::response::websocket::stream_bytes(&proxied.call.head, proxied.connection, body)
+        }
         false => Ok(response::streamed("text/plain", body)),
     }
 }

@@ -1,5 +1,5 @@
 //! The process-wide cache of forms that are derived from one version of an object, such as its
-//! protobuf message. [`forms`](crate::forms) makes them.
+//! protobuf message. [`forms`](crate::response::forms) makes them.
 
 use std::hash::{BuildHasher, Hash, RandomState};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -37,7 +37,9 @@ fn with_request<T>(
     let filter: &FieldFilter = match target.subresource.as_str() {
         // A certificate request's spec and status belong to the server and the signer.
         "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
-        name @ ("approval" | "status") => super::status::field_filter(entry, name),
+        name @ ("approval" | "status") => {
+            crate::registry::subresources::status::field_filter(entry, name)
+        }
         "finalize" => &NO_STATUS,
         "" if entry.has_subresource("status") && !entry.strategy.whole_updates => &NO_STATUS,
         _ => &EVERYTHING,

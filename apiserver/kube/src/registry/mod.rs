@@ -1,8 +1,7 @@
 //! The verbs common to all resources: create, get, list, update, patch and delete. Behaviour
-//! specific to a kind is in its [`Strategy`](super::resources::Strategy).
+//! specific to a kind is in its [`Strategy`](mainstay_resources::Strategy).
 
 pub mod admin_access;
-mod bind;
 mod cache;
 pub mod catalog;
 mod commit;
@@ -11,7 +10,6 @@ pub mod create;
 pub mod delete;
 mod delete_collection;
 mod edit;
-mod evict;
 pub(crate) mod form_cache;
 mod heartbeat;
 pub(crate) mod hooks;
@@ -27,11 +25,10 @@ pub(crate) mod offload;
 pub mod patch;
 mod patched;
 mod read;
-pub mod scale;
 pub mod selectable;
 pub mod selection;
-mod status;
 pub mod strategy;
+pub mod subresources;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod update;
@@ -48,9 +45,8 @@ use mainstay_net::client::Client;
 use mainstay_resources::address_range::ServiceRanges;
 use memchr::memmem::Finder;
 
-pub use self::cache::ObjectCache;
 use self::catalog::{Catalog, Entry};
-pub use self::heartbeat::{FastUpdate, ValidatedRevisions};
+use super::admission;
 use super::admission::extension::Extensions;
 use super::authz::authorizers::Authorizers;
 use super::authz::rbac::Policy;
@@ -58,10 +54,13 @@ use super::options::RegistryOptions;
 use super::slices::Slices;
 use super::storage::{Storage, StorageError, Stored};
 use super::watch::Feeds;
-use super::{admission, encoding};
-#[doc(hidden)]
-pub use crate::compat::by_node;
 use crate::random::Random;
+use crate::response::encoding;
+
+pub use self::cache::ObjectCache;
+pub use self::heartbeat::{FastUpdate, ValidatedRevisions};
+#[doc(hidden)]
+pub use crate::compat::{by_node, scale};
 
 /// Objects of all resources on one core's storage.
 pub struct Registry {

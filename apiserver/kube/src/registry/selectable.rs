@@ -162,8 +162,8 @@ mod tests {
     use mainstay_machinery::request::negotiation::Encoding;
 
     use super::*;
-    use crate::encoding::encode_value;
     use crate::registry::tests::World;
+    use crate::response::encoding::encode_value;
 
     #[test]
     fn fields_and_labels_are_those_of_the_tree_however_it_is_stored() {

@@ -151,7 +151,7 @@ impl Registry {
         };
         separate_status(target, &mut new, old);
         if target.subresource == "status" {
-            super::status::restore_metadata(entry, &mut new, old);
+            crate::registry::subresources::status::restore_metadata(entry, &mut new, old);
         }
         if !tracked {
             managed::track_update(entry.schema(), target, Some(old), &mut new, context);

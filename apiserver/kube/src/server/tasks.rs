@@ -1,22 +1,22 @@
 //! Starts and ends the server's background tasks.
 
-use super::Kube;
-use crate::aggregation::{self};
-use crate::allocator;
-use crate::fairness::{self};
-use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
-use crate::startup;
-use crate::storage::encryption::{self};
-use crate::watch::Feeds;
-use crate::{
-    admission, authn, authz, bootstrap, compaction, controllers, crd, detached, endpoint_reconciler,
-};
-use futures_util::future::select;
-use mainstay_engine::runtime::{spawn_local, timer};
-use mainstay_machinery::limits::AUDIT_FLUSH_TIMEOUT;
 use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
+
+use futures_util::future::select;
+use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_machinery::limits::AUDIT_FLUSH_TIMEOUT;
+
+use super::Kube;
+use crate::filters::startup;
+use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
+use crate::storage::encryption;
+use crate::watch::Feeds;
+use crate::{
+    admission, aggregation, allocator, authn, authz, bootstrap, compaction, controllers, crd,
+    detached, endpoint_reconciler, fairness,
+};
 
 impl Kube {
     /// Starts the tasks that run on every core. `first` is set on the core that also runs

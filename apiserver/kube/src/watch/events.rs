@@ -12,15 +12,16 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value;
 
 use super::event::Event;
-use crate::encoding::encode_value;
-use crate::forms::{Form, Forms, shape_code};
-use crate::metrics::watch_cache::{self, ENCODINGS};
+use crate::metrics::watch_cache;
+use crate::metrics::watch_cache::ENCODINGS;
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::form_cache::Version;
 use crate::registry::selectable::SelectableFields;
 use crate::registry::selection::Selection;
-use crate::shape::{IncludeObject, ShapeContext, Subject, shape_object};
+use crate::response::encoding::encode_value;
+use crate::response::forms::{Form, Forms, shape_code};
+use crate::response::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
 
 /// The bytes of an event beyond its object, for most kinds.

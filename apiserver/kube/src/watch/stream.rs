@@ -8,9 +8,9 @@ use std::time::Duration;
 use std::vec;
 
 use bytes::Bytes;
-use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
-use futures_util::stream::{self, Stream};
+use futures_util::stream::Stream;
+use futures_util::{FutureExt as _, stream};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_json::copy;
@@ -28,11 +28,12 @@ use super::events::{EventWriter, write_error};
 use super::feed::{Feed, Interest, Step, Subscription};
 use crate::fairness::Held;
 use crate::fairness::shared::Counted;
-use crate::metrics::watch_cache::{self, CHANGES, EVENTS};
+use crate::metrics::watch_cache;
+use crate::metrics::watch_cache::{CHANGES, EVENTS};
 use crate::registry::list::ListReader;
 use crate::registry::selection::Selection;
 use crate::registry::{Registry, Target, storage_error};
-use crate::shape::IncludeObject;
+use crate::response::shape::IncludeObject;
 use crate::storage::{ChangeStream, Changes, StorageError, Stored};
 
 /// A watch request.

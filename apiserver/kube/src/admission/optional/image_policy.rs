@@ -12,7 +12,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::super::attempt::WriteRequest;
 use crate::authz::configuration;
-use crate::external::{ReviewCache, Reviewer};
+use crate::webhook::{ReviewCache, Reviewer};
 
 /// The request timeout, as in kube-apiserver.
 const TIMEOUT: Duration = Duration::from_secs(30);

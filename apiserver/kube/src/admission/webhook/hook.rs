@@ -9,7 +9,7 @@ use mainstay_resources::expressions::CelEnvironment;
 
 use crate::admission::extension::conditions::Conditions;
 use crate::admission::extension::matching::Matching;
-use crate::callout::Callee;
+use crate::webhook::Callee;
 
 /// Whether a webhook is mutating or validating.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,9 +1,10 @@
 //! A definition's conversion webhook.
 
-use crate::callout::Callee;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+
+use crate::webhook::Callee;
 
 /// The conversion webhook of one CRD.
 #[derive(Debug, Clone)]

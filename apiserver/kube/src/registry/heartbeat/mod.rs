@@ -28,17 +28,18 @@ use mainstay_machinery::status::ApiError;
 
 use self::difference::{Difference, Renewed};
 use self::fingerprint::Heartbeat;
-pub(super) use self::fingerprint::HeartbeatFields;
 use self::owner::Writer;
 use self::validated::Form;
-pub use self::validated::ValidatedRevisions;
 use super::catalog::Entry;
 use super::context::WriteContext;
 use super::hooks::Admission as _;
 use super::patch::PatchKind;
 use super::{Registry, Target, storage_error};
-use crate::encoding;
+use crate::response::encoding;
 use crate::storage::{Stored, Write, Written};
+
+pub(super) use self::fingerprint::HeartbeatFields;
+pub use self::validated::ValidatedRevisions;
 
 /// A new version of an object that is yet to be stored.
 pub struct FastUpdate {

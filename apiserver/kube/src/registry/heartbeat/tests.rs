@@ -8,8 +8,8 @@ use mainstay_machinery::value;
 use proptest::prelude::*;
 
 use super::super::tests::{World, done};
-use crate::encoding;
 use crate::registry::Target;
+use crate::response::encoding;
 use crate::storage::Stored;
 
 const LEASE: &str = r#"{"kind": "Lease", "apiVersion": "coordination.k8s.io/v1",

@@ -17,9 +17,9 @@ use super::ResourceRequest;
 use crate::registry::context::WriteContext;
 use crate::registry::patch::PatchKind;
 use crate::registry::{FastUpdate, Registry, Target};
-use crate::response::{self, HttpResponse};
-use crate::shape::IncludeObject;
-use crate::{encoding, lists, metrics};
+use crate::response::shape::IncludeObject;
+use crate::response::{HttpResponse, encoding, lists};
+use crate::{metrics, response};
 
 /// A recognized heartbeat that is ready to be stored.
 pub(super) struct Heartbeat {

@@ -8,15 +8,18 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value::write_json;
-use mainstay_resources::table::{self, RowCell};
+use mainstay_resources::table;
+use mainstay_resources::table::RowCell;
 
 use super::template::Template;
-use crate::encoding::stored_metadata;
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::form_cache::Version;
 use crate::registry::selectable::SelectableFields;
-use crate::shape::{IncludeObject, ShapeContext, Subject, partial_of, row_cells, shape_item};
+use crate::response::encoding::stored_metadata;
+use crate::response::shape::{
+    IncludeObject, ShapeContext, Subject, partial_of, row_cells, shape_item,
+};
 
 pub(super) fn item(
     registry: &Registry,

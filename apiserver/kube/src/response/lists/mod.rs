@@ -20,16 +20,17 @@ use mainstay_machinery::status::ApiError;
 
 use self::items::Items;
 use self::writer::ListWriter;
-use super::registry::catalog::Entry;
-use super::registry::form_cache::Version;
-use super::registry::list::{ListHead, ListReader};
-use super::registry::selectable::SelectableFields;
-use super::registry::update::Saved;
-use super::registry::{Registry, Target};
-use super::response::HttpResponse;
+use super::encoding;
 use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
-use super::storage::Stored;
-use super::{encoding, response};
+use crate::registry::catalog::Entry;
+use crate::registry::form_cache::Version;
+use crate::registry::list::{ListHead, ListReader};
+use crate::registry::selectable::SelectableFields;
+use crate::registry::update::Saved;
+use crate::registry::{Registry, Target};
+use crate::response;
+use crate::response::HttpResponse;
+use crate::storage::Stored;
 
 /// How a list is written.
 #[derive(Clone, Copy)]

@@ -6,10 +6,9 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{object, value};
 
-use super::context::WriteContext;
-use super::{Registry, Target};
-use crate::storage::Attempts;
-use crate::storage::Stored;
+use crate::registry::context::WriteContext;
+use crate::registry::{Registry, Target};
+use crate::storage::{Attempts, Stored};
 
 const BINDINGS: Named<'_> = Named { group: "", kind: "pods/binding" };
 

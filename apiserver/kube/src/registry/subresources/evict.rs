@@ -6,15 +6,13 @@ use mainstay_machinery::limits::DISRUPTED_PODS;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
-use mainstay_machinery::status::ApiError;
-use mainstay_machinery::status::{FieldError, Named};
+use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::selector_matches;
 
-use super::context::WriteContext;
-use super::delete::Deleted;
-use super::delete::check_preconditions;
-use super::{Registry, Target, storage_error};
 use crate::bootstrap::server_context;
+use crate::registry::context::WriteContext;
+use crate::registry::delete::{Deleted, check_preconditions};
+use crate::registry::{Registry, Target, storage_error};
 use crate::storage::Attempts;
 
 const VIOLATED: &str = "Cannot evict pod as it would violate the pod's disruption budget.";
@@ -51,7 +49,7 @@ impl Registry {
                     continue;
                 };
                 options.resource_version = options.resource_version.map(|_| revision.to_string());
-                super::strategy::status_warnings(&pod.entry, &found)
+                crate::registry::strategy::status_warnings(&pod.entry, &found)
                     .into_iter()
                     .for_each(|warning| context.warnings.add(warning));
             }

@@ -2,10 +2,11 @@
 
 use std::sync::LazyLock;
 
-use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
 
-use super::catalog::Entry;
+use crate::registry::catalog::Entry;
 
 /// The metadata that a status write leaves as it is.
 #[derive(Clone, Copy)]
@@ -39,7 +40,7 @@ fn protected(entry: &Entry) -> Protected {
 }
 
 /// Restores the metadata that a status write cannot change.
-pub(super) fn restore_metadata(entry: &Entry, new: &mut Object, old: &Object) {
+pub(crate) fn restore_metadata(entry: &Entry, new: &mut Object, old: &Object) {
     const ALL: [&str; 5] =
         ["labels", "annotations", "finalizers", "ownerReferences", "generateName"];
     let fields: &[&str] = match protected(entry) {
@@ -59,7 +60,7 @@ pub(super) fn restore_metadata(entry: &Entry, new: &mut Object, old: &Object) {
 }
 
 /// The fields that a status write can own in `managedFields`.
-pub(super) fn field_filter(entry: &Entry, subresource: &str) -> &'static FieldFilter {
+pub(crate) fn field_filter(entry: &Entry, subresource: &str) -> &'static FieldFilter {
     static OF_REQUESTS: LazyLock<[FieldFilter; 2]> = LazyLock::new(|| {
         ["conditions", "certificate"]
             .map(|other| FieldFilter::except_fields(&[&["spec"], &["status", other]]))

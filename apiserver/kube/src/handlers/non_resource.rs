@@ -13,13 +13,15 @@ use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
 
-use super::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
-use super::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
-use super::health::{self, Check};
-use super::request_context::RequestContext;
-use super::response::HttpResponse;
-use super::server::Kube;
-use super::{fairness, metrics, response, startup};
+use super::health;
+use super::health::Check;
+use crate::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
+use crate::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
+use crate::filters::startup;
+use crate::request_context::RequestContext;
+use crate::response::HttpResponse;
+use crate::server::Kube;
+use crate::{fairness, metrics, response};
 
 pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.as_str();
@@ -201,7 +203,7 @@ fn aggregated(documents: &Discovery, call: &RequestContext) -> Option<HttpRespon
         let list = mainstay_json::parser::parse_value(&document.bytes).ok()?;
         let bytes = match content_type {
             YAML => mainstay_machinery::codec::yaml_text::write(&list).into_bytes(),
-            _ => super::discovery::aggregated_protobuf(&list),
+            _ => crate::discovery::aggregated_protobuf(&list),
         };
         return Some(with_etag(call, &Document::new(bytes.into()), content_type));
     }

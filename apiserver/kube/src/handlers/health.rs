@@ -3,8 +3,8 @@
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::query::Query;
 
-use super::registry::Registry;
 use crate::limits::STORAGE_CHECK_TIMEOUT;
+use crate::registry::Registry;
 
 /// The endpoints that include a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

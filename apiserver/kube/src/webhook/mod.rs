@@ -1,7 +1,10 @@
-//! The client for admission and conversion webhooks, with kube-apiserver's error texts.
+//! The clients of webhooks, with kube-apiserver's error texts: [`Callee`] for admission and
+//! conversion, and [`Reviewer`] for authentication, authorization and audit.
 
 mod call;
 mod response;
+mod review_cache;
+mod reviewer;
 pub(crate) mod service;
 
 use std::sync::Arc;
@@ -14,6 +17,8 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_net::client::TlsOptions;
 
+pub use self::review_cache::ReviewCache;
+pub use self::reviewer::Reviewer;
 pub use self::service::{ServiceAddress, resolve};
 
 /// A webhook's `clientConfig`: its location and CA bundle.

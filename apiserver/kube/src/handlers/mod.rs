@@ -1,20 +1,21 @@
 //! Routes a request to the handler of its verb, or to the non-resource paths.
 
+mod components;
+pub mod health;
+pub mod non_resource;
 mod update;
 
-use mainstay_machinery::limits::INLINE_BODY_BYTES;
 use std::rc::Rc;
 
 use bytes::Bytes;
-use futures_util::FutureExt as _;
-use futures_util::StreamExt as _;
 use futures_util::future::LocalBoxFuture;
+use futures_util::{FutureExt as _, StreamExt as _};
 use http::StatusCode;
-use mainstay_engine::runtime::spawn_local;
-use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
+use mainstay_machinery::limits::INLINE_BODY_BYTES;
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::negotiation;
 use mainstay_machinery::request::negotiation::{Offer, Representation};
@@ -29,8 +30,6 @@ use mainstay_machinery::{codec, object};
 use super::admission::Deletion;
 use super::authn::{User, token_request, token_review};
 use super::authz::reviews;
-use super::detached;
-use super::encoding::{self, BodyFormat};
 use super::metrics::{Labels, Running};
 use super::registry::Target;
 use super::registry::catalog::Entry;
@@ -43,10 +42,13 @@ use super::registry::update::Saved;
 use super::request_context::RequestContext;
 use super::response::HttpResponse;
 use super::server::Kube;
-use super::shape::IncludeObject;
 use super::storage::Stored;
-use super::watch::{self, WatchRequest};
-use super::{admission, components, documents, lists, response};
+use super::watch::WatchRequest;
+use super::{admission, detached, response, watch};
+use crate::handlers::{components, non_resource};
+use crate::response::encoding::BodyFormat;
+use crate::response::shape::IncludeObject;
+use crate::response::{encoding, lists};
 
 /// Handles an authorized request.
 pub async fn dispatch(
@@ -56,7 +58,7 @@ pub async fn dispatch(
     body: Bytes,
 ) -> Result<HttpResponse, ApiError> {
     if !call.info.is_resource {
-        return Box::pin(documents::serve(kube, call)).await;
+        return Box::pin(non_resource::serve(kube, call)).await;
     }
     let Some(target) = find_target(kube, call)? else {
         return Ok(response::page_not_found());

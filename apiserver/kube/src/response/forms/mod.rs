@@ -16,14 +16,15 @@ use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
 
-pub(crate) use self::template::render;
-use crate::encoding::{metadata_type, stored_message, stored_metadata_message};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::form_cache::{FormId, Version};
 use crate::registry::selectable::SelectableFields;
-use crate::shape::{IncludeObject, partial_of};
+use crate::response::encoding::{metadata_type, stored_message, stored_metadata_message};
+use crate::response::shape::{IncludeObject, partial_of};
 use crate::storage::Stored;
+
+pub(crate) use self::template::render;
 
 /// A derived form.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,8 +7,8 @@ use mainstay_machinery::request::query::Query;
 use mainstay_resources::table::RowCell;
 use mainstay_resources::{autoscalers, table};
 
-use super::crd;
-use super::registry::catalog::Entry;
+use crate::crd;
+use crate::registry::catalog::Entry;
 
 /// What shaping needs to know besides the object.
 pub struct ShapeContext<'a> {

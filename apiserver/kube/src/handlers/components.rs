@@ -11,7 +11,7 @@ use mainstay_machinery::object::{Object, into_object};
 use mainstay_net::client::{Bounds, Route, TlsOptions};
 
 use super::health;
-use super::registry::Registry;
+use crate::registry::Registry;
 
 /// The component name that clients expect for the store.
 const STORE: &str = "etcd-0";

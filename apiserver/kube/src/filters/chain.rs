@@ -20,16 +20,15 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
-use super::authz::impersonation;
 use super::cors::CorsRequest;
-use super::metrics::{Labels, Running};
-pub use super::request_context::RequestContext;
-use super::response::{AUDIT_ID, HttpResponse};
-use super::server::Kube;
-use super::{
-    aggregation, authn, authz, deadline, dispatch, metrics, proxy, response, shutdown, startup,
-    websocket,
-};
+use super::{deadline, shutdown, startup};
+use crate::authz::impersonation;
+use crate::metrics::{Labels, Running};
+use crate::response::{AUDIT_ID, HttpResponse, websocket};
+use crate::server::Kube;
+use crate::{aggregation, authn, authz, handlers, metrics, proxy, response};
+
+pub use crate::request_context::RequestContext;
 
 /// The result of the handler chain.
 enum Reply {
@@ -194,7 +193,7 @@ where
         return Ok(Reply::Now(Box::pin(proxying).await));
     }
     if !is_write(&call.info) {
-        let response = dispatch::dispatch(kube, call, user, Bytes::new()).await?;
+        let response = handlers::dispatch(kube, call, user, Bytes::new()).await?;
         let is_watch = call.info.verb == "watch" && response.status().is_success();
         if is_watch && mainstay_net::websocket::is_requested(headers) {
             let (encoding, events) =
@@ -206,7 +205,7 @@ where
     }
     let body = read_body(body).await?;
     let write = WriteInFlight::begin(kube.clone())?;
-    dispatch::begin_write(kube, call, user, body, deadline_ms, write).await.map(Reply::Later)
+    handlers::begin_write(kube, call, user, body, deadline_ms, write).await.map(Reply::Later)
 }
 
 /// Counts a write against [`WRITES_IN_FLIGHT`] until it is dropped.

@@ -1,5 +1,11 @@
 //! Builds HTTP responses: status code, headers, encoding and compression.
 
+pub mod encoding;
+pub(crate) mod forms;
+pub mod lists;
+pub mod shape;
+pub(crate) mod websocket;
+
 use std::io::Write as _;
 
 use bytes::Bytes;
@@ -12,7 +18,7 @@ use mainstay_machinery::request::negotiation::{Encoding, Representation};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
 
-use super::encoding::{encode_value, has_protobuf};
+use crate::response::encoding::{encode_value, has_protobuf};
 
 /// The header that carries the request's audit ID in every response.
 pub const AUDIT_ID: HeaderName = HeaderName::from_static("audit-id");

@@ -5,9 +5,9 @@ use http::{HeaderValue, StatusCode, Version};
 use mainstay_engine::runtime::signal::{Shutdown, Work};
 use mainstay_net::GoAway;
 
-use super::request_context::RequestContext;
-use super::response;
-use super::response::HttpResponse;
+use crate::request_context::RequestContext;
+use crate::response;
+use crate::response::HttpResponse;
 
 /// Health and metrics paths are served until the process exits.
 const EXEMPT: [&str; 4] = ["/readyz", "/livez", "/healthz", "/metrics"];

@@ -13,13 +13,14 @@ use mainstay_machinery::status::ApiError;
 use mainstay_resources::table;
 
 use super::{Style, context};
-use crate::encoding::{self, encode_value};
-use crate::forms::{self, Form, Forms};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::form_cache::Version;
 use crate::registry::selectable::SelectableFields;
-use crate::shape::{ShapeContext, shape_item, shape_list};
+use crate::response::encoding::encode_value;
+use crate::response::forms::{Form, Forms};
+use crate::response::shape::{ShapeContext, shape_item, shape_list};
+use crate::response::{encoding, forms};
 use crate::storage::Stored;
 
 /// In indented JSON items lie two levels deep.

@@ -15,8 +15,8 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, gates, value};
 use memchr::memmem::Finder;
 
-use super::registry::catalog::Entry;
 use super::shape::inner_annotations;
+use crate::registry::catalog::Entry;
 
 /// The format that a body's `Content-Type` declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -4,6 +4,8 @@
 //! As in kube-apiserver, an unknown or repeated field is an error, because a misspelt key would
 //! otherwise turn a protection off. Only the audit policy and kubeconfigs are read leniently.
 
+pub mod file_reload;
+
 use std::path::Path;
 
 use mainstay_json::Value;

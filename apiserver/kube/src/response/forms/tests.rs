@@ -7,9 +7,9 @@ use mainstay_machinery::request::negotiation::Encoding;
 use mainstay_machinery::value;
 
 use super::*;
-use crate::encoding::encode_value;
 use crate::registry::tests::{World, done};
-use crate::shape::{ShapeContext, Subject, shape_item};
+use crate::response::encoding::encode_value;
+use crate::response::shape::{ShapeContext, Subject, shape_item};
 
 /// A restarted pod: as Mainstay stores it, with an annotation that partial metadata omits, and as
 /// kube-apiserver stores it.

@@ -4,23 +4,20 @@
 mod ownership;
 
 use mainstay_json::{Value, json};
-use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::status::{ApiError, FieldError, Named};
-use mainstay_machinery::{metadata, names};
+use mainstay_machinery::{metadata, names, object};
 use mainstay_resources::selector_text;
 
-use super::catalog::Entry;
-use super::context::WriteContext;
-use super::create::check_namespace;
-use super::edit::{Edit, check_uid};
-use super::managed;
-use super::patch::PatchKind;
-use super::update::check_name;
-use super::update::{Change, check_version, requested_version};
-use super::{Registry, Target};
 use crate::crd::ScalePaths;
 use crate::crd::json_path::JsonPath;
+use crate::registry::catalog::Entry;
+use crate::registry::context::WriteContext;
+use crate::registry::create::check_namespace;
+use crate::registry::edit::{Edit, check_uid};
+use crate::registry::patch::PatchKind;
+use crate::registry::update::{Change, check_name, check_version, requested_version};
+use crate::registry::{Registry, Target, managed};
 
 const SCALE: Named<'_> = Named { group: "autoscaling", kind: "Scale" };
 
@@ -74,7 +71,7 @@ impl Registry {
     }
 
     /// The result of an edit of the `Scale` of `old`.
-    pub(super) fn scaled(
+    pub(in crate::registry) fn scaled(
         &self,
         target: &Target,
         edit: &Edit,

@@ -5,8 +5,8 @@ use std::time::Duration;
 use mainstay_duration::Error;
 use mainstay_machinery::status::{ApiError, quoted};
 
-use super::fairness::is_long_running;
-use super::request_context::RequestContext;
+use crate::fairness::is_long_running;
+use crate::request_context::RequestContext;
 
 /// The request's timeout, at most `longest`. Long-running requests have none.
 pub fn of(call: &RequestContext, longest: Duration) -> Result<Option<Duration>, ApiError> {

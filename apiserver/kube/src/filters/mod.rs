@@ -1,0 +1,8 @@
+//! What every request passes before its handler. `chain` has the order. Authentication, audit, flow
+//! control and authorization are large enough for folders of their own.
+
+pub mod chain;
+pub mod cors;
+pub mod deadline;
+mod shutdown;
+pub(crate) mod startup;

@@ -1,0 +1,6 @@
+//! The subresources that change the object they belong to.
+
+mod bind;
+mod evict;
+pub mod scale;
+pub(super) mod status;
