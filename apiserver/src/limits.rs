@@ -6,3 +6,6 @@ pub(crate) const CONFIG_FILE_BYTES: u64 = 1 << 20;
 /// The largest `--max-txn-ops`, which also bounds nested transactions. `--max-request-bytes` bounds
 /// the size of a transaction.
 pub(crate) const TRANSACTION_OPERATIONS: usize = 1 << 20;
+
+/// Audit events buffered for the webhook: a few minutes of a busy cluster.
+pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;

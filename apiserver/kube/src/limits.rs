@@ -1,6 +1,78 @@
-//! Limits of writes, lists, watches, informers, allocators and the external etcd client, each with its reason.
+//! The limits of the Kubernetes API, each with its reason.
 
 use std::time::Duration;
+
+// Requests and responses
+
+/// The largest request body, bytes: kube-apiserver's limit.
+pub(crate) const BODY_BYTES: usize = 3 * 1024 * 1024;
+
+/// Bytes of an oversized body that are drained so that the client can read the error.
+pub(crate) const DRAINED_BYTES: usize = 4 * BODY_BYTES;
+
+/// A response above this many bytes is compressed when the client accepts it: kube-apiserver's.
+pub(crate) const GZIP_MIN_BYTES: usize = 128 * 1024;
+
+/// How long a read waits for a revision that the store has not reached yet.
+pub(crate) const FRESHNESS_WAIT: Duration = Duration::from_secs(3);
+
+/// Depth of nested JSON that is walked by recursion.
+pub(crate) const JSON_DEPTH: usize = 256;
+
+/// How long a health check waits for the bootstrap objects before it fails. They take about 20 ms,
+/// a failed probe is repeated much later, and a kubelet's probe times out after a second.
+pub(crate) const HEALTH_BOOTSTRAP_WAIT: Duration = Duration::from_millis(250);
+
+/// The warnings kept for one request. It bounds the check for duplicates, and is more than fits in
+/// the response headers.
+pub(crate) const WARNINGS_PER_REQUEST: usize = 1000;
+
+/// How long the `etcd` health check waits for storage: kube-apiserver's `--etcd-healthcheck-timeout`.
+pub(crate) const STORAGE_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a request waits until a starting server knows its custom resources: as long as a write waits
+/// for the admission configuration.
+pub(crate) const STARTUP_WAIT: Duration = Duration::from_secs(10);
+
+/// The polling interval of waits during startup, which takes about 50 ms.
+pub(crate) const STARTUP_POLL: Duration = Duration::from_millis(1);
+
+// Writes
+
+/// Writes in flight per core. A write outlives its client, so reconnecting clients could otherwise
+/// start any number. Far above what one core can process.
+pub(crate) const WRITES_IN_FLIGHT: usize = 4096;
+
+/// How long a lease is reused for new objects, in seconds, and so how late they may expire. Matches
+/// kube-apiserver's `--lease-reuse-duration-seconds`.
+pub(crate) const LEASE_REUSE_SECONDS: i64 = 60;
+
+/// Objects that share one lease: bounds the deletions when it ends. kube-apiserver's number.
+pub(crate) const LEASE_OBJECTS: usize = 1000;
+
+/// The largest body tried on the heartbeat fast path, which runs in the connection's task. A Lease
+/// is about one kilobyte.
+pub(crate) const HEARTBEAT_BYTES: usize = 4 << 10;
+
+/// Objects per core whose latest revision is known to have passed validation and so qualifies for
+/// the heartbeat fast path. 25 to 57 bytes each, 52 MB at most.
+pub(crate) const VALIDATED_OBJECTS: usize = 1_800_000;
+
+/// Tries to find a free name for `generateName`: kube-apiserver's number.
+pub(crate) const GENERATE_NAME_TRIES: usize = 8;
+
+/// Evictions of one disruption budget that nobody has confirmed yet: kube-apiserver's number.
+pub(crate) const DISRUPTED_PODS: usize = 2000;
+
+/// The size up to which a write is processed on the executor, in JSON values, with 256 bytes of
+/// text counting as one. It takes about two milliseconds; a Node has about a thousand values.
+pub(crate) const INLINE_VALUES: usize = 8192;
+/// The same for a body that is not yet parsed. A value takes at least two bytes, and usually 20.
+pub(crate) const INLINE_BODY_BYTES: usize = 128 * 1024;
+/// The compressed size up to which a CRD schema is compiled on the executor.
+pub(crate) const INLINE_SCHEMA_BYTES: usize = 2048;
+/// The CEL cost that the rules of one object may use on the executor: about two milliseconds.
+pub(crate) const INLINE_CEL_COST: u64 = 20_000;
 
 /// How long a write retries after conflicts, unless its request ends earlier: kube-apiserver's upper
 /// bound for one write.
@@ -16,47 +88,45 @@ pub(crate) const DELETIONS_IN_FLIGHT: usize = 128;
 /// A collection of up to this many objects is deleted one by one, in key order, as by kube-apiserver.
 pub(crate) const ORDERED_DELETIONS: usize = 64;
 
-/// Concurrent controller workers: enough to share commits when an owner has many dependents.
-pub(crate) const CONTROLLER_WORKERS: usize = 64;
+/// How often an apply or PUT finds no object and then loses the race to create it. Each further time needs
+/// a deletion in between, unless it is a webhook that keeps responding with AlreadyExists.
+pub(crate) const CREATE_RACES: usize = 16;
 
-/// The pause before an informer relists after an error.
-pub(crate) const RELIST_BACKOFF: Duration = Duration::from_millis(500);
+/// Bytes of CEL in the admission policies or webhooks of one kind that an executor compiles itself,
+/// in a few milliseconds. More is compiled on another thread.
+pub(crate) const INLINE_EXPRESSION_BYTES: usize = 8 << 10;
 
-/// How long the check of a service account token waits for a quorum before it trusts one member. A
-/// healthy cluster responds in milliseconds, and during an outage every request waits this long.
-pub(crate) const TOKEN_QUORUM_WAIT: Duration = Duration::from_millis(500);
+// Lists and indexes
 
-/// The interval of the allocation repair: kube-apiserver's.
-pub(crate) const REPAIR_INTERVAL: Duration = Duration::from_secs(180);
+/// Records read from the store at a time for a list: bounds the memory of a list to a chunk.
+pub(crate) const LIST_CHUNK_RECORDS: usize = 500;
 
-/// How long an allocation must have had no Service before it is freed. A kube-apiserver on the same store
-/// allocates first and can take [`WRITE_RETRY_MS`] to store the Service.
-pub(crate) const REPAIR_GRACE: Duration = Duration::from_millis(WRITE_RETRY_MS + 1000);
+/// List items decoded before the core runs other tasks: a few milliseconds.
+pub(crate) const LIST_DECODED_AT_ONCE: usize = 100;
 
-/// The pause after a failed repair.
-pub(crate) const REPAIR_BACKOFF: Duration = Duration::from_secs(3);
+/// List bytes buffered per socket write. With frame and record headers, this is what TLS and the
+/// kernel accept at once.
+pub(crate) const LIST_CHUNK_BYTES: usize = 63 * 1024;
 
-/// How long the `etcd` health check waits for storage: kube-apiserver's `--etcd-healthcheck-timeout`.
-pub(crate) const STORAGE_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+/// List bytes (plus one item) encoded before the response starts. A page of 500 typical pods fits.
+pub(crate) const LIST_AHEAD_BYTES: usize = 2 * 1024 * 1024;
+const _: () = assert!(GZIP_MIN_BYTES <= LIST_AHEAD_BYTES);
 
-/// How often each member of an external etcd is probed, and how long a probe may take.
-pub(crate) const REMOTE_PROBE_INTERVAL: Duration = Duration::from_secs(1);
-pub(crate) const REMOTE_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long an unused label or field index is kept. Kubelets list at startup and after an outage, so
+/// lookups come in bursts. In between, the index would cost memory per pod and work per change.
+pub(crate) const BY_NODE_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Bytes of changes that are held per watched resource of an external etcd, plus one etcd message.
-pub(crate) const REMOTE_HISTORY_BYTES: usize = 2 << 20;
+/// A list of up to this many objects scans them instead of building an index.
+pub(crate) const BY_NODE_FEW: usize = 100;
 
-/// Additional etcd watches for watchers behind those changes, each with a history of that size.
-/// Further watchers get 410 Gone and relist.
-pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
+/// How many lists may wait for an index, and how long each waits for it to catch up. Beyond
+/// either limit a list scans all objects.
+pub(crate) const BY_NODE_WAITERS: usize = 10_000;
+pub(crate) const BY_NODE_TIMEOUT_MS: u64 = 1000;
 
 /// Bytes of cached messages that a protobuf list refers to while it is sent. They are shared with the cache,
 /// and spare a list of this size its second read.
 pub(crate) const LIST_SHARED_BYTES: usize = 16 << 20;
-
-/// A cached form is freed when it was unused for between one and two of these intervals. Clients that list
-/// again do so sooner, and others should not cost memory.
-pub(crate) const FORM_SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The most objects that a list takes from an index, at about 100 bytes each. A larger list scans the store.
 pub(crate) const INDEXED_OBJECTS: usize = 10_000;
@@ -72,6 +142,57 @@ pub(crate) const INDEX_BYTES: usize = 128 << 20;
 /// How long lists scan the store after an index outgrew its limit or met an undecodable object.
 pub(crate) const INDEX_RETRY: Duration = Duration::from_secs(60);
 
+// Caches
+
+/// Protobuf item lengths cached per core. They fit a 9 MB table and cover three times the pods of
+/// the largest supported cluster.
+pub(crate) const CACHED_LENGTHS: usize = 450_000;
+
+/// Bytes of derived forms (protobuf messages, table rows) cached per process: those of over ten
+/// thousand pods. Larger lists are cached in part.
+pub(crate) const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
+
+/// Stored bytes of the objects that admission reads on every write (namespaces, service accounts,
+/// quotas, classes), cached in decoded form per core: a few thousand objects. Decoded objects are
+/// several times larger.
+pub(crate) const CACHED_OBJECT_BYTES: usize = 4 * 1024 * 1024;
+
+/// Stored bytes of recently written objects, cached in decoded form for their next update: a
+/// dozen pods. An object that has left the CPU's caches costs more to reuse or free than to parse.
+pub(crate) const WRITTEN_OBJECT_BYTES: usize = 64 * 1024;
+
+/// A cached form is freed when it was unused for between one and two of these intervals. Clients that list
+/// again do so sooner, and others should not cost memory.
+pub(crate) const FORM_SWEEP_INTERVAL: Duration = Duration::from_secs(60);
+
+// Watches
+
+/// The longest watch timeout in seconds, which is effectively unlimited.
+pub(crate) const WATCH_SECONDS_MAX: u64 = 10 * 365 * 24 * 3600;
+
+/// The bookmark interval of an idle watch.
+pub(crate) const BOOKMARK_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Bytes of events taken from the store at once by a watch.
+pub(crate) const WATCH_BATCH_BYTES: usize = 1024 * 1024;
+
+/// Recent changes, and their bytes, that a resource's watches share. A slower watch reads
+/// the store's history on its own.
+pub(crate) const FEED_CHANGES: usize = 1024;
+pub(crate) const FEED_BYTES: usize = 4 * 1024 * 1024;
+
+/// Changes delivered to watches before the feed yields to them.
+pub(crate) const FEED_SLICE: usize = 128;
+
+/// After this long without a change, a feed drops its recent changes and reports the store's
+/// progress to its watches.
+pub(crate) const FEED_IDLE_INTERVAL: Duration = Duration::from_secs(5);
+
+const _: () = assert!(FEED_SLICE < FEED_CHANGES, "watches have their turn before changes are gone");
+
+/// The pause before an informer relists after an error.
+pub(crate) const RELIST_BACKOFF: Duration = Duration::from_millis(500);
+
 /// How long a new feed reads older changes for watches that resume, and how many it holds meanwhile. After a
 /// restart all clients reconnect within their backoff of 30 seconds.
 pub(crate) const FEED_BACKFILL_WINDOW_MS: u64 = 60_000;
@@ -84,17 +205,87 @@ pub(crate) const FEED_BACKFILL_TIMEOUT: Duration = Duration::from_secs(10);
 /// Watches that a feed wakes before it yields, so that requests run between those of a large fan-out.
 pub(crate) const FEED_WAKE_UPS: usize = 128;
 
-/// How often an apply or PUT finds no object and then loses the race to create it. Each further time needs
-/// a deletion in between, unless it is a webhook that keeps responding with AlreadyExists.
-pub(crate) const CREATE_RACES: usize = 16;
+// Authentication, authorization, admission and audit
 
-/// How long a request waits until a starting server knows its custom resources: as long as a write waits
-/// for the admission configuration.
-pub(crate) const STARTUP_WAIT: Duration = Duration::from_secs(10);
+/// How many pods are checked, and for how long, when a namespace's Pod Security level is tightened.
+/// Matches kube-apiserver.
+pub(crate) const CHECKED_PODS: usize = 3000;
+pub(crate) const CHECKED_PODS_MS: u64 = 1000;
 
-/// The polling interval of waits during startup, which takes about 50 ms.
-pub(crate) const STARTUP_POLL: Duration = Duration::from_millis(1);
+/// The largest webhook response: several times the largest object, for patches and converted
+/// objects.
+pub(crate) const WEBHOOK_RESPONSE_BYTES: usize = 8 * BODY_BYTES;
 
-/// Bytes of CEL in the admission policies or webhooks of one kind that an executor compiles itself,
-/// in a few milliseconds. More is compiled on another thread.
-pub(crate) const INLINE_EXPRESSION_BYTES: usize = 8 << 10;
+/// Redirects of a webhook that are followed, as by Go's client.
+pub(crate) const WEBHOOK_REDIRECTS: usize = 10;
+
+/// Stored bytes sent to a conversion webhook per request. A single object may exceed it.
+pub(crate) const CONVERSION_BYTES: usize = WEBHOOK_RESPONSE_BYTES / 4;
+
+/// Verified tokens cached per core, in each of two generations: more than the service accounts that
+/// are active at once, and a few megabytes.
+pub(crate) const VERIFIED_TOKENS: usize = 2048;
+
+/// Authorization webhook decisions cached per core, in each of two generations.
+pub(crate) const WEBHOOK_DECISIONS: usize = 4096;
+
+/// Token webhook results cached per core, in each of two generations.
+pub(crate) const REVIEWED_TOKENS: usize = 2048;
+
+/// Cached links from an object to the pod that lets a node read it, per core and in each of two
+/// generations: a few hundred pods on each of a few hundred nodes.
+pub(crate) const RELATED_OBJECTS: usize = 32 * 1024;
+
+/// How long shutdown waits for the audit webhook to accept the buffered events.
+pub(crate) const AUDIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long the check of a service account token waits for a quorum before it trusts one member. A
+/// healthy cluster responds in milliseconds, and during an outage every request waits this long.
+pub(crate) const TOKEN_QUORUM_WAIT: Duration = Duration::from_millis(500);
+
+// Controllers
+
+/// The capacity of the controllers' work queue. An overflow triggers a full resync, so no item is
+/// lost.
+pub(crate) const CONTROLLER_TASKS: usize = 1_000_000;
+
+/// Concurrent controller workers: enough to share commits when an owner has many dependents.
+pub(crate) const CONTROLLER_WORKERS: usize = 64;
+
+/// The interval of the allocation repair: kube-apiserver's.
+pub(crate) const REPAIR_INTERVAL: Duration = Duration::from_secs(180);
+
+/// How long an allocation must have had no Service before it is freed. A kube-apiserver on the same store
+/// allocates first and can take [`WRITE_RETRY_MS`] to store the Service.
+pub(crate) const REPAIR_GRACE: Duration = Duration::from_millis(WRITE_RETRY_MS + 1000);
+
+/// The pause after a failed repair.
+pub(crate) const REPAIR_BACKOFF: Duration = Duration::from_secs(3);
+
+// An external etcd
+
+/// The timeout of one request to an external etcd: longer than an election.
+pub(crate) const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Attempts, and the pause between them, when no external etcd endpoint responds: enough to outlast
+/// an election.
+pub(crate) const REMOTE_READ_TRIES: usize = 25;
+pub(crate) const REMOTE_RETRY_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Attempts for a watch, whose client would otherwise have to relist.
+pub(crate) const REMOTE_WATCH_TRIES: usize = 150;
+
+/// The interval of progress requests for an idle watch on an external etcd. Bookmarks are due every
+/// minute.
+pub(crate) const REMOTE_PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How often each member of an external etcd is probed, and how long a probe may take.
+pub(crate) const REMOTE_PROBE_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const REMOTE_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Bytes of changes that are held per watched resource of an external etcd, plus one etcd message.
+pub(crate) const REMOTE_HISTORY_BYTES: usize = 2 << 20;
+
+/// Additional etcd watches for watchers behind those changes, each with a history of that size.
+/// Further watchers get 410 Gone and relist.
+pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;

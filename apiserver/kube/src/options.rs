@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use mainstay_machinery::limits::WATCH_SECONDS_MAX;
-
 use super::allocator::PortRange;
 use crate::filters::cors::CorsPolicy;
+use crate::limits::WATCH_SECONDS_MAX;
 use crate::random::Random;
 
 #[derive(Debug)]

@@ -4,13 +4,13 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use mainstay_json::node::Node;
 use mainstay_json::{Value, json};
-use mainstay_machinery::limits::DATA_BYTES;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
 
 use super::pods::default_pod_template;
 use super::{Strategy, batch, disabled, quantities, storage};
+use crate::limits::DATA_BYTES;
 
 pub(super) fn strategy(plural: &str) -> Strategy {
     let base = Strategy::default();

@@ -16,6 +16,8 @@ pub mod fields;
 pub mod flow_control_defaults;
 mod images;
 pub mod immutable;
+#[doc(hidden)]
+pub mod limits;
 mod match_label_keys;
 pub mod on_read;
 mod pods;

@@ -12,10 +12,10 @@ use mainstay_kube::cors::CorsPolicy;
 use mainstay_kube::fairness::shared::{Settings, Shared};
 use mainstay_kube::options::ServingOptions;
 use mainstay_kube::storage::encryption::reload::Configured;
-use mainstay_machinery::limits::AUDIT_WAITING_BYTES;
 
 use super::ServeError;
 use crate::cli::{AuditFlags, EncryptionFlags, RequestFlags, ServeFlags};
+use crate::limits::AUDIT_WAITING_BYTES;
 
 pub(super) fn terms(all: &ServeFlags) -> Result<Arc<ServingOptions>, ServeError> {
     let flags = &all.requests;

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use mainstay_engine::runtime::timer;
 use mainstay_json::Value;
-use mainstay_machinery::limits::{CHECKED_PODS, CHECKED_PODS_MS};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_podsecurity::{BadLabel, Level, LevelVersion, Policy, detailed, evaluate, reasons};
 
 use super::attempt::{is_core, is_pod};
+use crate::limits::{CHECKED_PODS, CHECKED_PODS_MS};
 use crate::registry::context::WriteContext;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::keys;

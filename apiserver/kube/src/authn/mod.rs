@@ -20,11 +20,11 @@ use http::HeaderMap;
 use mainstay_engine::runtime::timer;
 use mainstay_gate::oidc::Authenticator;
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
 use mainstay_net::tls::has_rejected_certificate;
 
+use crate::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
 use crate::registry::Registry;
 use crate::webhook::ReviewCache;
 

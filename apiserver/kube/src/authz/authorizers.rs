@@ -6,7 +6,6 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use mainstay_gate::abac::{Attributes as AbacAttributes, Policies};
-use mainstay_machinery::limits::{RELATED_OBJECTS, WEBHOOK_DECISIONS};
 use mainstay_net::ConnectionInfo;
 
 use super::connection_cache::ConnectionCache;
@@ -16,6 +15,7 @@ use super::rule::Rule;
 use super::webhook::{DecisionCache, Webhook};
 use super::{Attributes, node};
 use crate::authn::{MASTERS_GROUP, User};
+use crate::limits::{RELATED_OBJECTS, WEBHOOK_DECISIONS};
 use crate::registry::Registry;
 use crate::webhook::ReviewCache;
 

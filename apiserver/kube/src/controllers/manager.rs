@@ -12,7 +12,6 @@ use futures_util::future::{Either, select};
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::limits::CONTROLLER_TASKS;
 use mainstay_machinery::status::ApiError;
 
 use super::event::WatchEvent;
@@ -23,11 +22,11 @@ use super::{
     ControllerOptions, accounts, aggregation, certificates, external_manager, finished, garbage,
     namespace, pods, policies, protection, quotas, ranges, tokens,
 };
-use crate::limits::CONTROLLER_WORKERS;
+use crate::limits::{CONTROLLER_TASKS, CONTROLLER_WORKERS};
 use crate::registry::{Registry, storage_error};
-use crate::storage::StorageError;
-use crate::storage::informer::{self, Informer};
+use crate::storage::informer::Informer;
 use crate::storage::keys::ROOT;
+use crate::storage::{StorageError, informer};
 
 /// The pause before relisting after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);

@@ -1,11 +1,13 @@
 //! The `format` values that validation recognizes. Others are ignored, with a warning.
 
+use std::collections::HashSet;
+
 use mainstay_cel::string_format;
 use mainstay_json::Value;
-use mainstay_machinery::limits::JSON_DEPTH;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use std::collections::HashSet;
+
+use crate::limits::JSON_DEPTH;
 
 pub(super) fn is_known(kind: &str, format: &str) -> bool {
     match kind {

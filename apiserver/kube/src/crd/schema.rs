@@ -11,9 +11,9 @@ use flate2::write::{DeflateDecoder, DeflateEncoder};
 use mainstay_json::Value;
 use mainstay_machinery::schema::Schema;
 
-use super::validate::{self, Patterns};
-use super::{cel, embedded, flag, types, walk};
-use mainstay_machinery::limits::INLINE_SCHEMA_BYTES;
+use super::validate::Patterns;
+use super::{cel, embedded, flag, types, validate, walk};
+use crate::limits::INLINE_SCHEMA_BYTES;
 
 /// An `openAPIV3Schema` as deflated JSON.
 #[derive(Clone)]

@@ -8,7 +8,6 @@ use http::header::{
 use http::{HeaderValue, Method, StatusCode};
 use mainstay_gate::discovery;
 use mainstay_json::{Value, json};
-use mainstay_machinery::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
@@ -18,6 +17,7 @@ use super::health::Check;
 use crate::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
 use crate::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
 use crate::filters::startup;
+use crate::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;

@@ -7,13 +7,13 @@ use bytes::Bytes;
 use http::StatusCode;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::codec::protobuf::heartbeat::Echo;
-use mainstay_machinery::limits::HEARTBEAT_BYTES;
 use mainstay_machinery::object;
 use mainstay_machinery::request::negotiation::{Encoding, Representation};
 use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
+use crate::limits::HEARTBEAT_BYTES;
 use crate::registry::context::WriteContext;
 use crate::registry::patch::PatchKind;
 use crate::registry::{FastUpdate, Registry, Target};

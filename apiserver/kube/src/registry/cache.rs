@@ -8,7 +8,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hashbrown::HashTable;
 use hashbrown::hash_table::OccupiedEntry;
-use mainstay_machinery::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -17,6 +16,7 @@ use super::Registry;
 use super::catalog::Entry;
 use super::form_cache::FormCache;
 use super::lengths::Lengths;
+use crate::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 use crate::storage::Stored;
 
 /// The caches of one core.

@@ -1,14 +1,14 @@
 //! What a write needs to know besides the object: who, when and how.
 
-use mainstay_machinery::limits::WARNINGS_PER_REQUEST;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use mainstay_gate::User;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
 
-use mainstay_gate::User;
+use crate::limits::WARNINGS_PER_REQUEST;
 
 /// The context of one write request.
 #[derive(Debug)]

@@ -1,10 +1,7 @@
 //! Creating an object.
 
-use super::offload::is_large;
-
 use bytes::Bytes;
 use mainstay_json::Value;
-use mainstay_machinery::limits::GENERATE_NAME_TRIES;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError};
@@ -13,8 +10,10 @@ use mainstay_machinery::{metadata, names, object, value};
 use super::commit::{Commit, Committed};
 use super::context::WriteContext;
 use super::hooks::{Admission as _, Allocator as _};
+use super::offload::is_large;
 use super::update::Saved;
 use super::{Registry, Target, managed};
+use crate::limits::GENERATE_NAME_TRIES;
 use crate::storage::Stored;
 
 impl Registry {

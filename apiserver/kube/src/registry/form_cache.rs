@@ -7,11 +7,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use hashbrown::HashTable;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{timer, yield_now};
-use mainstay_machinery::limits::CACHED_MESSAGE_BYTES;
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use super::catalog::Entry;
-use crate::limits::FORM_SWEEP_INTERVAL;
+use crate::limits::{CACHED_MESSAGE_BYTES, FORM_SWEEP_INTERVAL};
 use crate::storage::Stored;
 
 /// Independently locked parts, so that cores rarely meet and an eviction is short.

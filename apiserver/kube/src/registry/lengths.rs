@@ -5,9 +5,9 @@ use std::cell::RefCell;
 use std::hash::{BuildHasher, Hash, RandomState};
 
 use hashbrown::HashTable;
-use mainstay_machinery::limits::CACHED_LENGTHS;
 use mainstay_machinery::status::ApiError;
 
+use crate::limits::CACHED_LENGTHS;
 use crate::storage::Stored;
 
 /// Lengths by 64-bit hash. Callers must check their sum against the bytes actually written.

@@ -2,13 +2,13 @@
 
 use std::rc::Rc;
 
-use mainstay_machinery::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
 use mainstay_machinery::request::options::{ListOptions, VersionMatch};
 use mainstay_machinery::status::ApiError;
 
 use super::index::{Freshness, Scope, Term};
 use super::selection::Selection;
 use super::{Registry, Target, storage_error};
+use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
 use crate::metrics;
 use crate::slices::Slice;
 use crate::storage::continue_token::ContinueToken;

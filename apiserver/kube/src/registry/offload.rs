@@ -6,15 +6,15 @@
 
 use std::rc::Rc;
 
+use mainstay_gate::User;
 use mainstay_json::Value;
-use mainstay_machinery::limits::{INLINE_CEL_COST, INLINE_VALUES};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
 use super::context::WriteContext;
 use super::{Registry, Target};
 use crate::crd;
-use mainstay_gate::User;
+use crate::limits::{INLINE_CEL_COST, INLINE_VALUES};
 
 impl Registry {
     /// Calls `work` with `objects`. It runs on another thread if they are large, if `is_large` says

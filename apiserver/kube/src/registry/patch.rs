@@ -2,7 +2,6 @@
 
 use mainstay_json::Value;
 use mainstay_machinery::codec::yaml;
-use mainstay_machinery::limits::INLINE_BODY_BYTES;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::status::ApiError;
@@ -11,6 +10,7 @@ use super::context::WriteContext;
 use super::edit::Edit;
 use super::update::Saved;
 use super::{Registry, Target};
+use crate::limits::INLINE_BODY_BYTES;
 
 /// The four ways to patch, by content type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! Reading one object.
 
-use mainstay_machinery::limits::FRESHNESS_WAIT;
 use mainstay_machinery::status::ApiError;
 
 use super::{Registry, Target, storage_error};
+use crate::limits::FRESHNESS_WAIT;
 use crate::storage::{Storage, StorageError, Stored};
 
 impl Registry {

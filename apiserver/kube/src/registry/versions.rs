@@ -3,7 +3,6 @@
 
 use bytes::Bytes;
 use mainstay_json::parser::glance_at_text;
-use mainstay_machinery::limits::CONVERSION_BYTES;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
@@ -11,6 +10,7 @@ use mainstay_machinery::{object, value};
 use super::Registry;
 use super::catalog::Entry;
 use crate::crd::conversion::Conversion;
+use crate::limits::CONVERSION_BYTES;
 use crate::storage::Stored;
 
 impl Registry {

@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use futures_util::future::select;
 use mainstay_engine::runtime::{spawn_local, timer};
-use mainstay_machinery::limits::AUDIT_FLUSH_TIMEOUT;
 
 use super::Kube;
 use crate::filters::startup;
-use crate::limits::{STARTUP_POLL, STARTUP_WAIT};
+use crate::limits::{AUDIT_FLUSH_TIMEOUT, STARTUP_POLL, STARTUP_WAIT};
 use crate::storage::encryption;
 use crate::watch::Feeds;
 use crate::{

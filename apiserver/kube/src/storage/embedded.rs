@@ -10,13 +10,13 @@ use mainstay_engine::request::{
 };
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Record, Store, StoreError, Watcher};
-use mainstay_machinery::limits::WATCH_BATCH_BYTES;
 
 use super::leases::{SharedLease, granted_seconds};
 use super::{
-    Change, ChangeStream, Changes, LocalFuture, Page, Storage, StorageError, Stored, Write, Written,
+    Change, ChangeStream, Changes, LocalFuture, Page, SideWrite, Storage, StorageError, Stored,
+    Write, WriteQueues, Written,
 };
-use super::{SideWrite, WriteQueues};
+use crate::limits::WATCH_BATCH_BYTES;
 
 /// This core's handle on the store.
 pub struct Embedded {

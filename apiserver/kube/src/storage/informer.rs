@@ -4,10 +4,9 @@ use std::fmt::Display;
 use std::rc::Rc;
 
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::limits::LIST_CHUNK_RECORDS;
 
 use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
-use crate::limits::RELIST_BACKOFF;
+use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF};
 
 /// What an [`Informer`] delivers: `Listing`, any number of `Listed`, `Synced`, and then `Changed` until
 /// an error starts the sequence again.

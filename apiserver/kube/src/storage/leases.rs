@@ -1,7 +1,7 @@
 //! Shares one lease among many expiring objects, as kube-apiserver's lease manager does. Otherwise
 //! the store would hold one lease per Event.
 
-use mainstay_machinery::limits::{LEASE_OBJECTS, LEASE_REUSE_SECONDS};
+use crate::limits::{LEASE_OBJECTS, LEASE_REUSE_SECONDS};
 
 /// The lease that new objects are attached to.
 #[derive(Debug, Default)]

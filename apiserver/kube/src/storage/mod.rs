@@ -19,7 +19,8 @@ use std::future::Future;
 use std::pin::Pin;
 
 use bytes::Bytes;
-use mainstay_machinery::limits::LIST_CHUNK_RECORDS;
+
+use crate::limits::LIST_CHUNK_RECORDS;
 
 pub use self::transaction::SideWrite;
 pub use self::write_queue::WriteQueues;

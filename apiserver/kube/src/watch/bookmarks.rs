@@ -1,6 +1,6 @@
 //! Schedules a watch's bookmarks.
 
-use mainstay_machinery::limits::BOOKMARK_INTERVAL;
+use crate::limits::BOOKMARK_INTERVAL;
 
 const INTERVAL_MS: u64 = BOOKMARK_INTERVAL.as_millis() as u64;
 

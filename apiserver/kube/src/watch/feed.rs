@@ -13,13 +13,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
 use futures_channel::oneshot;
-use mainstay_machinery::limits::{FEED_BYTES, FEED_CHANGES, FEED_SLICE};
 use mainstay_machinery::status::ApiError;
 use slab::Slab;
 
 use super::event::Event;
 use super::index::Index;
-use crate::limits::{FEED_BACKFILL_BYTES, FEED_BACKFILL_CHANGES};
+use crate::limits::{
+    FEED_BACKFILL_BYTES, FEED_BACKFILL_CHANGES, FEED_BYTES, FEED_CHANGES, FEED_SLICE,
+};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::selection::{Selection, Selector};

@@ -6,7 +6,6 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use mainstay_json::json;
-use mainstay_machinery::limits::FEED_CHANGES;
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::request::query::Query;
 use proptest::prelude::*;
@@ -14,6 +13,7 @@ use proptest::prelude::*;
 use super::event::Event;
 use super::feed::{Feed, Filter, Interest, Step, Subscription};
 use super::index::Index;
+use crate::limits::FEED_CHANGES;
 use crate::registry::selection::Selection;
 use crate::registry::tests::World;
 use crate::storage::Change;

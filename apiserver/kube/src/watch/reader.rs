@@ -9,11 +9,11 @@ use futures_channel::oneshot;
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
-use mainstay_machinery::limits::{FEED_IDLE_INTERVAL, FEED_SLICE};
 
 use super::feed::SharedFeed;
-use crate::limits::{FEED_BACKFILL_WINDOW_MS, FEED_WAKE_UPS};
-use crate::metrics::watch_cache::{self, CHANGES, WAKE_UPS};
+use crate::limits::{FEED_BACKFILL_WINDOW_MS, FEED_IDLE_INTERVAL, FEED_SLICE, FEED_WAKE_UPS};
+use crate::metrics::watch_cache;
+use crate::metrics::watch_cache::{CHANGES, WAKE_UPS};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::storage::{Change, Changes};

@@ -1,14 +1,16 @@
 //! Sends a review to a webhook.
 
-use super::{Callee, CalleeLocation, ServiceAddress, resolve, response};
-use crate::registry::Registry;
+use std::time::Duration;
+
 use bytes::Bytes;
 use http::Request;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use mainstay_json::Value;
-use mainstay_machinery::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
 use mainstay_net::client::{Bounds, Route};
-use std::time::Duration;
+
+use super::{Callee, CalleeLocation, ServiceAddress, resolve, response};
+use crate::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
+use crate::registry::Registry;
 
 const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
 

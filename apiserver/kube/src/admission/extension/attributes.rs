@@ -5,13 +5,13 @@ use std::rc::Rc;
 
 use mainstay_cel::Budget;
 use mainstay_json::{Value, json};
-use mainstay_machinery::limits::INLINE_CEL_COST;
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::schema::{GroupVersionKind, Resource};
 use mainstay_machinery::status::{ApiError, Named};
 
 use crate::authn::User;
+use crate::limits::INLINE_CEL_COST;
 use crate::registry::catalog::Entry;
 use crate::registry::context::Warnings;
 use crate::registry::{Registry, Target, storage_error};

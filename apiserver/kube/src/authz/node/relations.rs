@@ -1,12 +1,13 @@
 //! Whether an object is related to a node, which mostly means that a pod on the node uses it.
 
 use bytes::Bytes;
-use mainstay_machinery::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS};
-use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use memchr::memmem;
 
 use super::super::Attributes;
+use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS};
 use crate::pod_references;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::Stored;

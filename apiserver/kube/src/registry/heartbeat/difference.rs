@@ -5,10 +5,10 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use mainstay_json::node::Node;
-use mainstay_machinery::limits::DATA_BYTES;
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
 use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
+use mainstay_resources::limits::DATA_BYTES;
 
 use super::fingerprint::TimeOffsets;
 use super::owner::{Step, Writer};

@@ -5,10 +5,10 @@ use std::cell::RefCell;
 use std::hash::{BuildHasher, RandomState};
 
 use hashbrown::HashTable;
-use mainstay_machinery::limits::VALIDATED_OBJECTS;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::fingerprint::TimeOffsets;
+use crate::limits::VALIDATED_OBJECTS;
 
 /// Each table grows and is cleared separately, to keep pauses short.
 const TABLES: usize = 256;

@@ -16,14 +16,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_channel::{mpsc, oneshot};
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_machinery::limits::{BY_NODE_WAITERS, LIST_CHUNK_RECORDS};
 
-pub(super) use self::entries::Scope;
 use self::task::Lookup;
 use super::Registry;
 use super::catalog::Entry;
-use crate::limits::{INDEXED_OBJECTS, INDEXES};
+use crate::limits::{BY_NODE_WAITERS, INDEXED_OBJECTS, INDEXES, LIST_CHUNK_RECORDS};
 use crate::storage::{Page, StorageError};
+
+pub(super) use self::entries::Scope;
 
 const NODE_FIELD: &str = "spec.nodeName";
 

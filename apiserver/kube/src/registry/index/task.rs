@@ -13,11 +13,12 @@ use futures_util::future::{Either, select};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
 use mainstay_json::{Text, Value};
-use mainstay_machinery::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, LIST_DECODED_AT_ONCE};
 
 use super::IndexKey;
 use super::entries::{Entries, Scope};
-use crate::limits::{INDEX_BYTES, INDEX_RETRY};
+use crate::limits::{
+    BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY, LIST_DECODED_AT_ONCE,
+};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::registry::selectable::SelectableFields;

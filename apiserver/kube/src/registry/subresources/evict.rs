@@ -2,7 +2,6 @@
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::limits::DISRUPTED_PODS;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
@@ -10,6 +9,7 @@ use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::selector_matches;
 
 use crate::bootstrap::server_context;
+use crate::limits::DISRUPTED_PODS;
 use crate::registry::context::WriteContext;
 use crate::registry::delete::{Deleted, check_preconditions};
 use crate::registry::{Registry, Target, storage_error};

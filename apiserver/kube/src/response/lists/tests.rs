@@ -1,13 +1,13 @@
 //! Compares streamed lists with lists built in memory.
 
 use http_body_util::BodyExt as _;
-use mainstay_machinery::limits::{LIST_AHEAD_BYTES, LIST_CHUNK_RECORDS};
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::negotiation::MetaVersion::V1;
 use mainstay_machinery::request::query::Query;
 use mainstay_machinery::value;
 
 use super::*;
+use crate::limits::{LIST_AHEAD_BYTES, LIST_CHUNK_RECORDS};
 use crate::registry::tests::{World, done, later};
 use crate::storage::Write;
 

@@ -14,9 +14,6 @@ use http::HeaderValue;
 use http::header::{CONTENT_ENCODING, VARY};
 use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::ListEncoder;
-use mainstay_machinery::limits::{
-    GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE,
-};
 use mainstay_machinery::request::negotiation::Encoding;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::held::Held;
@@ -24,7 +21,9 @@ use mainstay_net::{BoxError, BoxedBody};
 
 use super::Style;
 use super::items::Items;
-use crate::limits::LIST_SHARED_BYTES;
+use crate::limits::{
+    GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES,
+};
 use crate::registry::Registry;
 use crate::registry::list::ListReader;
 use crate::response;

@@ -5,11 +5,8 @@ use std::rc::Rc;
 use bytes::Bytes;
 use futures_util::stream;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::limits::{
-    REMOTE_PROGRESS_INTERVAL, REMOTE_RETRY_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_TRIES,
-};
-use mainstay_net::BoxedBody;
-use mainstay_net::grpc::{self, Code, Replies, Status};
+use mainstay_net::grpc::{Code, Replies, Status};
+use mainstay_net::{BoxedBody, grpc};
 use mainstay_proto::maintenance::{StatusRequest, StatusResponse};
 use mainstay_proto::watch::{
     WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchRequestUnion, WatchResponse,
@@ -19,6 +16,9 @@ use prost::Message as _;
 
 use super::endpoints::{Endpoints, Member, is_transient};
 use super::{COMPACTED, end_of, to_storage_error};
+use crate::limits::{
+    REMOTE_PROGRESS_INTERVAL, REMOTE_RETRY_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_TRIES,
+};
 use crate::storage::{Change, Changes, StorageError};
 
 /// A watch of a key prefix.

@@ -11,14 +11,13 @@ use std::sync::atomic::{AtomicI64, Ordering};
 
 use http::{HeaderName, HeaderValue};
 use mainstay_engine::runtime::{spawn_local, timer};
-use mainstay_machinery::limits::REMOTE_TIMEOUT;
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::ResponseHeader;
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use prost::Message;
 
-use crate::limits::{REMOTE_PROBE_INTERVAL, REMOTE_PROBE_TIMEOUT};
+use crate::limits::{REMOTE_PROBE_INTERVAL, REMOTE_PROBE_TIMEOUT, REMOTE_TIMEOUT};
 
 pub(super) const RANGE: &str = "/etcdserverpb.KV/Range";
 const NO_LEADER: &str = "etcdserver: no leader";

@@ -4,9 +4,9 @@ use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::task::Waker;
 
 use bytes::Bytes;
-use mainstay_machinery::limits::WATCH_BATCH_BYTES;
 use slab::Slab;
 
+use crate::limits::WATCH_BATCH_BYTES;
 use crate::storage::{Change, Changes, StorageError};
 
 /// The overhead of a change beyond its key and values.

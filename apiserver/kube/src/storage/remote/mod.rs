@@ -12,7 +12,6 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use mainstay_engine::runtime::timer;
-use mainstay_machinery::limits::{REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::KeyValue;
@@ -23,13 +22,17 @@ use mainstay_proto::kv::{
 };
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
 
-pub use self::cache::SharedWatches;
 use self::cache::WatchCache;
 use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
 use self::history::Scope;
 use super::leases::{SharedLease, granted_seconds};
-use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
-use super::{SideWrite, WriteQueues};
+use super::{
+    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
+    Written,
+};
+use crate::limits::{REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
+
+pub use self::cache::SharedWatches;
 
 /// etcd's error messages.
 const COMPACTED: &str = "etcdserver: mvcc: required revision has been compacted";

@@ -7,13 +7,13 @@
 use std::sync::Arc;
 
 use mainstay_cel::{Budget, ResourceAttributes};
-use mainstay_machinery::limits::INLINE_CEL_COST;
 use mainstay_machinery::object::Object;
 
 use super::super::attributes::Attributes;
 use super::super::authorizer::{CelAuthorizer, DeferredChecks};
 use super::Inputs;
 use crate::authn::User;
+use crate::limits::INLINE_CEL_COST;
 
 /// A copy of [`Inputs`] that another thread can use.
 struct OwnedInputs {
