@@ -8,10 +8,17 @@ use futures_util::future::join3;
 use http::{Request, StatusCode};
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::request::negotiation::Offer;
+use mainstay_machinery::request::options::ListOptions;
+use mainstay_machinery::status::ApiError;
 use mainstay_net::client::{Bounds, Route, TlsOptions};
 
-use super::health;
+use super::ResourceRequest;
+use crate::health;
 use crate::registry::Registry;
+use crate::registry::selection::Selection;
+use crate::response::shape::IncludeObject;
+use crate::response::{HttpResponse, lists};
 
 /// The component name that clients expect for the store.
 const STORE: &str = "etcd-0";
@@ -32,7 +39,7 @@ struct Health {
 }
 
 /// The statuses of all components.
-pub(super) async fn statuses(registry: &Registry) -> Vec<Object> {
+async fn statuses(registry: &Registry) -> Vec<Object> {
     let store = health::storage_works(registry);
     let (manager, scheduler) = (CONTROLLER_MANAGER, SCHEDULER);
     let (store, managing, scheduling) =
@@ -81,6 +88,28 @@ fn status(name: &str, health: &Health) -> Object {
         "kind": "ComponentStatus", "apiVersion": "v1",
         "metadata": {"name": name}, "conditions": [condition],
     }))
+}
+
+impl ResourceRequest<'_> {
+    pub(super) fn is_components(&self) -> bool {
+        let row = &self.target.entry.resource;
+        row.group.is_empty() && row.plural == "componentstatuses"
+    }
+
+    /// The status of one component, or of all that are selected.
+    pub(super) async fn components(&self) -> Result<HttpResponse, ApiError> {
+        let options = ListOptions::read(&self.call.query, false)?;
+        let selection = Selection::new(&self.target, &options)?;
+        let mut all = statuses(&self.kube.registry).await;
+        all.retain(|one| selection.matches_object(one));
+        if self.call.info.verb == "get" {
+            let one = all.pop().ok_or_else(|| self.target.not_found())?;
+            return self.response(StatusCode::OK, one);
+        }
+        let representation = self.call.representation(Offer::Resource)?;
+        let include = IncludeObject::read(&self.call.query);
+        Ok(lists::unstored(&self.target.entry, all, representation, include, self.now()))
+    }
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! PUT and PATCH. A write takes the first of three paths that applies: a heartbeat that is recognized by
+//! PUT. A write takes the first of three paths that applies: a heartbeat that is recognized by
 //! its fingerprint, a heartbeat that edits the stored text, or the registry's read-modify-write loop.
 
 use std::rc::Rc;
@@ -15,10 +15,9 @@ use mainstay_machinery::status::ApiError;
 use super::ResourceRequest;
 use crate::limits::HEARTBEAT_BYTES;
 use crate::registry::context::WriteContext;
-use crate::registry::patch::PatchKind;
 use crate::registry::{FastUpdate, Registry, Target};
 use crate::response::shape::IncludeObject;
-use crate::response::{HttpResponse, encoding, lists};
+use crate::response::{HttpResponse, lists};
 use crate::{metrics, response};
 
 /// A recognized heartbeat that is ready to be stored.
@@ -111,35 +110,6 @@ impl ResourceRequest<'_> {
         self.saved(saved?)
     }
 
-    pub(super) async fn patch(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        self.call.trail.sent(body);
-        let content_type = self.call.header(http::header::CONTENT_TYPE);
-        let applied = encoding::cbor_patch_as_json(content_type, body)?;
-        let (kind, body) = match (&applied, PatchKind::of_content_type(content_type)) {
-            (Some(json), _) => (PatchKind::Apply, json),
-            (None, Some(kind)) => (kind, body),
-            (None, None) => return Err(unsupported_patch()),
-        };
-        if kind == PatchKind::Strategic && self.target.entry.custom.is_some() {
-            return Err(ApiError::unsupported_media_type(&CUSTOM_PATCHES));
-        }
-
-        let options = WriteOptions::read_patch(&self.call.query, kind == PatchKind::Apply)?;
-        let context = self.context(options);
-        let registry = &self.kube.registry;
-        if self.target.subresource == "scale" {
-            let scale = Box::pin(registry.patch_scale(&self.target, kind, body, &context)).await;
-            self.pass_on_warnings(&context);
-            return self.scale(scale?);
-        }
-        if let Some(stored) = registry.renew_by_patch(&self.target, kind, body, &context).await? {
-            return self.stored(&stored, self.call.representation(self.offer())?);
-        }
-        let saved = registry.patch(&self.target, kind, body, &context).await;
-        self.pass_on_warnings(&context);
-        self.saved(saved?)
-    }
-
     /// Decodes the body if the audit record needs it, even where the heartbeat fast path does not.
     fn decode_for_audit(
         &self,
@@ -148,17 +118,4 @@ impl ResourceRequest<'_> {
     ) -> Result<Option<object::Object>, ApiError> {
         self.call.trail.is_enabled().then(|| self.decode(body, context)).transpose()
     }
-}
-
-/// Custom resources have no strategic merge patch.
-const CUSTOM_PATCHES: [&str; 3] =
-    ["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"];
-
-fn unsupported_patch() -> ApiError {
-    ApiError::new(
-        StatusCode::UNSUPPORTED_MEDIA_TYPE,
-        "UnsupportedMediaType",
-        "415: Unsupported Media Type",
-    )
-    .with_details(Default::default())
 }

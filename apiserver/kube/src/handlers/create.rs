@@ -1,0 +1,116 @@
+//! POST: a new object, or a binding, eviction, token or review, which is not stored.
+
+use bytes::Bytes;
+use http::StatusCode;
+use mainstay_machinery::object;
+use mainstay_machinery::object::into_object;
+use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
+use mainstay_machinery::status::ApiError;
+
+use super::ResourceRequest;
+use crate::admission;
+use crate::authn::{token_request, token_review};
+use crate::authz::reviews;
+use crate::registry::Target;
+use crate::registry::create::check_namespace;
+use crate::response::HttpResponse;
+
+impl ResourceRequest<'_> {
+    pub(super) async fn create(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let object = self.decode_any_size(body, &context).await?;
+        let created = self.kube.registry.create(&self.target, object, &context).await;
+        self.pass_on_warnings(&context);
+        self.saved(created?)
+    }
+
+    pub(super) fn is_bindings(&self) -> bool {
+        let row = &self.target.entry.resource;
+        row.group.is_empty() && row.plural == "bindings"
+    }
+
+    /// Binds a pod to a node, through `bindings` or `pods/binding`.
+    pub(super) async fn bind(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut binding = match self.is_bindings() {
+            true => self.decode(body, &context)?,
+            false => self.decode_subresource(body, &context)?,
+        };
+        check_namespace(&self.target, &mut binding)?;
+        let registry = &self.kube.registry;
+        admission::admit_unstored(registry, &self.target, &mut binding, &context).await?;
+        let pods = registry.catalog.entry("", "v1", "pods").ok_or_else(ApiError::no_such_path)?;
+        let name = match self.is_bindings() {
+            true => object::name(&binding),
+            false => self.target.name.as_str(),
+        };
+        let pod = Target {
+            entry: pods.clone(),
+            name: name.into(),
+            subresource: "binding".into(),
+            ..self.target.clone()
+        };
+        admission::bind(registry, &pod, &mut binding, &context).await?;
+        registry.bind(&pod, &binding, &context).await?;
+        self.plain(StatusCode::CREATED, created())
+    }
+
+    /// Deletes a pod if its disruption budget allows it.
+    pub(super) async fn evict(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut eviction = self.decode_subresource(body, &context)?;
+        let options = match eviction.get("deleteOptions") {
+            Some(options) => DeleteOptions::from_body(options)?,
+            None => DeleteOptions::default(),
+        };
+        check_namespace(&self.target, &mut eviction)?;
+        admission::evict(&self.kube.registry, &self.target, &self.user).await?;
+        admission::admit_unstored(&self.kube.registry, &self.target, &mut eviction, &context)
+            .await?;
+        let evicted = self.kube.registry.evict(&self.target, &eviction, options, &context).await;
+        self.pass_on_warnings(&context);
+        evicted?;
+        self.plain(StatusCode::CREATED, created())
+    }
+
+    /// Issues a service account token.
+    pub(super) async fn token(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut request = self.decode_subresource(body, &context)?;
+        let (registry, settings) = (&self.kube.registry, &self.kube.authentication.settings);
+        admission::admit_unstored(registry, &self.target, &mut request, &context).await?;
+        let response =
+            token_request::request_token(registry, settings, &self.target, request, &context).await;
+        self.pass_on_warnings(&context);
+        self.plain(StatusCode::CREATED, response?)
+    }
+
+    /// Evaluates a token or access review.
+    pub(super) async fn review(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
+        let context = self.context(options);
+        let mut review = self.decode(body, &context)?;
+        check_namespace(&self.target, &mut review)?;
+        let registry = &self.kube.registry;
+        admission::admit_unstored(registry, &self.target, &mut review, &context).await?;
+        let response = if self.target.entry.resource.kind == "TokenReview" {
+            let authentication = &self.kube.authentication;
+            token_review::review_token(registry, authentication, &self.target, review, &context)
+                .await?
+        } else {
+            reviews::review(registry, &self.target, &self.user, review, &context).await?
+        };
+        self.plain(StatusCode::CREATED, response)
+    }
+}
+
+/// The `Status` returned by a create that stores no object.
+fn created() -> object::Object {
+    into_object(mainstay_json::json!({
+        "kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201,
+    }))
+}

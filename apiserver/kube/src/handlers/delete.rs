@@ -1,0 +1,76 @@
+//! DELETE of one object or of a collection.
+
+use bytes::Bytes;
+use http::StatusCode;
+use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
+use mainstay_machinery::status::ApiError;
+
+use super::ResourceRequest;
+use crate::admission;
+use crate::admission::Deletion;
+use crate::registry::delete::{Deleted, success_status};
+use crate::registry::list::ListReader;
+use crate::response::encoding::BodyFormat;
+use crate::response::shape::IncludeObject;
+use crate::response::{HttpResponse, encoding, lists};
+
+impl ResourceRequest<'_> {
+    pub(super) async fn delete(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        let options = self.delete_options(body)?;
+        self.warn_of_orphans(&options);
+        admission::delete(&self.kube.registry, &self.target, &self.user).await?;
+        let deletion =
+            Deletion { user: &self.user, notes: &self.call.warnings, of_collection: false };
+        let registry = &self.kube.registry;
+        let deleted = registry
+            .delete_with_admission(&self.target, &options, self.now(), Some(deletion))
+            .await?;
+        match deleted {
+            Deleted::Gone(object) if !self.target.entry.strategy.returns_deleted => {
+                self.plain(StatusCode::OK, success_status(&self.target, &object))
+            }
+            Deleted::Gone(object) | Deleted::Marked(object) => {
+                self.response(StatusCode::OK, object)
+            }
+        }
+    }
+
+    pub(super) async fn delete_collection(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        let options = self.delete_options(body)?;
+        let list = ListOptions::read(&self.call.query, false)?;
+        let representation = self.call.representation(self.offer())?;
+        let registry = &self.kube.registry;
+        let mut reader = ListReader::open(registry.clone(), self.target.clone(), list).await?;
+        let head = reader.head().await?;
+        let deletion =
+            Deletion { user: &self.user, notes: &self.call.warnings, of_collection: true };
+        registry
+            .delete_and_keep_listed(&self.target, &mut reader, &options, deletion, self.now())
+            .await?;
+        let style = lists::Style {
+            representation,
+            include: IncludeObject::read(&self.call.query),
+            gzip: false,
+            now: self.now(),
+        };
+        lists::from_reader(registry, &self.target.entry, &head, reader, style).await
+    }
+
+    fn delete_options(&self, body: &Bytes) -> Result<DeleteOptions, ApiError> {
+        if body.is_empty() {
+            return DeleteOptions::from_query(&self.call.query);
+        }
+        self.call.trail.sent(body);
+        let format = BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))?;
+        let value = encoding::decode_delete_options(body, format)?;
+        DeleteOptions::from_body(&value)
+    }
+
+    /// Warns that deleting a Job orphans its pods by default.
+    fn warn_of_orphans(&self, options: &DeleteOptions) {
+        let row = &self.target.entry.resource;
+        if options.propagation.is_none() && row.group == "batch" && row.plural == "jobs" {
+            self.call.warnings.add("child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning");
+        }
+    }
+}

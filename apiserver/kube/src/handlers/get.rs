@@ -1,0 +1,22 @@
+//! GET of one object or of its scale.
+
+use mainstay_machinery::request::options::read_resource_version;
+use mainstay_machinery::status::ApiError;
+
+use super::ResourceRequest;
+use crate::response::HttpResponse;
+
+impl ResourceRequest<'_> {
+    pub(super) async fn get(&self) -> Result<HttpResponse, ApiError> {
+        // Negotiation fails before storage is read.
+        let representation = self.call.representation(self.offer())?;
+        let version = read_resource_version(self.call.query.text("resourceVersion"))?;
+        let stored = self.kube.registry.get_stored(&self.target, version).await?;
+        self.stored(&stored, representation)
+    }
+
+    pub(super) async fn get_scale(&self) -> Result<HttpResponse, ApiError> {
+        let scale = self.kube.registry.get_scale(&self.target).await?;
+        self.scale(scale)
+    }
+}

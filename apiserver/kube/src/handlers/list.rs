@@ -1,0 +1,21 @@
+//! GET of a collection.
+
+use mainstay_machinery::request::options::ListOptions;
+use mainstay_machinery::status::ApiError;
+
+use super::ResourceRequest;
+use crate::response;
+use crate::response::shape::IncludeObject;
+use crate::response::{HttpResponse, lists};
+
+impl ResourceRequest<'_> {
+    pub(super) async fn list(&self) -> Result<HttpResponse, ApiError> {
+        let representation = self.call.representation(self.offer())?;
+        let options = ListOptions::read(&self.call.query, false)?;
+        let registry = self.kube.registry.clone();
+        let gzip = response::accepts_gzip(&self.call.head.headers);
+        let include = IncludeObject::read(&self.call.query);
+        let style = lists::Style { representation, include, gzip, now: self.now() };
+        lists::list(registry, self.target.clone(), options, style).await
+    }
+}

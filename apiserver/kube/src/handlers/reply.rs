@@ -1,0 +1,103 @@
+//! Negotiates and builds the response to a request for a resource.
+
+use http::StatusCode;
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::request::negotiation;
+use mainstay_machinery::request::negotiation::{Offer, Representation};
+use mainstay_machinery::status::ApiError;
+
+use super::ResourceRequest;
+use crate::registry::update::Saved;
+use crate::response;
+use crate::response::shape::IncludeObject;
+use crate::response::{HttpResponse, lists};
+use crate::storage::Stored;
+
+impl ResourceRequest<'_> {
+    /// Custom objects have no protobuf form.
+    pub(super) fn offer(&self) -> Offer {
+        match self.target.entry.custom {
+            Some(_) => Offer::Custom,
+            None => Offer::Resource,
+        }
+    }
+
+    pub(super) fn response(
+        &self,
+        code: StatusCode,
+        object: object::Object,
+    ) -> Result<HttpResponse, ApiError> {
+        let representation = self.call.representation(self.offer())?;
+        let include = IncludeObject::read(&self.call.query);
+        Ok(lists::one(&self.target.entry, code, object, representation, include, self.now()))
+    }
+
+    /// Responds with an object that has no table: a review, a token or a `Status`.
+    pub(super) fn plain(
+        &self,
+        code: StatusCode,
+        object: object::Object,
+    ) -> Result<HttpResponse, ApiError> {
+        let mut representation = match self.is_unstored() {
+            true => self.representation_without_table()?,
+            false => self.call.representation(Offer::Resource)?,
+        };
+        representation.shape = Default::default();
+        Ok(response::document(code, &Value::Object(object), representation))
+    }
+
+    /// Whether the request creates something that is not stored: a review, binding, eviction or token.
+    fn is_unstored(&self) -> bool {
+        self.call.info.verb == "create"
+            && !(self.target.entry.resource.stored && self.target.subresource.is_empty())
+    }
+
+    fn representation_without_table(&self) -> Result<Representation, ApiError> {
+        let requested = self.call.representation(Offer::Resource)?;
+        if !matches!(requested.shape, negotiation::Shape::Table(_)) {
+            return Ok(requested);
+        }
+        // An unknown shape makes the negotiation pass over a media range.
+        let accept = self.call.accept().replace("as=Table", "as=");
+        Ok(Representation {
+            pretty: requested.pretty,
+            ..negotiation::negotiate(&accept, Offer::Resource)?
+        })
+    }
+
+    /// Fails before anything is written if the client would not accept the response.
+    pub(super) fn check_accept(&self) -> Result<(), ApiError> {
+        match self.target.subresource.as_str() {
+            _ if self.is_unstored() => self.representation_without_table(),
+            "scale" => self.call.representation(Offer::Resource),
+            _ => self.call.representation(self.offer()),
+        }
+        .map(drop)
+    }
+
+    pub(super) fn scale(&self, scale: object::Object) -> Result<HttpResponse, ApiError> {
+        let representation = self.call.representation(Offer::Resource)?;
+        let include = IncludeObject::read(&self.call.query);
+        Ok(lists::scale(&self.target.entry, scale, representation, include, self.now()))
+    }
+
+    /// Responds with an object that was just written.
+    pub(super) fn saved(&self, saved: Saved) -> Result<HttpResponse, ApiError> {
+        let representation = self.call.representation(self.offer())?;
+        let include = IncludeObject::read(&self.call.query);
+        let (registry, entry) = (&self.kube.registry, &self.target.entry);
+        Ok(lists::saved(registry, entry, saved, representation, include, self.now()))
+    }
+
+    /// Responds with a stored object.
+    pub(super) fn stored(
+        &self,
+        stored: &Stored,
+        representation: Representation,
+    ) -> Result<HttpResponse, ApiError> {
+        let include = IncludeObject::read(&self.call.query);
+        let (registry, entry) = (&self.kube.registry, &self.target.entry);
+        lists::stored(registry, entry, stored, representation, include, self.now())
+    }
+}

@@ -1,0 +1,80 @@
+//! Resolves the path of a request to a resource, and checks that the resource has the verb.
+
+use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::status::ApiError;
+
+use crate::registry::Target;
+use crate::registry::catalog::Entry;
+use crate::request_context::RequestContext;
+use crate::server::Kube;
+
+/// Resolves the resource that the path names. Returns `None` for an unknown API group.
+pub(super) fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<Target>, ApiError> {
+    let info = &call.info;
+    let catalog = &kube.registry.catalog;
+    let Some(entry) = catalog.find(&info.group, &info.version, &info.resource) else {
+        return if catalog.has_builtin_group(&info.group) {
+            Err(ApiError::no_such_path())
+        } else {
+            Ok(None)
+        };
+    };
+    let row = &entry.resource;
+    if entry.custom.is_some() && is_of_other_scope(row.namespaced, info) {
+        return Ok(None);
+    }
+    let is_collection = info.name.is_empty() || matches!(info.verb, "list" | "watch");
+    let misplaced = if row.namespaced {
+        info.namespace.is_empty() && !is_collection
+    } else {
+        !info.namespace.is_empty() && info.resource != "namespaces"
+    };
+    if misplaced || info.surplus || info.malformed {
+        return Err(ApiError::no_such_path());
+    }
+    let verbs = if info.subresource.is_empty() {
+        &row.verbs
+    } else {
+        let known = row.subresource(&info.subresource);
+        &known.ok_or_else(|| no_subresource(&entry, info))?.verbs
+    };
+    let allowed = verbs.iter().any(|verb| verb == info.verb);
+    let needs_namespace = row.namespaced && info.namespace.is_empty();
+    let misused = match info.verb {
+        "create" => {
+            needs_namespace
+                || (!info.name.is_empty()
+                    && info.subresource.is_empty()
+                    && info.resource != "namespaces")
+                || (info.resource == "namespaces" && !info.name.is_empty())
+        }
+        "update" | "patch" => info.name.is_empty(),
+        "deletecollection" => needs_namespace,
+        _ => false,
+    };
+    if !allowed || misused {
+        return Err(ApiError::method_not_allowed());
+    }
+    Ok(Some(Target {
+        entry: entry.clone(),
+        namespace: info.namespace.clone(),
+        name: info.name.clone(),
+        subresource: info.subresource.clone(),
+    }))
+}
+
+/// Whether the path's scope (namespaced or cluster) differs from the resource's.
+fn is_of_other_scope(namespaced: bool, info: &RequestInfo) -> bool {
+    match info.namespace.is_empty() {
+        true => namespaced && !matches!(info.verb, "list" | "watch"),
+        false => !namespaced,
+    }
+}
+
+/// The error for an unknown subresource. For custom resources it is the object's NotFound.
+fn no_subresource(entry: &Entry, info: &RequestInfo) -> ApiError {
+    match entry.custom {
+        Some(_) => ApiError::not_found(entry.named_resource(), &info.name),
+        None => ApiError::no_such_path(),
+    }
+}

@@ -1,0 +1,39 @@
+//! GET with `watch=true`.
+
+use futures_util::StreamExt as _;
+use mainstay_machinery::request::negotiation::Offer;
+use mainstay_machinery::request::options::ListOptions;
+use mainstay_machinery::status::ApiError;
+
+use super::ResourceRequest;
+use crate::metrics::{Labels, Running};
+use crate::response::HttpResponse;
+use crate::response::shape::IncludeObject;
+use crate::watch::WatchRequest;
+use crate::{response, watch};
+
+impl ResourceRequest<'_> {
+    pub(super) async fn watch(&self) -> Result<HttpResponse, ApiError> {
+        let representation = self.call.representation(Offer::Watch)?;
+        let options = ListOptions::read(&self.call.query, true)?;
+        let request = WatchRequest {
+            target: self.target.clone(),
+            options,
+            representation,
+            include: IncludeObject::read(&self.call.query),
+            seconds: self.kube.options.terms.watch_seconds(&self.kube.registry.random),
+            phase: self.call.phase,
+            held: self.call.turn.take(),
+        };
+        let events =
+            watch::open(self.kube.registry.clone(), request, self.kube.shutdown.clone()).await?;
+        let running = Running::watch(&Labels::of(self.call, &self.kube.registry.catalog));
+        let events = events.map(move |event| {
+            // Counted as long as the stream exists.
+            let _open = &running;
+            event
+        });
+        let body = mainstay_net::BoxedBody::stream(events);
+        Ok(response::streamed(representation.encoding.stream_content_type(), body))
+    }
+}
