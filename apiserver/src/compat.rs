@@ -1,5 +1,27 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+pub(crate) mod flags;
+
+pub(crate) mod serve {
+    use super::flags::{ApiserverFlags, ServeFlags, StoreFlags};
+    use crate::serve::{self, ServeError};
+
+    /// `mainstay store`: the etcd API only.
+    pub fn store(flags: &StoreFlags) -> Result<(), ServeError> {
+        serve::run_store(&flags.clone().into_config())
+    }
+
+    /// `mainstay serve`: the etcd and Kubernetes APIs.
+    pub fn serve(flags: &ServeFlags) -> Result<(), ServeError> {
+        serve::serve_with(&flags.clone().into_config(), None)
+    }
+
+    /// `mainstay apiserver`: the Kubernetes API only.
+    pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
+        serve::run_apiserver(&flags.clone().into_config())
+    }
+}
+
 pub(crate) mod root {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]

@@ -38,9 +38,10 @@ use mainstay_net::{held, log, open_files};
 use mainstay_resources::address_range::AddressRangeError;
 use per_core::{CoreConfig, open};
 use plan::Plan;
-pub use remote::apiserver;
+pub(crate) use remote::run_apiserver;
 
-use crate::cli::{EtcdFlags, ServeFlags, StoreFlags};
+use crate::cli::{self, Invocation, ServeConfig, StoreConfig};
+pub use crate::compat::serve::*;
 
 /// Why the server could not start.
 #[derive(Debug, thiserror::Error)]
@@ -79,26 +80,32 @@ pub enum ServeError {
     Door(String),
 }
 
+/// Runs the command that this process's command line names. Exits if the command line is invalid.
+#[doc(hidden)]
+pub fn run_command_line() -> Result<(), ServeError> {
+    match cli::read() {
+        Invocation::Store(flags) => run_store(&flags),
+        Invocation::Serve(flags) => serve_with(&flags, None),
+        Invocation::Apiserver(flags) => run_apiserver(&flags),
+    }
+}
+
 /// `mainstay store`: the etcd API only.
-pub fn store(flags: &StoreFlags) -> Result<(), ServeError> {
+pub(crate) fn run_store(flags: &StoreConfig) -> Result<(), ServeError> {
     run(flags, None, None)
 }
 
-/// `mainstay serve`: the etcd and Kubernetes APIs.
-pub fn serve(flags: &ServeFlags) -> Result<(), ServeError> {
-    serve_with(flags, None)
-}
-
-/// [`serve`], reporting readiness to `on_ready` instead of standard output and systemd.
+/// `mainstay serve`: the etcd and Kubernetes APIs. `on_ready` is told of readiness instead of
+/// standard output and systemd.
 pub(crate) fn serve_with(
-    flags: &ServeFlags,
+    flags: &ServeConfig,
     on_ready: Option<Sender<Started>>,
 ) -> Result<(), ServeError> {
-    let address = SocketAddr::new(flags.bind_address, flags.secure_port);
+    let address = SocketAddr::new(flags.serving.bind_address, flags.serving.secure_port);
     let address = ports::check_free(&ListenAddress::Tcp(address))?;
     let mut flags = flags.clone();
     if let ListenAddress::Tcp(address) = address {
-        flags.secure_port = address.port();
+        flags.serving.secure_port = address.port();
     }
     run(&flags.store, Some(&flags), on_ready)
 }
@@ -111,8 +118,8 @@ pub(crate) struct Started {
 }
 
 fn run(
-    flags: &StoreFlags,
-    kubernetes: Option<&ServeFlags>,
+    flags: &StoreConfig,
+    kubernetes: Option<&ServeConfig>,
     on_ready: Option<Sender<Started>>,
 ) -> Result<(), ServeError> {
     match on_ready {
@@ -125,28 +132,29 @@ fn run(
     let kubernetes = kubernetes.as_ref();
     open_files::raise_limit();
     held::set_budget(flags.bounds.held_bytes());
-    flags.extensions().io.select()?;
-    let flags = &StoreFlags {
-        listen_client_urls: ports::reserve(&flags.listen_client_urls)?,
-        listen_client_http_urls: ports::reserve(&flags.listen_client_http_urls)?,
-        etcd: EtcdFlags {
-            listen_metrics_urls: ports::reserve(&flags.etcd.listen_metrics_urls)?,
-            ..flags.etcd.clone()
-        },
-        ..flags.clone()
-    };
+    flags.io.select()?;
+    let mut flags = flags.clone();
+    let etcd = &mut flags.etcd;
+    for urls in [
+        &mut etcd.listen_client_urls,
+        &mut etcd.listen_client_http_urls,
+        &mut etcd.listen_metrics_urls,
+    ] {
+        *urls = ports::reserve(urls)?;
+    }
+    let flags = &flags;
     flags.cluster.check().map_err(ServeError::Cluster)?;
-    let retention = flags.etcd.retention().map_err(ServeError::Retention)?;
-    let backups = flags.extensions().backup.schedule(&flags.data_dir);
+    let retention = flags.storage.retention().map_err(ServeError::Retention)?;
+    let backups = flags.backup.schedule(&flags.data_dir);
     backups
         .iter()
         .try_for_each(Schedule::prepare)
         .map_err(|error| ServeError::Flag(format!("--backup-dir: cannot write there: {error}")))?;
-    for (name, reason) in flags.etcd.without_effect.reasons() {
+    for (name, reason) in flags.ignored.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
     }
     warn_about_plaintext_listeners(flags);
-    if kubernetes.is_some() && !flags.extensions().access.default_listener.0 {
+    if kubernetes.is_some() && !flags.etcd.access.default_listener.0 {
         warn_about_exposed_objects(flags);
     }
     let options = Options {
@@ -155,13 +163,13 @@ fn run(
         // The etcd API checks the quota first and raises the alarm. The store enforces it for all
         // writers.
         settings: Settings {
-            quota_bytes: flags.etcd.quota().bytes(),
-            durability: flags.durability.clone(),
+            quota_bytes: flags.storage.quota().bytes(),
+            durability: flags.storage.durability.clone(),
             ..Settings::default()
         },
     };
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
-    if let Some(directory) = &flags.extensions().wal_dir {
+    if let Some(directory) = &flags.storage.wal_dir {
         wal_dir::link(&flags.data_dir, directory).map_err(ServeError::Flag)?;
     }
     // Lock the data directory before touching the certificates, which may belong to a running
@@ -206,9 +214,9 @@ fn run(
     }
 }
 
-fn start_log(flags: &StoreFlags) -> Result<(), ServeError> {
-    log::set_level(flags.extensions().log.level(flags.log_level));
-    log::init(flags.extensions().log.log_format, &flags.extensions().log.log_outputs)
+fn start_log(flags: &StoreConfig) -> Result<(), ServeError> {
+    log::set_level(flags.log.level(flags.log_level));
+    log::init(flags.log.log_format, &flags.log.log_outputs)
         .map_err(|error| ServeError::Flag(format!("--log-outputs: {error}")))
 }
 
@@ -231,17 +239,17 @@ fn first_start_standalone(
     }
 }
 
-fn all_urls(flags: &StoreFlags) -> impl Iterator<Item = &ListenUrl> {
+fn all_urls(flags: &StoreConfig) -> impl Iterator<Item = &ListenUrl> {
     clients(flags).chain(&flags.etcd.listen_metrics_urls)
 }
 
 /// The URLs that serve reads and writes.
-fn clients(flags: &StoreFlags) -> impl Iterator<Item = &ListenUrl> {
-    flags.listen_client_urls.iter().chain(&flags.listen_client_http_urls)
+fn clients(flags: &StoreConfig) -> impl Iterator<Item = &ListenUrl> {
+    flags.etcd.listen_client_urls.iter().chain(&flags.etcd.listen_client_http_urls)
 }
 
 /// Warns when client certificates are required but some client URLs have no TLS.
-fn warn_about_plaintext_listeners(flags: &StoreFlags) {
+fn warn_about_plaintext_listeners(flags: &StoreConfig) {
     let open: Vec<String> =
         clients(flags).filter(|url| !url.tls).map(ListenUrl::to_string).collect();
     if flags.tls.asks_for_certificates() && !open.is_empty() {
@@ -254,7 +262,7 @@ fn warn_about_plaintext_listeners(flags: &StoreFlags) {
 }
 
 /// The etcd API bypasses the Kubernetes API's authentication and authorization.
-fn warn_about_exposed_objects(flags: &StoreFlags) {
+fn warn_about_exposed_objects(flags: &StoreConfig) {
     for url in clients(flags).filter(|url| !url.tls && url.tcp().is_some()) {
         tracing::warn!(
             %url,
@@ -264,17 +272,17 @@ fn warn_about_exposed_objects(flags: &StoreFlags) {
     }
 }
 
-fn log_notices(flags: &StoreFlags) {
-    for notice in flags.extensions().notices.iter().collect::<std::collections::BTreeSet<_>>() {
+fn log_notices(flags: &StoreConfig) {
+    for notice in flags.notices.iter().collect::<std::collections::BTreeSet<_>>() {
         tracing::warn!("{notice}");
     }
 }
 
-fn etcd_options(flags: &StoreFlags, is_clustered: bool) -> Result<EtcdServerOptions, ServeError> {
+fn etcd_options(flags: &StoreConfig, is_clustered: bool) -> Result<EtcdServerOptions, ServeError> {
     let auth = AuthOptions::new(
-        &flags.auth_token,
-        Duration::from_secs(flags.auth_token_ttl),
-        flags.bcrypt_cost,
+        &flags.etcd.auth_token,
+        Duration::from_secs(flags.etcd.auth_token_ttl),
+        flags.etcd.bcrypt_cost,
         flags.tls.asks_for_certificates(),
         is_clustered,
     );
@@ -284,18 +292,18 @@ fn etcd_options(flags: &StoreFlags, is_clustered: bool) -> Result<EtcdServerOpti
         client_urls: client_urls(flags),
         peer_urls: flags.cluster.initial_advertise_peer_urls.clone(),
         election: is_clustered.then_some(election),
-        progress_interval: flags.watch_progress_notify_interval,
+        progress_interval: flags.etcd.watch_progress_notify_interval,
         transaction_operations: flags.etcd.max_txn_ops,
-        alarms: Arc::new(Alarms::new(flags.etcd.quota())),
+        alarms: Arc::new(Alarms::new(flags.storage.quota())),
         request_bytes: flags.bounds.max_request_bytes,
         auth: Arc::new(auth.map_err(ServeError::AuthToken)?),
     })
 }
 
 /// The client URLs that this member advertises.
-fn client_urls(flags: &StoreFlags) -> Vec<String> {
-    match flags.advertise_client_urls.is_empty() {
-        true => flags.listen_client_urls.iter().map(ListenUrl::to_string).collect(),
-        false => flags.advertise_client_urls.clone(),
+fn client_urls(flags: &StoreConfig) -> Vec<String> {
+    match flags.etcd.advertise_client_urls.is_empty() {
+        true => flags.etcd.listen_client_urls.iter().map(ListenUrl::to_string).collect(),
+        false => flags.etcd.advertise_client_urls.clone(),
     }
 }

@@ -9,7 +9,7 @@ use std::thread::{self, JoinHandle};
 
 use mainstay_engine::runtime::signal::Shutdown;
 
-use crate::cli::{self, ServeFlags};
+use crate::cli::{self, ServeConfig};
 use crate::serve::{self, ServeError, Started};
 
 /// The settings that are global to a process, as the first server had them.
@@ -90,7 +90,10 @@ impl TestServer {
     }
 }
 
-fn parse(data_dir: &Path, flags: impl Iterator<Item = OsString>) -> Result<ServeFlags, ServeError> {
+fn parse(
+    data_dir: &Path,
+    flags: impl Iterator<Item = OsString>,
+) -> Result<ServeConfig, ServeError> {
     let defaults = [
         "mainstay",
         "serve",
@@ -105,8 +108,8 @@ fn parse(data_dir: &Path, flags: impl Iterator<Item = OsString>) -> Result<Serve
         .map_err(|error| ServeError::Flag(error.to_string()))?;
     let settings = (
         flags.store.feature_gates.clone(),
-        flags.runtime_config.clone(),
-        flags.kubernetes.allow_privileged,
+        flags.api.runtime_config.clone(),
+        flags.api.allow_privileged,
     );
     if *GLOBAL_SETTINGS.get_or_init(|| settings.clone()) != settings {
         let message = "--feature-gates, --runtime-config and --allow-privileged must be the same for \

@@ -3,7 +3,6 @@
 use std::process::ExitCode;
 
 use mainstay_apiserver::allocator::Mimalloc;
-use mainstay_apiserver::cli::{Cli, Command};
 use mainstay_apiserver::serve;
 use mainstay_engine::runtime::recycling::Recycling;
 use mainstay_engine::runtime::{barriers, huge_pages};
@@ -31,12 +30,7 @@ static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
 fn main() -> ExitCode {
     barriers::register();
     log::capture_panics();
-    let served = match Cli::read() {
-        Command::Store(flags) => serve::store(&flags),
-        Command::Serve(flags) => serve::serve(&flags),
-        Command::Apiserver(flags) => serve::apiserver(&flags),
-    };
-    match served {
+    match serve::run_command_line() {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             log::write(LogLevel::Error, format_args!("{error}"));

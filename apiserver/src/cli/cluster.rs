@@ -166,12 +166,12 @@ fn check_initial_cluster(text: &str) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::{Cli, Command, StoreFlags};
+    use crate::cli::{self, Invocation, StoreConfig};
 
-    fn store(flags: &[&str]) -> Result<StoreFlags, String> {
+    fn store(flags: &[&str]) -> Result<StoreConfig, String> {
         let arguments = ["mainstay", "store"].iter().chain(flags);
-        match Cli::try_read(arguments).map_err(|error| error.to_string())?.command {
-            Some(Command::Store(flags)) => Ok(*flags),
+        match cli::parse(arguments).map_err(|error| error.to_string())? {
+            Invocation::Store(flags) => Ok(*flags),
             other => panic!("{other:?}"),
         }
     }

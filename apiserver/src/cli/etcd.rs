@@ -1,60 +1,67 @@
-//! etcd's remaining flags: those that have an effect, and those accepted only so that an etcd
-//! command line works.
+//! Flags of the etcd API, and those accepted only so that an etcd command line works.
 
 use std::time::Duration;
 
 use clap::{Args, Command};
-use mainstay_etcd::alarm::Quota;
-use mainstay_etcd::auto_compaction::{Mode, Retention};
-use mainstay_net::listen_url::{ListenUrl, parse_url};
+use mainstay_net::listen_url::{ListenUrl, parse_mode, parse_url};
 
-use super::StoreExtensions;
+use super::ClientAccessFlags;
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table};
 use crate::limits::TRANSACTION_OPERATIONS;
 
-/// etcd flags that have the same meaning here.
+/// The listeners, limits and tokens of the etcd API.
 #[derive(Debug, Clone, Args)]
-pub struct EtcdFlags {
-    /// Unit of --auto-compaction-retention: periodic (time) or revision
-    #[arg(long, value_name = "MODE", default_value = "periodic")]
-    pub auto_compaction_mode: Mode,
-    /// History to retain: a duration such as 10m, a number of hours, or a number of revisions; 0
-    /// retains all
-    #[arg(long, value_name = "LENGTH", default_value = "0")]
-    pub auto_compaction_retention: String,
-    /// Size of live keys and values, in bytes, above which writes are refused until space is freed.
-    /// 0 means no limit (in etcd, 2 GiB)
-    #[arg(long, value_name = "BYTES", default_value_t = 0, allow_negative_numbers = true)]
-    pub quota_backend_bytes: i64,
-    /// Maximum number of operations in a transaction
-    #[arg(long, value_name = "N", default_value_t = 128, value_parser = parse_operations)]
-    pub max_txn_ops: usize,
+pub(crate) struct EtcdApiFlags {
+    // First, because it looks at --listen-client-urls, which parsing that field consumes.
+    #[command(flatten)]
+    pub(crate) access: ClientAccessFlags,
+    /// Comma-separated URLs to listen on for etcd clients: http, https, unix or unixs. The default
+    /// listener reserves /registry/ for root and this process's user
+    #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url,
+          default_value = "http://127.0.0.1:2379")]
+    pub(crate) listen_client_urls: Vec<ListenUrl>,
+    /// Comma-separated client URLs to advertise [default: --listen-client-urls]
+    #[arg(long, value_name = "URLS", value_delimiter = ',')]
+    pub(crate) advertise_client_urls: Vec<String>,
+    /// Comma-separated URLs for HTTP traffic (JSON gateway, /health, /metrics, /version). If set,
+    /// --listen-client-urls serves only gRPC
+    #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url)]
+    pub(crate) listen_client_http_urls: Vec<ListenUrl>,
     /// Comma-separated additional URLs that serve only /metrics and /health
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = parse_url)]
-    pub listen_metrics_urls: Vec<ListenUrl>,
-    #[command(flatten)]
-    pub without_effect: StoreExtensions,
+    pub(crate) listen_metrics_urls: Vec<ListenUrl>,
+    /// Octal file mode of unix:// and unixs:// sockets. Connecting requires write permission
+    #[arg(long, value_name = "MODE", default_value = "0600", value_parser = parse_mode)]
+    pub(crate) unix_socket_mode: u32,
+    /// Interval between progress notifications to idle watchers that request them
+    #[arg(long, value_name = "DURATION", default_value = "10m", alias = PROGRESS_ALIAS,
+          value_parser = parse_interval)]
+    pub(crate) watch_progress_notify_interval: Duration,
+    /// Maximum number of operations in a transaction
+    #[arg(long, value_name = "N", default_value_t = 128, value_parser = parse_operations)]
+    pub(crate) max_txn_ops: usize,
+    /// Type of etcd auth token: 'simple', or 'jwt,sign-method=RS256,priv-key=FILE' with optional
+    /// pub-key=FILE and ttl=10m
+    #[arg(long, value_name = "KIND", default_value = "simple")]
+    pub(crate) auth_token: String,
+    /// Lifetime of a simple token after its last use, in seconds
+    #[arg(long, value_name = "SECONDS", default_value_t = 300,
+          value_parser = clap::value_parser!(u64).range(1..=31_536_000))]
+    pub(crate) auth_token_ttl: u64,
+    /// bcrypt cost for hashing etcd passwords, from 4 to 31
+    #[arg(long, value_name = "COST", default_value_t = 10,
+          value_parser = clap::value_parser!(u32).range(4..=31))]
+    pub(crate) bcrypt_cost: u32,
 }
 
-impl EtcdFlags {
-    /// The history retention; `None` retains all.
-    pub fn retention(&self) -> Result<Option<Retention>, String> {
-        Retention::parse(self.auto_compaction_mode, &self.auto_compaction_retention)
-    }
-
-    pub fn quota(&self) -> Quota {
-        Quota::of_flag(self.quota_backend_bytes)
-    }
-}
-
-fn parse_operations(text: &str) -> Result<usize, String> {
+pub(crate) fn parse_operations(text: &str) -> Result<usize, String> {
     let number = text.parse().ok().filter(|number| (1..=TRANSACTION_OPERATIONS).contains(number));
     number.ok_or_else(|| format!("must be a number from 1 to {TRANSACTION_OPERATIONS}"))
 }
 
 /// The older name of `--watch-progress-notify-interval`.
-pub(super) const PROGRESS_ALIAS: &str = "experimental-watch-progress-notify-interval";
+const PROGRESS_ALIAS: &str = "experimental-watch-progress-notify-interval";
 
 /// Reasons why a flag has no effect.
 const NO_BBOLT: &str = "there is no bbolt file";
@@ -165,7 +172,7 @@ const WAS_EXPERIMENTAL: &[&str] = &[
 
 /// The table of etcd flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct OfEtcd;
+pub(crate) struct OfEtcd;
 
 impl Table for OfEtcd {
     const PEER: &'static str = "etcd";
@@ -193,14 +200,16 @@ pub(super) fn parse_interval(text: &str) -> Result<Duration, String> {
 #[cfg(test)]
 mod tests {
     use clap::Arg;
+    use mainstay_etcd::alarm::Quota;
+    use mainstay_etcd::auto_compaction::Retention;
 
     use super::*;
-    use crate::cli::{Cli, Command as Chosen, StoreFlags};
+    use crate::cli::{self, Invocation, StoreConfig};
 
-    fn store(flags: &[&str]) -> Result<StoreFlags, clap::Error> {
+    fn store(flags: &[&str]) -> Result<StoreConfig, clap::Error> {
         let arguments = ["mainstay", "store"].iter().chain(flags);
-        match Cli::try_read(arguments)?.command {
-            Some(Chosen::Store(flags)) => Ok(*flags),
+        match cli::parse(arguments)? {
+            Invocation::Store(flags) => Ok(*flags),
             other => panic!("{other:?}"),
         }
     }
@@ -229,12 +238,12 @@ mod tests {
         ])
         .expect("good flags");
         assert!(flags.tls.client_cert_auth);
-        assert_eq!(flags.watch_progress_notify_interval, Duration::from_secs(5));
+        assert_eq!(flags.etcd.watch_progress_notify_interval, Duration::from_secs(5));
         assert_eq!(flags.cluster.initial_advertise_peer_urls, ["https://192.0.2.10:2380"]);
         assert!(flags.cluster.peer_tls.peer_client_cert_auth && !flags.cluster.pre_vote);
-        assert_eq!(flags.etcd.retention(), Ok(Some(Retention::Time(Duration::from_secs(3600)))));
-        assert_eq!(flags.etcd.quota(), Quota::default());
-        let names: Vec<_> = flags.etcd.without_effect.reasons().map(|(name, _)| name).collect();
+        assert_eq!(flags.storage.retention(), Ok(Some(Retention::Time(Duration::from_secs(3600)))));
+        assert_eq!(flags.storage.quota(), Quota::default());
+        let names: Vec<_> = flags.ignored.reasons().map(|(name, _)| name).collect();
         assert_eq!(names, ["initial-corrupt-check", "snapshot-count", "unsafe-no-fsync"]);
     }
 
@@ -253,7 +262,7 @@ mod tests {
 
     #[test]
     fn every_flag_has_etcds_variable() {
-        let command = Cli::full_command();
+        let command = cli::full_command();
         let store = command.find_subcommand("store").expect("a command");
         for (flag, variable) in
             [("data-dir", "ETCD_DATA_DIR"), ("heartbeat-interval", "ETCD_HEARTBEAT_INTERVAL")]

@@ -1,77 +1,45 @@
-//! kube-apiserver's remaining flags: those that have an effect, and those accepted only so that a
-//! kube-apiserver command line works.
+//! Flags of the Kubernetes API, and those accepted only so that a kube-apiserver command line works.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
 use mainstay_duration as duration;
 use mainstay_kube::allocator::PortRange;
 
-use super::KubernetesExtensions;
+use super::address_range::{AddressRange, parse_range};
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table};
 
-/// General settings of the Kubernetes API.
+/// What the Kubernetes API offers, and how it stores objects.
 #[derive(Debug, Clone, Args)]
-pub struct KubernetesFlags {
+pub(crate) struct KubernetesApiFlags {
+    /// Comma-separated API versions and resources to enable or disable: GROUP/VERSION=true,
+    /// GROUP/VERSION/RESOURCE=false, api/beta=true
+    #[arg(long, value_name = "KEY=BOOL", value_delimiter = ',')]
+    pub(crate) runtime_config: Vec<String>,
     /// Allow privileged containers. The default differs from kube-apiserver's false
     #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
           num_args = 0..=1, default_missing_value = "true", require_equals = true)]
-    pub allow_privileged: bool,
+    pub(crate) allow_privileged: bool,
+    /// CIDR for Service cluster IPs: one range, or an IPv4 and an IPv6 range with the primary first
+    #[arg(long, value_name = "CIDR", default_value = "10.0.0.0/24", value_delimiter = ',',
+          value_parser = parse_range)]
+    pub(crate) service_cluster_ip_range: Vec<AddressRange>,
     /// Port range for NodePort Services: FIRST-LAST or FIRST+COUNT
     #[arg(long, value_name = "RANGE", default_value_t = PortRange::USUAL)]
-    pub service_node_port_range: PortRange,
-    /// How long to retain events
-    #[arg(long, value_name = "DURATION", default_value = "1h0m0s", value_parser = duration::parse)]
-    pub event_ttl: Duration,
-    /// History to retain for reads at old resource versions and for resumed watches; 0 retains all
-    #[arg(long, value_name = "DURATION", default_value = "5m0s", value_parser = duration::parse)]
-    pub etcd_compaction_interval: Duration,
-    /// Additional serving certificate, selected by SNI: CERTIFICATE,KEY or
-    /// CERTIFICATE,KEY:NAME,*.DOMAIN. May be repeated
-    #[arg(long, value_name = "FILES", value_parser = NamedCertificate::parse)]
-    pub tls_sni_cert_key: Vec<NamedCertificate>,
+    pub(crate) service_node_port_range: PortRange,
     /// Node port of the `kubernetes` Service; 0 for none
     #[arg(long, value_name = "PORT", default_value_t = 0)]
-    pub kubernetes_service_node_port: u16,
-    /// Host name used in external URLs, such as the issuer's JWKS URL [default:
-    /// --advertise-address]
-    #[arg(long, value_name = "NAME")]
-    pub external_hostname: Option<String>,
-    /// Serve the Kubernetes API over HTTP/1.1 only
-    #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
-          num_args = 0..=1, default_missing_value = "true", require_equals = true)]
-    pub disable_http2_serving: bool,
+    pub(crate) kubernetes_service_node_port: u16,
+    /// How long to retain events
+    #[arg(long, value_name = "DURATION", default_value = "1h0m0s", value_parser = duration::parse)]
+    pub(crate) event_ttl: Duration,
+    /// History to retain for reads at old resource versions and for resumed watches; 0 retains all
+    #[arg(long, value_name = "DURATION", default_value = "5m0s", value_parser = duration::parse)]
+    pub(crate) etcd_compaction_interval: Duration,
     /// Prefix of all keys in an external etcd
     #[arg(long, value_name = "PREFIX", default_value = "/registry")]
-    pub etcd_prefix: String,
-    #[command(flatten)]
-    pub without_effect: KubernetesExtensions,
-}
-
-/// A certificate for the given SNI names or, if none are given, for the names it contains.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NamedCertificate {
-    pub certificate: PathBuf,
-    pub key: PathBuf,
-    pub names: Vec<String>,
-}
-
-impl NamedCertificate {
-    fn parse(text: &str) -> Result<NamedCertificate, String> {
-        let (files, names) = text.split_once(':').unwrap_or((text, ""));
-        let (certificate, key) = files
-            .split_once(',')
-            .filter(|(certificate, key)| !certificate.is_empty() && !key.is_empty())
-            .ok_or("must be CERTIFICATE,KEY or CERTIFICATE,KEY:NAME,*.DOMAIN")?;
-        let names = names.split(',').map(str::trim).filter(|name| !name.is_empty());
-        Ok(NamedCertificate {
-            certificate: certificate.into(),
-            key: key.into(),
-            names: names.map(str::to_ascii_lowercase).collect(),
-        })
-    }
+    pub(crate) etcd_prefix: String,
 }
 
 /// Reasons why a flag has no effect.
@@ -145,7 +113,7 @@ const WITHOUT_EFFECT: &[Flag] = &[
 
 /// The table of kube-apiserver flags that are accepted without effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct OfKubernetes;
+pub(crate) struct OfKubernetes;
 
 impl Table for OfKubernetes {
     const PEER: &'static str = "kube-apiserver";
@@ -155,7 +123,7 @@ impl Table for OfKubernetes {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::{Cli, Command};
+    use crate::cli::{self, Invocation};
 
     #[test]
     fn kube_apiserver_command_line_is_accepted() {
@@ -199,15 +167,14 @@ mod tests {
             "--watch-cache-sizes=pods#1000",
             "--v=2",
         ];
-        let Some(Command::Apiserver(flags)) = Cli::try_read(arguments).expect("good flags").command
-        else {
+        let Invocation::Apiserver(flags) = cli::parse(arguments).expect("good flags") else {
             panic!("another command")
         };
-        let flags = flags.serve.kubernetes;
-        assert_eq!(flags.service_node_port_range, "20000-22767".parse().expect("a range"));
-        assert_eq!(flags.event_ttl, Duration::from_secs(1800));
-        assert_eq!(flags.tls_sni_cert_key[0].names, ["a.example", "*.b.example"]);
-        let names: Vec<_> = flags.without_effect.reasons().map(|(name, _)| name).collect();
+        let flags = flags.serve;
+        assert_eq!(flags.api.service_node_port_range, "20000-22767".parse().expect("a range"));
+        assert_eq!(flags.api.event_ttl, Duration::from_secs(1800));
+        assert_eq!(flags.serving.tls_sni_cert_key[0].names, ["a.example", "*.b.example"]);
+        let names: Vec<_> = flags.ignored.reasons().map(|(name, _)| name).collect();
         assert_eq!(names, ["profiling", "watch-cache-sizes"]);
     }
 }

@@ -8,16 +8,16 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 
 /// Whether a flag is a boolean (`--pre-vote`, `--pre-vote=false`) or takes a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     Switch,
     Value,
 }
 
 /// A flag's name, its kind, and the reason why it has no effect.
-pub(super) type Flag = (&'static str, Kind, &'static str);
+pub(crate) type Flag = (&'static str, Kind, &'static str);
 
 /// The ignored flags of one upstream program.
-pub(super) trait Table {
+pub(crate) trait Table {
     /// The program's name.
     const PEER: &'static str;
     const FLAGS: &'static [Flag];
@@ -27,11 +27,11 @@ pub(super) trait Table {
 
 /// The flags of a table that were set.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct WithoutEffect<T>(Vec<&'static str>, PhantomData<T>);
+pub(crate) struct WithoutEffect<T>(Vec<&'static str>, PhantomData<T>);
 
 impl<T: Table> WithoutEffect<T> {
     /// The flags that were set, each with the reason why it has no effect.
-    pub(super) fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
+    pub(crate) fn reasons(&self) -> impl Iterator<Item = (&'static str, &'static str)> + '_ {
         let given = |(name, ..): &&Flag| self.0.contains(name);
         T::FLAGS.iter().filter(given).map(|(name, _, reason)| (*name, *reason))
     }

@@ -22,7 +22,7 @@ use mainstay_net::pki::{PROXY_CLIENT, Pki};
 use mainstay_net::tls::{Reloading, Rules};
 
 use super::{ServeError, ports};
-use crate::cli::{AuthenticationFlags, AuthorizationFlags, Mode, ProviderFlags, ServeFlags};
+use crate::cli::{AuthenticationFlags, AuthorizationFlags, Mode, ProviderFlags, ServeConfig};
 
 /// Timeout of webhooks configured by flags, as in kube-apiserver.
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(30);
@@ -45,7 +45,7 @@ fn text(bytes: &[u8]) -> Result<&str, String> {
 
 /// The authentication settings. `address` is this server's external address.
 pub(super) fn authentication(
-    flags: &ServeFlags,
+    flags: &ServeConfig,
     pki: Option<&Pki>,
     address: &str,
 ) -> Result<Settings, ServeError> {
@@ -182,7 +182,7 @@ fn issuer(flags: &AuthenticationFlags, pki: Option<&Pki>) -> Result<Issuer, Serv
     })
 }
 
-fn front_proxy(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<FrontProxy>, ServeError> {
+fn front_proxy(flags: &ServeConfig, pki: Option<&Pki>) -> Result<Option<FrontProxy>, ServeError> {
     let own = &flags.authentication.front_proxy;
     let Some(authority) = &own.requestheader_client_ca_file else { return Ok(None) };
     let verifier = |whose, client_authorities: Vec<PathBuf>| {
@@ -208,7 +208,10 @@ fn front_proxy(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<FrontProx
 
 /// The data of `kube-system/extension-apiserver-authentication`, which extension servers use to
 /// verify clients and this server's proxied requests.
-pub(super) fn told_to_others(flags: &ServeFlags, pki: Option<&Pki>) -> Vec<(&'static str, String)> {
+pub(super) fn told_to_others(
+    flags: &ServeConfig,
+    pki: Option<&Pki>,
+) -> Vec<(&'static str, String)> {
     let own = &flags.authentication.front_proxy;
     let files = ports::client_authorities(flags, pki).into_iter();
     // Unreadable files are reported when the listener loads them.

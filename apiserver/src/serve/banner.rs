@@ -12,7 +12,7 @@ use mainstay_net::log;
 
 use super::ports::KubePort;
 use super::{Started, notify};
-use crate::cli::StoreFlags;
+use crate::cli::StoreConfig;
 
 /// Announces readiness once all cores are serving.
 #[derive(Default)]
@@ -52,7 +52,7 @@ impl Banner {
 }
 
 pub(super) fn banner(
-    flags: &StoreFlags,
+    flags: &StoreConfig,
     kubernetes: Option<&KubePort>,
     kubeconfig: Option<&Path>,
 ) -> String {
@@ -67,11 +67,13 @@ pub(super) fn banner(
         }
         None => url.to_string(),
     };
-    let endpoints: Vec<String> = flags.listen_client_urls.iter().map(endpoint).collect();
-    let mut text =
-        format!("mainstay {version}\n  etcd v3:        {}\n", listed(&flags.listen_client_urls));
-    if !flags.listen_client_http_urls.is_empty() {
-        text += &format!("  etcd HTTP:      {}\n", listed(&flags.listen_client_http_urls));
+    let endpoints: Vec<String> = flags.etcd.listen_client_urls.iter().map(endpoint).collect();
+    let mut text = format!(
+        "mainstay {version}\n  etcd v3:        {}\n",
+        listed(&flags.etcd.listen_client_urls)
+    );
+    if !flags.etcd.listen_client_http_urls.is_empty() {
+        text += &format!("  etcd HTTP:      {}\n", listed(&flags.etcd.listen_client_http_urls));
     }
     text += &format!("  data directory: {}\n", absolute(&flags.data_dir).display());
     text += &banner_end(kubernetes, kubeconfig);

@@ -10,7 +10,7 @@ use mainstay_engine::{Store, StoreError};
 use mainstay_net::peers::{PeerTlsOptions, network, network_without_address_check};
 
 use super::{ServeError, client_urls, ports};
-use crate::cli::StoreFlags;
+use crate::cli::StoreConfig;
 
 /// Delay between attempts to publish this member's attributes.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(250);
@@ -22,7 +22,7 @@ const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The cluster configuration, or `None` for a standalone member.
 pub(super) fn cluster_config(
-    flags: &StoreFlags,
+    flags: &StoreConfig,
     opened: &Opened,
 ) -> Result<Option<ClusterConfig>, ServeError> {
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };

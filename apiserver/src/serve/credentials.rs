@@ -15,7 +15,7 @@ use time::OffsetDateTime;
 use super::banner::reachable;
 use super::{ServeError, all_urls};
 use crate::cli::certificates::parse_name;
-use crate::cli::{ListenUrl, ServeFlags, StoreFlags};
+use crate::cli::{ListenUrl, ServeConfig, StoreConfig};
 use crate::host;
 
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
@@ -25,28 +25,28 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 const CHECKS_PER_WARNING: u64 = 24;
 
 /// Fills in the flags that depend on the machine: the advertised address and `--cert-dir`.
-pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
+pub(super) fn complete(flags: &ServeConfig) -> Result<ServeConfig, ServeError> {
     let mut flags = flags.clone();
-    if flags.bind_address.is_unspecified()
-        && flags.advertise_address.is_none_or(|ip| ip.is_unspecified())
+    if flags.serving.bind_address.is_unspecified()
+        && flags.serving.advertise_address.is_none_or(|ip| ip.is_unspecified())
     {
-        let range = flags.service_cluster_ip_range.first();
-        flags.advertise_address =
+        let range = flags.api.service_cluster_ip_range.first();
+        flags.serving.advertise_address =
             host::default_address(range.is_some_and(|one| one.network.is_ipv6()));
-        if flags.advertise_address.is_none() {
+        if flags.serving.advertise_address.is_none() {
             tracing::warn!(
                 "this machine has no default route, so pods cannot reach the Kubernetes API; set \
                  --advertise-address"
             );
         }
     }
-    let own = flags.certificates().clone();
+    let own = flags.certificates.clone();
     if !own.generate_ca && flags.authentication.service_account_signing_key_file.is_none() {
         let message =
             "--service-account-signing-key-file and --service-account-issuer are required flags";
         return Err(ServeError::Flag(message.to_owned()));
     }
-    if let (None, Some(directory)) = (&flags.tls_cert_file, &own.cert_dir) {
+    if let (None, Some(directory)) = (&flags.serving.tls_cert_file, &own.cert_dir) {
         let (certificate, key) = (directory.join("apiserver.crt"), directory.join("apiserver.key"));
         if !certificate.exists() && !key.exists() {
             if own.generate_ca {
@@ -58,11 +58,12 @@ pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
             let request = request(&flags.store, Some(&flags));
             pki::write_self_signed(directory, &request, OffsetDateTime::now_utc())?;
         }
-        (flags.tls_cert_file, flags.tls_private_key_file) = (Some(certificate), Some(key));
-    } else if flags.tls_cert_file.is_some() && !own.tls_san.is_empty() {
+        (flags.serving.tls_cert_file, flags.serving.tls_private_key_file) =
+            (Some(certificate), Some(key));
+    } else if flags.serving.tls_cert_file.is_some() && !own.tls_san.is_empty() {
         tracing::warn!("--tls-san has no effect: --tls-cert-file is set");
     }
-    if !own.generate_ca && flags.tls_cert_file.is_none() {
+    if !own.generate_ca && flags.serving.tls_cert_file.is_none() {
         let message = "--generate-ca=false requires --tls-cert-file or --cert-dir";
         return Err(ServeError::Flag(message.to_owned()));
     }
@@ -70,21 +71,24 @@ pub(super) fn complete(flags: &ServeFlags) -> Result<ServeFlags, ServeError> {
 }
 
 /// The certificates to generate in the data directory, if anything needs them.
-pub(super) fn needed(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Option<pki::Request> {
+pub(super) fn needed(
+    flags: &StoreConfig,
+    kubernetes: Option<&ServeConfig>,
+) -> Option<pki::Request> {
     let tls = &flags.tls;
     let has_all_files =
         tls.cert_file.is_some() && (tls.trusted_ca_file.is_some() || !tls.asks_for_certificates());
     let for_etcd = all_urls(flags).any(|url| url.tls) && !has_all_files;
-    let for_kubernetes = kubernetes.is_some_and(|flags| flags.certificates().generate_ca);
+    let for_kubernetes = kubernetes.is_some_and(|flags| flags.certificates.generate_ca);
     (for_etcd || for_kubernetes).then(|| request(flags, kubernetes))
 }
 
-fn request(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> pki::Request {
+fn request(flags: &StoreConfig, kubernetes: Option<&ServeConfig>) -> pki::Request {
     let mut addresses: Vec<IpAddr> =
         all_urls(flags).filter_map(ListenUrl::tcp).map(|address| address.ip()).collect();
     let mut names: Vec<String> = host::name().into_iter().collect();
     let advertised =
-        flags.advertise_client_urls.iter().filter_map(|url| url.parse::<http::Uri>().ok());
+        flags.etcd.advertise_client_urls.iter().filter_map(|url| url.parse::<http::Uri>().ok());
     names
         .extend(advertised.filter_map(|url| Some(url.host()?.trim_matches(['[', ']']).to_owned())));
     if addresses.iter().any(IpAddr::is_unspecified) {
@@ -98,17 +102,20 @@ fn request(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> pki::Request 
         server_authority: None,
     };
     if let Some(flags) = kubernetes {
-        let ranges = &flags.service_cluster_ip_range;
+        let ranges = &flags.api.service_cluster_ip_range;
         request.service_address = ranges.first().map_or(request.service_address, |one| one.first());
         addresses.extend(ranges.iter().map(|range| range.first()));
-        addresses.extend([flags.bind_address].into_iter().chain(flags.advertise_address));
-        let external = flags.kubernetes.external_hostname.iter();
+        addresses.extend(
+            [flags.serving.bind_address].into_iter().chain(flags.serving.advertise_address),
+        );
+        let external = flags.serving.external_hostname.iter();
         names.extend(external.map(|name| without_port(name).to_owned()));
-        names.extend(flags.certificates().tls_san.iter().cloned());
-        let address = reachable(SocketAddr::new(flags.bind_address, flags.secure_port));
-        request.server_url = flags.certificates().generate_ca.then(|| format!("https://{address}"));
+        names.extend(flags.certificates.tls_san.iter().cloned());
+        let address =
+            reachable(SocketAddr::new(flags.serving.bind_address, flags.serving.secure_port));
+        request.server_url = flags.certificates.generate_ca.then(|| format!("https://{address}"));
         // Go clients accept the serving certificate itself when its CA is unknown.
-        request.server_authority = root_file(flags).or(flags.tls_cert_file.clone());
+        request.server_authority = root_file(flags).or(flags.serving.tls_cert_file.clone());
     }
     names.extend(addresses.iter().filter(|ip| !ip.is_unspecified()).map(IpAddr::to_string));
     request.names = names.iter().filter_map(|name| parse_name(name).ok()).collect();
@@ -124,12 +131,12 @@ pub(super) fn without_port(name: &str) -> &str {
 }
 
 /// A file that holds exactly the CAs by which clients verify a supplied serving certificate.
-fn root_file(flags: &ServeFlags) -> Option<PathBuf> {
-    if let Some(file) = &flags.certificates().root_ca_file {
+fn root_file(flags: &ServeConfig) -> Option<PathBuf> {
+    if let Some(file) = &flags.certificates.root_ca_file {
         return Some(file.clone());
     }
-    let chain = std::fs::read(flags.tls_cert_file.as_ref()?).ok()?;
-    let file = flags.client_ca_file.as_ref()?;
+    let chain = std::fs::read(flags.serving.tls_cert_file.as_ref()?).ok()?;
+    let file = flags.serving.client_ca_file.as_ref()?;
     let authorities = std::fs::read(file).ok()?;
     // Further CAs in that file may be meant for clients only, and pods must not trust those.
     (bundle::count(&authorities) == 1 && bundle::is_issued_by(&chain, &authorities))
@@ -142,7 +149,7 @@ fn read(flag: &str, file: &Path) -> Result<String, ServeError> {
 }
 
 /// The bundle for `kube-root-ca.crt`, or `None` if the serving certificate's CA is unknown.
-pub(super) fn root(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<String>, ServeError> {
+pub(super) fn root(flags: &ServeConfig, pki: Option<&Pki>) -> Result<Option<String>, ServeError> {
     if let Some(file) = root_file(flags) {
         let text = read("root-ca-file", &file)?;
         if bundle::count(text.as_bytes()) == 0 || text.contains("PRIVATE KEY") {
@@ -152,15 +159,15 @@ pub(super) fn root(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<Strin
         return Ok(Some(text));
     }
     let generated = pki.map(|pki| String::from_utf8_lossy(&pki.authority).into_owned());
-    let Some(file) = &flags.tls_cert_file else { return Ok(generated) };
+    let Some(file) = &flags.serving.tls_cert_file else { return Ok(generated) };
     let chain = read("tls-cert-file", file)?;
     let generated = generated.filter(|own| bundle::is_issued_by(chain.as_bytes(), own.as_bytes()));
     Ok(generated.or_else(|| bundle::own_root(chain.as_bytes())))
 }
 
 /// The signer for CertificateSigningRequests, or `None` if the cluster's CA key is not here.
-pub(super) fn signer(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<Signer>, ServeError> {
-    let own = flags.certificates();
+pub(super) fn signer(flags: &ServeConfig, pki: Option<&Pki>) -> Result<Option<Signer>, ServeError> {
+    let own = &flags.certificates;
     if let (Some(certificate), Some(key)) =
         (&own.cluster_signing_cert_file, &own.cluster_signing_key_file)
     {
@@ -175,7 +182,7 @@ pub(super) fn signer(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<Sig
         return signer.map(Some).map_err(invalid);
     }
     let Some(pki) = pki else { return Ok(None) };
-    if let (Some(_), Some(file)) = (&flags.tls_cert_file, &flags.client_ca_file)
+    if let (Some(_), Some(file)) = (&flags.serving.tls_cert_file, &flags.serving.client_ca_file)
         && !bundle::overlap(read("client-ca-file", file)?.as_bytes(), &pki.authority)
     {
         return Ok(None);
@@ -186,7 +193,7 @@ pub(super) fn signer(flags: &ServeFlags, pki: Option<&Pki>) -> Result<Option<Sig
 }
 
 /// The certificate files whose expiry the operator has to handle.
-pub(super) fn monitored(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> Vec<PathBuf> {
+pub(super) fn monitored(flags: &StoreConfig, kubernetes: Option<&ServeConfig>) -> Vec<PathBuf> {
     let peers = &flags.cluster.peer_tls;
     let mut files = vec![
         &flags.tls.cert_file,
@@ -198,15 +205,15 @@ pub(super) fn monitored(flags: &StoreFlags, kubernetes: Option<&ServeFlags>) -> 
     let mut named = Vec::new();
     if let Some(flags) = kubernetes {
         files.extend([
-            &flags.tls_cert_file,
-            &flags.client_ca_file,
-            &flags.certificates().root_ca_file,
-            &flags.certificates().cluster_signing_cert_file,
+            &flags.serving.tls_cert_file,
+            &flags.serving.client_ca_file,
+            &flags.certificates.root_ca_file,
+            &flags.certificates.cluster_signing_cert_file,
             &flags.kubelet.kubelet_client_certificate,
             &flags.aggregation.proxy_client_cert_file,
             &flags.authentication.front_proxy.requestheader_client_ca_file,
         ]);
-        named.extend(flags.kubernetes.tls_sni_cert_key.iter().map(|one| one.certificate.clone()));
+        named.extend(flags.serving.tls_sni_cert_key.iter().map(|one| one.certificate.clone()));
     }
     files.into_iter().flatten().cloned().chain(named).collect()
 }

@@ -18,17 +18,19 @@ use mainstay_resources::validation::security::refuse_privileged;
 use super::banner::reachable;
 use super::ports::{self, KubePort};
 use super::{ServeError, access, credentials, outbound, requests};
-use crate::cli::ServeFlags;
+use crate::cli::ServeConfig;
 
 /// Applies the feature gates and `--runtime-config`, and starts loading the schema.
-pub(super) fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
+pub(super) fn choose_api(flags: &ServeConfig) -> Result<(), ServeError> {
     let (gates, unknown) =
         Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
     for name in unknown {
         tracing::warn!("--feature-gates: {name} changes nothing here");
     }
     gates.choose();
-    Schema::choose(RuntimeConfig::parse(&flags.runtime_config).map_err(ServeError::RuntimeConfig)?);
+    Schema::choose(
+        RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?,
+    );
     // Loads concurrently with log recovery. An earlier user blocks until it is done.
     let reading = thread::Builder::new().name("schema".to_owned());
     let _detached = reading.spawn(|| {
@@ -37,20 +39,20 @@ pub(super) fn choose_api(flags: &ServeFlags) -> Result<(), ServeError> {
     Ok(())
 }
 
-pub(super) fn kube_port(flags: &ServeFlags, pki: Option<&Pki>) -> Result<KubePort, ServeError> {
-    let address = SocketAddr::new(flags.bind_address, flags.secure_port);
-    let advertise_address = match flags.advertise_address {
+pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePort, ServeError> {
+    let address = SocketAddr::new(flags.serving.bind_address, flags.serving.secure_port);
+    let advertise_address = match flags.serving.advertise_address {
         Some(advertised) => SocketAddr::new(advertised, address.port()),
         None => reachable(address),
     };
-    for (name, reason) in flags.kubernetes.without_effect.reasons() {
+    for (name, reason) in flags.ignored.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
     }
-    if !flags.kubernetes.allow_privileged {
+    if !flags.api.allow_privileged {
         refuse_privileged();
     }
     outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
-    let external_address = match &flags.kubernetes.external_hostname {
+    let external_address = match &flags.serving.external_hostname {
         Some(name) if credentials::without_port(name) != name => name.clone(),
         Some(name) if name.contains(':') => format!("[{name}]:{}", address.port()),
         Some(name) => format!("{name}:{}", address.port()),
@@ -58,16 +60,15 @@ pub(super) fn kube_port(flags: &ServeFlags, pki: Option<&Pki>) -> Result<KubePor
     };
     let authentication = access::authentication(flags, pki, &external_address)?;
     let authentication = Arc::new(authentication);
-    let ranges = flags.service_cluster_ip_range.iter();
+    let ranges = flags.api.service_cluster_ip_range.iter();
     let ranges: Vec<String> = ranges.map(ToString::to_string).collect();
     let options = KubeOptions {
         advertise_address,
         service_addresses: ServiceRanges::parse(&ranges.join(","))?,
         choices: RegistryOptions {
-            node_ports: flags.kubernetes.service_node_port_range,
-            event_seconds: i64::try_from(flags.kubernetes.event_ttl.as_secs()).unwrap_or(i64::MAX),
-            own_node_port: Some(flags.kubernetes.kubernetes_service_node_port)
-                .filter(|port| *port > 0),
+            node_ports: flags.api.service_node_port_range,
+            event_seconds: i64::try_from(flags.api.event_ttl.as_secs()).unwrap_or(i64::MAX),
+            own_node_port: Some(flags.api.kubernetes_service_node_port).filter(|port| *port > 0),
         },
         told_to_others: access::told_to_others(flags, pki),
         kubelets: outbound::kubelets(&flags.kubelet, pki),
@@ -90,7 +91,7 @@ pub(super) fn kube_port(flags: &ServeFlags, pki: Option<&Pki>) -> Result<KubePor
 }
 
 fn controllers(
-    flags: &ServeFlags,
+    flags: &ServeConfig,
     pki: Option<&Pki>,
     authentication: &Arc<authn::Settings>,
 ) -> Result<ControllerOptions, ServeError> {

@@ -16,7 +16,7 @@ use super::banner::{Banner, banner, reachable};
 use super::kubernetes::kube_port;
 use super::ports::{self, EtcdPort, KubePort};
 use super::{ServeError, Started};
-use crate::cli::{ServeFlags, StoreFlags};
+use crate::cli::{ServeConfig, StoreConfig};
 
 /// The replicated document, outside the key space, that holds the cluster's signing keys.
 const AUTHORITY: &[u8] = b"pki/authority";
@@ -34,8 +34,8 @@ const ROTATION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The inputs for preparing the listeners.
 pub(super) struct Plan {
-    pub(super) flags: StoreFlags,
-    pub(super) kubernetes: Option<ServeFlags>,
+    pub(super) flags: StoreConfig,
+    pub(super) kubernetes: Option<ServeConfig>,
     /// The certificates to generate, if any.
     pub(super) pki: Option<Arc<pki::Request>>,
     prepared: OnceLock<Prepared>,
@@ -51,8 +51,8 @@ pub(super) struct Prepared {
 
 impl Plan {
     pub(super) fn new(
-        flags: &StoreFlags,
-        kubernetes: Option<&ServeFlags>,
+        flags: &StoreConfig,
+        kubernetes: Option<&ServeConfig>,
         pki: Option<pki::Request>,
     ) -> Plan {
         let (flags, kubernetes) = (flags.clone(), kubernetes.cloned());
@@ -72,7 +72,7 @@ impl Plan {
         };
         let etcd = ports::etcd(&self.flags, pki.as_ref())?;
         let generates =
-            self.kubernetes.as_ref().is_some_and(|flags| flags.certificates().generate_ca);
+            self.kubernetes.as_ref().is_some_and(|flags| flags.certificates.generate_ca);
         let pki = pki.as_ref().filter(|_| generates);
         let kubernetes = self.kubernetes.as_ref().map(|flags| kube_port(flags, pki)).transpose()?;
         let banner = banner(&self.flags, kubernetes.as_ref(), pki.map(|pki| &*pki.kubeconfig));
@@ -86,6 +86,7 @@ impl Plan {
         Some(Started {
             etcd_url: self
                 .flags
+                .etcd
                 .listen_client_urls
                 .first()
                 .map(ToString::to_string)

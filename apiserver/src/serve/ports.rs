@@ -16,7 +16,7 @@ use mainstay_net::tls::{Acceptor, Files, NamedFiles, Reloading, Rules};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 
 use super::ServeError;
-use crate::cli::{NamedCertificate, ServeFlags, StoreFlags};
+use crate::cli::{NamedCertificate, ServeConfig, StoreConfig};
 
 /// The Kubernetes API listener.
 #[derive(Clone)]
@@ -119,14 +119,14 @@ pub(super) fn reserve(urls: &[ListenUrl]) -> Result<Vec<ListenUrl>, PortError> {
 }
 
 /// The etcd API listeners.
-pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort>, ServeError> {
-    let clients = &flags.listen_client_urls;
-    let http = &flags.listen_client_http_urls;
+pub(super) fn etcd(flags: &StoreConfig, pki: Option<&Pki>) -> Result<Vec<EtcdPort>, ServeError> {
+    let clients = &flags.etcd.listen_client_urls;
+    let http = &flags.etcd.listen_client_http_urls;
     let monitoring = &flags.etcd.listen_metrics_urls;
     let mut urls = clients.iter().chain(http).chain(monitoring);
     let tls = urls.any(|url| url.tls).then(|| etcd_tls(flags, pki)).transpose()?;
     let port = |url: &ListenUrl, serves| EtcdPort {
-        endpoint: Endpoint::new(url.address.clone(), flags.unix_socket_mode),
+        endpoint: Endpoint::new(url.address.clone(), flags.etcd.unix_socket_mode),
         gate: ConnectionLimiter::new(flags.bounds.max_connections),
         tls: tls.clone().filter(|_| url.tls),
         serves,
@@ -139,10 +139,11 @@ pub(super) fn etcd(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Vec<EtcdPort
     Ok(clients.chain(http).chain(monitoring).collect())
 }
 
-fn access_policy(flags: &StoreFlags, url: &ListenUrl) -> AccessPolicy {
-    let given = &flags.extensions().access;
-    let is_default = given.default_listener.0 && flags.listen_client_urls.contains(url);
-    let advertised = flags.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
+fn access_policy(flags: &StoreConfig, url: &ListenUrl) -> AccessPolicy {
+    let given = &flags.etcd.access;
+    let is_default = given.default_listener.0 && flags.etcd.listen_client_urls.contains(url);
+    let advertised =
+        flags.etcd.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
     let mut policy = AccessPolicy::default();
     policy.exposure = match url.tcp() {
         Some(address) if is_default => Exposure::Default(address),
@@ -162,7 +163,7 @@ fn access_policy(flags: &StoreFlags, url: &ListenUrl) -> AccessPolicy {
     policy
 }
 
-fn etcd_tls(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Arc<Reloading>, ServeError> {
+fn etcd_tls(flags: &StoreConfig, pki: Option<&Pki>) -> Result<Arc<Reloading>, ServeError> {
     let tls = &flags.tls;
     let required = tls.asks_for_certificates();
     let own = pki.map(|pki| &pki.files);
@@ -187,21 +188,21 @@ fn etcd_tls(flags: &StoreFlags, pki: Option<&Pki>) -> Result<Arc<Reloading>, Ser
 
 /// TLS for the Kubernetes API. Client certificates are optional.
 pub(super) fn kubernetes_tls(
-    flags: &ServeFlags,
+    flags: &ServeConfig,
     pki: Option<&Pki>,
 ) -> Result<Acceptor, ServeError> {
     let proxy = &flags.authentication.front_proxy.requestheader_client_ca_file;
     let authorities = client_authorities(flags, pki).into_iter().chain(proxy.clone()).collect();
     let files = Files {
-        named: flags.kubernetes.tls_sni_cert_key.iter().map(named_files).collect(),
+        named: flags.serving.tls_sni_cert_key.iter().map(named_files).collect(),
         ..kubernetes_files(flags, pki, authorities)
     };
     let rules = Rules {
         policy: flags.store.tls.policy(),
-        without_http2: flags.kubernetes.disable_http2_serving,
+        without_http2: flags.serving.disable_http2_serving,
         ..Rules::default()
     };
-    let curves = flags.certificates().tls_curve_preferences.clone();
+    let curves = flags.certificates.tls_curve_preferences.clone();
     Ok(Acceptor::deferring(Reloading::with_curves("Kubernetes API", files, rules, curves)?))
 }
 
@@ -212,14 +213,14 @@ fn named_files(one: &NamedCertificate) -> NamedFiles {
 
 /// The Kubernetes API's serving certificate, with the given client CAs.
 pub(super) fn kubernetes_files(
-    flags: &ServeFlags,
+    flags: &ServeConfig,
     pki: Option<&Pki>,
     client_authorities: Vec<PathBuf>,
 ) -> Files {
     let own = pki.map(|pki| &pki.files);
     Files {
-        certificate: or(&flags.tls_cert_file, own.map(|own| &own.server_certificate)),
-        key: or(&flags.tls_private_key_file, own.map(|own| &own.server_key)),
+        certificate: or(&flags.serving.tls_cert_file, own.map(|own| &own.server_certificate)),
+        key: or(&flags.serving.tls_private_key_file, own.map(|own| &own.server_key)),
         client_authorities,
         named: Vec::new(),
         revoked: None,
@@ -227,9 +228,9 @@ pub(super) fn kubernetes_files(
 }
 
 /// The CA files that authenticate Kubernetes users.
-pub(super) fn client_authorities(flags: &ServeFlags, pki: Option<&Pki>) -> Vec<PathBuf> {
+pub(super) fn client_authorities(flags: &ServeConfig, pki: Option<&Pki>) -> Vec<PathBuf> {
     let generated = pki.map(|pki| pki.files.authority.clone());
-    generated.into_iter().chain(flags.client_ca_file.clone()).collect()
+    generated.into_iter().chain(flags.serving.client_ca_file.clone()).collect()
 }
 
 /// `credentials` ensures that one of the two is present.

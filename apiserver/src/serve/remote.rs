@@ -25,7 +25,7 @@ use super::kubernetes::{choose_api, kube_port};
 use super::per_core::{listen, wait_for_bootstrap};
 use super::ports::{self, Endpoint, KubePort};
 use super::{ServeError, credentials, log_notices};
-use crate::cli::{ApiserverFlags, ServersOverride};
+use crate::cli::{ApiserverConfig, ServersOverride};
 
 /// What every core needs.
 #[derive(Clone)]
@@ -48,27 +48,26 @@ struct CoreConfig {
 }
 
 /// `mainstay apiserver`: the Kubernetes API only.
-pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
+pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
     let mut serve = flags.serve.clone();
-    let address = SocketAddr::new(serve.bind_address, serve.secure_port);
+    let address = SocketAddr::new(serve.serving.bind_address, serve.serving.secure_port);
     if let ListenAddress::Tcp(free) = ports::check_free(&ListenAddress::Tcp(address))? {
-        serve.secure_port = free.port();
+        serve.serving.secure_port = free.port();
     }
     super::start_log(&serve.store)?;
     log_notices(&serve.store);
     open_files::raise_limit();
     held::set_budget(serve.store.bounds.held_bytes());
-    serve.store.extensions().io.select()?;
+    serve.store.io.select()?;
     // There is no etcd listener for the generated certificate to name.
-    serve.store.listen_client_urls.clear();
+    serve.store.etcd.listen_client_urls.clear();
     let serve = credentials::complete(&serve)?;
     let request = credentials::needed(&serve.store, Some(&serve));
     choose_api(&serve)?;
     let prepare = |request| pki::prepare(request, OffsetDateTime::now_utc());
     let pki = request.as_ref().map(prepare).transpose()?;
     let port = kube_port(&serve, pki.as_ref())?;
-    let root =
-        Some(prefixed::root(&serve.kubernetes.etcd_prefix)).filter(|root| root != keys::ROOT);
+    let root = Some(prefixed::root(&serve.api.etcd_prefix)).filter(|root| root != keys::ROOT);
     if let (Some(root), Some(configured)) = (&root, &port.options.encryption) {
         configured.encryption.set_root(root);
     }
@@ -106,7 +105,7 @@ pub fn apiserver(flags: &ApiserverFlags) -> Result<(), ServeError> {
 }
 
 /// TLS options for connections to etcd.
-fn tls_options(flags: &ApiserverFlags) -> Result<TlsOptions, ServeError> {
+fn tls_options(flags: &ApiserverConfig) -> Result<TlsOptions, ServeError> {
     let read = tls_paths(flags)
         .read()
         .map_err(|error| ServeError::Access(format!("etcd's files: {error}")))?;
@@ -114,7 +113,7 @@ fn tls_options(flags: &ApiserverFlags) -> Result<TlsOptions, ServeError> {
     Ok(TlsOptions { unverified: false, http2: true, ..read })
 }
 
-fn tls_paths(flags: &ApiserverFlags) -> TlsPaths {
+fn tls_paths(flags: &ApiserverConfig) -> TlsPaths {
     TlsPaths {
         authorities: flags.etcd_cafile.clone(),
         certificate: flags.etcd_certfile.clone(),

@@ -14,10 +14,10 @@ use mainstay_kube::options::ServingOptions;
 use mainstay_kube::storage::encryption::reload::Configured;
 
 use super::ServeError;
-use crate::cli::{AuditFlags, EncryptionFlags, RequestFlags, ServeFlags};
+use crate::cli::{AuditFlags, EncryptionFlags, RequestFlags, ServeConfig};
 use crate::limits::AUDIT_WAITING_BYTES;
 
-pub(super) fn terms(all: &ServeFlags) -> Result<Arc<ServingOptions>, ServeError> {
+pub(super) fn terms(all: &ServeConfig) -> Result<Arc<ServingOptions>, ServeError> {
     let flags = &all.requests;
     let directives = &flags.strict_transport_security_directives;
     Ok(Arc::new(ServingOptions {
@@ -26,7 +26,7 @@ pub(super) fn terms(all: &ServeFlags) -> Result<Arc<ServingOptions>, ServeError>
         browsers: CorsPolicy::new(&flags.cors_allowed_origins, directives)
             .map_err(ServeError::Flag)?,
         connect_anew: flags.goaway_chance,
-        history: Some(all.kubernetes.etcd_compaction_interval).filter(|time| !time.is_zero()),
+        history: Some(all.api.etcd_compaction_interval).filter(|time| !time.is_zero()),
     }))
 }
 

@@ -21,7 +21,7 @@ use std::sync::LazyLock;
 use clap::error::ErrorKind;
 use clap::{Args, FromArgMatches};
 
-use super::{ApiserverFlags, Cli, Command, ServeFlags, StoreFlags, help, remote};
+use super::{ApiserverConfig, Invocation, ServeConfig, StoreConfig, full_command, help, remote};
 use go_flags::Information;
 use settings::{Settings, Source};
 
@@ -45,10 +45,10 @@ pub(super) enum Role {
 static STORE_FLAGS: LazyLock<clap::Command> = LazyLock::new(|| definitions(Role::Store));
 
 /// A parsed command line.
-pub(super) struct Parsed {
-    pub(super) command: Command,
+pub(crate) struct Parsed {
+    pub(crate) command: Invocation,
     /// False for `mainstay FLAGS`, which means `mainstay serve FLAGS`.
-    pub(super) is_explicit: bool,
+    pub(crate) is_explicit: bool,
 }
 
 impl Program {
@@ -63,7 +63,7 @@ impl Program {
 
 /// Parses a whole command line, including the program's name. `--help` and `--version` are
 /// returned as errors of the corresponding kind.
-pub(super) fn parse(
+pub(crate) fn parse(
     arguments: &[OsString],
     environment: &[(OsString, OsString)],
 ) -> Result<Parsed, clap::Error> {
@@ -85,7 +85,7 @@ pub(super) fn parse(
         let (command, flag) = match information {
             Information::ShortHelp => (help::short(command, role), "-h"),
             Information::LongHelp if is_explicit => (help::long(command, program, role), "--help"),
-            Information::LongHelp => (Cli::full_command(), "--help"),
+            Information::LongHelp => (full_command(), "--help"),
             Information::Version { raw } => (help::version(command, program, raw), "--version"),
         };
         return Err(explain(command, &[flag.into()]));
@@ -94,7 +94,7 @@ pub(super) fn parse(
         // Only the full command can suggest a subcommand, and it implements `mainstay help`.
         return Err(match is_explicit || unknown.as_encoded_bytes().starts_with(b"-") {
             true => explain(command, &[unknown]),
-            false => explain(Cli::full_command(), &arguments[1..]),
+            false => explain(full_command(), &arguments[1..]),
         });
     }
     let mut settings = scanned.settings;
@@ -104,19 +104,19 @@ pub(super) fn parse(
     let notices = settings.notices;
     let command = match role {
         Role::Store => {
-            let mut flags = Box::new(StoreFlags::from_arg_matches(&matches)?);
-            flags.extensions_mut().notices = notices;
-            Command::Store(flags)
+            let mut flags = Box::new(StoreConfig::from_arg_matches(&matches)?);
+            flags.notices = notices;
+            Invocation::Store(flags)
         }
         Role::Serve => {
-            let mut flags = Box::new(ServeFlags::from_arg_matches(&matches)?);
-            flags.store.extensions_mut().notices = notices;
-            Command::Serve(flags)
+            let mut flags = Box::new(ServeConfig::from_arg_matches(&matches)?);
+            flags.store.notices = notices;
+            Invocation::Serve(flags)
         }
         Role::Apiserver => {
-            let mut flags = Box::new(ApiserverFlags::from_arg_matches(&matches)?);
-            flags.serve.store.extensions_mut().notices = notices;
-            Command::Apiserver(flags)
+            let mut flags = Box::new(ApiserverConfig::from_arg_matches(&matches)?);
+            flags.serve.store.notices = notices;
+            Invocation::Apiserver(flags)
         }
     };
     Ok(Parsed { command, is_explicit })
@@ -126,9 +126,9 @@ pub(super) fn parse(
 pub(super) fn definitions(role: Role) -> clap::Command {
     let command = clap::Command::new("mainstay");
     let command = match role {
-        Role::Serve => ServeFlags::augment_args(command),
-        Role::Store => StoreFlags::augment_args(command),
-        Role::Apiserver => ApiserverFlags::augment_args(command),
+        Role::Serve => ServeConfig::augment_args(command),
+        Role::Store => StoreConfig::augment_args(command),
+        Role::Apiserver => ApiserverConfig::augment_args(command),
     };
     command.args(adapt::flags(role)).args(unsupported::flags(role))
 }

@@ -1,29 +1,29 @@
 use super::*;
 
-fn read(line: &str, environment: &[(&str, &str)]) -> Result<Command, String> {
+fn read(line: &str, environment: &[(&str, &str)]) -> Result<Invocation, String> {
     let arguments: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
     let environment: Vec<_> =
         environment.iter().map(|(name, value)| (name.into(), value.into())).collect();
     parse(&arguments, &environment).map(|parsed| parsed.command).map_err(|error| error.to_string())
 }
 
-fn store(line: &str, environment: &[(&str, &str)]) -> StoreFlags {
+fn store(line: &str, environment: &[(&str, &str)]) -> StoreConfig {
     match read(line, environment) {
-        Ok(Command::Store(flags)) => *flags,
+        Ok(Invocation::Store(flags)) => *flags,
         other => panic!("{line}: {other:?}"),
     }
 }
 
-fn kubernetes(line: &str) -> ServeFlags {
+fn kubernetes(line: &str) -> ServeConfig {
     match read(line, &[]) {
-        Ok(Command::Serve(flags)) => *flags,
-        Ok(Command::Apiserver(flags)) => flags.serve,
+        Ok(Invocation::Serve(flags)) => *flags,
+        Ok(Invocation::Apiserver(flags)) => flags.serve,
         other => panic!("{line}: {other:?}"),
     }
 }
 
 /// Parses `line` with `--config-file` naming a file that holds `yaml`.
-fn with_file(name: &str, yaml: &str, line: &str) -> Result<Command, String> {
+fn with_file(name: &str, yaml: &str, line: &str) -> Result<Invocation, String> {
     let path = std::env::temp_dir().join(format!("mainstay-{name}-{}.yaml", std::process::id()));
     std::fs::write(&path, yaml).unwrap();
     let result = read(&format!("{line} --config-file {}", path.display()), &[("ETCD_NAME", "e")]);
@@ -77,8 +77,8 @@ fn go_syntax_is_accepted() {
 #[test]
 fn repeated_lists_follow_the_program() {
     let flags = "--listen-client-urls=http://127.0.0.1:1 --listen-client-urls=http://127.0.0.1:2";
-    assert_eq!(store(&format!("etcd {flags}"), &[]).listen_client_urls.len(), 1);
-    assert_eq!(store(&format!("mainstay store {flags}"), &[]).listen_client_urls.len(), 2);
+    assert_eq!(store(&format!("etcd {flags}"), &[]).etcd.listen_client_urls.len(), 1);
+    assert_eq!(store(&format!("mainstay store {flags}"), &[]).etcd.listen_client_urls.len(), 2);
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn variables_yield_to_flags_and_unknown_ones_are_reported() {
     assert_eq!((&*flags.name, &*flags.data_dir), ("flag", Path::new("d")));
     assert!(!flags.cluster.pre_vote);
     assert_eq!(
-        flags.extensions().notices,
+        flags.notices,
         ["ETCD_NAME is overridden by --name", "unrecognized environment variable ETCD_NAEM"]
     );
 }
@@ -105,12 +105,12 @@ fn the_configuration_file_has_etcds_format_and_wins() {
                 listen-client-urls: http://127.0.0.1:1, http://127.0.0.1:2\n\
                 watch-progress-notify-interval: 5000000000\nlog-outputs: [stderr]\n\
                 client-transport-security:\n  cert-file: c\n  key-file: k\n  auto-tls: false\n";
-    let Ok(Command::Store(flags)) = with_file("etcd", yaml, "etcd") else {
+    let Ok(Invocation::Store(flags)) = with_file("etcd", yaml, "etcd") else {
         panic!("{:?}", with_file("etcd", yaml, "etcd"))
     };
     assert_eq!((&*flags.name, &*flags.data_dir), ("file", Path::new("file.etcd")));
-    assert_eq!(flags.listen_client_urls.len(), 2);
-    assert_eq!(flags.watch_progress_notify_interval.as_secs(), 5);
+    assert_eq!(flags.etcd.listen_client_urls.len(), 2);
+    assert_eq!(flags.etcd.watch_progress_notify_interval.as_secs(), 5);
     assert_eq!(flags.tls.cert_file, Some("c".into()));
     for (yaml, line, expected) in [
         ("client-cert-auht: true", "etcd", "unknown setting"),
@@ -127,8 +127,8 @@ fn the_configuration_file_has_etcds_format_and_wins() {
 #[test]
 fn the_name_kube_apiserver_brings_its_defaults() {
     let flags = kubernetes("/bin/kube-apiserver --etcd-servers=127.0.0.1:2379");
-    assert!(flags.bind_address.is_unspecified() && !flags.kubernetes.allow_privileged);
-    assert!(!flags.certificates().generate_ca);
+    assert!(flags.serving.bind_address.is_unspecified() && !flags.api.allow_privileged);
+    assert!(!flags.certificates.generate_ca);
     assert_eq!(flags.controllers, ["-*"]);
     assert_eq!(flags.authentication.anonymous_auth, Some(false));
 }
