@@ -11,6 +11,7 @@ use super::io_backend::{self, IoBackend};
 use super::local::AbortOnPanic;
 use super::signal::{self, Shutdown};
 use super::start::{self, CoreSetup};
+use super::stop;
 use super::store::Store;
 use super::{affinity, recycling, scheduler};
 #[doc(hidden)]
@@ -198,7 +199,7 @@ impl Recovered {
             async move {
                 let store = start::start_core(setup, &shutdown).await?;
                 server(Core { number, cores, store: store.clone(), shutdown }).await;
-                start::stop_core(store).await
+                stop::stop_core(store).await
             }
         });
         match removed.get() {

@@ -17,6 +17,7 @@ mod restore;
 pub mod simulated;
 mod snapshots;
 mod start;
+mod stop;
 pub mod store;
 mod transfers;
 mod upgrade;

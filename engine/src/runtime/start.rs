@@ -1,10 +1,9 @@
-//! Start-up and shutdown of a store's cores.
+//! Start-up of a store's cores.
 
 use std::io;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -22,6 +21,7 @@ use super::replicas::Replicas;
 use super::restore::Restored;
 use super::signal::{Shutdown, handle_signals};
 use super::snapshots::SnapshotManager;
+use super::stop::StopProgress;
 use super::store::Store;
 use super::wal::WalHandle;
 use super::{bootstrap, random, simulated, spawn_local, timer, upgrade};
@@ -39,9 +39,6 @@ use crate::shared::Shared;
 use crate::snapshot::policy::Pace;
 use crate::watch::WatchHub;
 
-/// How long shutdown waits for requests in progress.
-const STOP_WAIT: Duration = Duration::from_secs(5);
-
 /// Everything that one core needs to start.
 pub(super) struct CoreSetup {
     number: usize,
@@ -52,7 +49,7 @@ pub(super) struct CoreSetup {
     replicas: Replicas,
     history: HistoryReader,
     shared: Arc<Shared>,
-    running_servers: Arc<AtomicUsize>,
+    stop_progress: Arc<StopProgress>,
     /// Set if the member has a cluster identity.
     identity: Option<disk::Identity>,
     removed: Removed,
@@ -257,7 +254,7 @@ fn core_setups(
         facts.note(shard.mvcc().usage());
     }
     let shared = Arc::new(shared);
-    let running_servers = Arc::new(AtomicUsize::new(cores));
+    let stop_progress = Arc::new(StopProgress::new(cores));
     let removed = Removed::default();
     let mut leader = Some(leader);
     let setup = |(number, ((shard, mesh), replicas))| CoreSetup {
@@ -268,7 +265,7 @@ fn core_setups(
         replicas,
         history: history.clone(),
         shared: Arc::clone(&shared),
-        running_servers: Arc::clone(&running_servers),
+        stop_progress: Arc::clone(&stop_progress),
         identity: identity.clone(),
         removed: Arc::clone(&removed),
         resume_revision: shared.taken_revision(),
@@ -347,7 +344,7 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         Some(known) => Identity { cluster_id: known.cluster_id, member_id: known.member_id },
         None => identity(&core, leads).await?,
     };
-    Ok(Store::new(core, identity, setup.running_servers))
+    Ok(Store::new(core, identity, setup.stop_progress))
 }
 
 /// Reads the ids. Core 0 generates them on the first start.
@@ -382,23 +379,4 @@ impl Identity {
         };
         Identity { cluster_id: number(bytes.get(..8)), member_id: number(bytes.get(8..16)) }
     }
-}
-
-/// Stops this core, after all servers have returned and pending requests have finished.
-pub(super) async fn stop_core(store: Store) -> Result<(), StartError> {
-    let until_ms = timer::monotonic_ms() + STOP_WAIT.as_millis() as u64;
-    store.running_servers().fetch_sub(1, Ordering::SeqCst);
-    store.core().hand_over().await;
-    store.core().stop_snapshots();
-    // Servers on other cores may still need this core's shard, and all need core 0.
-    while store.running_servers().load(Ordering::SeqCst) > 0
-        || (!store.core().is_quiet() && timer::monotonic_ms() < until_ms)
-    {
-        timer::sleep(Duration::from_millis(2)).await;
-    }
-    if let Some(connected) = store.core().take_connected() {
-        connected.close();
-    }
-    store.core().close().await;
-    Ok(())
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
@@ -10,6 +10,7 @@ use futures_util::FutureExt as _;
 use super::core::CoreState;
 use super::random;
 use super::start::Identity;
+use super::stop::StopProgress;
 pub use super::watcher::Watcher;
 use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
@@ -32,8 +33,7 @@ pub struct Store(Rc<Handle>);
 struct Handle {
     core: Rc<CoreState>,
     identity: Identity,
-    /// The number of cores whose server has not returned.
-    running_servers: Arc<AtomicUsize>,
+    stop_progress: Arc<StopProgress>,
 }
 
 /// Store status, for status pages and metrics.
@@ -87,17 +87,17 @@ impl Store {
     pub(super) fn new(
         core: Rc<CoreState>,
         identity: Identity,
-        running_servers: Arc<AtomicUsize>,
+        stop_progress: Arc<StopProgress>,
     ) -> Store {
-        Store(Rc::new(Handle { core, identity, running_servers }))
+        Store(Rc::new(Handle { core, identity, stop_progress }))
     }
 
     pub(super) fn core(&self) -> &Rc<CoreState> {
         &self.0.core
     }
 
-    pub(super) fn running_servers(&self) -> &AtomicUsize {
-        &self.0.running_servers
+    pub(super) fn stop_progress(&self) -> &StopProgress {
+        &self.0.stop_progress
     }
 
     /// Reads keys at one revision.
@@ -349,7 +349,7 @@ impl Store {
     /// Changes the membership, subject to the leader's checks. Returns the resulting members.
     ///
     /// # Errors
-    /// Those of [`check_change`](crate::reconfiguration::check_change), and `LeaderChanged`.
+    /// Those of [`check_change`](crate::reconfiguration::check_change), and `TimedOut`.
     pub async fn change_members(
         &self,
         change: MemberChange,
@@ -361,7 +361,7 @@ impl Store {
     /// Updates a member's attributes. Returns the resulting members.
     ///
     /// # Errors
-    /// Those of [`check_update`](crate::reconfiguration::check_update), and `LeaderChanged`.
+    /// Those of [`check_update`](crate::reconfiguration::check_update), and `TimedOut`.
     pub async fn update_member(&self, update: MemberUpdate) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::UpdateMember(update);
         expect_response!(self.core().submit(request).await, Response::Members(members) => members)

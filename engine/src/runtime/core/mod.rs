@@ -60,7 +60,7 @@ pub(super) struct StorageRequests {
 
 /// One core's replica and the runtime state around it.
 pub(super) struct CoreState {
-    number: usize,
+    pub(super) number: usize,
     replica: Replicas,
     /// An empty `Output`, reused to avoid allocations.
     spare_output: Cell<Option<Box<Output>>>,

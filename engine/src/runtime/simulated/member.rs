@@ -9,6 +9,7 @@ use crate::replica::{Output, Replica, StateHash};
 use crate::request::{RangeResponse, WatchRequest};
 use crate::runtime::signal::Shutdown;
 use crate::runtime::start::{self, CoreSetup};
+use crate::runtime::stop;
 use crate::runtime::store::{Store, Watcher};
 use crate::runtime::{ClusterConfig, Settings, StartError, Tuning};
 use crate::shared::Shared;
@@ -98,7 +99,7 @@ impl Core {
     /// # Errors
     /// As for a server.
     pub async fn stop(self) -> Result<(), StartError> {
-        start::stop_core(self.0).await
+        stop::stop_core(self.0).await
     }
 }
 
