@@ -103,6 +103,10 @@ pub const READS: usize = 16_384;
 /// Requests queued for the coordinator. Each may have the maximum request size.
 pub const COORDINATED_REQUESTS: usize = 1024;
 
+/// Revoked or expired leases that end as one job, which counts as one queued request. Their keys
+/// are frozen together until the job is committed.
+pub(crate) const REVOKED_AT_ONCE: usize = 256;
+
 /// Requests that a shard defers while keys are frozen for a cross-shard transaction. A freeze lasts
 /// a few hops between cores, or the second that deleting a million keys takes.
 pub const DEFERRED_REQUESTS: usize = 1024;

@@ -12,12 +12,10 @@ use super::write::forwarding::Forwarding;
 use super::{Outbox, Output, Ticket};
 use crate::durability::{self, CEILING, Classes, read_ceiling};
 use crate::lease::LeaseTable;
+use crate::limits;
 use crate::record::Revision;
 use crate::sequencer::{Committed, Progress, Sequencer};
 use crate::shared::Shared;
-
-/// Expired leases that end as one job.
-const EXPIRED_AT_ONCE: usize = 256;
 
 /// Leases that one slice looks at for their checkpoint, and all slices of a tick: with two ticks a
 /// second a million leases have their turn within every two minutes.
@@ -229,7 +227,7 @@ impl Member {
             self.expiring = false;
         }
         if self.expiring {
-            let expired = self.leases.expired(now_ms, EXPIRED_AT_ONCE);
+            let expired = self.leases.expired(now_ms, limits::REVOKED_AT_ONCE);
             if !expired.is_empty() {
                 let leases = expired.into_iter().map(|lease| (lease, None)).collect();
                 self.submit(Work::Revoke { leases }, mail);

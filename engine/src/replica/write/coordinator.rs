@@ -120,6 +120,14 @@ impl Coordinator {
 
     /// Queues work, or returns it if the queue is full.
     pub(crate) fn submit(&mut self, work: Work, mail: &mut Outbox<'_>) -> Result<(), Work> {
+        // Revocations that wait share one job, and so one commit.
+        if let Work::Revoke { leases } = &work
+            && let Some(Work::Revoke { leases: batch }) = self.waiting_revocations.back_mut()
+            && batch.len() + leases.len() <= limits::REVOKED_AT_ONCE
+        {
+            batch.extend_from_slice(leases);
+            return Ok(());
+        }
         let waiting = match &work {
             Work::Revoke { .. } => &mut self.waiting_revocations,
             _ => &mut self.waiting,
