@@ -28,7 +28,7 @@ pub enum StoreError {
     #[error("the disk or the quota is full: free space, delete keys or compact")]
     NoSpace,
     /// The CORRUPT alarm is raised, so writes are rejected.
-    #[error("the data is said to be corrupt: the alarm CORRUPT keeps every write away")]
+    #[error("writes are refused while the CORRUPT alarm is raised")]
     Corrupt,
     /// A document's content differs from what the writer expected.
     #[error("the document has changed meanwhile; read it again")]
@@ -46,10 +46,13 @@ pub enum StoreError {
     /// Another member is leader. The request had no effect.
     #[error("not leader")]
     NotLeader,
-    /// The outcome is unknown: the request may have taken effect, or still may.
+    /// The leader changed during a request that changes nothing, so it may be repeated. Between
+    /// cores and members it also stands for a write whose outcome is unknown, which the
+    /// [`Store`](crate::Store) reports as `TimedOut`.
     #[error("leader changed")]
     LeaderChanged,
-    /// The leader did not respond in time. The request may have taken effect, or still may.
+    /// The leader did not respond in time, or lost its leadership first. The request may have taken
+    /// effect, or still may.
     #[error("request timed out")]
     TimedOut,
     #[error("request timed out, leader transfer took too long")]

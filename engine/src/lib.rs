@@ -4,6 +4,8 @@
 //! `runtime` uses io_uring, files, sockets and the clock. [`Store`] is the handle through
 //! which the API layers send requests.
 
+#[doc(hidden)]
+pub mod alarms;
 pub mod cluster;
 mod compat;
 pub mod durability;

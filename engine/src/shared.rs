@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
 
+use crate::alarms::Alarms;
 use crate::durations::{DurationCounts, Durations};
 use crate::limits;
 use crate::mvcc::Usage;
@@ -31,7 +32,7 @@ pub struct Shared {
     disk_is_stalled: AtomicBool,
     /// The quota on bytes of live keys and values; 0 for none.
     quota_bytes: AtomicU64,
-    is_corrupt: AtomicBool,
+    alarms: Alarms,
     /// The member that leads, as far as this one knows; 0 for none.
     leader: AtomicU64,
     leader_changes: AtomicU64,
@@ -95,7 +96,7 @@ impl Shared {
             disk_is_full: AtomicBool::new(false),
             disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
-            is_corrupt: AtomicBool::new(false),
+            alarms: Alarms::default(),
             leader: AtomicU64::new(0),
             leader_changes: AtomicU64::new(0),
             member: AtomicU64::new(0),
@@ -224,11 +225,15 @@ impl Shared {
 
     /// Whether the CORRUPT alarm blocks writes.
     pub fn is_corrupt(&self) -> bool {
-        self.is_corrupt.load(Ordering::Relaxed)
+        self.alarms.raised().corrupt
     }
 
     pub fn set_corrupt(&self, corrupt: bool) {
-        self.is_corrupt.store(corrupt, Ordering::Relaxed);
+        self.alarms.set_corrupt(corrupt);
+    }
+
+    pub(crate) fn alarms(&self) -> &Alarms {
+        &self.alarms
     }
 
     /// The member that leads, as far as this one knows; 0 for none.

@@ -52,7 +52,13 @@ pub(super) async fn alarm(
     let alarm = AlarmMember { member_id: request.member_id, alarm: request.alarm };
     let alarms = &server.options.alarms;
     let listed = match AlarmAction::try_from(request.action).map_err(|_| errors::UNKNOWN_ALARM)? {
-        AlarmAction::Get => alarms.list(&server.store, kind),
+        AlarmAction::Get => {
+            // Without a leader, the last known alarms help an operator more than a timeout.
+            if server.store.leader() != 0 {
+                alarms.catch_up(&server.store).await.map_err(from_store)?;
+            }
+            alarms.list(&server.store, kind)
+        }
         _ if kind == AlarmType::None => Vec::new(),
         AlarmAction::Activate => {
             alarms.activate(&server.store, alarm).await.map_err(from_store)?;

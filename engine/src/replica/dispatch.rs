@@ -6,6 +6,7 @@ use super::write::committing::{AfterCommit, Pending};
 use super::write::coordinator::{Finished, Results, Work, refused};
 use super::write::offloaded::HeavyDone;
 use super::{Member, Outbox, Ticket, owner};
+use crate::alarms::Raised;
 use crate::effect::Control;
 use crate::error::StoreError;
 use crate::lease::Time;
@@ -13,7 +14,7 @@ use crate::limits;
 use crate::message::{Due, Message, Outcome, Request, Response};
 use crate::mvcc::past_ranges;
 use crate::record::{LeaseId, Revision};
-use crate::request::LeaseStatus;
+use crate::request::{LeaseStatus, Transaction};
 use crate::shared::Shared;
 
 impl Member {
@@ -36,11 +37,6 @@ impl Member {
             Request::LeaseKeepAlive { .. } if self.controls_are_full() => (true, false),
             _ => (false, false),
         };
-        let allowed_when_corrupt =
-            matches!(request, Request::PutDocument { .. } | Request::LeaseKeepAlive { .. });
-        if writes && !allowed_when_corrupt && shared.is_corrupt() {
-            return Some(StoreError::Corrupt);
-        }
         if writes && (shared.is_overloaded() || self.controls_are_full()) {
             return Some(StoreError::TooManyRequests);
         }
@@ -131,6 +127,10 @@ impl Member {
         shared: &Shared,
         mail: &mut Outbox<'_>,
     ) {
+        if let Some(error) = alarm_refusal(&request, shared) {
+            // A newer leader may have disarmed the alarm.
+            return self.reply_confirmed(ticket, Err(error), mail);
+        }
         if let Some(error) = self.refusal(&request, shared) {
             return reply(ticket, Err(error), mail);
         }
@@ -318,6 +318,51 @@ impl Member {
         let confirm = confirm && self.is_clustered();
         let due = Due { visible_at, reign: self.cluster.epoch, confirm };
         mail.send(ticket.core, Message::Forwarded { token: ticket.token, outcome, due });
+    }
+}
+
+/// The error with which an alarm refuses a request. Documents stay writable, since an alarm is
+/// disarmed through one.
+fn alarm_refusal(request: &Request, shared: &Shared) -> Option<StoreError> {
+    let raised = shared.alarms().raised();
+    match request {
+        Request::Transact(transaction) => transaction_refusal(transaction, raised),
+        Request::LeaseGrant { .. } => raised.refusal(true),
+        Request::Compact { .. } | Request::LeaseRevoke { .. } => raised.refusal(false),
+        _ => None,
+    }
+}
+
+/// The same for a transaction.
+pub(super) fn transaction_refusal(transaction: &Transaction, raised: Raised) -> Option<StoreError> {
+    if raised == Raised::default() || !owner::writes(transaction) {
+        return None;
+    }
+    raised.refusal(owner::adds(transaction))
+}
+
+/// Whether a request can change the replicated state.
+pub(crate) fn may_write(request: &Request) -> bool {
+    match request {
+        Request::Transact(transaction) => owner::writes(transaction),
+        Request::Compact { .. }
+        | Request::LeaseGrant { .. }
+        | Request::LeaseRevoke { .. }
+        | Request::LeaseKeepAlive { .. }
+        | Request::PutDocument { .. }
+        | Request::ChangeMember(_)
+        | Request::UpdateMember(_)
+        | Request::MoveLeader { .. } => true,
+        Request::Range(_)
+        | Request::HashKv { .. }
+        | Request::Usage { .. }
+        | Request::LeaseTimeToLive { .. }
+        | Request::Leases
+        | Request::Document { .. }
+        | Request::SnapshotSlice(_)
+        | Request::Confirm
+        | Request::Members { .. }
+        | Request::ClusterStatus => false,
     }
 }
 

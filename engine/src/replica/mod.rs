@@ -21,6 +21,7 @@ mod write;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
+pub(crate) use dispatch::may_write;
 use dispatch::reply;
 pub use leadership::installing::Installed;
 pub use leadership::raft_driver::Rules;
@@ -32,6 +33,7 @@ use read::barrier::{BarrierWaiter, ReadBarrier};
 use read::driver::PendingLookup;
 use read::historical::PastReads;
 use read::merging::{Gathering, Sum};
+use read::serializable::is_serializable;
 pub(crate) use read::state_hash::StateHash;
 use read::usage::UsageByPrefix;
 use write::collect::Collecting;
@@ -208,6 +210,11 @@ impl Replica {
             }
             Request::Usage { depth, top } => {
                 self.sum((token, 1), 0, Sum::Usage(UsageByPrefix::new(depth, top)), out);
+            }
+            Request::Transact(transaction)
+                if self.shared.is_clustered() && is_serializable(&transaction) =>
+            {
+                self.transact_serializable((token, 1), transaction, out);
             }
             Request::Transact(transaction) if self.leads() => {
                 self.transact(token, transaction, out);

@@ -12,6 +12,7 @@ use super::random;
 use super::start::Identity;
 use super::stop::StopProgress;
 pub use super::watcher::Watcher;
+use crate::alarms::AlarmDocument;
 use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
 use crate::error::StoreError;
@@ -222,6 +223,23 @@ impl Store {
     /// until shutdown.
     pub fn set_corrupt(&self, corrupt: bool) {
         self.core().shared().set_corrupt(corrupt);
+    }
+
+    /// Refuses writes as the alarms in `document` demand, from now until shutdown.
+    #[doc(hidden)]
+    pub async fn enforce_alarms(&self, document: AlarmDocument) {
+        let alarms = self.core().shared().alarms();
+        alarms.follow(document);
+        alarms.load(&self.document(document.name).await.unwrap_or_default());
+    }
+
+    /// Waits until this member has applied everything that was committed before the call.
+    ///
+    /// # Errors
+    /// Those of a linearizable read.
+    #[doc(hidden)]
+    pub async fn read_barrier(&self) -> Result<(), StoreError> {
+        expect_response!(self.core().submit(Request::Confirm).await, Response::Done => ())
     }
 
     /// Bytes of live keys and values, committed or not, on all cores.

@@ -18,6 +18,14 @@ use crate::grpc::{Client, Failure};
 /// internal, unavailable, data loss.
 const UNCERTAIN: [u32; 6] = [1, 2, 4, 13, 14, 15];
 
+/// Errors of those codes that promise that nothing was written, so that clients repeat the write.
+const WITHOUT_EFFECT: [&str; 4] = [
+    "etcdserver: leader changed",
+    "etcdserver: no leader",
+    "etcdserver: rpc not supported for learner",
+    "etcdserver: unhealthy cluster",
+];
+
 /// The outcome of one call, and whether the connection is still usable.
 #[derive(Debug)]
 pub struct CallResult {
@@ -102,7 +110,9 @@ async fn send<Q: Message, A: Message + Default>(
         }
         Ok(Some(Err(failure))) => {
             let text = format!("{}: {}", failure.code, failure.message);
-            let outcome = match UNCERTAIN.contains(&failure.code) {
+            let outcome = match UNCERTAIN.contains(&failure.code)
+                && !WITHOUT_EFFECT.contains(&failure.message.as_str())
+            {
                 true => Outcome::Unknown(text),
                 false => Outcome::Refused(text),
             };

@@ -10,6 +10,7 @@ mod faults;
 mod members;
 mod operation;
 mod peer_tls;
+mod promises;
 mod recovery;
 mod runbook;
 mod support;

@@ -11,6 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use mainstay_engine::alarms::{AlarmDocument, Raised};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Store, StoreError};
@@ -69,12 +70,28 @@ impl Alarms {
         self.quota
     }
 
-    /// Loads the alarms persisted by an earlier run or by other members.
+    /// Loads the alarms persisted by an earlier run or by other members, and has the store enforce
+    /// them.
     pub async fn load(&self, store: &Store) {
+        store.enforce_alarms(AlarmDocument { name: DOCUMENT, decode: raised }).await;
+        self.reload(store).await;
+    }
+
+    /// Makes this member's copy reflect every change that was acknowledged before the call.
+    pub(super) async fn catch_up(&self, store: &Store) -> Result<(), StoreError> {
+        store.read_barrier().await?;
+        let known = self.state.lock().expect("no panic while held").version;
+        if known != store.documents_version() {
+            self.reload(store).await;
+        }
+        Ok(())
+    }
+
+    async fn reload(&self, store: &Store) {
         // Read the version first: content newer than its version only causes one extra reload.
         let version = store.documents_version();
         let set = decode(store.document(DOCUMENT).await);
-        self.change(store, |state| {
+        self.change(|state| {
             if state.version <= version {
                 (state.set, state.version) = (set, version);
             }
@@ -87,7 +104,7 @@ impl Alarms {
         while timer::timeout(SYNC_INTERVAL, shutdown.requested()).await.is_none() {
             let version = store.documents_version();
             if known.replace(version) != Some(version) {
-                self.load(store).await;
+                self.reload(store).await;
             }
         }
     }
@@ -113,6 +130,7 @@ impl Alarms {
         store: &Store,
         alarm: AlarmMember,
     ) -> Result<(), StoreError> {
+        self.catch_up(store).await?;
         match self.edit(store, |set| set.raise(alarm, false)).await? {
             true => Ok(()),
             false => Err(StoreError::TooManyRequests),
@@ -125,12 +143,19 @@ impl Alarms {
         store: &Store,
         alarm: AlarmMember,
     ) -> Result<bool, StoreError> {
+        self.catch_up(store).await?;
         self.edit(store, |set| set.lower(alarm)).await
     }
 
     /// Checks whether a write that adds `cost` bytes may proceed. A write with no cost is blocked
-    /// only by CORRUPT.
+    /// only by CORRUPT. The leader's store has the last word, since this member's copy of the alarms
+    /// may lag.
     pub(super) async fn check(&self, store: &Store, cost: u64) -> Result<(), EtcdError> {
+        let blocks = |alarm: &AtomicBool| alarm.load(Ordering::Relaxed);
+        // Another member may have disarmed it. Without a quorum the write could not succeed anyway.
+        if (blocks(&self.corrupt) || (cost > 0 && blocks(&self.no_space))) && store.leader() != 0 {
+            let _unconfirmed = self.catch_up(store).await;
+        }
         if self.corrupt.load(Ordering::Relaxed) {
             return Err(errors::CORRUPT);
         }
@@ -155,7 +180,7 @@ impl Alarms {
     async fn exceeded(&self, store: &Store) {
         let status = store.status();
         let alarm = AlarmMember { member_id: status.member_id, alarm: AlarmType::NoSpace.into() };
-        let new = self.change(store, |state| {
+        let new = self.change(|state| {
             state.set.list(AlarmType::NoSpace).is_empty() && state.set.raise(alarm, true)
         });
         if !new {
@@ -180,9 +205,11 @@ impl Alarms {
         if self.quota.verdict(used) != Verdict::Recovered {
             return;
         }
-        if self.change(store, |state| state.set.lower_automatic()) {
-            tracing::warn!("{used} bytes are in use: writes are accepted again");
-            self.edit_or_log(store, AlarmSet::lower_automatic).await;
+        // The store refuses writes until the change is committed.
+        match self.edit(store, AlarmSet::lower_automatic).await {
+            Ok(true) => tracing::warn!("{used} bytes are in use: writes are accepted again"),
+            Ok(false) => {}
+            Err(error) => tracing::warn!(%error, "failed to clear the NOSPACE alarm"),
         }
     }
 
@@ -201,15 +228,12 @@ impl Alarms {
         }
     }
 
-    fn change<R>(&self, store: &Store, change: impl FnOnce(&mut State) -> R) -> R {
+    fn change<R>(&self, change: impl FnOnce(&mut State) -> R) -> R {
         let mut state = self.state.lock().expect("no panic while held");
         let result = change(&mut state);
         let is_raised = |kind| !state.set.list(kind).is_empty();
         self.no_space.store(is_raised(AlarmType::NoSpace), Ordering::Relaxed);
-        let corrupt = is_raised(AlarmType::Corrupt);
-        self.corrupt.store(corrupt, Ordering::Relaxed);
-        // The store itself refuses Kubernetes API writes.
-        store.set_corrupt(corrupt);
+        self.corrupt.store(is_raised(AlarmType::Corrupt), Ordering::Relaxed);
         metrics::server().set_alarms(&state.set.list(AlarmType::None));
         result
     }
@@ -232,7 +256,7 @@ impl Alarms {
             };
             match written {
                 Ok(()) => {
-                    self.load(store).await;
+                    self.reload(store).await;
                     return Ok(result);
                 }
                 Err(StoreError::DocumentChanged) => timer::sleep(EDIT_WAIT).await,
@@ -248,6 +272,12 @@ impl Alarms {
             tracing::warn!(%error, "failed to persist an alarm");
         }
     }
+}
+
+fn raised(content: &[u8]) -> Raised {
+    let set = decode(Some(Bytes::copy_from_slice(content)));
+    let is_raised = |kind| !set.list(kind).is_empty();
+    Raised { no_space: is_raised(AlarmType::NoSpace), corrupt: is_raised(AlarmType::Corrupt) }
 }
 
 fn decode(content: Option<Bytes>) -> AlarmSet {

@@ -81,6 +81,9 @@ impl Replica {
         assert_eq!(shards.len(), self.cores, "a shard for each core");
         let member = self.member.as_mut().expect("only core 0 has raft");
         member.install(rest, reached, now_ms);
+        if let Some(name) = self.shared.alarms().name() {
+            self.shared.alarms().apply(member.documents.get(name).map_or(&[], |content| content));
+        }
         self.shared.set_installed_index(reached.index);
         self.shared.set_compacted(reached.revision);
         self.shared.skip_to(reached.revision);

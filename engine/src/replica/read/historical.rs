@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 
+use super::serializable::LocalView;
 use crate::error::StoreError;
 use crate::message::{Request, Token};
 use crate::mvcc::{fill_in_past, past_ranges};
@@ -19,6 +20,19 @@ pub(crate) struct PastReads {
     /// A read is being started; if it completes synchronously, the starter continues.
     beginning: bool,
     outcomes: Vec<Result<RangeResponse, StoreError>>,
+    /// Set for a serializable transaction, all of whose ranges are read ahead.
+    local: Option<LocalView>,
+}
+
+impl PastReads {
+    pub(super) fn new(
+        transaction: Transaction,
+        waiting: VecDeque<RangeRequest>,
+        local: Option<LocalView>,
+    ) -> PastReads {
+        let outcomes = Vec::new();
+        PastReads { transaction, waiting, reading: false, beginning: false, outcomes, local }
+    }
 }
 
 impl Replica {
@@ -27,13 +41,10 @@ impl Replica {
         if waiting.is_empty() {
             return self.transact_now(token, transaction, out);
         }
-        let past = PastReads {
-            transaction,
-            waiting,
-            reading: false,
-            beginning: false,
-            outcomes: Vec::new(),
-        };
+        self.read_ahead(token, PastReads::new(transaction, waiting, None), out);
+    }
+
+    pub(super) fn read_ahead(&mut self, token: Token, past: PastReads, out: &mut Output) {
         self.past.insert(token, past);
         self.next_past(token, out);
     }
@@ -52,6 +63,9 @@ impl Replica {
             }
         }
         let Some(mut past) = self.past.remove(&token) else { return };
+        if let Some(view) = past.local {
+            return self.finish_serializable((token, view), past.transaction, past.outcomes, out);
+        }
         if !self.leads() {
             // Leadership was lost during the reads, and only a leader evaluates.
             return self.begin_request(token, Request::Transact(past.transaction), out);

@@ -9,5 +9,6 @@ pub(super) mod historical;
 mod history_tests;
 pub(super) mod index;
 pub(super) mod merging;
+pub(super) mod serializable;
 pub(super) mod state_hash;
 pub(super) mod usage;

@@ -62,6 +62,9 @@ impl Member {
                 Control::Document { name, content } => {
                     self.documents.insert(name.clone(), content.clone());
                     self.cluster.members_changed |= MemberInfo::id_of_document(name).is_some();
+                    if shared.alarms().name() == Some(name) {
+                        shared.alarms().apply(content);
+                    }
                     if ceiling_of(control).is_none() {
                         shared.document_changed();
                     }

@@ -4,6 +4,7 @@ use crate::error::StoreError;
 use crate::limits;
 use crate::message::{Due, Message, Outcome, Response, Token};
 use crate::record::Revision;
+use crate::replica::dispatch::transaction_refusal;
 use crate::replica::read::barrier::BarrierWaiter;
 use crate::replica::{Output, Replica, Ticket, owner};
 use crate::request::Transaction;
@@ -26,8 +27,10 @@ impl Replica {
             let refused = shard::Outcome::Refused(StoreError::TooManyRequests);
             return self.finish(ticket, refused, out);
         }
-        if self.shared.is_corrupt() && owner::writes(&transaction) {
-            return self.finish(ticket, shard::Outcome::Refused(StoreError::Corrupt), out);
+        if let Some(error) = transaction_refusal(&transaction, self.shared.alarms().raised()) {
+            // Confirmed like any response without an effect: a newer leader may have disarmed it.
+            let done = Done { result: Err(error), effect: None, visible_at: 0 };
+            return self.finish_done(ticket, done, out);
         }
         if self.shared.no_space() && owner::adds(&transaction) {
             return self.finish(ticket, shard::Outcome::Refused(StoreError::NoSpace), out);

@@ -7,7 +7,9 @@ use std::task::{Poll, Waker};
 use bytes::Bytes;
 
 use super::CoreState;
+use crate::error::StoreError;
 use crate::message::{Outcome, Request, Response, Token};
+use crate::replica::may_write;
 use crate::runtime::timer::monotonic_ms;
 
 /// A pending request, or one whose response has not been collected.
@@ -20,6 +22,7 @@ pub(super) struct Slot {
 impl CoreState {
     /// Submits a request to the replica and waits for the response.
     pub(in crate::runtime) async fn submit(self: &Rc<Self>, request: Request) -> Outcome {
+        let may_write = may_write(&request);
         let token = self.next_token.get();
         self.next_token.set(token + 1);
         self.slots.borrow_mut().insert(token, Slot::default());
@@ -29,6 +32,10 @@ impl CoreState {
             let mut slots = self.slots.borrow_mut();
             let slot = slots.get_mut(&token).expect("forgotten only when this is done");
             match slot.outcome.take() {
+                // etcd's clients take "leader changed" as proof that nothing was written.
+                Some(Err(StoreError::LeaderChanged)) if may_write => {
+                    Poll::Ready(Err(StoreError::TimedOut))
+                }
                 Some(outcome) => Poll::Ready(outcome),
                 None => {
                     slot.waker = Some(context.waker().clone());

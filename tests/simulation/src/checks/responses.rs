@@ -123,6 +123,12 @@ impl World {
     fn floor(&self, sent: &PendingRequest) -> Revision {
         let is_local = match &sent.request {
             Request::Range(request) => request.serializable,
+            Request::Transact(Transaction { success, failure, .. }) => {
+                let is_serializable =
+                    |one: &Operation| matches!(one, Operation::Range(range) if range.serializable);
+                success.len() + failure.len() > 0
+                    && success.iter().chain(failure).all(is_serializable)
+            }
             request => matches!(request, Request::HashKv { .. }),
         };
         if is_local && !self.is_single_node() { 0 } else { sent.committed }
@@ -264,7 +270,7 @@ impl World {
 
 /// Whether an error guarantees that the request had and will have no effect.
 pub(crate) fn had_no_effect(error: &StoreError) -> bool {
-    !matches!(error, StoreError::LeaderChanged | StoreError::TimedOut | StoreError::Stopped)
+    !matches!(error, StoreError::TimedOut | StoreError::Stopped)
 }
 
 fn mentions(request: &Request, lease: LeaseId) -> bool {

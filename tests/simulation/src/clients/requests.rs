@@ -39,6 +39,7 @@ impl Requests<'_> {
                 let range = self.range();
                 self.delete(range)
             }
+            3 if self.random.chance(15) => Request::Transact(self.serializable_transaction()),
             3 => Request::Transact(self.transaction(2)),
             4 => {
                 Request::Range(RangeRequest { serializable: self.random.chance(25), ..self.read() })
@@ -83,6 +84,12 @@ impl Requests<'_> {
         };
         let success = (from..to).map(put).collect();
         Request::Transact(Transaction { compares: vec![], success, failure: vec![] })
+    }
+
+    fn serializable_transaction(&mut self) -> Transaction {
+        let compares = self.transaction(0).compares;
+        let mut read = || Operation::Range(RangeRequest { serializable: true, ..self.read() });
+        Transaction { compares, success: vec![read(), read()], failure: vec![read()] }
     }
 
     fn delete(&mut self, range: KeyRange) -> Request {

@@ -1,0 +1,91 @@
+//! Transactions that hold only serializable ranges. Any member evaluates them by itself, without a
+//! quorum: it reads every compared and requested range at its committed revision.
+
+use std::collections::VecDeque;
+
+use super::historical::PastReads;
+use crate::error::StoreError;
+use crate::message::{Response, Token};
+use crate::mvcc::{self, Gathered};
+use crate::record::Revision;
+use crate::replica::{Output, Replica};
+use crate::request::{Operation, Past, RangeRequest, RangeResponse, Transaction};
+
+/// How often the reads start over because a compaction has passed their revision.
+const ATTEMPTS: u32 = 4;
+
+/// The committed state that a transaction is evaluated against.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct LocalView {
+    revision: Revision,
+    attempt: u32,
+}
+
+/// As in etcd, a nested transaction is never serializable. Unlike there, neither are compares alone.
+pub(crate) fn is_serializable(transaction: &Transaction) -> bool {
+    let mut operations = transaction.success.iter().chain(&transaction.failure).peekable();
+    operations.peek().is_some()
+        && operations.all(|one| matches!(one, Operation::Range(range) if range.serializable))
+}
+
+fn ranges(transaction: &Transaction) -> impl Iterator<Item = &RangeRequest> {
+    transaction.success.iter().chain(&transaction.failure).filter_map(|one| match one {
+        Operation::Range(range) => Some(range),
+        _ => None,
+    })
+}
+
+impl LocalView {
+    fn revision_of(self, range: &RangeRequest) -> Revision {
+        if range.revision > 0 { range.revision } else { self.revision }
+    }
+}
+
+impl Replica {
+    pub(crate) fn transact_serializable(
+        &mut self,
+        (token, attempt): (Token, u32),
+        transaction: Transaction,
+        out: &mut Output,
+    ) {
+        let view = LocalView { revision: self.shared.committed_revision(), attempt };
+        let compared = transaction.compares.iter().map(|one| RangeRequest::new(one.range.clone()));
+        let reads: VecDeque<RangeRequest> = compared
+            .chain(ranges(&transaction).cloned())
+            .map(|range| RangeRequest { revision: view.revision_of(&range), ..range })
+            .collect();
+        self.read_ahead(token, PastReads::new(transaction, reads, Some(view)), out);
+    }
+
+    /// Evaluates the transaction from the outcomes of its compared, and then its requested ranges.
+    pub(super) fn finish_serializable(
+        &mut self,
+        (token, view): (Token, LocalView),
+        mut transaction: Transaction,
+        outcomes: Vec<Result<RangeResponse, StoreError>>,
+        out: &mut Output,
+    ) {
+        let compacted = self.shared.compacted_revision();
+        if view.revision < compacted && view.attempt < ATTEMPTS {
+            return self.transact_serializable((token, view.attempt + 1), transaction, out);
+        }
+        let mut outcomes = outcomes.into_iter();
+        let compared = transaction.compares.iter().map(|one| one.range.clone()).collect();
+        let mut gathered = Gathered::new(compared, [], compacted);
+        for outcome in outcomes.by_ref().take(transaction.compares.len()) {
+            match outcome {
+                Ok(response) => gathered.add_newest(response.records),
+                Err(error) => return self.respond(token, Err(error), out),
+            }
+        }
+        let operations = transaction.success.iter_mut().chain(&mut transaction.failure);
+        for (operation, outcome) in operations.zip(outcomes) {
+            if let Operation::Range(range) = operation {
+                *operation = Operation::Past(Past { revision: view.revision_of(range), outcome });
+            }
+        }
+        let no_revision = || unreachable!("ranges change nothing");
+        let evaluated = mvcc::evaluate(&gathered.ready(), view.revision, no_revision, &transaction);
+        self.respond(token, evaluated.result.map(Response::Transact), out);
+    }
+}
