@@ -133,8 +133,20 @@ pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 /// deletes, compactions and writes in flight.
 pub const DISK_RESERVE_BYTES: u64 = 64 << 20;
 
+/// How often the WAL's durable position is recorded beside it. After a crash, damage to the writes
+/// of the last interval cannot be told from a torn write.
+pub(crate) const DURABLE_RECORD_INTERVAL: Duration = Duration::from_millis(100);
+
+/// How often that record is synced, which takes its place after a power failure. Each sync competes
+/// with the WAL's for the disk.
+pub(crate) const DURABLE_RECORD_SYNC_MS: u64 = 1_000;
+
+/// How long a member with a damaged WAL waits for a quorum of its peers before it refuses to start.
+/// After a power failure they start at about the same time.
+pub(crate) const REJOIN_WAIT_MS: u64 = 10_000;
+
 /// Frames that may be submitted to the log and not yet durable; more than a disk can use at once.
-/// Recovery relies on it to distinguish a torn tail from damage.
+/// Versions that read only formats 1 to 3 rely on it to distinguish a torn tail from damage.
 pub const LOG_FRAMES_IN_FLIGHT: usize = 64;
 
 /// The size of each registered io_uring buffer. These count against the locked memory limit, and

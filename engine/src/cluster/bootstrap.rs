@@ -63,6 +63,12 @@ pub enum BootstrapError {
          to that cluster again, with an empty data directory; or stop that cluster first"
     )]
     RemovedFromRunning { by: u64 },
+    #[error(
+        "this member's data is damaged, and the other members that respond are not a quorum from \
+         which it could get it again. Start them, and then this one. If that is not possible: \
+         {damage}"
+    )]
+    DamagedWithoutQuorum { damage: String },
 }
 
 /// How a running member of the same cluster reacts to a connection from this one.
@@ -151,6 +157,18 @@ pub(crate) fn check_force(
     }
 }
 
+/// Whether the `running` peers of member `id` are a quorum without it, by the member list of each
+/// of their `responses`. Then they hold every committed entry.
+pub(crate) fn others_are_quorum(id: u64, running: &[u64], responses: &[JoinResponse]) -> bool {
+    let agrees = |response: &JoinResponse| {
+        let voters = response.members.iter().filter(|member| !member.is_learner);
+        let is_running = |voter: &&MemberInfo| voter.id != id && running.contains(&voter.id);
+        response.members.iter().any(|member| member.id == id)
+            && voters.clone().filter(is_running).count() > voters.count() / 2
+    };
+    !responses.is_empty() && responses.iter().all(agrees)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -221,6 +239,23 @@ mod tests {
             let (name, peer_urls) = (name.to_owned(), vec![url.to_owned()]);
             let options = ClusterOptions { name, peer_urls, ..ClusterOptions::default() };
             assert_eq!(check_owner(1, &members(&[1, 2], true), &options).is_ok(), allowed, "{url}");
+        }
+    }
+
+    #[test]
+    fn damaged_member_relies_only_on_a_quorum_that_lists_it() {
+        for (lists, running, expected) in [
+            (&[&[1, 2, 3][..]][..], &[2, 3][..], true),
+            (&[&[1, 2, 3]], &[1, 2], false),
+            (&[&[1, 2]], &[2], false),
+            (&[&[2, 3]], &[2, 3], false),
+            (&[&[1, 2, 3], &[1, 2, 3, 4, 5]], &[2, 3], false),
+            (&[&[1, 2, 3, 4, 5]], &[2, 3, 5], true),
+            (&[], &[], false),
+        ] {
+            let response = |ids: &&[u64]| JoinResponse::new(7, members(ids, true), &[]);
+            let responses: Vec<JoinResponse> = lists.iter().map(response).collect();
+            assert_eq!(others_are_quorum(1, running, &responses), expected, "{lists:?}");
         }
     }
 

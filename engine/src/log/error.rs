@@ -8,9 +8,8 @@ pub enum LogError {
     #[error(
         "the log is damaged: {file}, byte {offset}: {reason} (expected entry {expected_index}, \
          which follows revision {revision}). {evidence}, so this is not the unfinished end of a \
-         crash and nothing was skipped or changed. Restore the data directory from a snapshot or \
-         a backup, or remove the member and add it again so that its peers fill it; keep a copy \
-         of the directory for inspection"
+         crash and nothing was skipped or changed. Restore a backup, or keep what is readable with \
+         mainstayctl salvage --data-dir DIR --to NEW_DIR"
     )]
     Corrupt {
         file: String,
@@ -34,7 +33,8 @@ pub enum LogError {
     /// A segment is missing.
     #[error(
         "the log lacks {missing}: {found} is there but the segment before it is not. Put the file \
-         back if it was moved; otherwise restore the data directory from a snapshot or a backup"
+         back if it was moved; otherwise restore a backup, or keep what is readable with \
+         mainstayctl salvage"
     )]
     MissingSegment { missing: String, found: String },
     /// A newer program wrote this log.

@@ -2,8 +2,8 @@
 //!
 //! Writes are acknowledged in order but several are in flight, so after a crash an intact frame may
 //! follow a torn one. The log ends at the first frame that is damaged or breaks the chain, *unless*
-//! a later intact frame's `durable_position` shows that it had been durable. Then an acknowledged
-//! write is damaged, which is an error. No frame is ever skipped.
+//! a later intact frame's `durable_position`, or a record beside the log, shows that it had been
+//! durable. Then an acknowledged write is damaged, which is an error. No frame is ever skipped.
 //!
 //! A cluster member may [tolerate](Scanner::tolerate_damage) an acknowledged entry with an intact
 //! header and a damaged payload, because peers have a copy.
@@ -71,6 +71,8 @@ pub struct Scanner<S> {
     salt: u64,
     segments: Vec<S>,
     known_end: Option<KnownEnd>,
+    /// Every frame up to this position is known to have been durable.
+    durable_position: u64,
     /// How many more damaged entries are tolerated.
     damages_left: usize,
     /// The current index into `segments`.
@@ -118,6 +120,7 @@ impl<S: SegmentBytes> Scanner<S> {
             salt,
             segments,
             known_end,
+            durable_position: 0,
             damages_left: 0,
             current: 0,
             offset: 0,
@@ -137,6 +140,11 @@ impl<S: SegmentBytes> Scanner<S> {
     /// Yields acknowledged entries with damaged payloads, marked as such, instead of failing.
     pub fn tolerate_damage(self) -> Scanner<S> {
         Scanner { damages_left: limits::DAMAGED_ENTRIES, ..self }
+    }
+
+    /// Treats an end before the frame at `position` as damage.
+    pub(crate) fn durable_up_to(self, position: u64) -> Scanner<S> {
+        Scanner { durable_position: position, ..self }
     }
 
     /// Bytes read and total bytes.
@@ -254,6 +262,7 @@ impl<S: SegmentBytes> Scanner<S> {
         let missing = self.position + 1;
         let acknowledged = match self.known_end {
             Some(known) => known.position >= missing,
+            None if self.durable_position >= missing => true,
             None => {
                 // Look for proof in later frames. The stale ranges only matter at the real end.
                 let (bytes, segments) = (self.stale_bytes, self.stale_segments);
@@ -325,6 +334,13 @@ impl<S: SegmentBytes> Scanner<S> {
             return Err(self.corrupt(defect, evidence));
         }
         let frames = self.scan_tail(missing, &defect)?;
+        if self.durable_position >= missing {
+            let evidence = format!(
+                "It is frame {missing}, and the file DURABLE records that {} frames were durable",
+                self.durable_position
+            );
+            return Err(self.corrupt(defect, evidence));
+        }
         if frames > 0 || defect == FrameDefect::PayloadChecksum.to_string() {
             self.cut = Some(CutTail {
                 file: self.segments[self.current].name(),

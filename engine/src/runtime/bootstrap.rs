@@ -23,6 +23,7 @@ pub(super) fn prepare(
     config: Option<&ClusterConfig>,
     log: LogOptions,
 ) -> Result<DataDirectory, StartError> {
+    let directory = directory.finish_setting_aside()?;
     let file = directory.identity_file();
     match (directory.identity()?, config) {
         (None, _) if directory.has_members() => Err(BootstrapError::IdentityMissing.into()),
@@ -154,7 +155,7 @@ impl ClusterConfig {
         Ok(bootstrap::check_force(members, &reactions)?)
     }
 
-    fn probe(&self, urls: &[String]) -> Result<Vec<Report>, StartError> {
+    pub(super) fn probe(&self, urls: &[String]) -> Result<Vec<Report>, StartError> {
         if urls.is_empty() {
             return Ok(Vec::new());
         }

@@ -12,11 +12,12 @@ use mainstay_raft::Membership;
 use super::cluster_config::{ClusterConfig, Removed};
 use super::core::{CoreState, Envelope};
 use super::disk::{
-    self, DataDirectory, DirectoryFormat, HistoryReader, IdentityFile, LogWriter, Partial,
-    SnapshotFile, SnapshotFolder,
+    self, DataDirectory, DirectoryFormat, DurableFile, HistoryReader, IdentityFile, LogWriter,
+    Partial, SetAside, SnapshotFile, SnapshotFolder,
 };
 use super::executor::{Settings, StartError, Tuning};
 use super::mesh::{Mesh, mesh};
+use super::peers::transport::Transport;
 use super::replicas::Replicas;
 use super::restore::Restored;
 use super::signal::{Shutdown, handle_signals};
@@ -24,7 +25,7 @@ use super::snapshots::SnapshotManager;
 use super::stop::StopProgress;
 use super::store::Store;
 use super::wal::WalHandle;
-use super::{bootstrap, random, simulated, spawn_local, timer, upgrade};
+use super::{bootstrap, durable_position, random, rejoin, simulated, spawn_local, timer, upgrade};
 use crate::cluster::bootstrap::BootstrapError;
 use crate::cluster::{IDENTITY_DOCUMENT, MEMBER_PREFIX};
 use crate::limits::WATCH_RING_BYTES;
@@ -62,7 +63,7 @@ pub(super) struct CoreSetup {
 /// What core 0 needs in addition.
 struct CoordinatorSetup {
     writer: LogWriter,
-    format: DirectoryFormat,
+    upkeep: Upkeep,
     hard_state: log::HardState,
     /// The index of the newest WAL entry.
     newest_index: u64,
@@ -71,6 +72,28 @@ struct CoordinatorSetup {
     leader: Member,
     snapshots: SnapshotSetup,
     cluster_config: Option<(ClusterConfig, IdentityFile)>,
+}
+
+/// What core 0 keeps up to date in the data directory, beside the WAL and the snapshots.
+struct Upkeep {
+    format: DirectoryFormat,
+    durable: DurableFile,
+    set_aside: Option<SetAside>,
+}
+
+impl Upkeep {
+    fn of(directory: &DataDirectory) -> Upkeep {
+        let set_aside = SetAside::find(directory.path());
+        Upkeep { format: directory.format(), durable: directory.durable_file(), set_aside }
+    }
+
+    fn start(self, core: &Rc<CoreState>, peers: Option<Rc<dyn Transport>>) {
+        spawn_local(upgrade::run(Rc::clone(core), self.format, peers));
+        spawn_local(durable_position::record(Rc::clone(core), self.durable));
+        if let Some(files) = self.set_aside {
+            spawn_local(rejoin::delete_when_repaired(Rc::clone(core), files));
+        }
+    }
 }
 
 /// The snapshots found at start-up.
@@ -123,15 +146,24 @@ pub(super) fn replay(
     let directory = bootstrap::prepare(directory, cluster_config.as_ref(), tuning.log)?;
     let mut identity = directory.identity()?;
     let (identity_file, had_peers) = (directory.identity_file(), directory.has_members());
-    let (format, mut folder) = (directory.format(), directory.snapshots()?);
+    let (upkeep, mut folder) = (Upkeep::of(&directory), directory.snapshots()?);
     let mut restored = Restored::from(&folder, cores)?;
     let commitment = match &identity {
-        Some(identity) => restored.commitment(identity)?,
-        None => Commitment::EveryEntry,
+        Some(identity) => restored.commitment(identity),
+        None => Ok(Commitment::EveryEntry),
     };
-    let mut partial = Partial::open(&folder)?;
-    let (mut log, log_bytes) =
-        restored.open_log(directory, commitment, &mut partial, tuning.log)?;
+    let (path, mut partial) = (directory.path().to_owned(), Partial::open(&folder)?);
+    let opened = commitment
+        .and_then(|commitment| restored.open_log(directory, commitment, &mut partial, tuning.log));
+    let (mut log, log_bytes) = match opened {
+        Ok(opened) => opened,
+        Err(error) => {
+            let config = cluster_config.as_ref();
+            let emptied = rejoin::prepare(&path, config, &restored.state.rest, error)?;
+            drop((restored, partial));
+            return replay(emptied, cores, tuning, cluster_config);
+        }
+    };
     if let Some(host) = simulated::host() {
         host.recovered(&mut restored.state, &mut log);
     }
@@ -199,13 +231,13 @@ pub(super) fn replay(
     leader.introduce(&shared);
     if !leader.is_clustered() {
         skip_lost_revisions(&mut leader, &shared, reached.revision);
-        upgrade::raise_alone(&format);
+        upgrade::raise_alone(&upkeep.format);
     }
     let cluster_config = cluster_config.map(|config| (config, identity_file));
     let (writer, newest_index, hard_state) = (log.writer, reached.index, recovered_state);
     let leader = CoordinatorSetup {
         writer,
-        format,
+        upkeep,
         hard_state,
         newest_index,
         partial,
@@ -284,19 +316,19 @@ fn core_setups(
 pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<Store, StartError> {
     let now_ms = timer::monotonic_ms();
     let index = setup.reached.index;
-    let format = setup.leader.as_ref().map(|coordinator| coordinator.format.clone());
-    let (leader, wal, snapshots, cluster_config) = match setup.leader {
+    let (leader, wal, snapshots, cluster_config, upkeep) = match setup.leader {
         Some(coordinator) => {
             let CoordinatorSetup { writer, hard_state, newest_index, partial, .. } = coordinator;
-            let CoordinatorSetup { mut leader, snapshots, cluster_config, .. } = coordinator;
+            let CoordinatorSetup { mut leader, snapshots, cluster_config, upkeep, .. } =
+                coordinator;
             leader.start(now_ms);
             let (bytes, shared) = (snapshots.log_bytes, Arc::clone(&setup.shared));
             let log = (newest_index, hard_state, bytes);
             let wal = WalHandle::new(writer, log, setup.history.clone(), partial, shared);
             wal.use_core_backend()?;
-            (Some(leader), Some(wal), Some(snapshots), cluster_config)
+            (Some(leader), Some(wal), Some(snapshots), cluster_config, Some(upkeep))
         }
-        None => (None, None, None, None),
+        None => (None, None, None, None, None),
     };
     let leads = leader.is_some();
     let compacted = setup.shard.mvcc().compacted_revision();
@@ -321,8 +353,8 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         peers = Some(connected.transport());
         core.set_connected(connected);
     }
-    if let Some(format) = format {
-        spawn_local(upgrade::run(Rc::clone(&core), format, peers));
+    if let Some(upkeep) = upkeep {
+        upkeep.start(&core, peers);
     }
     if let Some(snapshots) = snapshots {
         SnapshotManager::start(Rc::clone(&core), snapshots)?;

@@ -331,6 +331,11 @@ impl WalHandle {
         *self.side.partial.borrow_mut() = Some(partial);
     }
 
+    /// The position of the newest durable frame; `None` once closed.
+    pub(super) fn durable_position(&self) -> Option<u64> {
+        self.writer.borrow().as_ref().map(LogWriter::durable_position)
+    }
+
     /// The index of the newest durable entry.
     pub(super) fn durable_index(&self) -> u64 {
         self.durable_index.get()

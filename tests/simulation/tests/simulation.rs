@@ -123,6 +123,13 @@ mod clusters {
     }
 
     #[test]
+    fn member_that_lost_the_end_of_its_wal_rejoins_by_itself() {
+        for bytes in [u64::MAX, 150_000] {
+            scripted(3, &[Drill::SnapshotAfter(bytes), Drill::LoseTail, Drill::RestartAll]);
+        }
+    }
+
+    #[test]
     fn replaced_entries_are_not_read_after_a_snapshot() {
         let script = [Drill::SnapshotAfter(20_000), Drill::ReplaceEntries, Drill::RestartAll];
         assert!(scripted(3, &script).snapshots > 0);

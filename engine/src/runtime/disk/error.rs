@@ -51,34 +51,34 @@ pub enum DiskError {
     #[error(
         "the state cannot be brought back: the log begins behind entry {log_begins_after}, and the \
          snapshot of what was before is missing or damaged ({reason}). Put it back if it was \
-         moved; otherwise restore the data directory from a backup, and keep a copy of it for \
-         inspection"
+         moved; otherwise restore a backup, or keep what is readable with mainstayctl salvage"
     )]
     NoSnapshot { log_begins_after: u64, reason: String },
     /// The WAL ends before the snapshot does, so acknowledged writes are missing.
     #[error(
         "the end of the log is missing: it ends with entry {log_end} and the snapshot {file} was \
-         completed at entry {snapshot_end}. Put back what was removed from member/wal, or restore \
-         the data directory from a backup; nothing was changed"
+         completed at entry {snapshot_end}. Put back what was removed from member/wal, restore a \
+         backup, or keep what is readable with mainstayctl salvage; nothing was changed"
     )]
     LogTooShort { file: String, snapshot_end: u64, log_end: u64 },
     /// An entry that the newest snapshot depends on is damaged.
     #[error(
         "entry {index} of the log is damaged, and the snapshot {file} is not complete without it. \
-         Remove this member from its cluster, and add one with an empty data directory"
+         Restore a backup, or keep what is readable with mainstayctl salvage"
     )]
     SnapshotGap { index: u64, file: String },
     /// An entry is damaged and no other member has a copy.
     #[error(
         "entry {index} of the log is damaged, and this member is the only one of its cluster: \
-         nobody else has a copy. Restore the data directory from a backup; nothing was changed"
+         nobody else has a copy. Restore a backup, or keep what is readable with mainstayctl \
+         salvage; nothing was changed"
     )]
     NobodyElse { index: u64 },
     /// The format shows that snapshots were taken, but there is no WAL.
     #[error(
         "the log is missing: nothing in {} can be read, and the state is not complete without it. \
-         Put back what was removed, or restore the data directory from a backup; nothing was \
-         changed", wal.display()
+         Put back what was removed, restore a backup, or keep what is readable with mainstayctl \
+         salvage; nothing was changed", wal.display()
     )]
     NoLog { wal: PathBuf },
     #[error(transparent)]
@@ -99,6 +99,19 @@ impl From<Unsupported> for DiskError {
 }
 
 impl DiskError {
+    /// Whether acknowledged data is lost, so that only a copy from elsewhere helps.
+    pub(in crate::runtime) fn is_damage(&self) -> bool {
+        matches!(
+            self,
+            DiskError::Log(LogError::Corrupt { .. } | LogError::MissingSegment { .. })
+                | DiskError::Snapshot(SnapshotError::Damaged { .. })
+                | DiskError::NoSnapshot { .. }
+                | DiskError::LogTooShort { .. }
+                | DiskError::SnapshotGap { .. }
+                | DiskError::NoLog { .. }
+        )
+    }
+
     pub(in crate::runtime) fn directory(
         path: &Path,
         operation: &'static str,

@@ -59,13 +59,16 @@ mod wal;
 
 pub use directory::identity::Identity;
 pub(super) use directory::identity::IdentityFile;
+pub(super) use directory::set_aside::SetAside;
 pub use directory::{DataDirectory, wal_dir};
 pub use error::{DiskError, LogFailure};
 pub(super) use format::DirectoryFormat;
 pub use history::entries::EntriesRead;
 pub use history::lookup::Base;
+pub(super) use history::sealed::SealedSegment;
 pub use history::{HistoryError, HistoryReader};
 pub use kernel::{check_io_uring, check_memlock};
+pub(super) use recovery::durable::DurableFile;
 pub(super) use recovery::remove_unused_log;
 pub use recovery::{Log, Recovery};
 pub use snapshot::{

@@ -1,13 +1,14 @@
-//! Corruption of durable data: flipped bits, lost and misdirected writes, and lost segments.
+//! Corruption of durable data: flipped bits, lost and misdirected writes, zeroed tails and lost
+//! segments.
 //!
-//! A frame that a later frame proves durable cannot be a torn tail, so recovery must notice damage
-//! to it. A cluster member has peers repair an entry's payload, and refuses to start otherwise. A
-//! single node always refuses, so it is tried on a copy of the disk. Every byte of a snapshot is
-//! checksummed: recovery uses an older one, or refuses.
+//! A frame that a later frame or the file `DURABLE` proves durable cannot be a torn tail, so
+//! recovery must notice damage to it. A cluster member has peers repair an entry's payload, and
+//! otherwise rejoins as a new incarnation. A single node always refuses, so it is tried on a copy of
+//! the disk. Every byte of a snapshot is checksummed: recovery uses an older one, or refuses.
 
 use std::io;
 
-use mainstay_engine::log::frame::{FrameKind, HEADER_BYTES, frame_bytes};
+use mainstay_engine::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes};
 use mainstay_engine::log::scan::{LogEnd, ScannedFrame, Scanner};
 use mainstay_engine::log::segment::{SegmentBytes, file_name, parse_file_name};
 use mainstay_engine::runtime::StartError;
@@ -75,12 +76,26 @@ pub(super) fn has_stale_frames(disk: &Disk) -> bool {
     scan(disk).is_some_and(|(_, end)| end.stale_bytes > 0 || end.stale_segments)
 }
 
-/// The frames that recovery reads and that a later frame proves durable.
+/// The position in the file `DURABLE`, whose slots are written atomically here.
+fn recorded_position(disk: &Disk) -> u64 {
+    let position = |slot: &[u8]| Some(u64::from_le_bytes(*slot.get(8..)?.first_chunk()?));
+    let newest = |bytes: &mut [u8]| bytes.chunks(BLOCK_BYTES).filter_map(position).max();
+    disk.names("/DURABLE").pop().and_then(|name| disk.with_bytes(&name, newest)).unwrap_or(0)
+}
+
+/// Zeroes the frames from `position` on.
+fn zero_tail(disk: &Disk, position: u64) {
+    let tail = frames(disk).into_iter().filter(|frame| frame.header.position >= position);
+    tail.rev().for_each(|frame| with_frame(disk, &frame, |bytes| bytes.fill(0)));
+}
+
+/// The frames that recovery reads and that are proven durable.
 fn proven(disk: &Disk) -> Vec<ScannedFrame> {
     let newest = disk.names(".snap").pop();
     let covered = newest.and_then(|name| format::parse_file_name(base_name(&name))).unwrap_or(0);
     let mut frames = frames(disk);
     let durable = frames.last().map_or(0, |frame| frame.header.durable_position);
+    let durable = durable.max(recorded_position(disk));
     frames.retain(|frame| frame.header.position <= durable && frame.header.index > covered);
     frames
 }
@@ -102,8 +117,42 @@ impl World {
     /// frame qualifies.
     pub(crate) fn corrupt(&mut self, id: u64) -> bool {
         let disk = self.members[&id].disk.clone();
+        if self.random.chance(15) {
+            return self.lose_tail(&disk);
+        }
         let is_payload = self.random.chance(75);
         self.corrupt_frame(&disk, is_payload).is_some()
+    }
+
+    /// Zeroes a WAL from a frame that is recorded as durable. Returns false if none qualifies.
+    pub(crate) fn lose_tail(&mut self, disk: &Disk) -> bool {
+        let (mut proven, recorded) = (proven(disk), recorded_position(disk));
+        proven.retain(|frame| frame.header.position <= recorded);
+        let Some(frame) = proven.iter().rev().nth(self.random.below(4)) else { return false };
+        zero_tail(disk, frame.header.position);
+        self.faults.writes_lost += 1;
+        true
+    }
+
+    /// Damages entry `index`, which a single node acknowledged seconds before its crash, on a copy
+    /// of its disk. Every later frame is lost too, so none can prove that it was durable.
+    pub(crate) fn check_damaged_tail(&mut self, id: u64, index: u64) {
+        let copy = self.members[&id].disk.copy(&mut self.random);
+        let is_it =
+            |frame: &ScannedFrame| frame.header.kind.is_entry() && frame.header.index == index;
+        let Some(frame) = frames(&copy).into_iter().rfind(is_it) else { return };
+        let is_flipped = self.random.chance(50);
+        zero_tail(&copy, frame.header.position + u64::from(is_flipped));
+        if is_flipped {
+            let bit = self.random.below(8 * (HEADER_BYTES + frame.payload.len()));
+            with_frame(&copy, &frame, |bytes| bytes[bit / 8] ^= 1 << (bit % 8));
+        }
+        match self.try_recovery(id, &copy) {
+            Ok(Recovery { applied, .. }) => {
+                assert!(applied.index >= index, "the loss of entry {index} is not noticed");
+            }
+            Err(error) => assert!(error.to_string().contains("salvage"), "no remedy: {error}"),
+        }
     }
 
     /// Returns a description of the damage.
@@ -219,6 +268,9 @@ impl World {
                     lose_segments_from(disk, pair[1].header.segment);
                     disk.names(".newest.tmp").iter().for_each(|name| disk.lose_file(name));
                 }
+            }
+            Some(Plant::DurablePositionUnrecorded) => {
+                disk.names("/DURABLE").iter().for_each(|name| disk.lose_file(name));
             }
             Some(Plant::InstallationForgotten) => {
                 disk.names("/receiving").iter().for_each(|name| disk.lose_file(name));

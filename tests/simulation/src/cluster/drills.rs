@@ -47,6 +47,8 @@ pub enum Drill {
     PowerCuts,
     /// Dense client traffic without faults.
     Traffic,
+    /// Zeroes the end of a member's WAL, which it must get again as a new incarnation.
+    LoseTail,
 }
 
 /// A planted bug that only a drill can show.
@@ -65,6 +67,8 @@ pub enum DrillBug {
     TransferLost,
     /// Directories are not synced.
     DirectorySyncSkipped,
+    /// The durable position is recorded nowhere but in later frames.
+    DurablePositionUnrecorded,
 }
 
 impl DrillBug {
@@ -76,6 +80,7 @@ impl DrillBug {
         (DrillBug::JoinNeedsLeader, 1, Drill::AddVoter),
         (DrillBug::TransferLost, 3, Drill::StallLeaderDisk),
         (DrillBug::DirectorySyncSkipped, 1, Drill::PowerCuts),
+        (DrillBug::DurablePositionUnrecorded, 1, Drill::Traffic),
     ];
 }
 

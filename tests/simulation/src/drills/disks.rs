@@ -74,6 +74,36 @@ impl World {
         assert!(is_repaired, "no damaged entry was repaired");
     }
 
+    pub(crate) fn lose_one_tail(&mut self, leader: u64, id: u64) {
+        let incarnation = self.node(id, Node::incarnation).expect("it is up");
+        let disk = self.members[&id].disk.clone();
+        let is_lost = (0..ATTEMPTS).any(|_| {
+            self.write_for(leader, 10 * STEP_US);
+            self.settle();
+            self.run_for(2 * ELECTION_US);
+            self.crash(id);
+            let is_lost = self.lose_tail(&disk);
+            self.member(id).was_corrupted |= is_lost;
+            // The start that sets the damaged files aside may be cut short too.
+            if self.random.chance(50) {
+                disk.lose_power_after(self.random.below(40) as u64);
+            }
+            self.start(id);
+            is_lost
+        });
+        assert!(is_lost, "no frame is recorded as durable");
+        let refused = self.faults.refused;
+        let rejoined = self.within(30 * ELECTION_US, |world| {
+            let membership = world.membership(world.leader()?);
+            let is_clean = world.members[&id].disk.names(".damaged").is_empty();
+            let is_new = membership.incarnation(id) > incarnation;
+            (membership.is_voter(id) && is_new && is_clean).then_some(())
+        });
+        assert!(rejoined.is_some(), "member {id} does not rejoin after losing the end of its WAL");
+        assert_eq!(self.faults.refused, refused, "member {id} needs an operator");
+        disk.lose_power_after(u64::MAX);
+    }
+
     pub(crate) fn lose_one_disk(&mut self) {
         let before = self.faults.replaced;
         self.wait_for("a disk is lost", |world| {

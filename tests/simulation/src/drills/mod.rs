@@ -42,6 +42,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::StallLeaderDisk
         | Drill::DamageEntries
         | Drill::ReplaceEntries
+        | Drill::LoseTail
         | Drill::LoseDisk => voters >= 3,
         Drill::Restore
         | Drill::RestartAll
@@ -84,6 +85,7 @@ impl World {
             Drill::DamageEntries => self.damage_entries(),
             Drill::ReplaceEntries => self.replace_entries(leader, &followers),
             Drill::LoseDisk => self.lose_one_disk(),
+            Drill::LoseTail => self.lose_one_tail(leader, any),
             Drill::PowerCuts => self.cut_power_repeatedly(any),
             Drill::RestartAll => voters.iter().for_each(|id| self.crash(*id)),
             Drill::SnapshotAfter(bytes) => self.snapshot_after(bytes, &voters),

@@ -14,6 +14,8 @@ const RECOVERY_US: u64 = 60_000_000;
 /// The interval between recovery checks. It is not a whole second, because a leader may checkpoint
 /// its leases every second, and each check would then find that entry in flight.
 const CHECK_INTERVAL_US: u64 = 937_000;
+/// The time after which the durable position must be recorded, on a disk without faults.
+const RECORDING_US: u64 = 1_500_000;
 /// The step limit of the search for the writers of unacknowledged revisions. The committed history
 /// is known here, so the search is small.
 const STEPS_MAX: usize = 200_000;
@@ -40,9 +42,12 @@ impl World {
         {
             // A final restart must recover the same state, with any number of cores.
             if self.swarm.is_relaxed {
-                self.stop(id)
+                self.stop(id);
             } else {
-                self.crash(id)
+                let acknowledged = self.truth.model.index;
+                self.run_for(RECORDING_US);
+                self.crash(id);
+                self.check_damaged_tail(id, acknowledged);
             }
             self.await_recovery();
         }

@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use mainstay_engine::cluster::MemberUpdate;
+use mainstay_engine::cluster::bootstrap::BootstrapError;
 use mainstay_engine::durability::Classes;
 use mainstay_engine::message::Request;
 use mainstay_engine::runtime::signal::Shutdown;
@@ -82,7 +83,15 @@ impl World {
                 let member = self.member(id);
                 (member.was_removed, member.is_retired) = (true, true);
             }
-            StartError::Disk(_) if self.members[&id].was_corrupted => {
+            StartError::Bootstrap(BootstrapError::DamagedWithoutQuorum { .. })
+                if self.members[&id].was_corrupted && self.random.chance(70) =>
+            {
+                self.at(500_000, Event::Start { member: id });
+            }
+            StartError::Disk(_)
+            | StartError::Bootstrap(BootstrapError::DamagedWithoutQuorum { .. })
+                if self.members[&id].was_corrupted =>
+            {
                 self.faults.refused += 1;
                 self.replace_disk(id);
             }

@@ -4,6 +4,7 @@
 //! uses the directory and holds its pid. The WAL is in `member/wal`.
 
 pub(super) mod identity;
+pub(super) mod set_aside;
 pub mod wal_dir;
 
 use std::io;
@@ -15,6 +16,7 @@ use super::format::{Contents, DirectoryFormat, FormatFile};
 use super::fs::{self, Access, File};
 use super::offline::STAGING_DIRECTORY;
 use super::recovery::Recovery;
+use super::recovery::durable::DurableFile;
 use super::snapshot::SnapshotFolder;
 use crate::log::replay::{Behind, Commitment};
 
@@ -85,6 +87,11 @@ impl DataDirectory {
     /// The switch to format 4.
     pub(in crate::runtime) fn format(&self) -> DirectoryFormat {
         self.format.clone()
+    }
+
+    /// The record of the WAL's durable position.
+    pub(in crate::runtime) fn durable_file(&self) -> DurableFile {
+        DurableFile::new(&self.wal, self.salt)
     }
 
     pub(super) fn has_snapshots(&self) -> bool {

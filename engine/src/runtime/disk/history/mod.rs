@@ -11,6 +11,7 @@ pub(super) mod keys;
 pub(super) mod lookup;
 #[cfg(test)]
 mod lookup_tests;
+pub(super) mod sealed;
 #[cfg(test)]
 mod tests;
 

@@ -17,7 +17,7 @@ use crate::runtime::disk::DiskError;
 use crate::runtime::disk::directory::identity::{self, Identity};
 use crate::runtime::disk::directory::read_salt;
 use crate::runtime::disk::file::{SegmentReader, open_segments};
-use crate::runtime::disk::recovery::stopped;
+use crate::runtime::disk::recovery::{durable, stopped};
 use crate::snapshot::format::{ALIGNMENT, BlockKind, parse_file_name};
 use crate::snapshot::{Document, Layout, LeaseRow, Owner, SnapshotBytes, SnapshotError};
 
@@ -84,7 +84,8 @@ impl IdleDirectory {
     fn scanner(&self) -> Result<Scanner<SegmentReader>, DiskError> {
         let wal = self.path.join("member").join("wal");
         let (_, segments) = open_segments(&wal)?;
-        Ok(Scanner::new(self.salt, segments, stopped::read(&wal, self.salt))?)
+        let scanner = Scanner::new(self.salt, segments, stopped::read(&wal, self.salt))?;
+        Ok(scanner.durable_up_to(durable::read(&wal, self.salt)))
     }
 
     /// The indexes of all snapshots, newest first.

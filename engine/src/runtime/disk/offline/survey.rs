@@ -18,14 +18,14 @@ use crate::log::frame::{
 use crate::log::replay::Reached;
 use crate::log::segment::parse_file_name;
 use crate::runtime::disk::DiskError;
-use crate::runtime::disk::recovery::stopped;
+use crate::runtime::disk::recovery::{durable, stopped};
 
 /// What is known about the end of a WAL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum WalEnd {
     /// The last frame of a clean stop was found.
     Complete,
-    /// A clean stop recorded this many more frames than were found.
+    /// At least this many more frames were durable than were found.
     Short { frames: u64 },
     /// There is no record of a clean stop.
     Unknown,
@@ -71,7 +71,10 @@ impl Survey {
             Some(position) if position > last_position => {
                 WalEnd::Short { frames: position - last_position }
             }
-            _ => WalEnd::Unknown,
+            _ => match durable::read(wal, salt).saturating_sub(last_position) {
+                0 => WalEnd::Unknown,
+                frames => WalEnd::Short { frames },
+            },
         };
         let (entries, reached) = resolve(frames);
         Ok(Survey { segments, entries, reached, end })

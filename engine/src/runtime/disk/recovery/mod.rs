@@ -1,5 +1,6 @@
 //! Recovers the WAL and opens it for writing.
 
+pub(super) mod durable;
 pub(super) mod newest;
 #[cfg(test)]
 mod skipped_segments_tests;
@@ -58,6 +59,8 @@ pub struct Recovery {
     sequences: Vec<u64>,
     /// The end of the WAL according to a clean shutdown.
     known_end: Option<KnownEnd>,
+    /// The position up to which the WAL is recorded as durable.
+    durable_position: u64,
 }
 
 /// A log that is open for writing.
@@ -86,7 +89,8 @@ impl Recovery {
         let (history, segments) = skip_covered_segments(segments, salt, behind)?;
         let unread = !history.is_empty();
         let known_end = stopped::read(directory.wal(), salt);
-        let mut scanner = Scanner::new(salt, segments, known_end)?;
+        let durable_position = durable::read(directory.wal(), salt);
+        let mut scanner = Scanner::new(salt, segments, known_end)?.durable_up_to(durable_position);
         let is_clustered = commitment.is_clustered() || directory.has_members();
         if is_clustered {
             scanner = scanner.tolerate_damage();
@@ -101,6 +105,7 @@ impl Recovery {
             bytes_behind: 0,
             sequences,
             known_end,
+            durable_position,
         })
     }
 
@@ -155,6 +160,9 @@ impl Recovery {
         if self.known_end != Some(KnownEnd { position, crc }) {
             newest::check(self.directory.wal(), &self.sequences, replayed.reached)?;
         }
+        if position == 0 && self.durable_position > 0 {
+            return Err(DiskError::NoLog { wal: self.directory.wal().to_owned() });
+        }
         if self.is_clustered && replayed.end.position > 0 {
             self.directory.begin_to_have_members()?;
         }
@@ -164,6 +172,15 @@ impl Recovery {
         // An unused segment may be missing after a clean shutdown.
         if let Some(&last) = self.sequences.last().filter(|_| self.known_end.is_some()) {
             newest::record(wal, last).map_err(&failed)?;
+        }
+        if self.durable_position > position {
+            // A version that ignores the record has cut the WAL, and then stopped cleanly.
+            durable::remove(wal).map_err(&failed)?;
+        } else if let Some(known) =
+            self.known_end.filter(|end| end.position > self.durable_position)
+        {
+            // Keeps what `STOPPED` proves. A full disk is no reason not to start.
+            let _recorded_later = self.directory.durable_file().write(known.position, true);
         }
         stopped::remove(wal).map_err(&failed)?;
         let direct = use_direct_io(wal, &options, &mut warnings).map_err(&failed)?;

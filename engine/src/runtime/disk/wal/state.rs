@@ -539,6 +539,11 @@ impl State {
         (idle && self.failure.is_none()).then(|| self.appender.known_end())
     }
 
+    /// The position of the newest durable frame.
+    pub(crate) fn durable_position(&self) -> u64 {
+        self.durable_position
+    }
+
     /// Entries up to `index` will never be overwritten.
     pub(crate) fn forget_terms_before(&mut self, index: u64) {
         self.appender.forget_terms_before(index);

@@ -323,6 +323,11 @@ impl LogWriter {
         self.shared.lock().durable
     }
 
+    /// The position of the newest durable frame.
+    pub(in crate::runtime) fn durable_position(&self) -> u64 {
+        self.shared.lock().durable_position()
+    }
+
     /// The number of appends that are not durable yet.
     pub fn in_flight(&self) -> u64 {
         self.shared.lock().in_flight()
