@@ -145,6 +145,20 @@ pub(crate) const DURABLE_RECORD_SYNC_MS: u64 = 1_000;
 /// After a power failure they start at about the same time.
 pub(crate) const REJOIN_WAIT_MS: u64 = 10_000;
 
+/// The rate at which segments and snapshots are reread for damage, and the bytes of one read: a
+/// few percent of a slow disk, in pieces that delay a WAL write by about a millisecond.
+pub(crate) const SCRUB_BYTES_PER_SECOND: u64 = 8 << 20;
+pub(crate) const SCRUB_PIECE_BYTES: usize = 256 << 10;
+
+/// The wait before the first pass, which leaves the disk to the clients that reconnect.
+pub(crate) const SCRUB_FIRST_PAUSE: Duration = Duration::from_secs(5);
+
+/// The pause after a pass is this many times its duration, within these bounds, so that scrubbing
+/// takes a fiftieth of its rate on average.
+pub(crate) const SCRUB_PAUSE_FACTOR: u32 = 50;
+pub(crate) const SCRUB_PAUSE_MIN: Duration = Duration::from_secs(60);
+pub(crate) const SCRUB_PAUSE_MAX: Duration = Duration::from_secs(24 * 3_600);
+
 /// Frames that may be submitted to the log and not yet durable; more than a disk can use at once.
 /// Versions that read only formats 1 to 3 rely on it to distinguish a torn tail from damage.
 pub const LOG_FRAMES_IN_FLIGHT: usize = 64;

@@ -13,6 +13,7 @@ pub mod replay;
 pub mod scan;
 pub mod segment;
 pub mod terms;
+pub(crate) mod verify;
 
 #[cfg(test)]
 mod crash_tests;

@@ -16,6 +16,8 @@ pub mod peers;
 mod rejoin;
 mod replicas;
 mod restore;
+#[doc(hidden)]
+pub mod scrub;
 pub mod simulated;
 mod snapshots;
 mod start;

@@ -17,6 +17,7 @@ use super::disk::{
 };
 use super::local::exit_after;
 use super::restore::load_incoming;
+use super::scrub::Scrubber;
 use super::start::SnapshotSetup;
 use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, monotonic_us, sleep};
@@ -97,6 +98,7 @@ impl SnapshotManager {
         };
         manager.update_base();
         let (core, shelf) = (Rc::clone(&manager.core), Rc::clone(&manager.shelf));
+        spawn_local(Scrubber::run(Rc::clone(&core), Rc::clone(&shelf), manager.folder.clone()));
         spawn_local(serve(core, shelf, manager.folder.clone()));
         spawn_local(manager.run());
         Ok(())
@@ -154,7 +156,9 @@ impl SnapshotManager {
         };
         let due = self.shelf.needed.get() || self.pace.is_due(&situation);
         // The WAL also grows by entries that are not committed, and no snapshot covers those.
-        let newest = self.shelf.retained.borrow().last().map_or(0, |newest| newest.kept().index);
+        let retained = self.shelf.retained.borrow();
+        let intact = retained.last().filter(|newest| !self.shelf.is_damaged(newest));
+        let newest = intact.map_or(0, |newest| newest.kept().index);
         due && now_ms >= self.not_before_ms && self.core.shared().committed_index() > newest
     }
 
@@ -180,10 +184,23 @@ impl SnapshotManager {
         self.verify(&file).await?;
         self.damaged.retain(|&index| index != header.index);
         self.obsolete.append(&mut self.damaged);
-        self.shelf.retained.borrow_mut().push(file);
+        self.add(file);
         self.shelf.needed.set(false);
         self.bytes_before = bytes_before;
         Ok(())
+    }
+
+    /// Retains a new snapshot, in place of the damaged ones that no lookup depends on.
+    fn add(&mut self, file: Arc<SnapshotFile>) {
+        let compacted = self.core.shared().compacted_revision();
+        let mut retained = self.shelf.retained.borrow_mut();
+        // One that started at the same entry has lost its name.
+        retained.retain(|old| old.kept().index != file.kept().index);
+        let is_replaced =
+            |old: &mut Arc<SnapshotFile>| self.shelf.is_damaged(old) && old.kept().end > compacted;
+        self.obsolete.extend(retained.extract_if(.., is_replaced).map(|old| old.kept().index));
+        retained.push(file);
+        self.retained = None;
     }
 
     /// The membership at `index`, if this is or was a cluster member.

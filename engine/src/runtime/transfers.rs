@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use mainstay_raft::{Damage, EntriesWanted, EntryKind, Install, SnapshotWanted};
 
@@ -17,7 +17,9 @@ use crate::replica::Replica;
 pub(super) struct SnapshotSet {
     /// Usable snapshots, by index.
     pub(super) retained: RefCell<Vec<Arc<SnapshotFile>>>,
-    /// Set when a peer needs a snapshot and none is usable.
+    /// Those of them that were found damaged. They are not sent, but may still be the base.
+    damaged: RefCell<Vec<Weak<SnapshotFile>>>,
+    /// Set when a peer needs a snapshot and none is usable, or when a file is damaged.
     pub(super) needed: Cell<bool>,
     /// A received snapshot that is waiting to be installed.
     pub(super) install: RefCell<Option<Box<Install>>>,
@@ -30,6 +32,23 @@ pub(super) struct SnapshotSet {
 impl SnapshotSet {
     pub(super) fn of(retained: Vec<Arc<SnapshotFile>>) -> SnapshotSet {
         SnapshotSet { retained: RefCell::new(retained), ..SnapshotSet::default() }
+    }
+
+    /// Records that a snapshot is damaged. Returns false if it is no longer retained.
+    pub(super) fn mark_damaged(&self, file: &Arc<SnapshotFile>) -> bool {
+        let is_retained = self.retained.borrow().iter().any(|kept| Arc::ptr_eq(kept, file));
+        if is_retained && !self.is_damaged(file) {
+            let mut damaged = self.damaged.borrow_mut();
+            damaged.retain(|earlier| earlier.strong_count() > 0);
+            damaged.push(Arc::downgrade(file));
+            self.outgoing.take();
+            self.needed.set(true);
+        }
+        is_retained
+    }
+
+    pub(super) fn is_damaged(&self, file: &Arc<SnapshotFile>) -> bool {
+        self.damaged.borrow().iter().any(|damaged| damaged.as_ptr() == Arc::as_ptr(file))
     }
 
     /// The start index of the snapshot being sent, if a part was requested within `within_ms`.
@@ -165,7 +184,8 @@ fn choose(
     wanted: &SnapshotWanted,
 ) -> Option<Arc<SnapshotFile>> {
     let retained = snapshots.retained.borrow();
-    let mut usable = retained.iter().filter(|file| is_usable(core, file));
+    let mut usable =
+        retained.iter().filter(|file| !snapshots.is_damaged(file) && is_usable(core, file));
     let name = |file: &SnapshotFile| (file.layout().footer.end.index, file.layout().fingerprint());
     let known = wanted.snapshot.as_ref().map(|known| (known.index, known.fingerprint));
     let same = usable.clone().find(|file| known == Some(name(file)));

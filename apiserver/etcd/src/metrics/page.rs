@@ -1,6 +1,7 @@
 //! The metrics of the etcd API and the store, under etcd's names.
 
 use mainstay_engine::durations::{BUCKETS_US, DurationCounts};
+use mainstay_engine::runtime::scrub;
 use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_net::grpc::Code;
 use mainstay_net::metrics::MetricType::{Counter, Gauge, Histogram};
@@ -79,12 +80,26 @@ pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
     operation(&mut page, status);
     backups(&mut page);
     log(&mut page, status);
+    scrubbing(&mut page);
     cluster(&mut page, status);
     peers::write(&mut page, status.member_id, &server().peer_counts());
     calls(&mut page);
     call_times(&mut page);
     process::encode(&mut page);
     page.finish()
+}
+
+fn scrubbing(page: &mut Encoder) {
+    let counts = scrub::counts();
+    for (name, help, count) in [
+        ("mainstay_scrub_bytes_total", "Bytes of segments and snapshots verified.", counts.bytes),
+        ("mainstay_scrub_passes_total", "Completed passes over all those files.", counts.passes),
+        ("mainstay_scrub_errors_total", "Damaged frames and snapshots found.", counts.errors),
+    ] {
+        page.counter(name, help, count as f64);
+    }
+    let help = "Segments and snapshots that were damaged when they were last verified.";
+    page.gauge("mainstay_scrub_damaged_files", help, counts.damaged_files as f64);
 }
 
 fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {

@@ -1,0 +1,198 @@
+//! Rereads the sealed segments and the snapshots in the background, to find damage while it can
+//! still be repaired.
+//!
+//! A damaged entry is fetched from a peer. For other damage a new snapshot is taken from memory, so
+//! that the next start does not need the damaged file.
+
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+
+use super::blocking;
+use super::core::CoreState;
+use super::disk::{SealedSegment, SnapshotFile, SnapshotFolder, Verification};
+use super::timer::{monotonic_ms, sleep};
+use super::transfers::SnapshotSet;
+use crate::limits::{
+    SCRUB_BYTES_PER_SECOND, SCRUB_FIRST_PAUSE, SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MAX,
+    SCRUB_PAUSE_MIN, SCRUB_PIECE_BYTES,
+};
+use crate::log::verify::Finding;
+use crate::snapshot::{SnapshotBytes, SnapshotError};
+
+/// What the scrubber of this process has done.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ScrubCounts {
+    pub bytes: u64,
+    /// Completed passes over all files.
+    pub passes: u64,
+    /// Damaged frames and snapshots. Each pass counts those that are still damaged.
+    pub errors: u64,
+    /// The files that were damaged in the last pass, or so far in this one if those are more.
+    pub damaged_files: u64,
+}
+
+static BYTES: AtomicU64 = AtomicU64::new(0);
+static PASSES: AtomicU64 = AtomicU64::new(0);
+static ERRORS: AtomicU64 = AtomicU64::new(0);
+static DAMAGED_FILES: AtomicU64 = AtomicU64::new(0);
+
+pub fn counts() -> ScrubCounts {
+    ScrubCounts {
+        bytes: BYTES.load(Relaxed),
+        passes: PASSES.load(Relaxed),
+        errors: ERRORS.load(Relaxed),
+        damaged_files: DAMAGED_FILES.load(Relaxed),
+    }
+}
+
+pub(super) struct Scrubber {
+    core: Rc<CoreState>,
+    snapshots: Rc<SnapshotSet>,
+    folder: SnapshotFolder,
+    /// The damaged files of this pass.
+    damaged_files: u64,
+    /// The newest segment whose damage has caused a snapshot. That covers older ones too.
+    covered_segment: u64,
+}
+
+impl Scrubber {
+    /// Runs on core 0 until it stops.
+    pub(super) async fn run(
+        core: Rc<CoreState>,
+        snapshots: Rc<SnapshotSet>,
+        folder: SnapshotFolder,
+    ) {
+        let mut scrubber =
+            Scrubber { core, snapshots, folder, damaged_files: 0, covered_segment: 0 };
+        sleep(SCRUB_FIRST_PAUSE).await;
+        loop {
+            let started_ms = monotonic_ms();
+            if scrubber.pass().await.is_none() {
+                return;
+            }
+            PASSES.fetch_add(1, Relaxed);
+            let damaged_files = std::mem::take(&mut scrubber.damaged_files);
+            DAMAGED_FILES.store(damaged_files, Relaxed);
+            let took = Duration::from_millis(monotonic_ms() - started_ms);
+            sleep((took * SCRUB_PAUSE_FACTOR).clamp(SCRUB_PAUSE_MIN, SCRUB_PAUSE_MAX)).await;
+        }
+    }
+
+    /// Verifies the files that exist now. `None` if the store is stopping.
+    async fn pass(&mut self) -> Option<()> {
+        let snapshots = self.snapshots.retained.borrow().clone();
+        for file in snapshots.into_iter().rev() {
+            self.scrub_snapshot(file).await?;
+        }
+        // The WAL may grow faster than it is verified.
+        let (newest, mut sequence) = (self.core.history.newest_segment(), 0);
+        while let Some(segment) = self.core.history.sealed_segment_after(sequence)
+            && segment.sequence() < newest
+        {
+            sequence = segment.sequence();
+            self.scrub_segment(segment).await?;
+        }
+        Some(())
+    }
+
+    /// Counts verified bytes and pauses for as long as they may take. `None` if the store is
+    /// stopping.
+    async fn pace(&self, bytes: u64) -> Option<()> {
+        BYTES.fetch_add(bytes, Relaxed);
+        sleep(Duration::from_micros(bytes * 1_000_000 / SCRUB_BYTES_PER_SECOND)).await;
+        (!self.core.snapshots_have_to_stop()).then_some(())
+    }
+
+    fn count_damaged_file(&mut self, errors: usize) {
+        self.damaged_files += 1;
+        DAMAGED_FILES.fetch_max(self.damaged_files, Relaxed);
+        ERRORS.fetch_add(errors as u64, Relaxed);
+    }
+
+    async fn scrub_snapshot(&mut self, file: Arc<SnapshotFile>) -> Option<()> {
+        let Err(error) = self.verify_snapshot(&file).await? else { return Some(()) };
+        // It may have been deleted or replaced meanwhile.
+        if self.snapshots.mark_damaged(&file) {
+            self.count_damaged_file(1);
+            tracing::error!(
+                "scrub: {error}. A new snapshot replaces {}; until a compaction releases that file, \
+                 reads of old revisions may fail. Check the disk",
+                file.name()
+            );
+        }
+        Some(())
+    }
+
+    async fn verify_snapshot(&self, file: &SnapshotFile) -> Option<Result<(), SnapshotError>> {
+        // Opened again, which verifies its header, directory and footer.
+        let (folder, index) = (self.folder.clone(), file.kept().index);
+        let mut verification = match blocking(move || folder.read(index)).await {
+            Ok(file) => Verification::new(Arc::new(file)),
+            Err(error) => return Some(Err(error)),
+        };
+        loop {
+            let result;
+            (verification, result) = blocking(move || {
+                let result = verification.next();
+                (verification, result)
+            })
+            .await;
+            match result {
+                Ok(Some(bytes)) => self.pace(bytes).await?,
+                Ok(None) => return Some(Ok(())),
+                Err(error) => return Some(Err(error)),
+            }
+        }
+    }
+
+    async fn scrub_segment(&mut self, mut segment: SealedSegment) -> Option<()> {
+        let mut findings = Vec::new();
+        loop {
+            let verified;
+            (segment, findings, verified) = blocking(move || {
+                let verified = segment.verify_more(SCRUB_PIECE_BYTES, &mut findings);
+                (segment, findings, verified)
+            })
+            .await;
+            let Some(bytes) = verified else { break };
+            self.pace(bytes).await?;
+        }
+        let Some(first) = findings.first() else { return Some(()) };
+        self.count_damaged_file(findings.len());
+        let is_requested = |finding: &&Finding| self.request_copy(finding);
+        let remedy = if findings.iter().filter(is_requested).count() == findings.len() {
+            "The other members are asked for copies"
+        } else {
+            if segment.sequence() > self.covered_segment {
+                self.covered_segment = segment.sequence();
+                self.snapshots.needed.set(true);
+            }
+            "A snapshot is taken, so that no current data is lost. Watches and reads of the \
+             revisions there fail until a compaction releases the file: compact, and take a backup"
+        };
+        tracing::error!(
+            "scrub: {} is damaged at byte {}: {} (damaged frames: {}). {remedy}. Check the disk",
+            segment.name(),
+            first.offset,
+            first.reason,
+            findings.len()
+        );
+        Some(())
+    }
+
+    /// Has Raft repair a damaged entry. Returns whether it will.
+    fn request_copy(&self, finding: &Finding) -> bool {
+        let Some(damage) = finding.entry.filter(|_| self.core.shared().is_clustered()) else {
+            return false;
+        };
+        let has_peers = self.core.with_member(|member| !member.sequencer().node().is_single_node());
+        if has_peers {
+            self.core.drive(|replica, out| replica.entry_damaged(damage, monotonic_ms(), out));
+        }
+        self.core
+            .with_member(|member| member.sequencer().node().damages().any(|one| *one == damage))
+    }
+}
