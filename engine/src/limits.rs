@@ -159,6 +159,13 @@ pub(crate) const SCRUB_PAUSE_FACTOR: u32 = 50;
 pub(crate) const SCRUB_PAUSE_MIN: Duration = Duration::from_secs(60);
 pub(crate) const SCRUB_PAUSE_MAX: Duration = Duration::from_secs(24 * 3_600);
 
+/// Hashes of all keys that a member computes for its peers at once: one for each check of the
+/// leader, and some for members that start. Each reads every key.
+pub(crate) const PEER_HASHES: usize = 4;
+
+/// How long a member waits for a peer's hash: enough for millions of keys on a busy member.
+pub(crate) const PEER_HASH_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// Frames that may be submitted to the log and not yet durable; more than a disk can use at once.
 /// Versions that read only formats 1 to 3 rely on it to distinguish a torn tail from damage.
 pub const LOG_FRAMES_IN_FLIGHT: usize = 64;

@@ -13,6 +13,8 @@ mod candidates;
 mod cluster;
 mod compat;
 mod convert;
+#[doc(hidden)]
+pub mod corruption;
 mod election;
 mod endpoints;
 mod errors;

@@ -183,7 +183,8 @@ struct PeerHandler {
 }
 
 impl Handler for PeerHandler {
-    fn messages(&self, from: u64, messages: Vec<PeerMessage>) {
+    fn messages(&self, from: u64, mut messages: Vec<PeerMessage>) {
+        messages.retain(|message| !self.core.take_hash_message(from, message));
         let now_ms = timer::monotonic_ms();
         self.core.drive(|replica, out| {
             for message in messages {

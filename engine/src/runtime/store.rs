@@ -138,6 +138,15 @@ impl Store {
         expect_response!(self.core().submit(request).await, Response::HashKv(hash) => hash)
     }
 
+    /// Like [`hash_kv`](Store::hash_kv), for the keys of the other member `id`. Core 0 only.
+    ///
+    /// # Errors
+    /// Those of `hash_kv`, `NoLeader` if that member is not connected, and `TimedOut`.
+    #[doc(hidden)]
+    pub async fn peer_hash_kv(&self, id: u64, revision: Revision) -> Result<HashKv, StoreError> {
+        self.core().peer_hash(id, revision).await
+    }
+
     /// The `top` largest prefixes of `depth` levels (`/registry/pods/` has two), by live bytes.
     /// Scans every key, in slices.
     ///

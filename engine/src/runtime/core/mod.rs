@@ -8,6 +8,7 @@ mod background;
 mod exchange;
 mod log;
 mod lookups;
+mod peer_hashes;
 mod requests;
 mod shard_reads;
 mod watchers;
@@ -21,6 +22,7 @@ use std::time::Duration;
 
 pub(super) use exchange::Envelope;
 use mainstay_raft::{EntriesWanted, Install, SnapshotWanted};
+use peer_hashes::PeerHashes;
 use requests::Slot;
 use watchers::WatcherTask;
 
@@ -94,6 +96,7 @@ pub(super) struct CoreState {
     lookup_batches: Cell<usize>,
     peers: RefCell<Option<Rc<dyn PeerLinks>>>,
     connected: RefCell<Option<Connected>>,
+    peer_hashes: PeerHashes,
     wanted: RefCell<StorageRequests>,
     has_storage_requests: Flag,
     /// Raft tick interval.
@@ -136,6 +139,7 @@ impl CoreState {
             lookup_batches: Cell::new(0),
             peers: RefCell::default(),
             connected: RefCell::default(),
+            peer_hashes: PeerHashes::default(),
             wanted: RefCell::default(),
             has_storage_requests: Flag::default(),
             heartbeat: Cell::new(HEARTBEAT),

@@ -1,0 +1,93 @@
+//! Asks other members for the hash of their keys, and responds to them, on core 0.
+//!
+//! These requests go to one member and are answered from its own state, so they bypass the
+//! forwarding of requests to the leader. A member of protocol version 1 responds only as a leader.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use super::CoreState;
+use crate::error::StoreError;
+use crate::limits::{PEER_HASH_TIMEOUT, PEER_HASHES};
+use crate::message::{Outcome, Request, Response};
+use crate::peer::PeerMessage;
+use crate::record::Revision;
+use crate::request::HashKv;
+use crate::runtime::local::Flag;
+use crate::runtime::timer::timeout;
+use crate::runtime::{random, spawn_local};
+
+/// Set in the numbers of these requests. Those of forwarded ones start below 2^63.
+const NUMBER_TAG: u64 = 0b11 << 62;
+
+#[derive(Default)]
+pub(super) struct PeerHashes {
+    /// This member's requests, by number.
+    asked: RefCell<BTreeMap<u64, Rc<Asked>>>,
+    /// The hashes that are being computed for other members.
+    computing: Cell<usize>,
+}
+
+#[derive(Default)]
+struct Asked {
+    outcome: RefCell<Option<Outcome>>,
+    has_outcome: Flag,
+}
+
+impl CoreState {
+    /// The hash of member `id` at `revision`.
+    pub(in crate::runtime) async fn peer_hash(
+        &self,
+        id: u64,
+        revision: Revision,
+    ) -> Result<HashKv, StoreError> {
+        // Random, so that a response to an earlier process cannot match.
+        let number = NUMBER_TAG | random().map_err(|_| StoreError::TooManyRequests)?;
+        let asked = Rc::new(Asked::default());
+        self.peer_hashes.asked.borrow_mut().insert(number, Rc::clone(&asked));
+        let request = PeerMessage::Request { number, request: Request::HashKv { revision } };
+        self.send_to_peers(vec![(id, request)], None);
+        timeout(PEER_HASH_TIMEOUT, asked.has_outcome.lowered()).await;
+        self.peer_hashes.asked.borrow_mut().remove(&number);
+        match asked.outcome.take() {
+            Some(Ok(Response::HashKv(hash))) => Ok(hash),
+            Some(Err(error)) => Err(error),
+            Some(Ok(_)) | None => Err(StoreError::TimedOut),
+        }
+    }
+
+    /// Handles a message of member `from` if it is about a hash. Returns whether it was.
+    pub(in crate::runtime) fn take_hash_message(
+        self: &Rc<Self>,
+        from: u64,
+        message: &PeerMessage,
+    ) -> bool {
+        match *message {
+            PeerMessage::Request { number, request: Request::HashKv { revision } } => {
+                spawn_local(Rc::clone(self).respond_with_hash(from, number, revision));
+            }
+            PeerMessage::Answer { number, ref outcome, .. } if number >= NUMBER_TAG => {
+                if let Some(asked) = self.peer_hashes.asked.borrow_mut().remove(&number) {
+                    asked.outcome.replace(Some(outcome.clone()));
+                    asked.has_outcome.raise();
+                }
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    async fn respond_with_hash(self: Rc<Self>, to: u64, number: u64, revision: Revision) {
+        let computing = &self.peer_hashes.computing;
+        let outcome = if computing.get() < PEER_HASHES {
+            computing.set(computing.get() + 1);
+            let outcome = self.submit(Request::HashKv { revision }).await;
+            computing.set(computing.get() - 1);
+            outcome
+        } else {
+            Err(StoreError::TooManyRequests)
+        };
+        self.send_to_peers(vec![(to, PeerMessage::Answer { number, outcome, index: 0 })], None);
+    }
+}
