@@ -74,7 +74,7 @@ fn both_ends_get_to_know_each_other() {
     give(&mut acceptor, &bytes(&raft(1, 2)));
     let heard = acceptor.next_event(&roster);
     assert!(matches!(heard, Ok(Some(Event::Message(PeerMessage::Raft(_))))), "{heard:?}");
-    give(&mut acceptor, &wire::ping(Kind::Ping, 1, 77));
+    give(&mut acceptor, &wire::ping(Kind::Ping, NEWEST_VERSION, 77));
     assert!(matches!(acceptor.next_event(&roster), Ok(None)));
     let pong = pass(&mut acceptor, &mut dialer, &roster);
     assert!(matches!(pong, Ok(Some(Event::Pong(77)))), "{pong:?}");
@@ -230,7 +230,7 @@ fn a_joiner_may_only_send_a_join_request() {
     let (mut joiner, mut acceptor, known) = guest();
     let urls = vec!["http://a:1".to_owned()];
     let mut out = Vec::new();
-    wire::join_request(&urls, 1).expect("short").write_frame(&mut out);
+    wire::join_request(&urls, NEWEST_VERSION).expect("short").write_frame(&mut out);
     give(&mut acceptor, &out);
     let request = acceptor.next_event(&known);
     assert!(
@@ -240,7 +240,7 @@ fn a_joiner_may_only_send_a_join_request() {
     let members = vec![MemberInfo { id: 2, ..MemberInfo::default() }];
     let response = JoinResponse { cluster_id: 9, member_id: 0, members };
     let mut out = Vec::new();
-    wire::join_response(&response, 1).expect("short").write_frame(&mut out);
+    wire::join_response(&response, NEWEST_VERSION).expect("short").write_frame(&mut out);
     give(&mut joiner, &out);
     let received = joiner.next_event(&Roster::default());
     assert!(
