@@ -198,20 +198,38 @@ mod clusters {
         assert!(reads > 0, "no member with several cores installed a snapshot");
     }
 
-    /// `MAINSTAY_TEST_SEED` replaces the first seed; `simulate --drills` runs fresh ones.
+    #[test]
+    fn fresh_seeds_survive_random_drills() {
+        const SEEDS: usize = 100;
+        const TIME: Duration = Duration::from_secs(10);
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970");
+        let (first, started) = (now.as_micros() as u64, Instant::now());
+        println!("seeds from {first}");
+        let mut total = DrillCounts::default();
+        for seed in (first..).take(SEEDS) {
+            match cluster::run_drills(Scenario { seed, ..Scenario::default() }, &[], None) {
+                Ok((_, _, counts)) => total += counts,
+                Err(failure) => panic!("{}\nagain: {} --drills", failure.reason, failure.command()),
+            }
+            if started.elapsed() > TIME && total != DrillCounts::default() {
+                break;
+            }
+        }
+        assert_ne!(total, DrillCounts::default(), "no drill ran");
+    }
+
+    /// Fixed seeds, so that every drill runs.
     #[test]
     fn random_drills_have_their_outcomes() {
         const SEEDS: u64 = 30;
-        let given = std::env::var("MAINSTAY_TEST_SEED").ok();
-        let first: u64 = given.map_or(1, |seed| seed.parse().expect("a number"));
         let mut total = DrillCounts::default();
-        for seed in first..first + SEEDS {
+        for seed in 1..=SEEDS {
             match cluster::run_drills(Scenario { seed, ..Scenario::default() }, &[], None) {
                 Ok((_, _, counts)) => total += counts,
                 Err(failure) => panic!("{}\nagain: {} --drills", failure.reason, failure.command()),
             }
         }
-        println!("{SEEDS} seeds from {first}: {total:?}");
+        println!("{SEEDS} seeds: {total:?}");
         assert!(total.rows().iter().all(|(_, count)| *count > 0), "a drill never ran");
     }
 

@@ -79,7 +79,9 @@ impl World {
                 self.member(id).is_retired = true;
             }
             // It joined by an entry that a later leader replaced.
-            StartError::Removed if self.members[&id].was_added && !self.is_committed_member(id) => {
+            StartError::Removed
+                if self.members[&id].was_added && !self.members[&id].was_committed =>
+            {
                 let member = self.member(id);
                 (member.was_removed, member.is_retired) = (true, true);
             }
@@ -99,11 +101,15 @@ impl World {
         }
     }
 
-    /// Whether any running member has committed a membership with `id` in it.
-    fn is_committed_member(&self, id: u64) -> bool {
-        let lists =
-            |node: &Node| node.membership_at(node.commit()).is_some_and(|all| all.contains(id));
-        self.up().into_iter().any(|member| self.node(member, lists) == Some(true))
+    /// Records which additions `observer` has committed. They stay known when no member is up.
+    pub(super) fn note_committed_members(&mut self, observer: u64) {
+        if self.members.values().all(|member| !member.was_added || member.was_committed) {
+            return;
+        }
+        let committed = |node: &Node| node.membership_at(node.commit()).map(|all| all.members());
+        for id in self.node(observer, committed).flatten().unwrap_or_default() {
+            self.member(id).was_committed = true;
+        }
     }
 
     /// Starts a member with a random number of cores. An error tells whether the power failed or

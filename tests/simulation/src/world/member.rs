@@ -47,6 +47,8 @@ pub(crate) struct Member {
     pub(crate) was_removed: bool,
     /// An operator added it at random, or tried to.
     pub(crate) was_added: bool,
+    /// Some member has committed that addition.
+    pub(crate) was_committed: bool,
     /// It is an initial member, or has joined.
     pub(crate) has_begun: bool,
     /// The number of cores at its last start.
@@ -149,6 +151,7 @@ impl World {
             is_retired: false,
             was_removed: false,
             was_added: false,
+            was_committed: false,
             has_begun: false,
             cores_before: None,
             is_affected: false,

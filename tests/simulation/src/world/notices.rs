@@ -97,7 +97,10 @@ impl World {
             Notice::Stopped => self.core_stopped(id),
             Notice::Exited(reason) => self.exited(id, &reason),
             Notice::Submitted(entry) => self.truth.submitted(entry),
-            Notice::Committed(batch) => self.truth.committed(id, &batch, self.now_us()),
+            Notice::Committed(batch) => {
+                self.truth.committed(id, &batch, self.now_us());
+                self.note_committed_members(id);
+            }
             Notice::Response(number, outcome) => self.on_response(id, number, outcome),
             Notice::Abandoned(number) => {
                 let pending = self.machine_mut(id).pending.remove(&number).expect("it is pending");
