@@ -7,7 +7,8 @@ use super::{Cluster, Kind, NetworkKind, Options};
 use crate::history::{History, Load, Run, Summary, check};
 use crate::simulation::random::Random;
 
-/// Serializes cluster tests, whose timing suffers when they share few cores.
+/// Serializes the cluster tests that generate load or depend on timing. Those that only wait for
+/// events run side by side.
 pub fn one_at_a_time() -> MutexGuard<'static, ()> {
     static SERIAL: Mutex<()> = Mutex::new(());
     SERIAL.lock().unwrap_or_else(PoisonError::into_inner)

@@ -106,7 +106,6 @@ fn restore_puts_the_log_into_the_wal_dir() {
 
 #[test]
 fn the_last_member_of_three_is_backed_up_without_a_quorum() {
-    let _exclusive = mainstay_tests::cluster::scenario::one_at_a_time();
     let directory = Directory::new();
     let [file, restored] = paths(&directory, ["b.db", "new"]);
     let mut cluster = crate::support::start(3);

@@ -5,7 +5,6 @@ use std::fs;
 use std::path::Path;
 
 use mainstay_tests::cluster::Cluster;
-use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::migration::{text, tool};
 use mainstay_tests::process::{Directory, Mainstay};
 
@@ -27,7 +26,6 @@ fn assert_refuses(cluster: &mut Cluster, member: usize, flags: &[&str], expected
 
 #[test]
 fn imports_of_one_backup_form_one_cluster_and_other_data_is_refused() {
-    let _exclusive = one_at_a_time();
     let (mut cluster, files) = (start(3), Directory::new());
     let [older, newer] = ["older", "newer"].map(|value| {
         let file = files.path().join(value);
@@ -66,7 +64,6 @@ fn imports_of_one_backup_form_one_cluster_and_other_data_is_refused() {
 
 #[test]
 fn directory_without_its_identity_or_with_that_of_another_member_is_refused() {
-    let _exclusive = one_at_a_time();
     let mut cluster = start(3);
     put(cluster.client(0), "a", "1");
     cluster.stop(1);
@@ -80,7 +77,6 @@ fn directory_without_its_identity_or_with_that_of_another_member_is_refused() {
 
 #[test]
 fn old_members_stay_out_after_force_new_cluster() {
-    let _exclusive = one_at_a_time();
     let mut cluster = start(3);
     put(cluster.client(0), "a", "old");
     cluster.stop(0);
@@ -104,7 +100,6 @@ fn old_members_stay_out_after_force_new_cluster() {
 
 #[test]
 fn member_from_an_older_copy_catches_up_and_votes_again() {
-    let _exclusive = one_at_a_time();
     let (mut cluster, files) = (start(3), Directory::new());
     let (leader, followers) = cluster.roles();
     let (member, copy) = (followers[0], files.path().join("copy"));

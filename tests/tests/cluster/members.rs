@@ -6,7 +6,6 @@ use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use mainstay_proto::maintenance::{MoveLeaderRequest, MoveLeaderResponse};
 use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_tests::cluster::Cluster;
-use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, Stream, block_on};
 use mainstay_tests::http;
@@ -25,7 +24,6 @@ fn fails(ctl: &Etcdctl, arguments: &[&str], expected: &str) {
 
 #[test]
 fn learner_joins_is_promoted_leads_and_is_removed() {
-    let _exclusive = one_at_a_time();
     let Some(mut cluster) = start("a member that comes and goes") else { return };
     let ctl = Etcdctl::new(cluster.client(0));
     ctl.ok(&["put", "a", "1"]);
@@ -69,7 +67,6 @@ fn learner_joins_is_promoted_leads_and_is_removed() {
 
 #[test]
 fn invalid_membership_changes_are_refused() {
-    let _exclusive = one_at_a_time();
     let Some(cluster) = start("refused changes of members") else { return };
     let (leader, followers) = cluster.roles();
     let ctl = Etcdctl::new(cluster.client(followers[0]));
@@ -96,7 +93,6 @@ fn invalid_membership_changes_are_refused() {
 
 #[test]
 fn leaderless_member_reports_no_leader() {
-    let _exclusive = one_at_a_time();
     let Some(mut cluster) = start("no leader") else { return };
     Etcdctl::new(cluster.client(0)).ok(&["put", "a", "1"]);
     let (leader, followers) = cluster.roles();
@@ -156,7 +152,6 @@ fn leaderless_member_reports_no_leader() {
 /// of its removal.
 #[test]
 fn member_removed_while_down_exits_on_restart() {
-    let _exclusive = one_at_a_time();
     let Some(mut cluster) = start("a removed member that comes back") else { return };
     let (leader, followers) = cluster.roles();
     let away = followers[0];
@@ -178,7 +173,6 @@ fn member_removed_while_down_exits_on_restart() {
 /// has lost its leader meanwhile. Then the cluster shrinks again, through the members being removed.
 #[test]
 fn single_member_grows_by_voters_and_shrinks_again() {
-    let _exclusive = one_at_a_time();
     if !has_etcdctl("growing without learners") {
         return;
     }
@@ -206,7 +200,6 @@ fn single_member_grows_by_voters_and_shrinks_again() {
 /// It replays memberships that lack the member added later, and must not take that for a removal.
 #[test]
 fn member_that_lost_its_disk_rejoins_a_cluster_that_has_grown() {
-    let _exclusive = one_at_a_time();
     let mut cluster = support::start(3);
     let fourth = cluster.add_member(0);
     support::wait_for_voters(&cluster, 0..4, 4);
@@ -222,7 +215,6 @@ fn member_that_lost_its_disk_rejoins_a_cluster_that_has_grown() {
 
 #[test]
 fn elections_and_lost_quorums_are_logged() {
-    let _exclusive = one_at_a_time();
     let mut cluster = support::start(3);
     let (old, followers) = cluster.roles();
     cluster.kill(old);

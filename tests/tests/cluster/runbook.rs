@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use mainstay_tests::cluster::Cluster;
-use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::migration::text;
 use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
 
@@ -131,7 +130,6 @@ fn three_members(runbook: &mut Runbook) {
 
 #[test]
 fn every_command_of_the_runbook_works() {
-    let _exclusive = one_at_a_time();
     if !has_etcdctl("the runbook") {
         return;
     }

@@ -1,6 +1,5 @@
 //! Credentials that are valid across a cluster: the certificate authority and auth tokens.
 
-use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::grpc::{Client, block_on};
@@ -11,7 +10,6 @@ use mainstay_tests::users::{BAD_TOKEN, DENIED, failure, log_in, read, set_up, un
 /// signed by the others.
 #[test]
 fn all_members_sign_with_one_authority() {
-    let _exclusive = one_at_a_time();
     let mut cluster =
         Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
     let file = |cluster: &Cluster, member: usize, name: &str| {
@@ -49,7 +47,6 @@ fn all_members_sign_with_one_authority() {
 /// A token is self-contained, so every member accepts it immediately, whichever member issued it.
 #[test]
 fn token_is_valid_at_every_member() {
-    let _exclusive = one_at_a_time();
     if !etcdctl::is_present() {
         return etcdctl::skipped("tokens in a cluster");
     }

@@ -1,6 +1,6 @@
 //! Admission webhooks over real TLS, including ones that respond incorrectly, hang or flood.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::kubernetes::{Api, Reply};
@@ -169,10 +169,9 @@ fn misbehaving_webhooks_are_reported() {
         world.forget(kind);
     }
     world.configure(VALIDATING, "/hang", &json!({"timeoutSeconds": 1}));
-    let begun = Instant::now();
+    // The webhook hangs up before the default timeout, which would give another message.
     let late = world.create("x");
     assert!(late.message().ends_with("context deadline exceeded"), "{}", late.message());
-    assert!(begun.elapsed() < Duration::from_secs(4), "the webhook's time was over");
     world.forget(VALIDATING);
     world.configure(VALIDATING, "/redirect", &json!({}));
     assert_eq!(world.create("redirected").status, 201);

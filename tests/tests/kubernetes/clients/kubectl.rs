@@ -7,8 +7,8 @@
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::thread;
-use std::time::{Duration, Instant};
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::process::{Directory, Mainstay};
@@ -186,14 +186,19 @@ fn a_watch_shows_changes_as_they_happen() {
 
 #[test]
 fn a_watch_does_not_hold_up_a_stop() {
-    let Some((_directory, server, kubectl)) = start("get --watch") else { return };
+    let Some((directory, server, kubectl)) = start("get --watch") else { return };
     kubectl.ok(&["create", "configmap", "seen"]);
     let watch = kubectl.start(&["get", "configmaps", "--watch", "--no-headers"]);
     assert!(watch.line().starts_with("seen"));
-    let before = Instant::now();
+    let mut plain = ApiServer::of(&server, directory.path()).connect();
+    plain.begin("GET", "/api/v1/configmaps?watch=true", "", 0).unwrap();
+    let mut response = plain.receive(12).unwrap();
+    assert_eq!(response, b"HTTP/1.1 200");
     assert!(server.stop().success());
-    // Well below the three-second grace period for unfinished requests.
-    assert!(before.elapsed() < Duration::from_secs(2), "{:?}", before.elapsed());
+    // A response that outlasts the grace period is cut off without its last chunk.
+    while !response.ends_with(b"\r\n0\r\n\r\n") {
+        response.extend(plain.receive(1).expect("the server ends the watch"));
+    }
 }
 
 #[test]
