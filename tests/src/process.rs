@@ -17,25 +17,69 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// The line that announces readiness.
 const READY: &str = "ready to serve client requests";
 
-/// The server binary: `MAINSTAY_TEST_BINARY` if set, else built on first use.
+/// The server binary: `MAINSTAY_TEST_BINARY` if set, else the one in `MAINSTAY_TEST_PROGRAMS`, else
+/// built on first use.
 pub fn binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     BINARY.get_or_init(|| match std::env::var_os("MAINSTAY_TEST_BINARY") {
         Some(path) => path.into(),
-        None => build("mainstay"),
+        None => program("mainstay"),
     })
 }
 
-/// The operator's tool, likewise.
+/// The operator's tool: the one in `MAINSTAY_TEST_PROGRAMS`, else built on first use.
 pub fn mainstayctl() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
-    BINARY.get_or_init(|| build("mainstayctl"))
+    BINARY.get_or_init(|| program("mainstayctl"))
 }
 
 /// The load generator, likewise.
 pub fn mainstay_bench() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
-    BINARY.get_or_init(|| build("mainstay-bench"))
+    BINARY.get_or_init(|| program("mainstay-bench"))
+}
+
+fn program(name: &str) -> PathBuf {
+    match std::env::var_os("MAINSTAY_TEST_PROGRAMS") {
+        Some(directory) => Path::new(&directory).join(name),
+        None => build(name),
+    }
+}
+
+/// Builds the program `NAME-check` of the separate package in `tests/NAME`.
+///
+/// # Errors
+/// This user cannot write to the target directory, or the package's crates cannot be fetched.
+#[doc(hidden)]
+pub fn client_program(name: &str) -> Result<PathBuf, String> {
+    // Inside the workspace's target directory, so that it is cached with it.
+    let test = std::env::current_exe().expect("a test has a path");
+    let target = test.ancestors().nth(3).expect("a target directory").join(name);
+    std::fs::create_dir_all(&target).map_err(|error| format!("{}: {error}", target.display()))?;
+    let cargo = |command: &str| {
+        let mut cargo = cargo();
+        cargo.args([command, "--quiet", "--locked"]).env("CARGO_TARGET_DIR", &target);
+        cargo.current_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(name));
+        cargo.status().expect("cargo runs").success()
+    };
+    if !cargo("fetch") {
+        return Err("its crates cannot be fetched".to_owned());
+    }
+    assert!(cargo("build"), "tests/{name} does not build");
+    Ok(target.join(format!("debug/{name}-check")))
+}
+
+/// Cargo without its variables for the test's package: `ring` and everything that uses TLS is
+/// rebuilt when they change.
+fn cargo() -> Command {
+    let mut cargo = Command::new(env!("CARGO"));
+    for (name, _) in std::env::vars_os() {
+        let name = name.to_string_lossy();
+        if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") {
+            cargo.env_remove(&*name);
+        }
+    }
+    cargo
 }
 
 /// Builds with the whole workspace's features, as the tests are built, so that their artifacts are
@@ -44,18 +88,10 @@ fn build(name: &str) -> PathBuf {
     let test = std::env::current_exe().expect("a test has a path");
     // target/PROFILE/deps/test
     let directory = test.ancestors().nth(2).expect("a target directory").to_owned();
-    let mut build = Command::new(env!("CARGO"));
+    let mut build = cargo();
     build.args(["build", "--quiet", "--workspace", "--exclude=mainstay", "--bin", name]);
     if directory.ends_with("release") {
         build.arg("--release");
-    }
-    // Remove cargo's variables for the test's package: `ring` and everything that uses TLS is
-    // rebuilt when they change.
-    for (name, _) in std::env::vars_os() {
-        let name = name.to_string_lossy();
-        if name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_") {
-            build.env_remove(&*name);
-        }
     }
     let status = build.status().expect("cargo runs");
     assert!(status.success(), "{name} does not build");

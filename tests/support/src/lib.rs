@@ -3,28 +3,42 @@
 pub mod recordings;
 
 use std::fmt::Display;
+use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 /// Names a file that lists the tests which may be skipped. When it is set, any other skip fails.
 const EXPECTED_SKIPS: &str = "MAINSTAY_TEST_EXPECTED_SKIPS";
 
+/// Names a file that collects the tests which skipped unexpectedly, to be repeated as root.
+const DEFERRED: &str = "MAINSTAY_TEST_DEFERRED";
+
 /// Reports that `what` was not tested. Every test that returns early has to call this.
 ///
 /// # Panics
 /// If `MAINSTAY_TEST_EXPECTED_SKIPS` names a file that has no line equal to `what`.
 pub fn skip(what: &str, reason: impl Display) {
+    let unlisted = std::env::var_os(EXPECTED_SKIPS).map(PathBuf::from).filter(|file| {
+        let expected = std::fs::read_to_string(file)
+            .unwrap_or_else(|error| panic!("cannot read {}: {error}", file.display()));
+        !is_listed(&expected, what)
+    });
+    let is_deferred = unlisted.is_some() && defer();
+    let verb = if is_deferred { "DEFERRED" } else { "SKIPPED" };
     // The test harness captures `eprintln!`, but not writes to the handle.
-    let _lost = writeln!(std::io::stderr(), "SKIPPED: {what}: {reason}");
-    let Some(file) = std::env::var_os(EXPECTED_SKIPS) else { return };
-    let file = Path::new(&file);
-    let expected = std::fs::read_to_string(file)
-        .unwrap_or_else(|error| panic!("cannot read {}: {error}", file.display()));
-    assert!(
-        is_listed(&expected, what),
-        "unexpected skip of \"{what}\" ({reason}): it is not listed in {}",
-        file.display()
-    );
+    let _lost = writeln!(std::io::stderr(), "{verb}: {what}: {reason}");
+    if let Some(file) = unlisted.filter(|_| !is_deferred) {
+        panic!("unexpected skip of \"{what}\" ({reason}): it is not listed in {}", file.display());
+    }
+}
+
+/// Adds the running test, after which its thread is named, to the file [`DEFERRED`].
+fn defer() -> bool {
+    let thread = std::thread::current();
+    let test = thread.name().filter(|name| name.contains("::"));
+    let (Some(path), Some(test)) = (std::env::var_os(DEFERRED), test) else { return false };
+    let file = OpenOptions::new().create(true).append(true).open(path);
+    file.and_then(|mut file| file.write_all(format!("{test}\n").as_bytes())).is_ok()
 }
 
 fn is_listed(list: &str, what: &str) -> bool {
