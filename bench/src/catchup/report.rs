@@ -5,11 +5,11 @@ use std::fmt::Write;
 use serde::Serialize;
 
 use super::measure::{Outcome, PhaseLatency, Point};
-use crate::compare::chart::escape;
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
-use crate::compare::scale::LogScale;
-use crate::compare::sheet;
+use crate::report::bars::escape;
+use crate::report::scale::LogScale;
+use crate::report::sheet;
 use crate::result::summary::grouped;
 
 /// The parameters and results of the command.

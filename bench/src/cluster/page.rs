@@ -4,12 +4,12 @@ use super::result::{Class, ClusterReport, Measurement, ServerResult};
 use super::text::{self, count};
 use super::verdict::{Objectives, p99_us};
 use crate::cli::simulation::Scenario;
-use crate::compare::chart::{escape, ratio_text};
 use crate::compare::comparison::Unit;
-use crate::compare::sheet;
+use crate::report::bars::{escape, ratio_text};
 use crate::report::html::{self, Cell};
 use crate::report::latency;
 use crate::report::plot::{Axis, Plot, Series};
+use crate::report::sheet;
 use std::fmt::Write;
 
 /// Renders a report. `violations` are the thresholds that it missed.

@@ -1,8 +1,6 @@
 //! `mainstay-bench compare`: the servers under test (`peer`, `server`, `fleet`), one measurement
-//! (`measure`), the results (`comparison`, `statistics`) and the report (`chart`, `scale`, `page`,
-//! and `sheet` for what all pages share).
+//! (`measure`), the results (`comparison`, `statistics`) and the report (`page`).
 
-pub mod chart;
 pub mod command;
 pub mod comparison;
 pub mod facts;
@@ -10,8 +8,9 @@ pub mod fleet;
 pub mod measure;
 pub mod page;
 pub mod peer;
-pub mod scale;
 pub mod server;
-pub mod sheet;
 pub mod statistics;
 pub(crate) mod subject;
+
+#[doc(hidden)]
+pub use crate::compat::pages::*;

@@ -11,15 +11,15 @@ use std::fmt::Write;
 use time::OffsetDateTime;
 use time::macros::format_description;
 
-use super::chart::{self, BarGroup, Curve, escape, ratio_text};
 use super::comparison::{self, Comparison, Metric, PeerFacts, Run};
 use super::statistics::Spread;
+use crate::report::bars::{self as chart, BarGroup, Curve, escape, ratio_text};
 use crate::result::summary::grouped;
 
 /// With fewer rounds, two ranges may be disjoint by chance, so no difference is coloured.
 const ROUNDS_TO_JUDGE: usize = 3;
 
-const STYLE: &str = include_str!("page.css");
+const STYLE: &str = include_str!("../report/page.css");
 
 /// The whole page.
 #[must_use]

@@ -1,6 +1,7 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
 pub(crate) mod cli;
+pub(crate) mod pages;
 
 pub(crate) mod catchup_measure {
     use crate::catchup::measure::{Outcome, measure_cluster};

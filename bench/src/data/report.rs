@@ -5,10 +5,10 @@ use std::fmt::Write;
 use serde::Serialize;
 
 use super::measure::{Filled, Point, Rewritten};
-use crate::compare::chart::escape;
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
-use crate::compare::sheet::{self, line};
+use crate::report::bars::escape;
+use crate::report::sheet::{self, line};
 use crate::result::summary::grouped;
 
 /// The parameters and results of the command.

@@ -1,6 +1,6 @@
 //! The building blocks of pages. Every function escapes the text that it is given.
 
-use crate::compare::chart::escape;
+use crate::report::bars::escape;
 use std::fmt::Write;
 
 /// The number of series colours in the style sheet.

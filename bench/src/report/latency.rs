@@ -2,9 +2,9 @@
 
 use super::html::Card;
 use super::plot::{Axis, Plot, Series};
-use crate::compare::chart::{self, Curve};
 use crate::compare::comparison::CurvePoint;
 use crate::compare::statistics::Spread;
+use crate::report::bars::{self as chart, Curve};
 use crate::result::curve::{self, Point};
 use crate::result::histogram::SavedHistogram;
 use crate::result::saved::{SavedRun, TimePoint};

@@ -2,6 +2,7 @@
 //! `rates` choose them, `html` lays them out, and `output` writes files. `files` reads saved
 //! results, `page` shows runs, and `thresholds` checks them.
 
+pub(crate) mod bars;
 pub(crate) mod command;
 mod files;
 pub(crate) mod html;
@@ -10,4 +11,6 @@ pub(crate) mod output;
 pub(crate) mod page;
 pub(crate) mod plot;
 pub(crate) mod rates;
+pub(crate) mod scale;
+pub(crate) mod sheet;
 mod thresholds;

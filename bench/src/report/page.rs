@@ -4,7 +4,7 @@ use super::html::{self, Cell};
 use super::latency::{self, Subject};
 use super::rates;
 use crate::compare::comparison::{PeerFacts, Unit, distinct};
-use crate::compare::sheet;
+use crate::report::sheet;
 use crate::result::curve::curve;
 use crate::result::saved::SavedRun;
 use crate::result::summary::{grouped, printable};

@@ -1,8 +1,8 @@
 //! Line and area charts as inline SVG, with linear or logarithmic axes.
 
 use super::html::{COLOURS, Card};
-use crate::compare::chart::{escape, tick_label};
-use crate::compare::scale::LogScale;
+use crate::report::bars::{escape, tick_label};
+use crate::report::scale::LogScale;
 use crate::result::summary::grouped;
 use std::fmt::Write;
 

@@ -3,10 +3,10 @@
 use super::instructions::Count;
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
-use crate::compare::sheet;
 use crate::compare::statistics::Spread;
 use crate::report::html::{self, Cell};
 use crate::report::plot::{Axis, Plot, Series};
+use crate::report::sheet;
 use crate::result::summary::{grouped, printable};
 use serde::Serialize;
 

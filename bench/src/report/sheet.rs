@@ -3,9 +3,9 @@
 
 use std::fmt::Write;
 
-use super::chart::escape;
-use super::comparison::PeerFacts;
-use super::facts::Facts;
+use super::bars::escape;
+use crate::compare::comparison::PeerFacts;
+use crate::compare::facts::Facts;
 
 /// The page up to its first section.
 #[must_use]

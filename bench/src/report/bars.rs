@@ -4,9 +4,9 @@
 use crate::report::html::COLOURS;
 use std::fmt::Write;
 
-use super::comparison::{CurvePoint, Unit};
 use super::scale::{LogScale, halvings, percentile_ticks};
-use super::statistics::Spread;
+use crate::compare::comparison::{CurvePoint, Unit};
+use crate::compare::statistics::Spread;
 
 /// Text made safe for HTML.
 #[must_use]
