@@ -1,15 +1,12 @@
 //! The figures of `mainstay-bench catchup` as text for the terminal and as one self-contained page.
 
-use std::fmt::Write;
-
 use serde::Serialize;
 
-use super::measure::{Outcome, PhaseLatency, Point};
+use super::measure::{Outcome, PhaseLatency};
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
-use crate::report::bars::escape;
-use crate::report::scale::LogScale;
-use crate::report::sheet;
+use crate::report::html::{self, Card, Cell};
+use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::grouped;
 
 /// The parameters and results of the command.
@@ -72,105 +69,52 @@ fn title(report: &Report) -> String {
     )
 }
 
+fn rows(report: &Report) -> impl Iterator<Item = Vec<Cell>> {
+    ROWS.iter().map(|(title, read)| html::row(title, report.outcomes.iter().map(read)))
+}
+
 /// The table for a terminal.
 #[must_use]
 pub fn text(report: &Report) -> String {
-    let mut out = format!("{}\n", title(report));
-    sheet::line(&mut out, "", report.peers.iter().map(|peer| peer.name.clone()));
-    for (title, read) in ROWS {
-        sheet::line(&mut out, title, report.outcomes.iter().map(read));
-    }
-    out
+    let mut lines = vec![title(report)];
+    lines.extend(html::text_table(&html::server_columns(&report.peers), rows(report)));
+    lines.join("\n") + "\n"
 }
 
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
-    let mut out = sheet::head("When a member joins", &report.facts, &report.peers);
-    let _ = writeln!(
-        out,
-        "<h2>{}</h2>\n<p class=\"soft\">{} writes a second are offered all the time, in turn on the \
-         first members; latency counts from the time at which each should have been sent. The new \
-         member has caught up when it has what the leader had a moment before.</p>",
-        escape(&title(report)),
+    let mut out = html::head("When a member joins", &report.facts, &report.peers);
+    html::heading(&mut out, &title(report));
+    let method = format!(
+        "{} writes a second are offered all the time, in turn on the first members; latency counts \
+         from the time at which each should have been sent. The new member has caught up when it \
+         has what the leader had a moment before.",
         grouped(report.rate, 0)
     );
-    let _ = writeln!(
-        out,
-        "<div class=\"card\"><h3>Latency p99, second by second</h3><p>lower is better; the bar \
-         below a curve is the time in which the member catches up</p>{}</div>",
-        chart(&report.outcomes)
-    );
-    let rows =
-        ROWS.iter().map(|(title, read)| (*title, report.outcomes.iter().map(read).collect()));
-    sheet::table(&mut out, &report.peers, rows);
-    sheet::foot(&mut out, &report.facts, &report.peers);
+    html::paragraph(&mut out, &method);
+    html::cards(&mut out, &[chart(&report.outcomes)]);
+    html::table(&mut out, &html::server_columns(&report.peers), rows(report));
+    html::foot(&mut out, &report.facts, &report.peers);
     out
 }
 
-const WIDTH: f64 = 880.0;
-const HEIGHT: f64 = 300.0;
-const LEFT: f64 = 64.0;
-const RIGHT: f64 = 12.0;
-const TOP: f64 = 12.0;
-const BOTTOM: f64 = 64.0;
-
 /// p99 over time, one line for each server, and when each caught up.
-fn chart(outcomes: &[Outcome]) -> String {
-    let points = || outcomes.iter().flat_map(|outcome| &outcome.points);
-    let measured = || points().map(|point| point.p99_ms).filter(|ms| *ms > 0.0);
-    let end = points().map(|point| point.seconds).fold(1.0, f64::max);
-    let scale =
-        LogScale::new(measured().fold(f64::INFINITY, f64::min), measured().fold(0.0, f64::max));
-    let x = |seconds: f64| LEFT + (seconds / end).clamp(0.0, 1.0) * (WIDTH - LEFT - RIGHT);
-    let y = |ms: f64| TOP + (1.0 - scale.position(ms)) * (HEIGHT - TOP - BOTTOM);
-    let mut out = format!(
-        "<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"Latency over time\">"
-    );
-    for tick in &scale.ticks {
-        let _ = write!(
-            out,
-            "<line class=\"grid\" x1=\"{LEFT}\" x2=\"{}\" y1=\"{1:.1}\" y2=\"{1:.1}\"/>\
-             <text class=\"tick end\" x=\"{2}\" y=\"{3:.1}\">{4} ms</text>",
-            WIDTH - RIGHT,
-            y(*tick),
-            LEFT - 6.0,
-            y(*tick) + 4.0,
-            (tick * 1000.0).round() / 1000.0
-        );
+fn chart(outcomes: &[Outcome]) -> Card {
+    let mut plot = Plot::new(Axis::count("seconds"), Axis::latency(), Vec::new());
+    for (colour, outcome) in outcomes.iter().enumerate() {
+        let points = outcome.points.iter().map(|point| (point.seconds, point.p99_ms * 1e3));
+        plot.series.push(Series::new(&outcome.peer, colour, points.collect()));
+        let labels = ["added", "caught up"].map(|event| format!("{} {event}", outcome.peer));
+        plot.marks.extend(outcome.marks.into_iter().zip(labels));
     }
-    for part in 0..=4 {
-        let seconds = end * f64::from(part) / 4.0;
-        let _ = write!(
-            out,
-            "<text class=\"tick middle\" x=\"{:.1}\" y=\"{}\">{:.0} s</text>",
-            x(seconds),
-            HEIGHT - 6.0,
-            seconds
-        );
-    }
-    for (number, outcome) in outcomes.iter().enumerate() {
-        let coordinate = |point: &Point| format!("{:.1},{:.1}", x(point.seconds), y(point.p99_ms));
-        let coordinates: Vec<String> = outcome.points.iter().map(coordinate).collect();
-        let [added, caught_up] = outcome.marks;
-        let _ = write!(
-            out,
-            "<polyline class=\"line c{number}\" points=\"{}\"><title>{}</title></polyline>\
-             <rect class=\"bar c{number}\" x=\"{:.1}\" y=\"{:.1}\" width=\"{:.1}\" height=\"6\"/>",
-            coordinates.join(" "),
-            escape(&outcome.peer),
-            x(added),
-            HEIGHT - BOTTOM + 8.0 + 9.0 * number as f64,
-            (x(caught_up) - x(added)).max(1.0)
-        );
-    }
-    out.push_str("</svg>");
-    out
+    plot.card("Latency p99, second by second", "lower is better")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::catchup::measure::Point;
     use crate::result::figures::Latencies;
 
     fn example() -> Report {
@@ -223,7 +167,7 @@ mod tests {
         let page = page(&example());
         assert!(page.ends_with("</main></body></html>\n"));
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
-        assert!(page.contains("<polyline") && page.contains("class=\"bar c0\""));
+        assert!(page.contains("<polyline") && page.contains("new &lt;1&gt; caught up"));
         assert!(!page.contains("http") && !page.contains("NaN") && !page.contains("inf"));
     }
 }

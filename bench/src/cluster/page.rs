@@ -5,11 +5,10 @@ use super::text::{self, count};
 use super::verdict::{Objectives, p99_us};
 use crate::cli::simulation::Scenario;
 use crate::compare::comparison::Unit;
-use crate::report::bars::{escape, ratio_text};
-use crate::report::html::{self, Cell};
+use crate::report::bars::ratio_text;
+use crate::report::html::{self, Cell, escape};
 use crate::report::latency;
 use crate::report::plot::{Axis, Plot, Series};
-use crate::report::sheet;
 use std::fmt::Write;
 
 /// Renders a report. `violations` are the thresholds that it missed.
@@ -22,7 +21,7 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
         scenario => format!("A simulated cluster: {}", text::fault_name(scenario)),
     };
     let peers: Vec<_> = report.servers.iter().map(|server| server.peer.clone()).collect();
-    let mut out = sheet::head(&title, &report.machine, &peers);
+    let mut out = html::head(&title, &report.machine, &peers);
     html::alarms(&mut out, violations);
     answers(&mut out, report);
     html::paragraph(&mut out, &text::description(report));
@@ -44,7 +43,7 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
          as slower than any limit, and no event may be lost. Kubernetes sets no limit for watch \
          delivery; that of pod startup is used. CPU time per request includes the watch events.",
     );
-    sheet::foot(&mut out, &report.machine, &peers);
+    html::foot(&mut out, &report.machine, &peers);
     out
 }
 

@@ -1,25 +1,24 @@
 //! The comparison as one self-contained HTML page, for light and dark themes, print and phones.
 
-use crate::limits::OTHER_CORES_MAX;
-use crate::report::latency::{self, Subject};
-use crate::report::page::doubts;
-use crate::report::{html, rates};
-use crate::result::saved::SavedRun;
-use crate::result::warnings;
-use std::fmt::Write;
-
 use time::OffsetDateTime;
 use time::macros::format_description;
 
 use super::comparison::{self, Comparison, Metric, PeerFacts, Run};
 use super::statistics::Spread;
-use crate::report::bars::{self as chart, BarGroup, Curve, escape, ratio_text};
+use crate::limits::OTHER_CORES_MAX;
+use crate::report::bars::{BarGroup, bars, ratio_text};
+use crate::report::html::{self, Card, Cell, Judgement};
+use crate::report::latency::{self, Subject};
+use crate::report::page::doubts;
+use crate::report::rates;
+use crate::result::saved::SavedRun;
 use crate::result::summary::grouped;
+use crate::result::warnings;
 
 /// With fewer rounds, two ranges may be disjoint by chance, so no difference is coloured.
 const ROUNDS_TO_JUDGE: usize = 3;
 
-const STYLE: &str = include_str!("../report/page.css");
+const SERVER_AND_LOAD: &str = "Server and load";
 
 /// The whole page.
 #[must_use]
@@ -34,13 +33,8 @@ pub(crate) fn page_with(comparison: &Comparison, saved: &[SavedRun]) -> String {
         1 => format!("{}, side by side", names.join(" and ")),
         members => format!("{}, clusters of {members}, side by side", names.join(" and ")),
     };
-    let mut out = format!(
-        "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
-         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\
-         <title>{0}</title><style>{STYLE}</style></head><body><main>\n<h1>{0}</h1>\n",
-        escape(&title)
-    );
-    introduction(&mut out, comparison);
+    let mut out = html::head(&title, &comparison.facts, &comparison.peers);
+    html::alarms(&mut out, &validity_warnings(comparison));
     short(&mut out, comparison);
     rates::sections(&mut out, saved);
     idle(&mut out, comparison, &names);
@@ -49,63 +43,37 @@ pub(crate) fn page_with(comparison: &Comparison, saved: &[SavedRun]) -> String {
     }
     numbers(&mut out, comparison);
     method(&mut out, comparison);
-    out.push_str("</main></body></html>\n");
+    html::foot(&mut out, &comparison.facts, &comparison.peers);
     out
 }
 
-fn introduction(out: &mut String, comparison: &Comparison) {
-    let facts = &comparison.facts;
-    let _ = write!(
-        out,
-        "<p class=\"soft\">{}. {}, {} cores, {}, {}.</p>\n<ul class=\"legend\">",
-        date(comparison.began_unix_seconds),
-        escape(&facts.processor),
-        facts.cores,
-        escape(&facts.kernel),
-        escape(facts.filesystem.split(" (").next().unwrap_or_default()),
-    );
-    for (number, peer) in comparison.peers.iter().enumerate() {
-        let _ = write!(
-            out,
-            "<li class=\"key key{number}\"><i></i><span>{} <span class=\"soft\">{}</span></span></li>",
-            escape(&peer.name),
-            escape(&peer.version)
-        );
-    }
-    out.push_str("</ul>\n");
-    warn(out, comparison);
-}
-
-/// Warnings about the validity of the results, shown first.
-fn warn(out: &mut String, comparison: &Comparison) {
+fn validity_warnings(comparison: &Comparison) -> Vec<String> {
+    let mut texts = Vec::new();
     let others = Spread::of(comparison.runs.iter().map(|run| run.other_cores));
     if let Some(others) = others.filter(|others| others.max > OTHER_CORES_MAX) {
-        let _ = write!(
-            out,
-            "<p class=\"alarm\">Other processes kept {:.1} cores busy during these runs (median; \
-             up to {:.1}). Throughput and latency suffer from that, and not evenly; processor time \
-             per operation suffers least.</p>",
+        texts.push(format!(
+            "Other processes kept {:.1} cores busy during these runs (median; up to {:.1}). \
+             Throughput and latency suffer from that, and not evenly; processor time per operation \
+             suffers least.",
             others.median, others.max
-        );
+        ));
     }
-    let errors = comparison.error_count();
-    if errors > 0 {
+    if let errors @ 1.. = comparison.error_count() {
         let unsent: u64 = comparison.runs.iter().map(|run| run.figures.unsent).sum();
-        let _ = write!(
-            out,
-            "<p class=\"alarm\">{} requests failed, {} of them unsent: the numbers of these runs \
-             are not comparable. The sections below say which.</p>",
+        texts.push(format!(
+            "{} requests failed, {} of them unsent: the numbers of these runs are not comparable. \
+             The sections below say which.",
             grouped(errors as f64, 0),
             grouped(unsent as f64, 0)
-        );
+        ));
     }
     let limited = comparison.runs.iter().filter(|run| warnings::loader_was_the_limit(&run.figures));
     if let limited @ 1.. = limited.count() {
-        let text = format!(
+        texts.push(format!(
             "The load generator was the limit in {limited} runs, which understate their server."
-        );
-        html::alarms(out, &[text]);
+        ));
     }
+    texts
 }
 
 fn date(unix_seconds: u64) -> String {
@@ -117,49 +85,45 @@ fn date(unix_seconds: u64) -> String {
         .unwrap_or_default()
 }
 
+/// Each workload with each of its client counts.
+fn loads(comparison: &Comparison) -> impl Iterator<Item = (&str, usize)> {
+    comparison.workloads().into_iter().flat_map(|workload| {
+        comparison.clients(workload).into_iter().map(move |clients| (workload, clients))
+    })
+}
+
+fn columns<'a>(first: &'a str, metrics: &[&Metric]) -> Vec<&'a str> {
+    [first].into_iter().chain(metrics.iter().map(|metric| metric.title)).collect()
+}
+
 /// The summary table: ratios to the first peer.
 fn short(out: &mut String, comparison: &Comparison) {
     let Some((base, others)) = comparison.peers.split_first() else { return };
+    let (rounds, base_name) = (comparison.rounds, &base.name);
+    let grey = match rounds < ROUNDS_TO_JUDGE {
+        true => "but so few rounds do not tell a difference from noise, so all stays grey",
+        false => "grey means that the rounds overlap and do not tell the two apart",
+    };
     for peer in others {
-        let _ = write!(
-            out,
-            "<h2>In short</h2>\n<p class=\"soft\">{} as a multiple of {}: medians of {} rounds. \
-             Green is better, red is worse, {}.</p>\n<div class=\"scroll\"><table><thead><tr>\
-             <th>Load</th>",
-            escape(&peer.name),
-            escape(&base.name),
-            comparison.rounds,
-            match comparison.rounds < ROUNDS_TO_JUDGE {
-                true => "but so few rounds do not tell a difference from noise, so all stays grey",
-                false => "grey means that the rounds overlap and do not tell the two apart",
-            }
+        html::heading(out, "In short");
+        let text = format!(
+            "{} as a multiple of {base_name}: medians of {rounds} rounds. Green is better, red is \
+             worse, {grey}.",
+            peer.name
         );
-        for metric in comparison::SHORT {
-            let _ = write!(out, "<th>{}</th>", metric.title);
-        }
-        out.push_str("</tr></thead><tbody>\n");
-        for workload in comparison.workloads() {
-            for clients in comparison.clients(workload) {
-                let _ = write!(out, "<tr><th>{}</th>", escape(&load_label(workload, clients)));
-                for metric in comparison::SHORT {
-                    // A ratio of runs with failures would compare different parts of the load.
-                    let read = |of: &PeerFacts| {
-                        let mut runs = comparison.cell(&of.name, workload, clients);
-                        let is_complete = runs.all(|run| run.figures.error_count() == 0);
-                        comparison
-                            .spread(metric, &of.name, workload, clients)
-                            .filter(|_| is_complete)
-                    };
-                    let _ = write!(
-                        out,
-                        "<td>{}</td>",
-                        verdict(metric, read(peer), read(base), comparison.rounds)
-                    );
-                }
-                out.push_str("</tr>\n");
-            }
-        }
-        out.push_str("</tbody></table></div>\n");
+        html::paragraph(out, &text);
+        let row = |(workload, clients)| {
+            // A ratio of runs with failures would compare different parts of the load.
+            let read = |metric, of: &PeerFacts| {
+                let mut runs = comparison.cell(&of.name, workload, clients);
+                let is_complete = runs.all(|run| run.figures.error_count() == 0);
+                comparison.spread(metric, &of.name, workload, clients).filter(|_| is_complete)
+            };
+            let ratios = comparison::SHORT
+                .map(|metric| verdict(metric, read(metric, peer), read(metric, base), rounds));
+            [Cell::plain(load_label(workload, clients))].into_iter().chain(ratios).collect()
+        };
+        html::table(out, &columns("Load", &comparison::SHORT), loads(comparison).map(row));
     }
 }
 
@@ -175,29 +139,30 @@ fn clients_label(clients: usize) -> String {
 }
 
 /// A ratio, coloured as better, worse or within noise.
-fn verdict(metric: &Metric, value: Option<Spread>, base: Option<Spread>, rounds: usize) -> String {
-    let Some((value, base)) = value.zip(base) else { return "–".to_owned() };
-    let Some(ratio) = value.ratio(&base) else { return "–".to_owned() };
+fn verdict(metric: &Metric, value: Option<Spread>, base: Option<Spread>, rounds: usize) -> Cell {
+    let Some((value, base)) = value.zip(base) else { return Cell::plain("–") };
+    let Some(ratio) = value.ratio(&base) else { return Cell::plain("–") };
     let unclear = rounds < ROUNDS_TO_JUDGE || value.overlaps(&base);
-    let class = match (unclear, (ratio > 1.0) == metric.more_is_better) {
-        (true, _) => "even",
-        (false, true) => "good",
-        (false, false) => "bad",
+    let judgement = match (unclear, (ratio > 1.0) == metric.more_is_better) {
+        (true, _) => Judgement::Even,
+        (false, true) => Judgement::Good,
+        (false, false) => Judgement::Bad,
     };
-    format!("<span class=\"{class}\">{}</span>", ratio_text(ratio))
+    Cell::judged(judgement, ratio_text(ratio))
 }
 
 fn idle(out: &mut String, comparison: &Comparison, names: &[&str]) {
-    out.push_str(
-        "<h2>Starting and idling</h2>\n<p class=\"soft\">On an empty data directory, over all \
-         runs: from the start of the process to the first answered linearizable read, then a \
-         moment without any request.</p>\n<div class=\"grid-cards\">",
+    html::heading(out, "Starting and idling");
+    html::paragraph(
+        out,
+        "On an empty data directory, over all runs: from the start of the process to the first \
+         answered linearizable read, then a moment without any request.",
     );
-    for metric in comparison::IDLE {
+    let card = |metric| {
         let values = names.iter().map(|name| comparison.spread_of_all(metric, name)).collect();
-        bar_card(out, metric, names, &[BarGroup { label: String::new(), values }]);
-    }
-    out.push_str("</div>\n");
+        bar_card(metric, names, &[BarGroup { label: String::new(), values }])
+    };
+    html::cards(out, &comparison::IDLE.map(card));
 }
 
 fn workload_section(
@@ -212,13 +177,12 @@ fn workload_section(
     let counts = comparison.clients(workload);
     for &clients in &counts {
         let title = format!("Latency, {}", clients_label(clients));
-        let curves: Vec<Curve<'_>> = names
-            .iter()
-            .map(|name| Curve { name, points: comparison.curve(name, workload, clients) })
-            .collect();
-        let curves = html::Card::new(&title, "lower is better", &chart::curves(&title, &curves));
+        let series = names.iter().enumerate().flat_map(|(colour, name)| {
+            latency::percentile_series(name, colour, &comparison.curve(name, workload, clients))
+        });
+        let curves = latency::percentile_plot(series).card(&title, "lower is better");
         let mut subjects = Vec::new();
-        let _ = write!(out, "<h3 class=\"part\">{}</h3>", clients_label(clients));
+        html::subheading(out, &clients_label(clients));
         for (colour, name) in names.iter().enumerate() {
             let is_own =
                 |run: &Run| run.peer == *name && run.workload == workload && run.clients == clients;
@@ -230,8 +194,7 @@ fn workload_section(
         let [over_time, throughput] = latency::timelines(&subjects, &[]);
         html::cards(out, &[curves, latency::histograms(&subjects), over_time, throughput]);
     }
-    out.push_str("<div class=\"grid-cards wide\">");
-    for metric in comparison::BARS {
+    let card = |metric| {
         let groups: Vec<BarGroup> = counts
             .iter()
             .map(|clients| BarGroup {
@@ -242,19 +205,14 @@ fn workload_section(
                     .collect(),
             })
             .collect();
-        bar_card(out, metric, names, &groups);
-    }
-    out.push_str("</div>\n");
+        bar_card(metric, names, &groups)
+    };
+    html::cards(out, &comparison::BARS.map(card));
 }
 
-fn bar_card(out: &mut String, metric: &Metric, names: &[&str], groups: &[BarGroup]) {
+fn bar_card(metric: &Metric, names: &[&str], groups: &[BarGroup]) -> Card {
     let better = if metric.more_is_better { "more is better" } else { "less is better" };
-    let _ = write!(
-        out,
-        "<div class=\"card\"><h3>{}</h3><p>{better}</p>{}</div>",
-        metric.title,
-        chart::bars(metric.title, metric.unit, names, groups)
-    );
+    Card::new(metric.title, better, &bars(metric.title, metric.unit, names, groups))
 }
 
 fn describe(comparison: &Comparison, workload: &str) -> String {
@@ -343,103 +301,77 @@ fn describe(comparison: &Comparison, workload: &str) -> String {
 }
 
 fn numbers(out: &mut String, comparison: &Comparison) {
-    let _ = writeln!(
-        out,
-        "<h2>All numbers</h2>\n<p class=\"soft\">Median of {} rounds, smallest and largest below \
-         it. First what clients saw, then what it took.</p>",
+    html::heading(out, "All numbers");
+    let text = format!(
+        "Median of {} rounds, smallest and largest below it. First what clients saw, then what it \
+         took.",
         comparison.rounds
     );
-    number_table(out, comparison, &comparison::CLIENT_METRICS, true);
-    number_table(out, comparison, &comparison::COST_METRICS, false);
+    html::paragraph(out, &text);
+    let cells = |metrics: &[&Metric], peer: &str, (workload, clients)| -> Vec<Cell> {
+        let cell = |metric: &&Metric| {
+            let spread = comparison.spread(metric, peer, workload, clients);
+            spread_cell(spread, |value| metric.unit.format(value))
+        };
+        metrics.iter().map(cell).collect()
+    };
+    let (seen, spent) = (&comparison::CLIENT_METRICS, &comparison::COST_METRICS);
+    let titles = [columns(SERVER_AND_LOAD, seen), vec!["Errors"]].concat();
+    server_table(out, comparison, &titles, |peer, load| {
+        let errors: u64 =
+            comparison.cell(peer, load.0, load.1).map(|run| run.figures.error_count()).sum();
+        let errors = Cell::bad_if(errors > 0, grouped(errors as f64, 0));
+        cells(seen, peer, load).into_iter().chain([errors]).collect()
+    });
+    server_table(out, comparison, &columns(SERVER_AND_LOAD, spent), |peer, load| {
+        cells(spent, peer, load)
+    });
 }
 
-fn number_table(out: &mut String, comparison: &Comparison, metrics: &[&Metric], errors: bool) {
-    out.push_str("<div class=\"scroll\"><table><thead><tr><th>Server and load</th>");
-    for metric in metrics {
-        let _ = write!(out, "<th>{}</th>", metric.title);
-    }
-    out.push_str(if errors { "<th>Errors</th>" } else { "" });
-    out.push_str("</tr></thead><tbody>\n");
-    for workload in comparison.workloads() {
-        for clients in comparison.clients(workload) {
-            for (number, peer) in comparison.peers.iter().enumerate() {
-                let class = if number == 0 { " class=\"group\"" } else { "" };
-                let _ = write!(
-                    out,
-                    "<tr{class}><th class=\"key key{number}\"><i></i>{}<small>{}</small></th>",
-                    escape(&peer.name),
-                    escape(&load_label(workload, clients))
-                );
-                for metric in metrics {
-                    spread_cell(
-                        out,
-                        metric,
-                        comparison.spread(metric, &peer.name, workload, clients),
-                    );
-                }
-                if errors {
-                    error_cell(out, comparison.cell(&peer.name, workload, clients));
-                }
-                out.push_str("</tr>\n");
-            }
+/// A table with a row for each load and server.
+fn server_table<'a>(
+    out: &mut String,
+    comparison: &'a Comparison,
+    columns: &[&str],
+    cells: impl Fn(&str, (&'a str, usize)) -> Vec<Cell>,
+) {
+    let mut rows = Vec::new();
+    for load in loads(comparison) {
+        for (colour, peer) in comparison.peers.iter().enumerate() {
+            let name = Cell::plain(&peer.name).with_colour(colour);
+            let name = name.with_note(load_label(load.0, load.1));
+            rows.push([name].into_iter().chain(cells(&peer.name, load)).collect());
         }
     }
-    out.push_str("</tbody></table></div>\n");
+    html::table(out, columns, rows.into_iter());
 }
 
-fn spread_cell(out: &mut String, metric: &Metric, spread: Option<Spread>) {
-    let _ = match spread {
-        Some(spread) => write!(
-            out,
-            "<td>{}<small>{} – {}</small></td>",
-            metric.unit.format(spread.median),
-            metric.unit.format(spread.min),
-            metric.unit.format(spread.max)
-        ),
-        None => write!(out, "<td>–</td>"),
-    };
-}
-
-fn error_cell<'a>(out: &mut String, runs: impl Iterator<Item = &'a Run>) {
-    let errors: u64 = runs.map(|run| run.figures.error_count()).sum();
-    let class = if errors > 0 { " class=\"bad\"" } else { "" };
-    let _ = write!(out, "<td{class}>{}</td>", grouped(errors as f64, 0));
+fn spread_cell(spread: Option<Spread>, format: impl Fn(f64) -> String) -> Cell {
+    let Some(Spread { median, min, max }) = spread else { return Cell::plain("–") };
+    Cell::plain(format(median)).with_note(format!("{} – {}", format(min), format(max)))
 }
 
 fn method(out: &mut String, comparison: &Comparison) {
-    let facts = &comparison.facts;
-    out.push_str(
-        "<h2>How this was measured</h2>\n<p>Every run starts a fresh server on an empty data \
-         directory on the same disk, one server at a time, and the servers take turns. Loader and \
-         server share the machine. Processor time is user and system time of all the server's \
-         threads within the measuring window; bytes written are those that the kernel accounts to \
-         the server. Bands and whiskers span the rounds.</p>\n",
+    html::heading(out, "How this was measured");
+    let text = format!(
+        "Begun on {}. Every run starts a fresh server on an empty data directory, one server at a \
+         time, and the servers take turns. Loader and server share the machine. Processor time is \
+         user and system time of all the server's threads within the measuring window; bytes \
+         written are those that the kernel accounts to the server. Bands and whiskers span the \
+         rounds.",
+        date(comparison.began_unix_seconds)
     );
+    html::paragraph(out, &text);
     if comparison.members > 1 {
-        let _ = writeln!(
-            out,
-            "<p>A server is a cluster of {} members on this machine, all on the same disk. What it \
-             spends (processor time, memory, bytes written) is the sum over its members. The \
-             clients’ connections are spread over the members. With the etcd API the first one goes to \
-             the leader. Each kube-apiserver counts together with one member of etcd.</p>",
+        let text = format!(
+            "A server is a cluster of {} members on this machine. What it spends (processor time, \
+             memory, bytes written) is the sum over its members. The clients’ connections are \
+             spread over the members. With the etcd API the first one goes to the leader. Each \
+             kube-apiserver counts together with one member of etcd.",
             comparison.members
         );
+        html::paragraph(out, &text);
     }
-    out.push_str("<dl>");
-    let mut row = |name: &str, value: &str| {
-        let _ = write!(out, "<dt>{name}</dt><dd>{value}</dd>");
-    };
-    row("Processor", &format!("{}, {} cores", escape(&facts.processor), facts.cores));
-    row("Memory", &comparison::Unit::Bytes.format(facts.memory_bytes as f64));
-    row("Kernel", &escape(&facts.kernel));
-    row("File system", &escape(&facts.filesystem));
-    for peer in &comparison.peers {
-        let value = format!("{}<br><code>{}</code>", escape(&peer.version), escape(&peer.command));
-        row(&escape(&peer.name), &value);
-    }
-    row("Measured with", &format!("mainstay-bench {}", escape(&facts.tool_version)));
-    row("Command", &format!("<code>{}</code>", escape(&facts.command)));
-    out.push_str("</dl>\n");
 }
 
 #[cfg(test)]
@@ -511,18 +443,18 @@ mod tests {
             (
                 &comparison::THROUGHPUT,
                 spread(19.0, 20.0, 21.0),
-                "<span class=\"good\">2.00×</span>",
+                Cell::judged(Judgement::Good, "2.00×"),
             ),
-            (&comparison::THROUGHPUT, spread(4.0, 5.0, 6.0), "<span class=\"bad\">0.50×</span>"),
-            (&comparison::CPU, spread(4.0, 5.0, 6.0), "<span class=\"good\">0.50×</span>"),
-            (&comparison::CPU, spread(19.0, 20.0, 21.0), "<span class=\"bad\">2.00×</span>"),
-            (&comparison::CPU, spread(10.5, 12.0, 13.0), "<span class=\"even\">1.20×</span>"),
-            (&comparison::CPU, None, "–"),
+            (&comparison::THROUGHPUT, spread(4.0, 5.0, 6.0), Cell::judged(Judgement::Bad, "0.50×")),
+            (&comparison::CPU, spread(4.0, 5.0, 6.0), Cell::judged(Judgement::Good, "0.50×")),
+            (&comparison::CPU, spread(19.0, 20.0, 21.0), Cell::judged(Judgement::Bad, "2.00×")),
+            (&comparison::CPU, spread(10.5, 12.0, 13.0), Cell::judged(Judgement::Even, "1.20×")),
+            (&comparison::CPU, None, Cell::plain("–")),
         ] {
             assert_eq!(verdict(metric, value, base, 3), expected);
         }
         let twice = verdict(&comparison::THROUGHPUT, spread(19.0, 20.0, 21.0), base, 2);
-        assert_eq!(twice, "<span class=\"even\">2.00×</span>", "two rounds judge nothing");
+        assert_eq!(twice, Cell::judged(Judgement::Even, "2.00×"), "two rounds judge nothing");
     }
 
     #[test]

@@ -2,7 +2,23 @@
 
 #[doc(hidden)]
 pub mod chart {
-    pub use crate::report::bars::{BarGroup, Curve, bars, curves, escape, ratio_text};
+    use crate::compare::comparison::CurvePoint;
+    pub use crate::report::bars::{BarGroup, bars, ratio_text};
+    pub use crate::report::html::escape;
+    use crate::report::latency::{percentile_plot, percentile_series};
+
+    pub struct Curve<'a> {
+        pub name: &'a str,
+        pub points: Vec<CurvePoint>,
+    }
+
+    #[must_use]
+    pub fn curves(title: &str, curves: &[Curve<'_>]) -> String {
+        let series = curves.iter().enumerate();
+        let series =
+            series.flat_map(|(colour, curve)| percentile_series(curve.name, colour, &curve.points));
+        percentile_plot(series).svg(title)
+    }
 }
 
 #[doc(hidden)]
@@ -12,5 +28,22 @@ pub mod scale {
 
 #[doc(hidden)]
 pub mod sheet {
-    pub use crate::report::sheet::{foot, head, line, table};
+    use crate::compare::comparison::PeerFacts;
+    use crate::report::html;
+    pub use crate::report::html::{foot, head};
+
+    pub fn table<'a>(
+        out: &mut String,
+        peers: &[PeerFacts],
+        rows: impl Iterator<Item = (&'a str, Vec<String>)>,
+    ) {
+        let rows = rows.map(|(title, values)| html::row(title, values));
+        html::table(out, &html::server_columns(peers), rows);
+    }
+
+    pub fn line(out: &mut String, title: &str, values: impl Iterator<Item = String>) {
+        out.push_str(&format!("{title:<34}"));
+        out.extend(values.map(|value| format!("{value:>16}")));
+        out.push('\n');
+    }
 }

@@ -1,14 +1,12 @@
 //! The figures of `mainstay-bench data` as text for the terminal and as one self-contained page.
 
-use std::fmt::Write;
-
 use serde::Serialize;
 
-use super::measure::{Filled, Point, Rewritten};
+use super::measure::{Filled, Rewritten};
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
-use crate::report::bars::escape;
-use crate::report::sheet::{self, line};
+use crate::report::html::{self, Card, Cell};
+use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::grouped;
 
 /// The parameters and results of the command.
@@ -76,23 +74,21 @@ fn resident(rewritten: &Rewritten, part: f64) -> f64 {
     point.resident_bytes
 }
 
+fn rows<T>(rows: &[Row<T>], servers: &[T]) -> impl Iterator<Item = Vec<Cell>> {
+    rows.iter().map(move |(title, read)| html::row(title, servers.iter().map(read)))
+}
+
 /// The table for a terminal.
 #[must_use]
 pub fn text(report: &Report) -> String {
-    let mut out = String::new();
-    let names = report.peers.iter().map(|peer| peer.name.clone());
-    line(&mut out, &filled_title(report), names);
-    for (title, read) in ROWS {
-        line(&mut out, title, report.filled.iter().map(read));
-    }
+    let columns = html::server_columns(&report.peers);
+    let mut lines = vec![filled_title(report)];
+    lines.extend(html::text_table(&columns, rows(&ROWS, &report.filled)));
     if !report.rewritten.is_empty() {
-        out.push('\n');
-        line(&mut out, &rewritten_title(report), std::iter::empty());
-        for (title, read) in REWRITTEN_ROWS {
-            line(&mut out, title, report.rewritten.iter().map(read));
-        }
+        lines.push(rewritten_title(report));
+        lines.extend(html::text_table(&columns, rows(&REWRITTEN_ROWS, &report.rewritten)));
     }
-    out
+    lines.join("\n") + "\n"
 }
 
 fn filled_title(report: &Report) -> String {
@@ -108,103 +104,32 @@ fn rewritten_title(report: &Report) -> String {
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
-    let title = "Servers with data, side by side";
-    let mut out = sheet::head(title, &report.facts, &report.peers);
-    let _ = writeln!(out, "<h2>{}</h2>", escape(&filled_title(report)));
-    sheet::table(
-        &mut out,
-        &report.peers,
-        ROWS.iter().map(|(title, read)| (*title, report.filled.iter().map(read).collect())),
-    );
+    let mut out = html::head("Servers with data, side by side", &report.facts, &report.peers);
+    let columns = html::server_columns(&report.peers);
+    html::heading(&mut out, &filled_title(report));
+    html::table(&mut out, &columns, rows(&ROWS, &report.filled));
     if !report.rewritten.is_empty() {
-        let _ = writeln!(out, "<h2>{}</h2>", escape(&rewritten_title(report)));
-        let _ = writeln!(
-            out,
-            "<div class=\"card\"><h3>Memory while they are rewritten</h3>\
-             <p>resident, over time; level is better</p>{}</div>",
-            memory_chart(&report.rewritten)
-        );
-        sheet::table(
-            &mut out,
-            &report.peers,
-            REWRITTEN_ROWS
-                .iter()
-                .map(|(title, read)| (*title, report.rewritten.iter().map(read).collect())),
-        );
+        html::heading(&mut out, &rewritten_title(report));
+        html::cards(&mut out, &[memory_chart(&report.rewritten)]);
+        html::table(&mut out, &columns, rows(&REWRITTEN_ROWS, &report.rewritten));
     }
-    sheet::foot(&mut out, &report.facts, &report.peers);
+    html::foot(&mut out, &report.facts, &report.peers);
     out
 }
-
-const WIDTH: f64 = 880.0;
-const HEIGHT: f64 = 280.0;
-const LEFT: f64 = 64.0;
-const RIGHT: f64 = 12.0;
-const TOP: f64 = 12.0;
-const BOTTOM: f64 = 40.0;
 
 /// Memory over time, one line per peer. The axis starts at zero, so that growth is not exaggerated.
-fn memory_chart(rewritten: &[Rewritten]) -> String {
-    let points = || rewritten.iter().flat_map(|of| &of.points);
-    let end = points().map(|point| point.seconds).fold(1.0, f64::max);
-    let most = points().map(|point| point.resident_bytes).fold(1.0, f64::max);
-    let step = tick_step(most);
-    let top = (most / step).ceil() * step;
-    let x = |seconds: f64| LEFT + seconds / end * (WIDTH - LEFT - RIGHT);
-    let y = |bytes: f64| TOP + (1.0 - bytes / top) * (HEIGHT - TOP - BOTTOM);
-    let mut out = format!(
-        "<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"Memory over time\">"
-    );
-    for number in 0..=(top / step).round() as u32 {
-        let value = step * f64::from(number);
-        let _ = write!(
-            out,
-            "<line class=\"grid\" x1=\"{LEFT}\" x2=\"{}\" y1=\"{1:.1}\" y2=\"{1:.1}\"/>\
-             <text class=\"tick end\" x=\"{2}\" y=\"{3:.1}\">{4}</text>",
-            WIDTH - RIGHT,
-            y(value),
-            LEFT - 6.0,
-            y(value) + 4.0,
-            bytes(value)
-        );
-    }
-    for part in 0..=4 {
-        let seconds = end * f64::from(part) / 4.0;
-        let _ = write!(
-            out,
-            "<text class=\"tick middle\" x=\"{:.1}\" y=\"{}\">{:.0} s</text>",
-            x(seconds),
-            HEIGHT - BOTTOM + 18.0,
-            seconds
-        );
-    }
-    for (number, of) in rewritten.iter().enumerate() {
-        let coordinate =
-            |point: &Point| format!("{:.1},{:.1}", x(point.seconds), y(point.resident_bytes));
-        let coordinates: Vec<String> = of.points.iter().map(coordinate).collect();
-        let _ = write!(
-            out,
-            "<polyline class=\"line c{number}\" points=\"{}\"><title>{}</title></polyline>",
-            coordinates.join(" "),
-            escape(&of.peer)
-        );
-    }
-    out.push_str("</svg>");
-    out
-}
-
-/// A round distance between lines: three to eight of them up to `most` bytes.
-fn tick_step(most: f64) -> f64 {
-    let mut step = 1024.0 * 1024.0;
-    while most / step > 8.0 {
-        step *= 2.0;
-    }
-    step
+fn memory_chart(rewritten: &[Rewritten]) -> Card {
+    let series = rewritten.iter().enumerate().map(|(colour, server)| {
+        let points = server.points.iter().map(|point| (point.seconds, point.resident_bytes));
+        Series::new(&server.peer, colour, points.collect())
+    });
+    Plot::new(Axis::count("seconds"), Axis::bytes(), series.collect())
+        .card("Memory while they are rewritten", "resident, over time; level is better")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::measure::{Moment, Restart};
+    use super::super::measure::{Moment, Point, Restart};
     use super::*;
 
     fn example() -> Report {
@@ -252,7 +177,7 @@ mod tests {
         for part in ["1,000,000 keys of 512 bytes", "new <1>", "1.40", "800 ms", "48.6 MiB"] {
             assert!(text.contains(part), "{part} is missing in\n{text}");
         }
-        assert_eq!(text.lines().count(), 1 + ROWS.len() + 2 + REWRITTEN_ROWS.len());
+        assert_eq!(text.lines().count(), 2 + ROWS.len() + 2 + REWRITTEN_ROWS.len());
     }
 
     #[test]
@@ -262,13 +187,6 @@ mod tests {
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert!(page.contains("A &amp; B") && page.contains("<polyline"));
         assert!(!page.contains("http"), "it needs nothing from elsewhere");
-    }
-
-    #[test]
-    fn lines_are_few_and_round() {
-        for (most, expected) in [(1.0, 1.0), (8.0, 1.0), (9.0, 2.0), (1000.0, 128.0)] {
-            assert_eq!(tick_step(most * 1024.0 * 1024.0), expected * 1024.0 * 1024.0);
-        }
     }
 
     #[test]

@@ -1,14 +1,12 @@
 //! The gaps of `mainstay-bench failover` as text for the terminal and as one self-contained page.
 
-use std::fmt::Write;
-
 use serde::Serialize;
 
 use super::measure::{Kill, Outcome};
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
-use crate::report::bars::escape;
-use crate::report::sheet;
+use crate::report::html::{self, Cell};
+use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::grouped;
 
 /// The parameters and results of the command.
@@ -59,103 +57,46 @@ fn title(report: &Report) -> String {
     format!("{kills} kills of the leader of {}", report.members)
 }
 
+fn rows(report: &Report) -> impl Iterator<Item = Vec<Cell>> {
+    ROWS.iter().map(|(title, read)| html::row(title, report.outcomes.iter().map(read)))
+}
+
 /// The table for a terminal.
 #[must_use]
 pub fn text(report: &Report) -> String {
-    let mut out = String::new();
-    sheet::line(&mut out, &title(report), report.peers.iter().map(|peer| peer.name.clone()));
-    for (title, read) in ROWS {
-        sheet::line(&mut out, title, report.outcomes.iter().map(read));
-    }
+    let mut lines = vec![title(report)];
+    lines.extend(html::text_table(&html::server_columns(&report.peers), rows(report)));
     for outcome in &report.outcomes {
         for (kind, count) in &outcome.failures {
-            let _ = writeln!(out, "{}: {} x {kind}", outcome.peer, grouped(*count as f64, 0));
+            lines.push(format!("{}: {} x {kind}", outcome.peer, grouped(*count as f64, 0)));
         }
     }
-    out
+    lines.join("\n") + "\n"
 }
 
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
-    let mut out = sheet::head("When the leader dies", &report.facts, &report.peers);
-    let _ = writeln!(
-        out,
-        "<h2>{}</h2>\n<p class=\"soft\">A write is tried every {} ms, in turn on all members that \
-         can be reached, whatever became of those before. The leader is ended by SIGKILL; the gap is \
-         the longest time between two answered writes, from the last one before the kill on.</p>",
-        escape(&title(report)),
+    let mut out = html::head("When the leader dies", &report.facts, &report.peers);
+    html::heading(&mut out, &title(report));
+    let method = format!(
+        "A write is tried every {} ms, in turn on all members that can be reached, whatever became \
+         of those before. The member is ended by SIGKILL; the gap is the longest time between two \
+         answered writes, from the last one before the kill on.",
         report.every_ms
     );
-    let _ = writeln!(
-        out,
-        "<div class=\"card\"><h3>Without an answered write</h3><p>each dot is a kill; left is \
-         better</p>{}</div>",
-        dots(&report.outcomes)
-    );
-    let rows =
-        ROWS.iter().map(|(title, read)| (*title, report.outcomes.iter().map(read).collect()));
-    sheet::table(&mut out, &report.peers, rows);
-    sheet::foot(&mut out, &report.facts, &report.peers);
+    html::paragraph(&mut out, &method);
+    let gaps = |(colour, outcome): (usize, &Outcome)| {
+        let kills = (1u32..).zip(&outcome.kills);
+        let points = kills.map(|(number, kill)| (f64::from(number), kill.gap_ms * 1e3));
+        Series::new(&outcome.peer, colour, points.collect()).scattered()
+    };
+    let series = report.outcomes.iter().enumerate().map(gaps).collect();
+    let plot = Plot::new(Axis::count("kill"), Axis::latency().linear(), series);
+    html::cards(&mut out, &[plot.card("Without an answered write", "lower is better")]);
+    html::table(&mut out, &html::server_columns(&report.peers), rows(report));
+    html::foot(&mut out, &report.facts, &report.peers);
     out
-}
-
-const WIDTH: f64 = 880.0;
-const LEFT: f64 = 12.0;
-const RIGHT: f64 = 24.0;
-const LANE: f64 = 64.0;
-const BOTTOM: f64 = 30.0;
-/// Dots of one lane are spread over this many rows, so that they do not hide each other.
-const ROWS_OF_DOTS: usize = 7;
-
-/// All gaps on one axis from zero, a lane for each server.
-fn dots(outcomes: &[Outcome]) -> String {
-    let gaps = outcomes.iter().flat_map(|outcome| &outcome.kills).map(|kill| kill.gap_ms);
-    let step = tick_step(gaps.fold(1.0, f64::max));
-    let end = outcomes
-        .iter()
-        .flat_map(|outcome| &outcome.kills)
-        .map(|kill| (kill.gap_ms / step).ceil() * step)
-        .fold(step, f64::max);
-    let height = LANE * outcomes.len() as f64 + BOTTOM;
-    let x = |value: f64| LEFT + value / end * (WIDTH - LEFT - RIGHT);
-    let mut out = format!(
-        "<svg viewBox=\"0 0 {WIDTH} {height}\" role=\"img\" aria-label=\"Gaps after kills\">"
-    );
-    for number in 0..=(end / step).round() as u32 {
-        let value = step * f64::from(number);
-        let _ = write!(
-            out,
-            "<line class=\"grid\" x1=\"{0:.1}\" x2=\"{0:.1}\" y1=\"0\" y2=\"{1}\"/>\
-             <text class=\"tick middle\" x=\"{0:.1}\" y=\"{2}\">{3}</text>",
-            x(value),
-            height - BOTTOM,
-            height - BOTTOM + 18.0,
-            ms(value)
-        );
-    }
-    for (number, outcome) in outcomes.iter().enumerate() {
-        let top = LANE * number as f64;
-        for (position, kill) in outcome.kills.iter().enumerate() {
-            let row = (position % ROWS_OF_DOTS) as f64;
-            let y = top + 12.0 + row * (LANE - 24.0) / (ROWS_OF_DOTS - 1) as f64;
-            let _ = write!(
-                out,
-                "<circle class=\"dot c{number}\" cx=\"{:.1}\" cy=\"{y:.1}\" r=\"4\"><title>{}: {}</title></circle>",
-                x(kill.gap_ms),
-                escape(&outcome.peer),
-                ms(kill.gap_ms)
-            );
-        }
-    }
-    out.push_str("</svg>");
-    out
-}
-
-/// A round distance between lines: at most ten of them up to `most`.
-fn tick_step(most: f64) -> f64 {
-    let steps = (0..9).flat_map(|power| [1.0, 2.0, 5.0].map(|step| step * 10f64.powi(power)));
-    steps.into_iter().find(|step| most / step <= 10.0).unwrap_or(most)
 }
 
 #[cfg(test)]
@@ -214,12 +155,5 @@ mod tests {
         assert!(page.contains("new &lt;1&gt;") && !page.contains("new <1>"));
         assert_eq!(page.matches("<circle").count(), 60);
         assert!(!page.contains("http") && !page.contains("NaN"));
-    }
-
-    #[test]
-    fn ticks_are_few_and_round() {
-        for (most, expected) in [(9.0, 1.0), (90.0, 10.0), (1100.0, 200.0), (4000.0, 500.0)] {
-            assert_eq!(tick_step(most), expected, "{most}");
-        }
     }
 }

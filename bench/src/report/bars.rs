@@ -1,174 +1,11 @@
-//! Charts as inline SVG. Colours and type come from the page's style sheet (classes `c0` to `c3`
-//! for the peers), so that they follow light and dark.
+//! Bar charts as inline SVG.
 
-use crate::report::html::COLOURS;
 use std::fmt::Write;
 
-use super::scale::{LogScale, halvings, percentile_ticks};
-use crate::compare::comparison::{CurvePoint, Unit};
+use super::html::{COLOURS, escape};
+use super::plot::WIDTH;
+use crate::compare::comparison::Unit;
 use crate::compare::statistics::Spread;
-
-/// Text made safe for HTML.
-#[must_use]
-pub fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
-/// A named curve.
-pub struct Curve<'a> {
-    /// The peer's name.
-    pub name: &'a str,
-    /// Its points, by growing percentile.
-    pub points: Vec<CurvePoint>,
-}
-
-const WIDTH: f64 = 440.0;
-const CURVE_HEIGHT: f64 = 290.0;
-const LEFT: f64 = 54.0;
-const RIGHT: f64 = 16.0;
-const TOP: f64 = 12.0;
-const BOTTOM: f64 = 42.0;
-/// Space for the maximum after the last finite percentile, as a fraction of the axis.
-const MAXIMUM_ROOM: f64 = 0.1;
-/// Percentiles that get a dot with a tooltip.
-const DOTS: [f64; 3] = [50.0, 99.0, 99.9];
-
-/// The coordinate system of a percentile chart.
-struct Plane {
-    last: f64,
-    end: f64,
-    latency: LogScale,
-}
-
-impl Plane {
-    fn new(curves: &[Curve<'_>]) -> Option<Self> {
-        let points = || curves.iter().flat_map(|curve| &curve.points);
-        let finite = points().map(|point| halvings(point.percentile)).filter(|at| at.is_finite());
-        let last = finite.fold(1.0, f64::max);
-        let end = last * (1.0 + MAXIMUM_ROOM);
-        let min = points().map(|point| point.latency_us.min).reduce(f64::min)?;
-        let max = points().map(|point| point.latency_us.max).reduce(f64::max)?;
-        Some(Self { last, end, latency: LogScale::new(min, max) })
-    }
-
-    fn x(&self, halvings: f64) -> f64 {
-        LEFT + halvings.min(self.end) / self.end * (WIDTH - LEFT - RIGHT)
-    }
-
-    fn y(&self, latency_us: f64) -> f64 {
-        let height = CURVE_HEIGHT - TOP - BOTTOM;
-        TOP + (1.0 - self.latency.position(latency_us)) * height
-    }
-
-    fn path(&self, points: impl Iterator<Item = (f64, f64)>) -> String {
-        let coordinates = points.map(|(percentile, latency_us)| {
-            format!("{:.1},{:.1}", self.x(halvings(percentile)), self.y(latency_us))
-        });
-        coordinates.collect::<Vec<_>>().join(" ")
-    }
-}
-
-/// Latency by percentile, one line per peer with the range over the rounds around it.
-#[must_use]
-pub fn curves(title: &str, curves: &[Curve<'_>]) -> String {
-    let Some(plane) = Plane::new(curves) else { return String::new() };
-    let mut out = format!(
-        "<svg viewBox=\"0 0 {WIDTH} {CURVE_HEIGHT}\" role=\"img\" aria-label=\"{}\">",
-        escape(title)
-    );
-    grid(&mut out, &plane);
-    for (number, curve) in (0..COLOURS).cycle().zip(curves) {
-        let low = curve.points.iter().map(|point| (point.percentile, point.latency_us.min));
-        let high = curve.points.iter().rev().map(|point| (point.percentile, point.latency_us.max));
-        let middle = curve.points.iter().map(|point| (point.percentile, point.latency_us.median));
-        let _ = write!(
-            out,
-            "<polygon class=\"band c{number}\" points=\"{}\"/>\
-             <polyline class=\"line c{number}\" points=\"{}\"/>",
-            plane.path(low.chain(high)),
-            plane.path(middle)
-        );
-    }
-    for (number, curve) in (0..COLOURS).cycle().zip(curves) {
-        for percentile in DOTS {
-            dot(&mut out, &plane, number, curve, percentile);
-        }
-    }
-    out.push_str("</svg>");
-    out
-}
-
-fn grid(out: &mut String, plane: &Plane) {
-    let bottom = CURVE_HEIGHT - BOTTOM;
-    for tick in &plane.latency.ticks {
-        let y = plane.y(*tick);
-        let _ = write!(
-            out,
-            "<line class=\"grid\" x1=\"{LEFT}\" x2=\"{}\" y1=\"{y:.1}\" y2=\"{y:.1}\"/>\
-             <text class=\"tick end\" x=\"{}\" y=\"{:.1}\">{}</text>",
-            WIDTH - RIGHT,
-            LEFT - 6.0,
-            y + 4.0,
-            tick_label(*tick)
-        );
-    }
-    let maximum = (plane.end, "max");
-    let mut last = f64::NEG_INFINITY;
-    let mut ticks = percentile_ticks(plane.last);
-    ticks.push(maximum);
-    for (position, label) in ticks {
-        let x = plane.x(position);
-        let _ = write!(
-            out,
-            "<line class=\"grid\" x1=\"{x:.1}\" x2=\"{x:.1}\" y1=\"{TOP}\" y2=\"{bottom}\"/>"
-        );
-        if x - last > 26.0 {
-            let y = bottom + 17.0;
-            let _ =
-                write!(out, "<text class=\"tick middle\" x=\"{x:.1}\" y=\"{y}\">{label}</text>");
-            last = x;
-        }
-    }
-    let _ = write!(
-        out,
-        "<text class=\"axis middle\" x=\"{:.1}\" y=\"{:.1}\">percentile of operations</text>",
-        f64::midpoint(LEFT, WIDTH - RIGHT),
-        CURVE_HEIGHT - 6.0
-    );
-}
-
-/// Formats a tick without trailing zeros.
-pub(crate) fn tick_label(microseconds: f64) -> String {
-    let (value, unit) = match microseconds {
-        us if us < 1e3 => (us, "µs"),
-        us if us < 1e6 => (us / 1e3, "ms"),
-        us => (us / 1e6, "s"),
-    };
-    format!("{} {unit}", (value * 1000.0).round() / 1000.0)
-}
-
-fn dot(out: &mut String, plane: &Plane, number: usize, curve: &Curve<'_>, percentile: f64) {
-    let Some(point) = curve.points.iter().find(|point| point.percentile >= percentile) else {
-        return;
-    };
-    if !halvings(point.percentile).is_finite() {
-        return;
-    }
-    let latency = &point.latency_us;
-    let write_us = |value| Unit::Microseconds.format(value);
-    let _ = write!(
-        out,
-        "<circle class=\"dot c{number}\" cx=\"{:.1}\" cy=\"{:.1}\" r=\"3.2\">\
-         <title>{} p{:.2}: {} ({} – {})</title></circle>",
-        plane.x(halvings(point.percentile)),
-        plane.y(latency.median),
-        escape(curve.name),
-        point.percentile,
-        write_us(latency.median),
-        write_us(latency.min),
-        write_us(latency.max)
-    );
-}
 
 /// Bars of several peers for one label, for example one client count.
 pub struct BarGroup {
@@ -250,7 +87,7 @@ impl Bar<'_> {
             self.unit.format(self.spread.median),
             self.unit.format(self.spread.min),
             self.unit.format(self.spread.max),
-            self.number,
+            self.number % COLOURS,
             self.y,
             middle.max(1.0),
             center - 3.0,
@@ -324,48 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn curves_rise_to_the_right_and_stay_inside() {
-        let points = |factor: f64| {
-            [0.0, 50.0, 75.0, 99.0, 99.9, 100.0]
-                .iter()
-                .enumerate()
-                .map(|(number, percentile)| CurvePoint {
-                    percentile: *percentile,
-                    latency_us: spread(factor * 3f64.powi(number as i32)),
-                })
-                .collect()
-        };
-        let both = [
-            Curve { name: "old", points: points(100.0) },
-            Curve { name: "new", points: points(10.0) },
-        ];
-        let svg = curves("latency", &both);
-        let lines: Vec<&str> = svg.split("<polyline").skip(1).collect();
-        assert_eq!(lines.len(), 2);
-        for line in lines {
-            let points = line.split("points=\"").nth(1).unwrap().split('"').next().unwrap();
-            let coordinates: Vec<(f64, f64)> = points
-                .split(' ')
-                .map(|coordinate| coordinate.split_once(',').unwrap())
-                .map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap()))
-                .collect();
-            assert_eq!(coordinates.len(), 6);
-            assert!(coordinates.is_sorted_by(|a, b| a.0 < b.0 && a.1 > b.1), "{coordinates:?}");
-            assert!(coordinates.iter().all(|(x, y)| {
-                (LEFT..=WIDTH - RIGHT).contains(x) && (TOP..=CURVE_HEIGHT - BOTTOM).contains(y)
-            }));
-        }
-        assert!(svg.contains("p99.90") && svg.contains(">max<") && !svg.contains("NaN"), "{svg}");
-        assert_eq!(curves("nothing", &[Curve { name: "old", points: Vec::new() }]), "");
-    }
-
-    #[test]
     fn labels() {
-        for (microseconds, expected) in
-            [(0.5, "0.5 µs"), (200.0, "200 µs"), (5000.0, "5 ms"), (2e6, "2 s")]
-        {
-            assert_eq!(tick_label(microseconds), expected);
-        }
         for (ratio, expected) in [
             (0.0147, "0.015×"),
             (0.333, "0.33×"),

@@ -1,25 +1,164 @@
 //! The building blocks of pages. Every function escapes the text that it is given.
 
-use crate::report::bars::escape;
+use crate::compare::comparison::{PeerFacts, Unit};
+use crate::compare::facts::Facts;
 use std::fmt::Write;
 
 /// The number of series colours in the style sheet.
 pub(crate) const COLOURS: usize = 8;
 
-/// A table cell.
+/// Text made safe for HTML.
+#[must_use]
+pub fn escape(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}
+
+/// The page up to its first section: the title, the machine, and each server with its colour.
+#[must_use]
+pub fn head(title: &str, facts: &Facts, peers: &[PeerFacts]) -> String {
+    let mut out = format!(
+        "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\
+         <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\
+         <title>{title}</title><style>{}</style></head><body><main>\n<h1>{title}</h1>\n",
+        include_str!("page.css"),
+        title = escape(title),
+    );
+    let Facts { processor, cores, kernel, filesystem, .. } = facts;
+    let filesystem = filesystem.split(" (").next().unwrap_or_default();
+    paragraph(&mut out, &format!("{processor}, {cores} cores, {kernel}, {filesystem}."));
+    out.push_str("<ul class=\"legend\">");
+    for (colour, peer) in (0..COLOURS).cycle().zip(peers) {
+        let _ = write!(
+            out,
+            "<li class=\"key key{colour}\"><i></i><span>{} <span class=\"soft\">{}</span></span></li>",
+            escape(&peer.name),
+            escape(&peer.version)
+        );
+    }
+    out.push_str("</ul>\n");
+    out
+}
+
+/// What is needed to repeat the measurement, and the end of the page.
+pub fn foot(out: &mut String, facts: &Facts, peers: &[PeerFacts]) {
+    heading(out, "Machine and commands");
+    let machine = [
+        ("Memory", Unit::Bytes.format(facts.memory_bytes as f64)),
+        ("File system", facts.filesystem.clone()),
+        ("Measured with", format!("mainstay-bench {}", facts.tool_version)),
+    ];
+    definitions(out, machine.into_iter().filter(|_| facts.memory_bytes > 0));
+    out.push_str("<dl>");
+    let servers = peers.iter().map(|peer| (peer.name.as_str(), &peer.command));
+    for (name, command) in [("Command", &facts.command)].into_iter().chain(servers) {
+        if !command.is_empty() {
+            let _ = write!(out, "<dt>{}</dt><dd><code>{}</code></dd>", escape(name), escape(command));
+        }
+    }
+    out.push_str("</dl>\n</main></body></html>\n");
+}
+
+/// How a cell's value compares with what it should be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Judgement {
+    Good,
+    Bad,
+    /// Within the noise.
+    Even,
+}
+
+/// A table cell. A terminal shows only its text.
+#[derive(Debug, Default, PartialEq)]
 pub(crate) struct Cell {
     text: String,
-    is_bad: bool,
+    judgement: Option<Judgement>,
+    /// A smaller line below the text.
+    note: String,
+    /// The colour of the server that it names.
+    colour: Option<usize>,
 }
 
 impl Cell {
     pub(crate) fn plain(text: impl Into<String>) -> Self {
-        Self::bad_if(false, text)
+        Self { text: text.into(), ..Self::default() }
+    }
+
+    pub(crate) fn judged(judgement: Judgement, text: impl Into<String>) -> Self {
+        Self { judgement: Some(judgement), ..Self::plain(text) }
     }
 
     pub(crate) fn bad_if(is_bad: bool, text: impl Into<String>) -> Self {
-        Self { text: text.into(), is_bad }
+        Self { judgement: is_bad.then_some(Judgement::Bad), ..Self::plain(text) }
     }
+
+    pub(crate) fn with_note(self, note: String) -> Self {
+        Self { note, ..self }
+    }
+
+    pub(crate) fn with_colour(self, colour: usize) -> Self {
+        Self { colour: Some(colour % COLOURS), ..self }
+    }
+
+    fn write(&self, out: &mut String, tag: &str) {
+        let _ = match (self.colour, self.judgement) {
+            (Some(colour), _) => write!(out, "<{tag} class=\"key key{colour}\"><i></i>"),
+            (None, Some(Judgement::Good)) => write!(out, "<{tag} class=\"good\">"),
+            (None, Some(Judgement::Bad)) => write!(out, "<{tag} class=\"bad\">"),
+            (None, Some(Judgement::Even)) => write!(out, "<{tag} class=\"even\">"),
+            (None, None) => write!(out, "<{tag}>"),
+        };
+        out.push_str(&escape(&self.text));
+        if !self.note.is_empty() {
+            let _ = write!(out, "<small>{}</small>", escape(&self.note));
+        }
+        let _ = write!(out, "</{tag}>");
+    }
+}
+
+/// A table whose first column holds the row headings.
+pub(crate) fn table(out: &mut String, columns: &[&str], rows: impl Iterator<Item = Vec<Cell>>) {
+    out.push_str("<div class=\"scroll\"><table><thead><tr>");
+    out.extend(columns.iter().map(|column| format!("<th>{}</th>", escape(column))));
+    out.push_str("</tr></thead><tbody>\n");
+    for row in rows {
+        // The first server begins a group of rows.
+        let begins_group = row.first().is_some_and(|cell| cell.colour == Some(0));
+        out.push_str(if begins_group { "<tr class=\"group\">" } else { "<tr>" });
+        for (column, cell) in row.iter().enumerate() {
+            cell.write(out, if column == 0 { "th" } else { "td" });
+        }
+        out.push_str("</tr>\n");
+    }
+    out.push_str("</tbody></table></div>\n");
+}
+
+/// The same table as lines for a terminal; none if it has no rows.
+pub(crate) fn text_table(columns: &[&str], rows: impl Iterator<Item = Vec<Cell>>) -> Vec<String> {
+    let head = columns.iter().map(|column| Cell::plain(*column)).collect();
+    let rows: Vec<Vec<Cell>> = std::iter::once(head).chain(rows).collect();
+    let width = |column: usize| {
+        rows.iter().filter_map(|row| Some(row.get(column)?.text.chars().count())).max()
+    };
+    let widths: Vec<_> = (0..columns.len()).filter_map(width).collect();
+    let line = |row: &Vec<Cell>| {
+        let cells =
+            row.iter().zip(&widths).enumerate().map(|(column, (cell, width))| match column {
+                0 => format!("  {:<width$}", cell.text),
+                _ => format!("  {:>width$}", cell.text),
+            });
+        cells.collect()
+    };
+    rows.iter().filter(|_| rows.len() > 1).map(line).collect()
+}
+
+/// The columns of a table that has one for each server.
+pub(crate) fn server_columns(peers: &[PeerFacts]) -> Vec<&str> {
+    [""].into_iter().chain(peers.iter().map(|peer| peer.name.as_str())).collect()
+}
+
+/// A row of a heading and plain values.
+pub(crate) fn row(title: &str, values: impl IntoIterator<Item = String>) -> Vec<Cell> {
+    [Cell::plain(title)].into_iter().chain(values.into_iter().map(Cell::plain)).collect()
 }
 
 /// A rendered chart in its frame; empty if there was nothing to draw.
@@ -42,6 +181,10 @@ pub(crate) fn heading(out: &mut String, text: &str) {
     let _ = writeln!(out, "<h2>{}</h2>", escape(text));
 }
 
+pub(crate) fn subheading(out: &mut String, text: &str) {
+    let _ = writeln!(out, "<h3 class=\"part\">{}</h3>", escape(text));
+}
+
 pub(crate) fn paragraph(out: &mut String, text: &str) {
     let _ = writeln!(out, "<p class=\"soft\">{}</p>", escape(text));
 }
@@ -56,40 +199,6 @@ pub(crate) fn cards(out: &mut String, cards: &[Card]) {
     out.push_str("<div class=\"grid-cards wide\">");
     out.extend(cards.iter().map(|card| card.0.as_str()));
     out.push_str("</div>\n");
-}
-
-/// A table whose first column holds the row headings.
-pub(crate) fn table(out: &mut String, columns: &[&str], rows: impl Iterator<Item = Vec<Cell>>) {
-    out.push_str("<div class=\"scroll\"><table><thead><tr>");
-    out.extend(columns.iter().map(|column| format!("<th>{}</th>", escape(column))));
-    out.push_str("</tr></thead><tbody>\n");
-    for row in rows {
-        out.push_str("<tr>");
-        for (column, cell) in row.iter().enumerate() {
-            let tag = if column == 0 { "th" } else { "td" };
-            let class = if cell.is_bad { " class=\"bad\"" } else { "" };
-            let _ = write!(out, "<{tag}{class}>{}</{tag}>", escape(&cell.text));
-        }
-        out.push_str("</tr>\n");
-    }
-    out.push_str("</tbody></table></div>\n");
-}
-
-/// The same table as lines for a terminal; none if it has no rows.
-pub(crate) fn text_table(columns: &[&str], rows: impl Iterator<Item = Vec<Cell>>) -> Vec<String> {
-    let head = columns.iter().map(|column| Cell::plain(*column)).collect();
-    let rows: Vec<Vec<Cell>> = std::iter::once(head).chain(rows).collect();
-    let width = |column: usize| rows.iter().map(|row| row[column].text.chars().count()).max();
-    let widths: Vec<_> = (0..columns.len()).filter_map(width).collect();
-    let line = |row: &Vec<Cell>| {
-        let cells =
-            row.iter().zip(&widths).enumerate().map(|(column, (cell, width))| match column {
-                0 => format!("  {:<width$}", cell.text),
-                _ => format!("  {:>width$}", cell.text),
-            });
-        cells.collect()
-    };
-    rows.iter().filter(|_| rows.len() > 1).map(line).collect()
 }
 
 pub(crate) fn definitions<'a>(

@@ -4,7 +4,6 @@ use super::html::Card;
 use super::plot::{Axis, Plot, Series};
 use crate::compare::comparison::CurvePoint;
 use crate::compare::statistics::Spread;
-use crate::report::bars::{self as chart, Curve};
 use crate::result::curve::{self, Point};
 use crate::result::histogram::SavedHistogram;
 use crate::result::saved::{SavedRun, TimePoint};
@@ -63,17 +62,28 @@ pub(crate) fn curves(named: Vec<(usize, String, Vec<Point>)>) -> Card {
         let (percentile, value) = (point.percentile, point.latency_us);
         CurvePoint { percentile, latency_us: Spread { median: value, min: value, max: value } }
     };
-    // The chart takes each curve's colour from its position.
-    let mut curves: Vec<Curve<'_>> = Vec::new();
-    for (colour, name, points) in &named {
-        curves.resize_with(curves.len().max(colour + 1), || Curve { name: "", points: Vec::new() });
-        curves[*colour] = Curve { name, points: points.iter().map(point).collect() };
-    }
-    Card::new(
-        "Latency by percentile",
-        "lower is better",
-        &chart::curves("Latency by percentile", &curves),
-    )
+    let series = named.iter().flat_map(|(colour, name, points)| {
+        percentile_series(name, *colour, &points.iter().map(point).collect::<Vec<_>>())
+    });
+    percentile_plot(series).card("Latency by percentile", "lower is better")
+}
+
+pub(crate) fn percentile_plot(series: impl Iterator<Item = Series>) -> Plot {
+    Plot::new(Axis::percentile(), Axis::latency(), series.collect())
+}
+
+/// One server's curve: the range over the rounds, their median, and dots at p50, p99 and p99.9.
+pub(crate) fn percentile_series(name: &str, colour: usize, points: &[CurvePoint]) -> [Series; 3] {
+    let low = points.iter().map(|point| (point.percentile, point.latency_us.min));
+    let high = points.iter().rev().map(|point| (point.percentile, point.latency_us.max));
+    let median = || points.iter().map(|point| (point.percentile, point.latency_us.median));
+    let dot = |from: f64| median().find(|(percentile, _)| (from..100.0).contains(percentile));
+    let dots = [50.0, 99.0, 99.9].into_iter().filter_map(dot);
+    [
+        Series::new(name, colour, low.chain(high).collect()).band(),
+        Series::new(name, colour, median().collect()),
+        Series::new(name, colour, dots.collect()).scattered(),
+    ]
 }
 
 /// Latency and throughput over time, with `marks` at the given seconds.

@@ -1,6 +1,6 @@
-//! `mainstay-bench report`, and the parts that all pages share: `plot` draws charts, `latency` and
-//! `rates` choose them, `html` lays them out, and `output` writes files. `files` reads saved
-//! results, `page` shows runs, and `thresholds` checks them.
+//! `mainstay-bench report`, and the parts that all pages share: `plot` and `bars` draw charts,
+//! `latency` and `rates` choose them, `html` lays them out, and `output` writes files. `files` reads
+//! saved results, `page` shows runs, and `thresholds` checks them.
 
 pub(crate) mod bars;
 pub(crate) mod command;
@@ -12,5 +12,4 @@ pub(crate) mod page;
 pub(crate) mod plot;
 pub(crate) mod rates;
 pub(crate) mod scale;
-pub(crate) mod sheet;
 mod thresholds;

@@ -4,7 +4,6 @@ use super::html::{self, Cell};
 use super::latency::{self, Subject};
 use super::rates;
 use crate::compare::comparison::{PeerFacts, Unit, distinct};
-use crate::report::sheet;
 use crate::result::curve::curve;
 use crate::result::saved::SavedRun;
 use crate::result::summary::{grouped, printable};
@@ -108,7 +107,7 @@ pub(crate) fn page(runs: &[SavedRun], violations: &[String]) -> String {
     };
     let peers: Vec<_> = labels.iter().map(peer).collect();
     let machine = labels.iter().find_map(|label| machine_of(label)).cloned().unwrap_or_default();
-    let mut out = sheet::head(&labels.join(" and "), &machine, &peers);
+    let mut out = html::head(&labels.join(" and "), &machine, &peers);
     html::alarms(&mut out, violations);
     rates::sections(&mut out, runs);
     for (title, runs) in by_load(runs) {
@@ -143,6 +142,6 @@ pub(crate) fn page(runs: &[SavedRun], violations: &[String]) -> String {
             &[latency::histograms(&subjects), latency::curves(curves), over_time, throughput],
         );
     }
-    sheet::foot(&mut out, &machine, if peers.len() > 1 { &peers } else { &[] });
+    html::foot(&mut out, &machine, if peers.len() > 1 { &peers } else { &[] });
     out
 }

@@ -1,29 +1,58 @@
-//! Line and area charts as inline SVG, with linear or logarithmic axes.
+//! Line, area and scatter charts as inline SVG. Colours and type come from the page's style sheet, so
+//! that they follow light and dark.
 
-use super::html::{COLOURS, Card};
-use crate::report::bars::{escape, tick_label};
-use crate::report::scale::LogScale;
+use super::html::{COLOURS, Card, escape};
+use super::scale::{LogScale, halvings, percentile_ticks};
 use crate::result::summary::grouped;
 use std::fmt::Write;
 
-const WIDTH: f64 = 440.0;
+pub(super) const WIDTH: f64 = 440.0;
 const HEIGHT: f64 = 290.0;
 const LEFT: f64 = 58.0;
 const RIGHT: f64 = WIDTH - 20.0;
 const TOP: f64 = 12.0;
 const BOTTOM: f64 = HEIGHT - 42.0;
-/// The least distance between labels on the horizontal axis.
-const LABEL_WIDTH: f64 = 52.0;
+/// The width of a character of a label, with its share of the gap to the next label.
+const CHARACTER_WIDTH: f64 = 8.0;
+/// Space for the maximum after the last percentile, as a fraction of the axis.
+const MAXIMUM_ROOM: f64 = 0.1;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Scale {
+    /// From 0, with ticks at round multiples of `unit`.
+    Linear { unit: f64 },
+    Logarithmic,
+    /// See [`halvings`].
+    Percentile,
+}
+
+impl Scale {
+    fn position(self, value: f64) -> f64 {
+        match self {
+            Self::Linear { .. } => value,
+            Self::Logarithmic => value.ln(),
+            Self::Percentile => halvings(value),
+        }
+    }
+}
 
 /// How values map to one direction.
 #[derive(Clone, Copy)]
 pub(crate) struct Axis {
     /// Shown below a horizontal axis.
     title: &'static str,
-    is_logarithmic: bool,
-    /// Linear ticks are round multiples of this.
-    unit: f64,
+    scale: Scale,
     format: fn(f64) -> String,
+}
+
+/// Formats microseconds without trailing zeros.
+fn time_label(microseconds: f64) -> String {
+    let (value, unit) = match microseconds {
+        us if us < 1e3 => (us, "µs"),
+        us if us < 1e6 => (us / 1e3, "ms"),
+        us => (us / 1e6, "s"),
+    };
+    format!("{} {unit}", (value * 1000.0).round() / 1000.0)
 }
 
 impl Axis {
@@ -32,12 +61,21 @@ impl Axis {
             true => ((value * 1000.0).round() / 1000.0).to_string(),
             false => grouped(value, 0),
         };
-        Self { title, is_logarithmic: false, unit: 1.0, format }
+        Self { title, scale: Scale::Linear { unit: 1.0 }, format }
     }
 
     /// Microseconds, logarithmic.
     pub(crate) fn latency() -> Self {
-        Self { title: "latency", is_logarithmic: true, unit: 1.0, format: tick_label }
+        Self { title: "latency", scale: Scale::Logarithmic, format: time_label }
+    }
+
+    /// From 0 to 100, which is the maximum.
+    pub(crate) fn percentile() -> Self {
+        let format = |value: f64| match value < 100.0 {
+            true => ((value * 1e4).round() / 1e4).to_string(),
+            false => "max".to_owned(),
+        };
+        Self { title: "percentile of operations", scale: Scale::Percentile, format }
     }
 
     pub(crate) fn percent() -> Self {
@@ -49,40 +87,65 @@ impl Axis {
             true => format!("{:.0} MB", bytes / 1e6),
             false => format!("{} GB", (bytes / 1e8).round() / 10.0),
         };
-        Self { unit: 1e6, format, ..Self::count("") }
+        Self { scale: Scale::Linear { unit: 1e6 }, format, ..Self::count("") }
     }
 
     pub(crate) fn logarithmic(self) -> Self {
-        Self { is_logarithmic: true, ..self }
+        Self { scale: Scale::Logarithmic, ..self }
     }
 
     pub(crate) fn linear(self) -> Self {
-        Self { is_logarithmic: false, ..self }
+        Self { scale: Scale::Linear { unit: 1.0 }, ..self }
     }
 
     fn can_show(&self, value: f64) -> bool {
-        value.is_finite() && (value > 0.0 || (value == 0.0 && !self.is_logarithmic))
+        value.is_finite() && (value > 0.0 || (value == 0.0 && self.scale != Scale::Logarithmic))
     }
 
-    /// The ticks for these values. The first and the last are the ends of the axis.
-    fn ticks(&self, values: impl Iterator<Item = f64>) -> Vec<f64> {
+    /// The part of the axis that shows these values.
+    fn fit(&self, values: impl Iterator<Item = f64>) -> Extent {
+        let scale = self.scale;
+        let values = values.filter(|value| scale.position(*value).is_finite());
         let (min, max) =
             values.fold((f64::INFINITY, 0.0f64), |(min, max), at| (min.min(at), max.max(at)));
-        if self.is_logarithmic {
-            return LogScale::new(min, max).ticks;
-        }
-        let max = if max > 0.0 { max / self.unit } else { 1.0 };
-        let power = 10f64.powf((max / 6.0).log10().floor());
-        let steps = [1.0, 2.0, 5.0, 10.0].map(|step| step * power);
-        let step = steps.into_iter().find(|step| max / step <= 6.0).unwrap_or(max);
-        (0..=(max / step).ceil() as u32).map(|tick| f64::from(tick) * step * self.unit).collect()
+        let ticks = match scale {
+            Scale::Linear { unit } => linear_ticks(max / unit).map(|tick| tick * unit).collect(),
+            Scale::Logarithmic => LogScale::new(min, max).ticks,
+            Scale::Percentile => {
+                let last = halvings(max).max(1.0);
+                let labels = percentile_ticks(last).into_iter();
+                let ticks = labels.filter_map(|(_, label)| label.parse().ok()).chain([100.0]);
+                let ends = [0.0, last * (1.0 + MAXIMUM_ROOM)];
+                return Extent { scale, ends, ticks: ticks.collect() };
+            }
+        };
+        let ends = [ticks.first(), ticks.last()].map(|end| scale.position(*end.unwrap_or(&1.0)));
+        Extent { scale, ends, ticks }
     }
+}
 
-    /// 0 at the first tick, 1 at the last.
-    fn fraction(&self, ticks: &[f64], value: f64) -> f64 {
-        let scaled = |value: f64| if self.is_logarithmic { value.ln() } else { value };
-        let [low, high] = [ticks.first(), ticks.last()].map(|end| scaled(*end.unwrap_or(&1.0)));
-        if high > low { ((scaled(value) - low) / (high - low)).clamp(0.0, 1.0) } else { 0.0 }
+/// At most seven round numbers from 0 to at least `max`.
+fn linear_ticks(max: f64) -> impl Iterator<Item = f64> {
+    let max = if max > 0.0 { max } else { 1.0 };
+    let power = 10f64.powf((max / 6.0).log10().floor());
+    let steps = [1.0, 2.0, 5.0, 10.0].map(|step| step * power);
+    let step = steps.into_iter().find(|step| max / step <= 6.0).unwrap_or(max);
+    (0..=(max / step).ceil() as u32).map(move |tick| f64::from(tick) * step)
+}
+
+/// The part of an axis that a chart shows.
+struct Extent {
+    scale: Scale,
+    /// As positions on the scale.
+    ends: [f64; 2],
+    ticks: Vec<f64>,
+}
+
+impl Extent {
+    /// 0 at the low end, 1 at the high end.
+    fn fraction(&self, value: f64) -> f64 {
+        let ([low, high], at) = (self.ends, self.scale.position(value));
+        if high > low { ((at - low) / (high - low)).clamp(0.0, 1.0) } else { 0.0 }
     }
 }
 
@@ -90,8 +153,10 @@ impl Axis {
 enum Style {
     Line,
     Dots,
+    Scatter,
     Dashed,
     Area,
+    Band,
 }
 
 /// One line. It has a gap wherever a point cannot be shown.
@@ -111,6 +176,16 @@ impl Series {
         Self { style: Style::Dots, ..self }
     }
 
+    /// Dots without a line.
+    pub(crate) fn scattered(self) -> Self {
+        Self { style: Style::Scatter, ..self }
+    }
+
+    /// A shaded range; its points are the outline.
+    pub(crate) fn band(self) -> Self {
+        Self { style: Style::Band, ..self }
+    }
+
     pub(crate) fn dashed(self) -> Self {
         Self { style: Style::Dashed, ..self }
     }
@@ -125,7 +200,7 @@ impl Series {
 pub(crate) struct Plot {
     x: Axis,
     y: Axis,
-    series: Vec<Series>,
+    pub(crate) series: Vec<Series>,
     /// A horizontal line.
     pub(crate) limit: Option<f64>,
     /// Labelled vertical lines.
@@ -145,7 +220,7 @@ impl Plot {
         self.x.can_show(x) && self.y.can_show(y)
     }
 
-    fn svg(&self, title: &str) -> String {
+    pub(crate) fn svg(&self, title: &str) -> String {
         let points = || {
             self.series.iter().flat_map(|series| &series.points).filter(|at| self.can_show(**at))
         };
@@ -154,24 +229,26 @@ impl Plot {
         }
         let marks = || self.marks.iter().filter(|(at, _)| self.x.can_show(*at));
         let limit = self.limit.filter(|limit| self.y.can_show(*limit));
-        let x_ticks = self.x.ticks(points().map(|(x, _)| *x).chain(marks().map(|(at, _)| *at)));
-        let y_ticks = self.y.ticks(points().map(|(_, y)| *y).chain(limit));
-        let x = |value| LEFT + self.x.fraction(&x_ticks, value) * (RIGHT - LEFT);
-        let y = |value| BOTTOM - self.y.fraction(&y_ticks, value) * (BOTTOM - TOP);
+        let x_extent = self.x.fit(points().map(|(x, _)| *x).chain(marks().map(|(at, _)| *at)));
+        let y_extent = self.y.fit(points().map(|(_, y)| *y).chain(limit));
+        let x = |value| LEFT + x_extent.fraction(value) * (RIGHT - LEFT);
+        let y = |value| BOTTOM - y_extent.fraction(value) * (BOTTOM - TOP);
         let mut out = format!(
             "<svg viewBox=\"0 0 {WIDTH} {HEIGHT}\" role=\"img\" aria-label=\"{}\">",
             escape(title)
         );
-        for &tick in &y_ticks {
+        for &tick in &y_extent.ticks {
             line(&mut out, "grid", [LEFT, y(tick), RIGHT, y(tick)]);
             label(&mut out, "tick end", (LEFT - 6.0, y(tick) + 4.0), &(self.y.format)(tick));
         }
-        let mut last_label = f64::NEG_INFINITY;
-        for &tick in &x_ticks {
+        let mut labelled_up_to = f64::NEG_INFINITY;
+        for &tick in &x_extent.ticks {
             line(&mut out, "grid", [x(tick), TOP, x(tick), BOTTOM]);
-            if x(tick) - last_label >= LABEL_WIDTH {
-                last_label = x(tick);
-                label(&mut out, "tick middle", (x(tick), BOTTOM + 17.0), &(self.x.format)(tick));
+            let text = (self.x.format)(tick);
+            let half_width = text.chars().count() as f64 * CHARACTER_WIDTH / 2.0;
+            if x(tick) - half_width >= labelled_up_to {
+                labelled_up_to = x(tick) + half_width;
+                label(&mut out, "tick middle", (x(tick), BOTTOM + 17.0), &text);
             }
         }
         label(&mut out, "axis middle", (f64::midpoint(LEFT, RIGHT), HEIGHT - 6.0), self.x.title);
@@ -194,7 +271,8 @@ impl Plot {
     fn draw(&self, out: &mut String, series: &Series, position: impl Fn((f64, f64)) -> (f64, f64)) {
         let (colour, name) = (series.colour, escape(&series.name));
         let class = match series.style {
-            Style::Line | Style::Dots => "line",
+            Style::Line | Style::Dots | Style::Scatter => "line",
+            Style::Band => "band",
             Style::Dashed => "line dashed",
             Style::Area => "area",
         };
@@ -202,14 +280,16 @@ impl Plot {
             series.points.split(|point| !self.can_show(*point)).filter(|piece| !piece.is_empty())
         {
             // A lone point is repeated, so that its line cap shows it.
-            let positions = piece.iter().chain(piece.last()).map(|point| position(*point));
+            let positions = piece.iter().chain(piece.first().filter(|_| piece.len() == 1)).map(|point| position(*point));
             let path: Vec<_> = positions.map(|(x, y)| format!("{x:.1},{y:.1}")).collect();
             let path = path.join(" ");
+            if series.style != Style::Scatter {
             let _ = write!(
                 out,
                 "<polyline class=\"{class} c{colour}\" points=\"{path}\"><title>{name}</title></polyline>"
             );
-            for &point in piece.iter().filter(|_| series.style == Style::Dots) {
+            }
+            for &point in piece.iter().filter(|_| matches!(series.style, Style::Dots | Style::Scatter)) {
                 let (x, y) = position(point);
                 let _ = write!(
                     out,
@@ -254,8 +334,30 @@ mod tests {
     }
 
     #[test]
+    fn times_have_no_trailing_zeros() {
+        assert_eq!([0.5, 200.0, 5000.0, 2e6].map(time_label), ["0.5 µs", "200 µs", "5 ms", "2 s"]);
+    }
+
+    #[test]
+    fn percentile_curves_rise_to_the_right_and_stay_inside() {
+        let percentiles = [0.0, 50.0, 75.0, 99.0, 99.9, 100.0].into_iter();
+        let points = percentiles.zip([100.0, 300.0, 900.0, 2700.0, 8100.0, 24_300.0]).collect();
+        let series = vec![Series::new("a", 0, points)];
+        let svg = Plot::new(Axis::percentile(), Axis::latency(), series).svg("");
+        let path = svg.split("points=\"").nth(1).unwrap().split('"').next().unwrap();
+        let coordinates: Vec<(f64, f64)> = (path.split(' ').filter_map(|pair| pair.split_once(',')))
+            .map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap()))
+            .collect();
+        assert_eq!(coordinates.len(), 6);
+        assert!(coordinates.is_sorted_by(|a, b| a.0 < b.0 && a.1 > b.1), "{coordinates:?}");
+        let is_inside = |(x, y): &(f64, f64)| (LEFT..=RIGHT).contains(x) && (TOP..=BOTTOM).contains(y);
+        assert!(coordinates.iter().all(is_inside), "{coordinates:?}");
+        assert!(svg.contains(">99.9<") && svg.contains(">max<") && !svg.contains("NaN"), "{svg}");
+    }
+
+    #[test]
     fn linear_ticks_are_round_and_cover_the_values() {
-        let ticks = |max: f64| Axis::count("").ticks([max].into_iter());
+        let ticks = |max: f64| Axis::count("").fit([max].into_iter()).ticks;
         assert_eq!(ticks(27.0), [0.0, 5.0, 10.0, 15.0, 20.0, 25.0, 30.0]);
         assert_eq!(ticks(1.7), [0.0, 0.5, 1.0, 1.5, 2.0]);
         assert_eq!(ticks(0.0).last(), Some(&1.0));

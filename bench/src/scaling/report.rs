@@ -6,7 +6,6 @@ use crate::compare::facts::Facts;
 use crate::compare::statistics::Spread;
 use crate::report::html::{self, Cell};
 use crate::report::plot::{Axis, Plot, Series};
-use crate::report::sheet;
 use crate::result::summary::{grouped, printable};
 use serde::Serialize;
 
@@ -103,7 +102,7 @@ pub(super) fn text(report: &Report) -> String {
 
 pub(super) fn page(report: &Report) -> String {
     let peers = std::slice::from_ref(&report.peer);
-    let mut out = sheet::head("Mainstay by number of executors", &report.facts, peers);
+    let mut out = html::head("Mainstay by number of executors", &report.facts, peers);
     for load in &report.loads {
         html::heading(&mut out, &format!("{}, {} clients", load.name, report.clients));
         html::alarms(&mut out, &load.warnings);
@@ -139,6 +138,6 @@ pub(super) fn page(report: &Report) -> String {
             html::table(&mut out, &COUNT_COLUMNS, count_rows(load));
         }
     }
-    sheet::foot(&mut out, &report.facts, peers);
+    html::foot(&mut out, &report.facts, peers);
     out
 }
