@@ -1,5 +1,6 @@
 //! `mainstay-bench floor`: this machine's minimum CPU cost of a durable write, a TLS response, a
-//! watch event and new memory. It is the baseline for a server's CPU time per operation.
+//! watch event and new memory, which is the baseline for a server's CPU time per operation; and the
+//! latency floor of a cluster.
 
 use std::fs::OpenOptions;
 use std::hint::black_box;
@@ -22,6 +23,8 @@ use rustix::time::{ClockId, clock_gettime};
 use crate::cli::floor::FloorArgs;
 use crate::compare::server::ScratchDirectory;
 use crate::compare::statistics::Spread;
+use crate::compare::testbed::Testbed;
+use crate::conditions::ConditionOptions;
 
 type Failure = Box<dyn std::error::Error>;
 
@@ -35,6 +38,8 @@ const REQUEST_BYTES: usize = 1024;
 /// # Errors
 /// When the directory takes no direct writes, or there is no loopback.
 pub(crate) fn execute(options: &FloorArgs) -> Result<ExitCode, String> {
+    let conditions = ConditionOptions { delays: options.delays.clone(), ..Default::default() };
+    let record = Testbed::new(&conditions, &options.directory, 3)?.record();
     let directory = ScratchDirectory::create(&options.directory, "floor")?;
     let file = directory.path().join("log");
     println!("processor time of a thread that does nothing else: median (range) of {RUNS} runs");
@@ -45,6 +50,8 @@ pub(crate) fn execute(options: &FloorArgs) -> Result<ExitCode, String> {
     report("an event of 1 KiB, 400 connections", || event_us(400, 1, 100))?;
     report("the same, 8 connections of 125 watchers", || event_us(8, 125, 1000))?;
     report("1 MB of memory that is new to the process", || new_memory_us(220))?;
+    println!("the least latency of a cluster");
+    record.lines().iter().for_each(|line| println!("  {line}"));
     Ok(ExitCode::SUCCESS)
 }
 

@@ -8,6 +8,7 @@ pub mod cli;
 mod cluster;
 pub mod compare;
 mod compat;
+mod conditions;
 pub mod data;
 pub mod failover;
 pub mod floor;

@@ -85,6 +85,25 @@ pub const GAP_MAX: Duration = Duration::from_secs(60);
 /// How long writes are observed after the first acknowledgement that follows a kill.
 pub const GAP_TAIL: Duration = Duration::from_secs(1);
 
+/// The longest imposed delay: with more, members at their default timeouts elect no leader.
+pub(crate) const DELAY_MAX: Duration = Duration::from_secs(1);
+/// Connections to one member's proxy, each with two threads. etcd opens about ten per peer.
+pub(crate) const PROXY_CONNECTIONS_MAX: usize = 512;
+/// Bytes in flight in one direction of a proxied connection: 800 MB/s at a round trip of 40 ms.
+pub(crate) const PROXY_WINDOW_BYTES: usize = 16 * 1024 * 1024;
+/// The proxy's largest read: four packets on loopback.
+pub(crate) const PROXY_READ_BYTES: usize = 256 * 1024;
+/// The size of a delayed disk, if that much is free. A larger one takes longer to format.
+pub(crate) const DELAYED_DISK_BYTES_MAX: u64 = 256 << 30;
+/// Attempts to get a free loop device before another process does.
+pub(crate) const LOOP_DEVICE_ATTEMPTS: usize = 16;
+/// The limit on locked memory of servers under `--run-as`: that of the packaged unit.
+pub(crate) const MEMLOCK_BYTES: u64 = 64 * 1024 * 1024;
+/// Samples of each part of the latency floor; beyond the fewest, only for [`FLOOR_TIME`].
+pub(crate) const FLOOR_SAMPLES: std::ops::RangeInclusive<usize> = 5..=301;
+/// See [`FLOOR_SAMPLES`].
+pub(crate) const FLOOR_TIME: Duration = Duration::from_millis(400);
+
 /// Streams assumed per connection until the server's SETTINGS arrive, as in Go.
 pub(crate) const STREAMS_ASSUMED: usize = 100;
 /// How long after the window overdue requests are still sent. The rest count as failed.

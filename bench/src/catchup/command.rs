@@ -10,6 +10,7 @@ use crate::cli::{self, catchup::CatchUpArgs, etcd::EtcdArgs};
 use crate::compare::command::{check_peers, locate_peers, peer_facts};
 use crate::compare::facts::Facts;
 use crate::compare::peer::Peer;
+use crate::compare::testbed::Testbed;
 use crate::limits;
 use crate::load::run::{End, Plan};
 
@@ -26,10 +27,12 @@ pub(crate) fn execute(options: &CatchUpArgs) -> Result<ExitCode, String> {
         ));
     }
     output::check_writable([&options.json, &options.output])?;
-    let peers: Vec<Peer> =
-        locate_peers(&options.peers)?.into_iter().map(Peer::with_large_quota).collect();
+    let peers = locate_peers(&options.peers)?;
     check_peers(&peers, false)?;
     let (fill, load) = (fill_plan(options)?, load_plan(options)?);
+    let testbed = Testbed::new(&options.conditions, &options.dir, options.members + 1)?;
+    let peers: Vec<_> =
+        testbed.tune(peers, false)?.into_iter().map(Peer::with_large_quota).collect();
     let mut report = Report {
         facts: Facts::collect(&options.dir),
         peers: peers.iter().map(|peer| peer_facts(peer, options.members)).collect(),
@@ -39,12 +42,21 @@ pub(crate) fn execute(options: &CatchUpArgs) -> Result<ExitCode, String> {
         rate: options.rate,
         outcomes: Vec::new(),
     };
+    let mut flushes = Vec::new();
     for peer in &peers {
-        report.outcomes.push(measure::measure_cluster(peer, options, &fill, &load)?);
+        let (outcome, counted) = measure::measure_cluster(&testbed, peer, options, &fill, &load)?;
+        report.outcomes.push(outcome);
+        flushes.push(counted);
     }
-    print!("{}", report::text(&report));
-    output::write(&options.output, || report::page(&report))?;
-    output::write_json(&options.json, &report)?;
+    let record = testbed.record();
+    print!("{}", report::text_with(&report, &flushes, Some(&record)));
+    output::write(&options.output, || report::page_with(&report, &flushes, Some(&record)))?;
+    let mut json = serde_json::json!(report);
+    json["conditions"] = serde_json::json!(record);
+    for (number, flushes) in flushes.iter().enumerate() {
+        json["outcomes"][number]["flushes"] = serde_json::json!(flushes);
+    }
+    output::write_json(&options.json, &json)?;
     Ok(ExitCode::SUCCESS)
 }
 

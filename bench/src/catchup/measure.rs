@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::cli::catchup::CatchUpArgs;
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
+use crate::compare::testbed::Testbed;
 #[doc(hidden)]
 pub use crate::compat::catchup_measure::*;
 use crate::load::recorder::Metrics;
@@ -60,22 +61,25 @@ const DURING: usize = 1;
 const AFTER: usize = 2;
 
 /// Measures a fresh cluster of `peer`. `fill` writes the keys; `load` runs during the catch-up.
+/// Also returns the flushes of the new member until it had caught up, if its disk counts them.
 ///
 /// # Errors
 /// A member does not start, requests fail while filling, or the catch-up times out.
 pub(crate) fn measure_cluster(
+    testbed: &Testbed,
     peer: &Peer,
     options: &CatchUpArgs,
     fill: &Plan,
     load: &Plan,
-) -> Result<Outcome, String> {
-    let mut fleet = Fleet::start(peer, &options.dir, "catchup", options.members)?;
+) -> Result<(Outcome, Option<u64>), String> {
+    let mut fleet = Fleet::start_on(testbed, peer, "catchup", options.members)?;
     let (mut fill, mut load) = (fill.clone(), load.clone());
     fill.endpoints = fleet.endpoints()?;
-    load.endpoints.clone_from(&fill.endpoints);
     eprintln!("{}: writing {} keys", peer.name, fill.key_space);
     let filled = run::run(&fill, &mut ()).map_err(|error| format!("{}: {error}", peer.name))?;
     check(peer, &filled)?;
+    fleet.impose_conditions(&peer.name)?;
+    load.endpoints = fleet.endpoints()?;
 
     let phase = Phase::default();
     let mut watcher = PhaseObserver::new(&phase);
@@ -94,7 +98,7 @@ pub(crate) fn measure_cluster(
     fleet.stop();
     let begun = watcher.begun.ok_or("the load never began")?;
     let since = |at: Instant| at.saturating_duration_since(begun).as_secs_f64();
-    Ok(Outcome {
+    let outcome = Outcome {
         peer: peer.name.clone(),
         live_bytes: fill.key_space as f64
             * (key_shape(&fill).length() + fill.value_size_bytes) as f64,
@@ -107,7 +111,8 @@ pub(crate) fn measure_cluster(
         failed: finished.measures.error_count(),
         points: watcher.points,
         marks: [since(joined.added), since(joined.caught_up)],
-    })
+    };
+    Ok((outcome, joined.flushes))
 }
 
 fn check(peer: &Peer, filled: &Finished) -> Result<(), String> {
@@ -123,6 +128,7 @@ struct Joined {
     added: Instant,
     caught_up: Instant,
     written_bytes: f64,
+    flushes: Option<u64>,
 }
 
 fn join(fleet: &mut Fleet, options: &CatchUpArgs, phase: &Phase) -> Result<Joined, String> {
@@ -131,10 +137,11 @@ fn join(fleet: &mut Fleet, options: &CatchUpArgs, phase: &Phase) -> Result<Joine
     phase.now.store(DURING, Ordering::Relaxed);
     let caught_up = wait(fleet, member, added + options.patience)?;
     phase.now.store(AFTER, Ordering::Relaxed);
-    let process = fleet.processes().last().copied().unwrap_or_default();
-    let written = crate::proc::sample(process).map_err(|error| error.to_string())?.written_bytes;
+    let server = fleet.server(member).ok_or("the new member does not run")?;
+    let (flushes, sample) = (server.flushes(), crate::proc::sample(server.process()));
+    let written = sample.map_err(|error| error.to_string())?.written_bytes;
     std::thread::sleep(options.beside);
-    Ok(Joined { added, caught_up, written_bytes: written as f64 })
+    Ok(Joined { added, caught_up, written_bytes: written as f64, flushes })
 }
 
 /// Waits until the member reaches the leader's last observed revision.

@@ -5,6 +5,7 @@ use serde::Serialize;
 use super::measure::{Outcome, PhaseLatency};
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
+use crate::conditions::Record;
 use crate::report::html::{self, Card, Cell};
 use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::grouped;
@@ -69,22 +70,63 @@ fn title(report: &Report) -> String {
     )
 }
 
-fn rows(report: &Report) -> impl Iterator<Item = Vec<Cell>> {
-    ROWS.iter().map(|(title, read)| html::row(title, report.outcomes.iter().map(read)))
+/// `flushes` are those of each server's new member, if its disk counts them.
+fn rows(
+    report: &Report,
+    flushes: &[Option<u64>],
+    record: Option<&Record>,
+) -> impl Iterator<Item = Vec<Cell>> {
+    let outcomes = || report.outcomes.iter();
+    let mut rows: Vec<_> =
+        ROWS.iter().map(|(title, read)| html::row(title, outcomes().map(read))).collect();
+    if flushes.iter().any(Option::is_some) {
+        let counts = flushes.iter().flatten().map(|count| grouped(*count as f64, 0));
+        rows.push(html::row("Flushes of the new member", counts));
+    }
+    if let Some(Record { floor, .. }) = record {
+        for (phase, title) in
+            ["p50 as a multiple of the floor, before", "… meanwhile"].iter().enumerate()
+        {
+            let p50s = outcomes().map(|outcome| outcome.felt[phase].latency.p50_us);
+            rows.push(html::row(title, p50s.map(|p50_us| floor.multiple(p50_us, true))));
+        }
+    }
+    rows.into_iter()
 }
 
 /// The table for a terminal.
 #[must_use]
 pub fn text(report: &Report) -> String {
+    text_with(report, &[], None)
+}
+
+pub(super) fn text_with(
+    report: &Report,
+    flushes: &[Option<u64>],
+    record: Option<&Record>,
+) -> String {
     let mut lines = vec![title(report)];
-    lines.extend(html::text_table(&html::server_columns(&report.peers), rows(report)));
+    lines.extend(html::text_table(
+        &html::server_columns(&report.peers),
+        rows(report, flushes, record),
+    ));
+    lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
 }
 
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
+    page_with(report, &[], None)
+}
+
+pub(super) fn page_with(
+    report: &Report,
+    flushes: &[Option<u64>],
+    record: Option<&Record>,
+) -> String {
     let mut out = html::head("When a member joins", &report.facts, &report.peers);
+    html::conditions(&mut out, record);
     html::heading(&mut out, &title(report));
     let method = format!(
         "{} writes a second are offered all the time, in turn on the first members; latency counts \
@@ -94,7 +136,7 @@ pub fn page(report: &Report) -> String {
     );
     html::paragraph(&mut out, &method);
     html::cards(&mut out, &[chart(&report.outcomes)]);
-    html::table(&mut out, &html::server_columns(&report.peers), rows(report));
+    html::table(&mut out, &html::server_columns(&report.peers), rows(report, flushes, record));
     html::foot(&mut out, &report.facts, &report.peers);
     out
 }

@@ -2,6 +2,7 @@
 
 use super::parse_duration;
 use super::peers::PeerArgs;
+use crate::conditions::ConditionOptions;
 use clap::Args;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -41,4 +42,6 @@ pub(crate) struct CatchUpArgs {
     /// Write all figures to this file as JSON.
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) conditions: ConditionOptions,
 }

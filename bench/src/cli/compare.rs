@@ -3,6 +3,7 @@
 use super::etcd::WorkloadName;
 use super::parse_duration;
 use super::peers::PeerArgs;
+use crate::conditions::ConditionOptions;
 use clap::Args;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -57,4 +58,6 @@ pub(crate) struct CompareArgs {
     /// `-- --value-size 1024 --rate 2000`.
     #[arg(last = true, value_name = "LOAD OPTIONS")]
     pub(crate) load_options: Vec<String>,
+    #[command(flatten)]
+    pub(crate) conditions: ConditionOptions,
 }

@@ -28,12 +28,12 @@ enum Command {
     /// Measure memory, disk use and restart time of filled servers, and memory under constant
     /// rewrites.
     Data(Box<DataArgs>),
-    /// Kill the leader of a cluster repeatedly and measure how long writes are unavailable.
+    /// Kill a member of a cluster repeatedly and measure how long writes are unavailable.
     Failover(Box<FailoverArgs>),
     /// Add a member to a filled cluster under load; measure the catch-up time and client latency.
     Catchup(Box<CatchUpArgs>),
-    /// Measure this machine's minimum CPU cost of a durable write, a TLS response and a watch
-    /// event.
+    /// Measure the least latency of a cluster on this machine, and the least CPU cost of a durable
+    /// write, a TLS response and a watch event.
     Floor(FloorArgs),
     /// Measure start time and memory of `mainstay serve`, empty and with many Leases.
     Start(StartArgs),

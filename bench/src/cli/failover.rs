@@ -2,9 +2,22 @@
 
 use super::parse_duration;
 use super::peers::PeerArgs;
-use clap::Args;
+use crate::conditions::ConditionOptions;
+use clap::{Args, ValueEnum};
+use serde::Serialize;
 use std::path::PathBuf;
 use std::time::Duration;
+
+/// The member that is killed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Victim {
+    /// The leader.
+    #[default]
+    Leader,
+    /// A follower that does not have the slow disk.
+    Follower,
+}
 
 /// Options of `mainstay-bench failover`.
 #[derive(Args, Clone, Debug)]
@@ -14,7 +27,10 @@ pub(crate) struct FailoverArgs {
     /// Members of each cluster.
     #[arg(long, default_value_t = 3)]
     pub(crate) members: usize,
-    /// Number of times the leader is killed.
+    /// The member that is killed.
+    #[arg(long, value_enum, default_value = "leader")]
+    pub(crate) victim: Victim,
+    /// Number of times a member is killed.
     #[arg(long, default_value_t = 30)]
     pub(crate) kills: usize,
     /// Interval between probe writes; the resolution of the measured gap.
@@ -35,4 +51,6 @@ pub(crate) struct FailoverArgs {
     /// Write all figures to this file as JSON.
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) conditions: ConditionOptions,
 }

@@ -1,5 +1,6 @@
 //! The options of `mainstay-bench floor`.
 
+use crate::conditions::DelayOptions;
 use clap::Args;
 use std::path::PathBuf;
 
@@ -9,4 +10,6 @@ pub(crate) struct FloorArgs {
     /// A directory on the disk that is to be measured.
     #[arg(long, default_value = ".")]
     pub(crate) directory: PathBuf,
+    #[command(flatten)]
+    pub(crate) delays: DelayOptions,
 }

@@ -12,8 +12,10 @@ use super::facts::{self, Facts};
 use super::measure::{self, Measured, Request};
 use super::page;
 use super::peer::{MemberConfig, Peer, PeerKind};
+use super::testbed::Testbed;
 use crate::cli::connection::EtcdConnection;
 use crate::cli::{self, compare::CompareArgs, peers::PeerArgs};
+use crate::conditions::floor;
 use crate::kube::resource_load::EVERYDAY;
 use crate::load::job::Job;
 use crate::load::run::End;
@@ -62,6 +64,8 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
     if turns.is_empty() || turns.len() > limits::RUNS_MAX {
         return Err(format!("{} runs, expected 1 to {}", turns.len(), limits::RUNS_MAX));
     }
+    let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
+    let peers = testbed.tune(peers, !options.kube.is_empty())?;
     let each = options.idle + options.warmup + options.duration + OVERHEAD;
     eprintln!(
         "{} runs of about {} s: {} minutes",
@@ -96,7 +100,8 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
             members: options.members,
             parent: &options.dir,
         };
-        let Measured { mut run, result, .. } = measure::measure_job(&request, &plans[turn.plan])?;
+        let Measured { mut run, result, .. } =
+            measure::measure_job(&testbed, &request, &plans[turn.plan])?;
         if let Some(rate) = run.figures.asked.rate.filter(|_| has_rates) {
             run.workload += &format!(" at {}/s", grouped(rate, 0));
         }
@@ -104,7 +109,7 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
             return Err("stopped; no report was written".to_owned());
         }
         eprintln!(
-            "{:>4}/{} round {} {:<12} {:>5} clients  {:<10} {:>10}/s  p99 {:>8}  {:>6.1} us CPU each{}",
+            "{:>4}/{} round {} {:<12} {:>5} clients  {:<10} {:>10}/s  p50 {:>8} ({:>5} floor)  p99 {:>8}  {:>6.1} us CPU each{}",
             number + 1,
             turns.len(),
             turn.round + 1,
@@ -112,6 +117,8 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
             run.clients,
             run.peer,
             grouped(run.figures.operations_per_second, 0),
+            microseconds(run.figures.latency.p50_us),
+            floor::multiple(run.figures.latency.p50_us, result.details.floor_us),
             microseconds(run.figures.latency.p99_us),
             run.cpu_us_per_operation,
             match run.figures.error_count() {
@@ -127,9 +134,12 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
     }
     let saved: Vec<_> = results.iter().map(|result| result.saved()).collect();
     eprint!("{}", report::rates::text(&saved));
-    output::write(&page_path, || page::page_with(&comparison, &saved))?;
+    let record = testbed.record();
+    record.lines().iter().for_each(|line| eprintln!("{line}"));
+    output::write(&page_path, || page::page_with(&comparison, &saved, Some(&record)))?;
     println!("{}", options.output.display());
     let mut json = serde_json::json!(comparison);
+    json["conditions"] = serde_json::json!(record);
     for (number, result) in results.iter().enumerate() {
         json["runs"][number]["figures"] = serde_json::json!(result);
     }
@@ -252,7 +262,11 @@ pub(crate) fn api_server_facts(peer: &Peer) -> PeerFacts {
     }
     let verb = if peer.kind == PeerKind::Mainstay { " serve" } else { "" };
     let command = format!("{}{verb} … {}", program(peer), peer.arguments.join(" "));
-    PeerFacts { name: peer.name.clone(), version, command: command.trim_end().to_owned() }
+    let mut command = command.trim_end().to_owned();
+    if let Some(store) = peer.store.as_ref().filter(|store| !store.arguments.is_empty()) {
+        command += &format!("; {} … {}", program(store), store.arguments.join(" "));
+    }
+    PeerFacts { name: peer.name.clone(), version, command }
 }
 
 /// One job per workload, client count and rate.

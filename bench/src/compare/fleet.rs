@@ -8,12 +8,20 @@ use bytes::Bytes;
 
 use super::peer::{MemberConfig, Peer};
 use super::server::{DATA, ScratchDirectory, Server, free_ports};
+use super::testbed::Testbed;
+use crate::conditions::delay::Switch;
+use crate::conditions::network::Proxy;
 use crate::limits;
-use crate::load::grpc::{CallError, Channel, Endpoint, Method, frame};
+use crate::load::grpc::{CallError, Channel, Endpoint, frame};
+use crate::load::runtime::within;
 use crate::load::wire;
 
 /// gRPC's retryable status code.
 const UNAVAILABLE: u32 = 14;
+
+const STATUS: &str = "/etcdserverpb.Maintenance/Status";
+const MOVE_LEADER: &str = "/etcdserverpb.Maintenance/MoveLeader";
+const MEMBER_ADD: &str = "/etcdserverpb.Cluster/MemberAdd";
 
 /// A running member, or the data directory of a stopped one.
 #[expect(clippy::large_enum_variant, reason = "a cluster has a handful of members")]
@@ -24,12 +32,37 @@ enum MemberState {
     Gone,
 }
 
+/// Where a member listens.
+struct Address {
+    /// For clients and for peers.
+    ports: [u16; 2],
+    /// Where the other members connect: the peer port, or the port of `proxy`.
+    advertised_port: u16,
+    /// Present while the member runs, if the network is delayed.
+    proxy: Option<Proxy>,
+}
+
+impl Address {
+    fn new(testbed: &Testbed) -> Result<Self, String> {
+        let (ports, is_direct) = (free_ports()?, testbed.conditions.round_trip.is_zero());
+        let advertised_port = if is_direct { ports[1] } else { free_ports()?[0] };
+        Ok(Self { ports, advertised_port, proxy: None })
+    }
+
+    fn peer_url(&self) -> String {
+        format!("http://127.0.0.1:{}", self.advertised_port)
+    }
+}
+
 /// A cluster.
 pub struct Fleet {
     peer: Peer,
-    parent: PathBuf,
+    testbed: Testbed,
     label: String,
-    ports: Vec<[u16; 2]>,
+    addresses: Vec<Address>,
+    delays: Switch,
+    /// The server whose privileges these members count as; set once the conditions are imposed.
+    measured_as: Option<String>,
     /// The Kubernetes port of each member; empty for stores.
     secure_ports: Vec<u16>,
     /// It is one server without cluster flags.
@@ -58,8 +91,18 @@ impl Fleet {
     /// # Errors
     /// A member does not start or respond; includes the end of its log.
     pub fn start(peer: &Peer, parent: &Path, label: &str, members: usize) -> Result<Self, String> {
+        Self::start_on(&Testbed::plain(parent, members), peer, label, members)
+    }
+
+    /// The same on a testbed, whose delays wait for [`Fleet::impose_conditions`].
+    pub(crate) fn start_on(
+        testbed: &Testbed,
+        peer: &Peer,
+        label: &str,
+        members: usize,
+    ) -> Result<Self, String> {
         let started = Instant::now();
-        let mut fleet = Self::launch(peer, parent, label, members, false)?;
+        let mut fleet = Self::launch(testbed, peer, label, members, false)?;
         (0..members).try_for_each(|member| fleet.wait_ready(member))?;
         let single = fleet.running().next().filter(|_| members == 1);
         fleet.ready_after = single.map_or(started.elapsed(), |(_, server)| server.ready_after());
@@ -68,8 +111,8 @@ impl Fleet {
 
     /// Starts the members without waiting for them. With `kubernetes` they run `mainstay serve`.
     pub(crate) fn launch(
+        testbed: &Testbed,
         peer: &Peer,
-        parent: &Path,
         label: &str,
         members: usize,
         kubernetes: bool,
@@ -77,20 +120,69 @@ impl Fleet {
         let secure_ports = (0..members).filter(|_| kubernetes).map(|_| Ok(free_ports()?[0]));
         let mut fleet = Self {
             peer: peer.clone(),
-            parent: parent.to_owned(),
+            testbed: testbed.clone(),
             label: label.to_owned(),
-            ports: (0..members).map(|_| free_ports()).collect::<Result<_, _>>()?,
+            addresses: (0..members).map(|_| Address::new(testbed)).collect::<Result<_, _>>()?,
+            delays: Switch::default(),
+            measured_as: None,
             secure_ports: secure_ports.collect::<Result<_, String>>()?,
             is_single_node: members == 1,
             states: Vec::new(),
             ready_after: Duration::ZERO,
         };
-        for member in 0..members {
-            let directory = fleet.directory(member)?;
+        // Making disks takes time, in which early members would wait for the others.
+        let directories = (0..members).map(|member| fleet.directory(member));
+        let directories = directories.collect::<Result<Vec<_>, _>>()?;
+        for (member, directory) in directories.into_iter().enumerate() {
             let server = fleet.spawn(member, directory, "new")?;
             fleet.states.push(MemberState::Running(server));
         }
         Ok(fleet)
+    }
+
+    /// Turns the delays on. If it matters who leads, member 0 does, whichever server this is.
+    pub(crate) fn impose_conditions(&mut self, server_name: &str) -> Result<(), String> {
+        if self.testbed.conditions.leader_matters() {
+            self.move_leader(0)?;
+        }
+        self.delays.turn_on();
+        self.measured_as = Some(server_name.to_owned());
+        Ok(())
+    }
+
+    /// Makes `member` the leader.
+    pub(crate) fn move_leader(&self, member: usize) -> Result<(), String> {
+        let deadline = Instant::now() + limits::LEADER_TIMEOUT;
+        let mut last_error = "it does not respond".to_owned();
+        while Instant::now() < deadline && !crate::interrupt::requested() {
+            let leader = self.leader()?;
+            if leader == member {
+                return Ok(());
+            }
+            if let Some((target, leader)) = self.status(member).zip(self.server(leader)) {
+                let mut request = Vec::new();
+                wire::put_number(&mut request, 1, target.member);
+                let response = call(leader.endpoint(), MOVE_LEADER, &request);
+                last_error = response.map_or_else(|error| error.to_string(), |_| "it lost".into());
+            }
+            std::thread::sleep(limits::STATUS_PAUSE);
+        }
+        Err(format!("{}: cannot make member {member} the leader: {last_error}", self.peer.name))
+    }
+
+    /// A member that runs.
+    pub(crate) fn server(&self, member: usize) -> Option<&Server> {
+        match self.states.get(member)? {
+            MemberState::Running(server) => Some(server),
+            _ => None,
+        }
+    }
+
+    /// Privileges are recorded before processes end, because threads gain them under load.
+    fn observe(&self) {
+        if let Some(name) = &self.measured_as {
+            self.testbed.observe(name, &self.processes());
+        }
     }
 
     pub(crate) fn secure_ports(&self) -> &[u16] {
@@ -109,6 +201,7 @@ impl Fleet {
 
     /// Stops a member with `signal` and starts it again, without waiting for it.
     pub(crate) fn respawn(&mut self, member: usize, signal: i32) -> Result<(), String> {
+        self.observe();
         let directory = match std::mem::replace(&mut self.states[member], MemberState::Gone) {
             MemberState::Running(server) => server.end(signal),
             MemberState::Down(directory) => Some(directory),
@@ -120,28 +213,37 @@ impl Fleet {
     }
 
     fn directory(&self, member: usize) -> Result<ScratchDirectory, String> {
-        ScratchDirectory::create(&self.parent, &format!("{}-m{member}", self.label))
+        let mut directory = self.testbed.directory(&format!("{}-m{member}", self.label))?;
+        let latency = self.testbed.conditions.flush_latency_of(member, self.testbed.members);
+        if !latency.is_zero() {
+            directory.mount_data(self.delays.delay(latency))?;
+        }
+        Ok(directory)
     }
 
     fn initial_cluster(&self) -> String {
-        let urls = self.ports.iter().enumerate();
-        let urls = urls.map(|(member, [_, peer])| format!("m{member}=http://127.0.0.1:{peer}"));
+        let urls = self.addresses.iter().enumerate();
+        let urls = urls.map(|(member, address)| format!("m{member}={}", address.peer_url()));
         urls.collect::<Vec<_>>().join(",")
     }
 
     fn spawn(
-        &self,
+        &mut self,
         member: usize,
         directory: ScratchDirectory,
         state: &str,
     ) -> Result<Server, String> {
         let (name, cluster) = (format!("m{member}"), self.initial_cluster());
-        let ports = self.ports[member];
+        let Address { ports, advertised_port, ref mut proxy } = self.addresses[member];
+        if advertised_port != ports[1] && proxy.is_none() {
+            let round_trip = self.delays.delay(self.testbed.conditions.round_trip);
+            *proxy = Some(Proxy::start(advertised_port, ports[1], round_trip)?);
+        }
         let config = MemberConfig { name: &name, ports, cluster: &cluster, state };
         let data = directory.path().join(DATA);
         let mut flags = match self.is_single_node {
             true => self.peer.flags(&data, ports),
-            false => self.peer.member_flags(&data, &config),
+            false => self.peer.member_flags_behind(&data, &config, advertised_port),
         };
         if let Some(port) = self.secure_ports.get(member) {
             let serve = ["serve", "--bind-address=127.0.0.1", &format!("--secure-port={port}")];
@@ -204,8 +306,9 @@ impl Fleet {
     }
 
     /// Stops all members with SIGTERM, then SIGKILL after a timeout.
-    pub fn stop(self) {
-        for state in self.states {
+    pub fn stop(mut self) {
+        self.observe();
+        for state in std::mem::take(&mut self.states) {
             if let MemberState::Running(server) = state {
                 server.stop();
             }
@@ -236,14 +339,13 @@ impl Fleet {
     /// Requests a member's status.
     #[must_use]
     pub fn status(&self, member: usize) -> Option<Status> {
-        match self.states.get(member)? {
-            MemberState::Running(server) => status(server.endpoint()),
-            _ => None,
-        }
+        status(self.server(member)?.endpoint())
     }
 
     /// Ends a member by SIGKILL; its directory stays.
     pub fn kill(&mut self, member: usize) {
+        // Connections to a dead member are refused, with a proxy as without.
+        self.addresses[member].proxy = None;
         self.states[member] = match std::mem::replace(&mut self.states[member], MemberState::Gone) {
             MemberState::Running(server) => {
                 server.end(libc::SIGKILL).map_or(MemberState::Gone, MemberState::Down)
@@ -272,17 +374,17 @@ impl Fleet {
     /// The cluster rejects it, or it does not start.
     pub fn add(&mut self) -> Result<(usize, Instant), String> {
         let member = self.size();
-        self.ports.push(free_ports()?);
+        self.addresses.push(Address::new(&self.testbed)?);
+        let directory = self.directory(member)?;
         let mut request = Vec::new();
-        let url = format!("http://127.0.0.1:{}", self.ports[member][1]);
-        wire::put_bytes(&mut request, 1, url.as_bytes());
+        wire::put_bytes(&mut request, 1, self.addresses[member].peer_url().as_bytes());
         let deadline = Instant::now() + limits::LEADER_TIMEOUT;
         loop {
             let leader = self.leader()?;
             let MemberState::Running(server) = &self.states[leader] else {
                 return Err("the leader does not run".to_owned());
             };
-            match call(server.endpoint(), Method::MemberAdd, &request) {
+            match call(server.endpoint(), MEMBER_ADD, &request) {
                 Ok(_) => break,
                 // etcd rejects MemberAdd until the members have been connected for a few seconds.
                 Err(CallError::Status { code: UNAVAILABLE, .. }) if Instant::now() < deadline => {
@@ -293,7 +395,6 @@ impl Fleet {
                 }
             }
         }
-        let directory = self.directory(member)?;
         let started = Instant::now();
         let server = self.spawn(member, directory, "existing")?;
         self.states.push(MemberState::Running(server));
@@ -310,6 +411,12 @@ impl Fleet {
     }
 }
 
+impl Drop for Fleet {
+    fn drop(&mut self) {
+        self.observe();
+    }
+}
+
 /// The member that reports itself as leader in the newest term, if a majority agrees.
 fn agreed(statuses: &[(usize, Status)], size: usize) -> Option<usize> {
     let newest = statuses.iter().map(|(_, status)| status.term).max()?;
@@ -321,7 +428,7 @@ fn agreed(statuses: &[(usize, Status)], size: usize) -> Option<usize> {
 }
 
 fn status(endpoint: &Endpoint) -> Option<Status> {
-    let response = call(endpoint, Method::Status, &[]).ok()?;
+    let response = call(endpoint, STATUS, &[]).ok()?;
     let header = wire::message(&response, 1).ok()??;
     Some(Status {
         member: wire::number(header, 2).ok()?,
@@ -332,14 +439,14 @@ fn status(endpoint: &Endpoint) -> Option<Status> {
 }
 
 /// Makes one unary call on a new connection.
-fn call(endpoint: &Endpoint, method: Method, message: &[u8]) -> Result<Bytes, CallError> {
+fn call(endpoint: &Endpoint, path: &str, message: &[u8]) -> Result<Bytes, CallError> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(|error| CallError::Transport(error.to_string()))?;
     let work = async {
         let channel = Channel::open(endpoint).await?;
-        channel.unary(method, frame(message), limits::SERVER_PROBE_TIMEOUT).await
+        within(limits::SERVER_PROBE_TIMEOUT, channel.unary_at(path, frame(message))).await
     };
     tokio::task::LocalSet::new().block_on(&runtime, work)
 }

@@ -7,12 +7,14 @@ use std::time::{Duration, Instant};
 use super::comparison::Run;
 use super::peer::Peer;
 use super::subject::Subject;
+use super::testbed::Testbed;
 
 use crate::load::job::Job;
 use crate::load::recorder::Metrics;
 use crate::load::run::{self, Kind, Observer, Plan};
 use crate::proc::{self, Sample};
 use crate::result::cost::CostSource;
+use crate::result::figures::Figures;
 use crate::result::saved::{Collector, RunResult};
 
 /// What to measure.
@@ -45,15 +47,21 @@ pub(crate) struct Measured {
 /// # Errors
 /// When the server does not start, ends on the way, or cannot be reached.
 pub fn measure(request: &Request<'_>) -> Result<Run, String> {
-    Ok(measure_job(request, &Job::of(&request.plan))?.run)
+    let testbed = Testbed::plain(request.parent, request.members);
+    Ok(measure_job(&testbed, request, &Job::of(&request.plan))?.run)
 }
 
-/// Like [`measure`], with `job` in place of the request's plan.
-pub(crate) fn measure_job(request: &Request<'_>, job: &Job) -> Result<Measured, String> {
+/// Like [`measure`], with `job` in place of the request's plan, and `testbed` in place of its
+/// members and its directory.
+pub(crate) fn measure_job(
+    testbed: &Testbed,
+    request: &Request<'_>,
+    job: &Job,
+) -> Result<Measured, String> {
     let (mut job, peer) = (job.clone(), request.peer);
     let label = format!("{}-{}", job.plan.clients, request.round);
     let is_kubernetes = matches!(job.plan.kind, Kind::Kube(_));
-    let subject = Subject::start(peer, is_kubernetes, request.parent, &label, request.members)?;
+    let subject = Subject::start_on(testbed, peer, is_kubernetes, &label)?;
     subject.aim(&mut job.plan)?;
     let missing_keys = job.missing_keys();
 
@@ -72,6 +80,7 @@ pub(crate) fn measure_job(request: &Request<'_>, job: &Job) -> Result<Measured, 
         sampler.busiest_thread.as_secs_f64() / server_cpu.as_secs_f64().max(1e-9);
     let mut result = sampler.collector.finish(&job, &finished, &peer.name);
     result.details.warnings.extend(missing_keys);
+    result.details.floor_us = testbed.record().floor.latency_us(has_writes(&result.figures));
     let operations = finished.window_operations.max(1) as f64;
     let run = Run {
         peer: request.peer.name.clone(),
@@ -90,6 +99,15 @@ pub(crate) fn measure_job(request: &Request<'_>, job: &Job) -> Result<Measured, 
         figures: result.figures.clone(),
     };
     Ok(Measured { run, result, busiest_thread_share: busiest_thread_share.min(1.0) })
+}
+
+/// Whether any request of a run had to be made durable.
+fn has_writes(figures: &Figures) -> bool {
+    let is_read = |name: &str| matches!(name, "range" | "get" | "list" | "page" | "keep-alive");
+    match figures.parts.is_empty() {
+        true => !is_read(figures.asked.workload),
+        false => !figures.parts.keys().all(|name| is_read(name)),
+    }
 }
 
 /// Lets the server idle. Returns its CPU use in percent of one core, and a final sample.

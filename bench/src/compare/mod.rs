@@ -1,5 +1,5 @@
-//! `mainstay-bench compare`: the servers under test (`peer`, `server`, `fleet`), one measurement
-//! (`measure`), the results (`comparison`, `statistics`) and the report (`page`).
+//! `mainstay-bench compare`: the servers under test (`peer`, `server`, `fleet`, `testbed`), one
+//! measurement (`measure`), the results (`comparison`, `statistics`) and the report (`page`).
 
 pub mod command;
 pub mod comparison;
@@ -11,6 +11,7 @@ pub mod peer;
 pub mod server;
 pub mod statistics;
 pub(crate) mod subject;
+pub(crate) mod testbed;
 
 #[doc(hidden)]
 pub use crate::compat::pages::*;

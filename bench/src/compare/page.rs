@@ -5,6 +5,7 @@ use time::macros::format_description;
 
 use super::comparison::{self, Comparison, Metric, PeerFacts, Run};
 use super::statistics::Spread;
+use crate::conditions::{Record, floor};
 use crate::limits::OTHER_CORES_MAX;
 use crate::report::bars::{BarGroup, bars, ratio_text};
 use crate::report::html::{self, Card, Cell, Judgement};
@@ -23,19 +24,27 @@ const SERVER_AND_LOAD: &str = "Server and load";
 /// The whole page.
 #[must_use]
 pub fn page(comparison: &Comparison) -> String {
-    page_with(comparison, &[])
+    page_with(comparison, &[], None)
 }
 
 /// The page with histograms and timelines. `saved` has the details of each of the runs.
-pub(crate) fn page_with(comparison: &Comparison, saved: &[SavedRun]) -> String {
+pub(crate) fn page_with(
+    comparison: &Comparison,
+    saved: &[SavedRun],
+    record: Option<&Record>,
+) -> String {
     let names: Vec<&str> = comparison.peers.iter().map(|peer| peer.name.as_str()).collect();
     let title = match comparison.members {
         1 => format!("{}, side by side", names.join(" and ")),
         members => format!("{}, clusters of {members}, side by side", names.join(" and ")),
     };
     let mut out = html::head(&title, &comparison.facts, &comparison.peers);
+    html::conditions(&mut out, record);
     html::alarms(&mut out, &validity_warnings(comparison));
     short(&mut out, comparison);
+    if record.is_some() {
+        against_the_floor(&mut out, comparison, saved);
+    }
     rates::sections(&mut out, saved);
     idle(&mut out, comparison, &names);
     for workload in comparison.workloads() {
@@ -151,12 +160,34 @@ fn verdict(metric: &Metric, value: Option<Spread>, base: Option<Spread>, rounds:
     Cell::judged(judgement, ratio_text(ratio))
 }
 
+fn against_the_floor(out: &mut String, comparison: &Comparison, saved: &[SavedRun]) {
+    html::heading(out, "Against the floor");
+    html::paragraph(
+        out,
+        "Latency as a multiple of the least that the network and the disk allow. A load with any \
+         writes has the floor of a write.",
+    );
+    let columns = [SERVER_AND_LOAD, "Floor", "Latency p50", "Latency p99"];
+    server_table(out, comparison, &columns, |peer, (workload, clients)| {
+        let mut runs = comparison.runs.iter().zip(saved);
+        let own = runs.find(|(run, _)| run.peer == peer && run.workload == workload);
+        let floor_us = own.map_or(0.0, |(_, saved)| saved.details.floor_us);
+        let multiples = [&comparison::P50, &comparison::P99].map(|metric| {
+            let spread = comparison.spread(metric, peer, workload, clients);
+            spread_cell(spread, |latency_us| floor::multiple(latency_us, floor_us))
+        });
+        let floor = Cell::plain(comparison::Unit::Microseconds.format(floor_us));
+        [floor].into_iter().chain(multiples).collect()
+    });
+}
+
 fn idle(out: &mut String, comparison: &Comparison, names: &[&str]) {
     html::heading(out, "Starting and idling");
     html::paragraph(
         out,
         "On an empty data directory, over all runs: from the start of the process to the first \
-         answered linearizable read, then a moment without any request.",
+         answered linearizable read, then a moment without any request. Delays are imposed only \
+         after that read.",
     );
     let card = |metric| {
         let values = names.iter().map(|name| comparison.spread_of_all(metric, name)).collect();

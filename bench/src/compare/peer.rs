@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 #[doc(hidden)]
 pub use crate::compat::compare_peer::*;
+use crate::conditions::tuning::add_defaults;
 
 /// How a server is started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,9 +76,8 @@ impl Peer {
 
     /// Raises the backend quota of its etcd from 2 GiB to 16 GiB, unless a flag sets it.
     pub(crate) fn with_large_quota(mut self) -> Self {
-        let given = self.arguments.iter().any(|flag| flag.starts_with("--quota-backend-bytes"));
-        if self.kind == PeerKind::Etcd && !given {
-            self.arguments.push("--quota-backend-bytes=17179869184".to_owned());
+        if self.kind == PeerKind::Etcd {
+            add_defaults(&mut self.arguments, &["--quota-backend-bytes=17179869184"]);
         }
         self.store = self.store.map(|store| Box::new(store.with_large_quota()));
         self
@@ -115,6 +115,17 @@ impl Peer {
     /// The flags for a member of a cluster, with etcd's names for everything.
     #[must_use]
     pub fn member_flags(&self, directory: &Path, member: &MemberConfig<'_>) -> Vec<String> {
+        self.member_flags_behind(directory, member, member.ports[1])
+    }
+
+    /// The same for a member that the others reach at `advertised_port`.
+    pub(crate) fn member_flags_behind(
+        &self,
+        directory: &Path,
+        member: &MemberConfig<'_>,
+        advertised_port: u16,
+    ) -> Vec<String> {
+        let advertised_url = format!("http://127.0.0.1:{advertised_port}");
         let client_url = format!("http://127.0.0.1:{}", member.ports[0]);
         let peer_url = format!("http://127.0.0.1:{}", member.ports[1]);
         let mut flags: Vec<String> = match self.kind {
@@ -130,7 +141,7 @@ impl Peer {
             ("--listen-client-urls", &client_url),
             ("--advertise-client-urls", &client_url),
             ("--listen-peer-urls", &peer_url),
-            ("--initial-advertise-peer-urls", &peer_url),
+            ("--initial-advertise-peer-urls", &advertised_url),
             ("--initial-cluster", member.cluster),
             ("--initial-cluster-state", member.state),
         ] {

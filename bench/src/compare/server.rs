@@ -11,6 +11,9 @@ use std::time::{Duration, Instant};
 use bytes::BytesMut;
 
 use super::peer::Peer;
+use crate::conditions::delay::Delay;
+use crate::conditions::disk::DelayedDisk;
+use crate::conditions::user::User;
 use crate::load::grpc::{Channel, Endpoint, Method};
 use crate::load::template::{self, KeyShape};
 use crate::{interrupt, limits, sys};
@@ -22,6 +25,10 @@ pub const DATA: &str = "data";
 #[derive(Debug)]
 pub struct ScratchDirectory {
     path: PathBuf,
+    /// Mounted on the data directory.
+    disk: Option<DelayedDisk>,
+    /// The user that servers on this directory run as, if it is not ours.
+    user: Option<User>,
 }
 
 impl ScratchDirectory {
@@ -35,7 +42,18 @@ impl ScratchDirectory {
             .and_then(|()| std::fs::create_dir(&path))
             .map_err(|error| format!("cannot make {}: {error}", path.display()))?;
         let path = path.canonicalize().unwrap_or(path);
-        Ok(Self { path })
+        Ok(Self { path, disk: None, user: None })
+    }
+
+    pub(super) fn for_user(mut self, user: Option<User>) -> Self {
+        self.user = user;
+        self
+    }
+
+    /// Puts the data directory on a disk of its own.
+    pub(super) fn mount_data(&mut self, flush: Delay) -> Result<(), String> {
+        self.disk = Some(DelayedDisk::mount(&self.path.join(DATA), flush)?);
+        Ok(())
     }
 
     /// Where it is.
@@ -47,6 +65,7 @@ impl ScratchDirectory {
 
 impl Drop for ScratchDirectory {
     fn drop(&mut self) {
+        self.disk = None;
         if let Err(error) = std::fs::remove_dir_all(&self.path) {
             eprintln!("mainstay-bench: cannot remove {}: {error}", self.path.display());
         }
@@ -88,19 +107,29 @@ impl Server {
         client_port: u16,
         directory: ScratchDirectory,
     ) -> Result<Self, String> {
+        let log = directory.path().join("log");
+        let is_first_start = !log.exists();
         let log = File::options()
             .append(true)
             .create(true)
-            .open(directory.path().join("log"))
+            .open(log)
             .map_err(|error| format!("cannot write the server's log: {error}"))?;
         let log_too = log.try_clone().map_err(|error| format!("cannot share the log: {error}"))?;
         let mut command = Command::new(&peer.path);
         command.args(flags).stdin(Stdio::null()).stdout(log).stderr(log_too);
+        if let Some(user) = directory.user {
+            user.apply(&mut command);
+        }
+        if let Some(user) = directory.user.filter(|_| is_first_start) {
+            let path = directory.path();
+            user.give(path).map_err(|error| format!("cannot chown {}: {error}", path.display()))?;
+        }
         sys::end_with_parent(&mut command);
+        let whose = if directory.user.is_some() { " as the user of --run-as" } else { "" };
         let started = Instant::now();
         let child = command
             .spawn()
-            .map_err(|error| format!("cannot start {}: {error}", peer.path.display()))?;
+            .map_err(|error| format!("cannot start {}{whose}: {error}", peer.path.display()))?;
         let endpoint = Endpoint::parse(&format!("127.0.0.1:{client_port}"))?;
         let ready_after = Duration::ZERO;
         // From here on dropping the server ends the child.
@@ -128,6 +157,11 @@ impl Server {
     /// The time since it was started.
     pub(crate) fn age(&self) -> Duration {
         self.started.elapsed()
+    }
+
+    /// The flushes that its disk has counted, if it has a delayed one.
+    pub(crate) fn flushes(&self) -> Option<u64> {
+        Some(self.directory.as_ref()?.disk.as_ref()?.flushes())
     }
 
     /// Its client endpoint.

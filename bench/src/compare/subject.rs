@@ -2,6 +2,7 @@
 
 use super::fleet::Fleet;
 use super::peer::Peer;
+use super::testbed::Testbed;
 use crate::kube::api_server::ApiServer;
 use crate::kube::config::Target;
 use crate::load::grpc::Endpoint;
@@ -22,10 +23,22 @@ impl Subject {
         label: &str,
         members: usize,
     ) -> Result<Self, String> {
-        Ok(match is_kubernetes {
-            true => Self::Api(ApiServer::start_cluster(peer, parent, label, members)?.into()),
-            false => Self::Store(Fleet::start(peer, parent, label, members)?.into()),
-        })
+        Self::start_on(&Testbed::plain(parent, members), peer, is_kubernetes, label)
+    }
+
+    /// Starts the servers, and imposes the testbed's conditions once they are ready.
+    pub(crate) fn start_on(
+        testbed: &Testbed,
+        peer: &Peer,
+        is_kubernetes: bool,
+        label: &str,
+    ) -> Result<Self, String> {
+        if is_kubernetes {
+            return Ok(Self::Api(ApiServer::start_on(testbed, peer, label)?.into()));
+        }
+        let mut fleet = Fleet::start_on(testbed, peer, label, testbed.members)?;
+        fleet.impose_conditions(&peer.name)?;
+        Ok(Self::Store(fleet.into()))
     }
 
     /// The members' endpoints and, for API servers, the administrator's credentials.
@@ -73,12 +86,10 @@ impl Subject {
 
     /// Kills the Raft leader: a member of etcd, or a whole Mainstay.
     pub(crate) fn kill_leader(&mut self) -> Result<(), String> {
-        let fleet = match self {
-            Self::Store(fleet) => fleet,
-            Self::Api(server) => server.store(),
-        };
-        fleet.kill(fleet.leader()?);
-        Ok(())
+        match self {
+            Self::Store(fleet) => fleet.leader().map(|leader| fleet.kill(leader)),
+            Self::Api(server) => server.kill_leader(),
+        }
     }
 
     pub(crate) fn stop(self) {

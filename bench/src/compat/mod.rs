@@ -6,6 +6,7 @@ pub(crate) mod pages;
 pub(crate) mod catchup_measure {
     use crate::catchup::measure::{Outcome, measure_cluster};
     use crate::compare::peer::Peer;
+    use crate::compare::testbed::Testbed;
     use crate::load::run::Plan;
 
     #[doc(hidden)]
@@ -15,7 +16,8 @@ pub(crate) mod catchup_measure {
         fill: &Plan,
         load: &Plan,
     ) -> Result<Outcome, String> {
-        measure_cluster(peer, &options.into(), fill, load)
+        let testbed = Testbed::plain(&options.dir, options.members + 1);
+        Ok(measure_cluster(&testbed, peer, &options.into(), fill, load)?.0)
     }
 
     #[doc(hidden)]
@@ -141,11 +143,12 @@ pub(crate) mod start {
 
 pub(crate) mod failover_measure {
     use crate::compare::peer::Peer;
+    use crate::compare::testbed::Testbed;
     use crate::failover::measure::{Outcome, measure_cluster};
 
     #[doc(hidden)]
     pub fn measure(peer: &Peer, options: &super::cli::FailoverOptions) -> Result<Outcome, String> {
-        measure_cluster(peer, &options.into())
+        measure_cluster(&Testbed::plain(&options.dir, options.members), peer, &options.into())
     }
 }
 

@@ -8,6 +8,7 @@ use super::report::{self, Report};
 use crate::cli::{self, failover::FailoverArgs};
 use crate::compare::command::{check_peers, locate_peers, peer_facts};
 use crate::compare::facts::Facts;
+use crate::compare::testbed::Testbed;
 use crate::limits;
 
 /// Runs the command.
@@ -26,6 +27,8 @@ pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
     if options.every.is_zero() || options.request_timeout.is_zero() {
         return Err("--every and --request-timeout must be over 0".to_owned());
     }
+    let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
+    let peers = testbed.tune(peers, false)?;
     let mut report = Report {
         facts: Facts::collect(&options.dir),
         peers: peers.iter().map(|peer| peer_facts(peer, options.members)).collect(),
@@ -34,11 +37,14 @@ pub(crate) fn execute(options: &FailoverArgs) -> Result<ExitCode, String> {
         outcomes: Vec::new(),
     };
     for peer in &peers {
-        report.outcomes.push(measure::measure_cluster(peer, options)?);
+        report.outcomes.push(measure::measure_cluster(&testbed, peer, options)?);
     }
-    print!("{}", report::text(&report));
-    output::write(&options.output, || report::page(&report))?;
-    output::write_json(&options.json, &report)?;
+    let (victim, record) = (options.victim, testbed.record());
+    print!("{}", report::text_with(&report, victim, Some(&record)));
+    output::write(&options.output, || report::page_with(&report, victim, Some(&record)))?;
+    let mut json = serde_json::json!(report);
+    (json["victim"], json["conditions"]) = (serde_json::json!(victim), serde_json::json!(record));
+    output::write_json(&options.json, &json)?;
     Ok(ExitCode::SUCCESS)
 }
 

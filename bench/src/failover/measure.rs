@@ -1,4 +1,4 @@
-//! Kills the leader of one cluster repeatedly.
+//! Kills a member of one cluster repeatedly.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use super::prober::{self, ProbeResults, Prober};
-use crate::cli::failover::FailoverArgs;
+use crate::cli::failover::{FailoverArgs, Victim};
 use crate::compare::fleet::Fleet;
 use crate::compare::peer::Peer;
+use crate::compare::testbed::Testbed;
 use crate::{interrupt, limits};
 
 /// The effect of one kill.
@@ -41,8 +42,14 @@ pub struct Outcome {
 ///
 /// # Errors
 /// When a member does not start, or writes are not answered any more.
-pub(crate) fn measure_cluster(peer: &Peer, options: &FailoverArgs) -> Result<Outcome, String> {
-    let mut fleet = Fleet::start(peer, &options.dir, "failover", options.members)?;
+pub(crate) fn measure_cluster(
+    testbed: &Testbed,
+    peer: &Peer,
+    options: &FailoverArgs,
+) -> Result<Outcome, String> {
+    let mut fleet = Fleet::start_on(testbed, peer, "failover", options.members)?;
+    fleet.impose_conditions(&peer.name)?;
+    let slow = testbed.conditions.slow_member(options.members);
     let prober = Prober::start(fleet.endpoints()?, options.every, options.request_timeout)?;
     let mut outcome = Outcome {
         peer: peer.name.clone(),
@@ -52,12 +59,16 @@ pub(crate) fn measure_cluster(peer: &Peer, options: &FailoverArgs) -> Result<Out
     };
     let mut undisturbed = Vec::new();
     for number in 0..options.kills {
+        // Each kill finds the slow disk in the same role.
+        if slow.is_some() {
+            fleet.move_leader(0)?;
+        }
         std::thread::sleep(options.settle);
         if interrupt::requested() {
             return Err("stopped; no report was written".to_owned());
         }
         undisturbed.extend(times_ms(&prober.take()));
-        let (kill, failures) = kill(&mut fleet, &prober)
+        let (kill, failures) = kill(&mut fleet, &prober, options.victim, slow)
             .map_err(|error| format!("{}: kill {}: {error}", peer.name, number + 1))?;
         eprintln!(
             "{:<10} kill {:>3}/{}: {:>7.0} ms without an answered write, {} failed",
@@ -83,11 +94,25 @@ fn times_ms(results: &ProbeResults) -> impl Iterator<Item = f64> {
     results.answers.iter().map(|ack| (ack.answered - ack.sent).as_secs_f64() * 1e3)
 }
 
-fn kill(fleet: &mut Fleet, prober: &Prober) -> Result<(Kill, BTreeMap<String, u64>), String> {
-    let leader = fleet.leader()?;
+/// The number of the member to kill, among three or more. `slow` has the slow disk.
+fn choose(victim: Victim, leader: usize, slow: Option<usize>) -> usize {
+    let is_fast_follower = |member: &usize| *member != leader && Some(*member) != slow;
+    match victim {
+        Victim::Leader => leader,
+        Victim::Follower => (0..3).find(is_fast_follower).expect("at most two are excluded"),
+    }
+}
+
+fn kill(
+    fleet: &mut Fleet,
+    prober: &Prober,
+    victim: Victim,
+    slow: Option<usize>,
+) -> Result<(Kill, BTreeMap<String, u64>), String> {
+    let member = choose(victim, fleet.leader()?, slow);
     let killed = Instant::now();
-    fleet.kill(leader);
-    // Writes sent while the leader was dying may still have been acknowledged by it.
+    fleet.kill(member);
+    // Writes sent while it was dying may still have been acknowledged with its help.
     let first = wait_for_ack(prober, Instant::now())?;
     // Another gap may follow the first acknowledgement.
     std::thread::sleep(limits::GAP_TAIL);
@@ -95,7 +120,7 @@ fn kill(fleet: &mut Fleet, prober: &Prober) -> Result<(Kill, BTreeMap<String, u6
     let responses: Vec<Instant> = results.answers.iter().map(|ack| ack.answered).collect();
     let gap = prober::longest_gap(&responses, killed);
     let restarted = Instant::now();
-    fleet.restart(leader)?;
+    fleet.restart(member)?;
     let kill = Kill {
         gap_ms: gap.as_secs_f64() * 1e3,
         first_answer_ms: first.duration_since(killed).as_secs_f64() * 1e3,
@@ -110,6 +135,9 @@ fn wait_for_ack(prober: &Prober, since: Instant) -> Result<Instant, String> {
         if let Some(responded) = prober.acknowledged_since(since) {
             return Ok(responded);
         }
+        if interrupt::requested() {
+            return Err("stopped; no report was written".to_owned());
+        }
         std::thread::sleep(Duration::from_millis(5));
     }
     Err(format!("no write was answered within {:?}", limits::GAP_MAX))
@@ -117,3 +145,18 @@ fn wait_for_ack(prober: &Prober, since: Instant) -> Result<Instant, String> {
 
 #[doc(hidden)]
 pub use crate::compat::failover_measure::*;
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_killed_follower_is_neither_the_leader_nor_slow() {
+        for (leader, slow, expected) in
+            [(0, Some(2), 1), (1, Some(2), 0), (1, Some(0), 2), (0, None, 1)]
+        {
+            assert_eq!(choose(Victim::Follower, leader, slow), expected);
+            assert_eq!(choose(Victim::Leader, leader, slow), leader);
+        }
+    }
+}

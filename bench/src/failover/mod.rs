@@ -1,5 +1,5 @@
-//! `mainstay-bench failover`: how long writes are unavailable after the leader is killed. `prober`
-//! sends a write every few milliseconds, `measure` kills leaders, and `report` formats the results.
+//! `mainstay-bench failover`: how long writes are unavailable after a member is killed. `prober`
+//! sends a write every few milliseconds, `measure` kills members, and `report` formats the results.
 
 pub mod command;
 pub mod measure;

@@ -3,8 +3,10 @@
 use serde::Serialize;
 
 use super::measure::{Kill, Outcome};
+use crate::cli::failover::Victim;
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
+use crate::conditions::Record;
 use crate::report::html::{self, Cell};
 use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::grouped;
@@ -52,33 +54,57 @@ fn at(outcome: &Outcome, read: fn(&Kill) -> f64, percentile: f64) -> f64 {
     values.get(rank.saturating_sub(1)).copied().unwrap_or_default()
 }
 
-fn title(report: &Report) -> String {
-    let kills = report.outcomes.first().map_or(0, |outcome| outcome.kills.len());
-    format!("{kills} kills of the leader of {}", report.members)
+fn victim_name(victim: Victim) -> &'static str {
+    match victim {
+        Victim::Leader => "the leader",
+        Victim::Follower => "a follower",
+    }
 }
 
-fn rows(report: &Report) -> impl Iterator<Item = Vec<Cell>> {
-    ROWS.iter().map(|(title, read)| html::row(title, report.outcomes.iter().map(read)))
+fn title(report: &Report, victim: Victim) -> String {
+    let kills = report.outcomes.first().map_or(0, |outcome| outcome.kills.len());
+    format!("{kills} kills of {} of {}", victim_name(victim), report.members)
+}
+
+fn rows(report: &Report, record: Option<&Record>) -> impl Iterator<Item = Vec<Cell>> {
+    let outcomes = || report.outcomes.iter();
+    let multiples = record.map(|Record { floor, .. }| {
+        let multiples =
+            outcomes().map(|outcome| floor.multiple(outcome.undisturbed_ms * 1e3, true));
+        html::row("… as a multiple of the floor", multiples)
+    });
+    ROWS.iter().map(move |(title, read)| html::row(title, outcomes().map(read))).chain(multiples)
 }
 
 /// The table for a terminal.
 #[must_use]
 pub fn text(report: &Report) -> String {
-    let mut lines = vec![title(report)];
-    lines.extend(html::text_table(&html::server_columns(&report.peers), rows(report)));
+    text_with(report, Victim::Leader, None)
+}
+
+pub(super) fn text_with(report: &Report, victim: Victim, record: Option<&Record>) -> String {
+    let mut lines = vec![title(report, victim)];
+    lines.extend(html::text_table(&html::server_columns(&report.peers), rows(report, record)));
     for outcome in &report.outcomes {
         for (kind, count) in &outcome.failures {
             lines.push(format!("{}: {} x {kind}", outcome.peer, grouped(*count as f64, 0)));
         }
     }
+    lines.extend(record.iter().flat_map(|record| record.lines()));
     lines.join("\n") + "\n"
 }
 
 /// The page.
 #[must_use]
 pub fn page(report: &Report) -> String {
-    let mut out = html::head("When the leader dies", &report.facts, &report.peers);
-    html::heading(&mut out, &title(report));
+    page_with(report, Victim::Leader, None)
+}
+
+pub(super) fn page_with(report: &Report, victim: Victim, record: Option<&Record>) -> String {
+    let headline = format!("When {} dies", victim_name(victim));
+    let mut out = html::head(&headline, &report.facts, &report.peers);
+    html::conditions(&mut out, record);
+    html::heading(&mut out, &title(report, victim));
     let method = format!(
         "A write is tried every {} ms, in turn on all members that can be reached, whatever became \
          of those before. The member is ended by SIGKILL; the gap is the longest time between two \
@@ -94,7 +120,7 @@ pub fn page(report: &Report) -> String {
     let series = report.outcomes.iter().enumerate().map(gaps).collect();
     let plot = Plot::new(Axis::count("kill"), Axis::latency().linear(), series);
     html::cards(&mut out, &[plot.card("Without an answered write", "lower is better")]);
-    html::table(&mut out, &html::server_columns(&report.peers), rows(report));
+    html::table(&mut out, &html::server_columns(&report.peers), rows(report, record));
     html::foot(&mut out, &report.facts, &report.peers);
     out
 }

@@ -14,6 +14,7 @@ use super::client::{ApiRequest, Client, JSON};
 use super::config::{self, Target};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::server::{ScratchDirectory, Server, free_ports};
+use crate::compare::testbed::Testbed;
 use crate::{interrupt, limits};
 
 /// The servers behind one API endpoint.
@@ -24,6 +25,10 @@ pub struct ApiServer {
     fronts: Vec<(Server, Vec<String>, u16)>,
     /// The members of Mainstay, or of etcd.
     store: Fleet,
+    /// Each kube-apiserver uses only the member of etcd on its own machine.
+    is_stacked: bool,
+    /// The directories of killed kube-apiservers; the first holds the certificates of all.
+    retained: Vec<ScratchDirectory>,
     kubeconfig: PathBuf,
     target: Target,
     endpoints: Vec<Endpoint>,
@@ -36,27 +41,26 @@ impl ApiServer {
     /// # Errors
     /// A process cannot be started or is not ready in time; includes the end of its log.
     pub fn start(peer: &Peer, parent: &Path, label: &str) -> Result<Self, String> {
-        Self::start_cluster(peer, parent, label, 1)
+        Self::start_on(&Testbed::plain(parent, 1), peer, label)
     }
 
-    /// Starts `members` Mainstays, or as many kube-apiservers on as many members of etcd.
-    pub(crate) fn start_cluster(
-        peer: &Peer,
-        parent: &Path,
-        label: &str,
-        members: usize,
-    ) -> Result<Self, String> {
-        let started = Instant::now();
-        let (store, fronts, kubeconfig, ports) = match (peer.kind, &peer.store) {
+    /// Starts a Mainstay for each member, or as many kube-apiservers on as many members of etcd, and
+    /// imposes the conditions once all are ready.
+    pub(crate) fn start_on(testbed: &Testbed, peer: &Peer, label: &str) -> Result<Self, String> {
+        let (started, members) = (Instant::now(), testbed.members);
+        // Otherwise a kube-apiserver would reach a distant leader without the delay.
+        let is_stacked = !testbed.conditions.round_trip.is_zero();
+        let (mut store, fronts, kubeconfig, ports) = match (peer.kind, &peer.store) {
             (PeerKind::Mainstay, _) => {
-                let store = Fleet::launch(peer, parent, label, members, true)?;
+                let store = Fleet::launch(testbed, peer, label, members, true)?;
                 let data = store.first_data().ok_or("no member runs")?;
                 let ports = store.secure_ports().to_vec();
                 (store, Vec::new(), data.join("admin.kubeconfig"), ports)
             }
             (PeerKind::KubeApiserver, Some(etcd)) => {
-                let store = Fleet::start(etcd, parent, &format!("{label}-etcd"), members)?;
-                let (fronts, kubeconfig) = start_kube_apiservers(peer, parent, label, &store)?;
+                let store = Fleet::start_on(testbed, etcd, &format!("{label}-etcd"), members)?;
+                let (fronts, kubeconfig) =
+                    start_kube_apiservers(testbed, peer, label, &store, is_stacked)?;
                 let ports = fronts.iter().map(|(.., port)| *port).collect();
                 (store, fronts, kubeconfig, ports)
             }
@@ -69,7 +73,20 @@ impl ApiServer {
             format!("{}: {error}; the end of its log:\n{log}", peer.name)
         })?;
         let (peer, ready_after) = (peer.clone(), started.elapsed());
-        Ok(Self { peer, fronts, store, kubeconfig, target, endpoints, ready_after })
+        store.impose_conditions(&peer.name)?;
+        fronts.iter().for_each(|(front, ..)| testbed.observe(&peer.name, &[front.process()]));
+        let retained = Vec::new();
+        Ok(Self {
+            peer,
+            fronts,
+            store,
+            is_stacked,
+            retained,
+            kubeconfig,
+            target,
+            endpoints,
+            ready_after,
+        })
     }
 
     /// Stops a Mainstay with `signal` and restarts it on its directory.
@@ -98,8 +115,14 @@ impl ApiServer {
         Ok(())
     }
 
-    pub(crate) fn store(&mut self) -> &mut Fleet {
-        &mut self.store
+    /// Kills the Raft leader, and a kube-apiserver that has no other member to use.
+    pub(crate) fn kill_leader(&mut self) -> Result<(), String> {
+        let leader = self.store.leader()?;
+        self.store.kill(leader);
+        if self.is_stacked && leader < self.fronts.len() {
+            self.retained.extend(self.fronts.remove(leader).0.end(libc::SIGKILL));
+        }
+        Ok(())
     }
 
     /// The address of each API server.
@@ -153,22 +176,25 @@ type Fronts = Vec<(Server, Vec<String>, u16)>;
 /// Starts one per member of `store`, all with the certificates in the first one's directory.
 /// Returns them and the administrator's kubeconfig.
 fn start_kube_apiservers(
+    testbed: &Testbed,
     peer: &Peer,
-    parent: &Path,
     label: &str,
     store: &Fleet,
+    is_stacked: bool,
 ) -> Result<(Fronts, PathBuf), String> {
+    let members = (0..store.size()).filter_map(|member| store.server(member));
     let urls: Vec<_> =
-        store.endpoints()?.iter().map(|at| format!("http://{}", at.authority())).collect();
+        members.map(|etcd| format!("http://{}", etcd.endpoint().authority())).collect();
     let (mut fronts, mut identities) = (Vec::new(), PathBuf::new());
     for member in 0..store.size() {
-        let directory = ScratchDirectory::create(parent, &format!("{label}-api{member}"))?;
+        let directory = testbed.directory(&format!("{label}-api{member}"))?;
         let [port, _] = free_ports()?;
         if member == 0 {
             directory.path().clone_into(&mut identities);
             write_identities(&identities, port)?;
         }
-        let flags = kube_apiserver_flags(peer, &identities, &urls.join(","), port);
+        let etcd = if is_stacked { urls[member].clone() } else { urls.join(",") };
+        let flags = kube_apiserver_flags(peer, &identities, &etcd, port);
         fronts.push((Server::spawn(peer, &flags, port, directory)?, flags, port));
     }
     Ok((fronts, identities.join("kubeconfig")))

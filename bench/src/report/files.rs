@@ -64,6 +64,7 @@ fn runs_of(document: &Value, name: &str, has_siblings: bool) -> Result<Vec<Saved
             run.details.label =
                 if has_siblings { format!("{name}: {peer}") } else { peer.to_owned() };
             run.details.machine = Deserialize::deserialize(&document["facts"]).ok();
+            run.details.conditions = Deserialize::deserialize(&document["conditions"]).ok();
             let number = |key: &str| entry[key].as_f64().unwrap_or_default();
             run.details.costs.server.get_or_insert(ServerCost {
                 source: "/proc".to_owned(),

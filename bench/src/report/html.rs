@@ -2,6 +2,7 @@
 
 use crate::compare::comparison::{PeerFacts, Unit};
 use crate::compare::facts::Facts;
+use crate::conditions::Record;
 use std::fmt::Write;
 
 /// The number of series colours in the style sheet.
@@ -39,6 +40,14 @@ pub fn head(title: &str, facts: &Facts, peers: &[PeerFacts]) -> String {
     out
 }
 
+/// The conditions of the measurements, if they are known. They belong below the head.
+pub(crate) fn conditions(out: &mut String, record: Option<&Record>) {
+    if let Some(record) = record {
+        definitions(out, record.facts());
+        alarms(out, &record.warnings());
+    }
+}
+
 /// What is needed to repeat the measurement, and the end of the page.
 pub fn foot(out: &mut String, facts: &Facts, peers: &[PeerFacts]) {
     heading(out, "Machine and commands");
@@ -52,7 +61,8 @@ pub fn foot(out: &mut String, facts: &Facts, peers: &[PeerFacts]) {
     let servers = peers.iter().map(|peer| (peer.name.as_str(), &peer.command));
     for (name, command) in [("Command", &facts.command)].into_iter().chain(servers) {
         if !command.is_empty() {
-            let _ = write!(out, "<dt>{}</dt><dd><code>{}</code></dd>", escape(name), escape(command));
+            let _ =
+                write!(out, "<dt>{}</dt><dd><code>{}</code></dd>", escape(name), escape(command));
         }
     }
     out.push_str("</dl>\n</main></body></html>\n");

@@ -4,15 +4,17 @@ use super::html::{self, Cell};
 use super::latency::{self, Subject};
 use super::rates;
 use crate::compare::comparison::{PeerFacts, Unit, distinct};
+use crate::conditions::{Record, floor};
 use crate::result::curve::curve;
 use crate::result::saved::SavedRun;
 use crate::result::summary::{grouped, printable};
 use crate::result::warnings::failure_warning;
 
-const COLUMNS: [&str; 10] = [
+const COLUMNS: [&str; 11] = [
     "Run",
     "Throughput",
     "p50",
+    "p50/floor",
     "p99",
     "p99.9",
     "max",
@@ -27,7 +29,7 @@ pub(crate) fn distinct_labels(runs: &[SavedRun]) -> Vec<&str> {
     distinct(runs.iter().map(|run| run.details.label.as_str()))
 }
 
-/// Names a run's load. Only runs with the same load are compared.
+/// Names a run's load. Only runs with the same load and the same delays are compared.
 pub(super) fn load_title(run: &SavedRun) -> String {
     let parameters = &run.parameters;
     let pace = parameters
@@ -37,7 +39,14 @@ pub(super) fn load_title(run: &SavedRun) -> String {
         0 => format!("{} objects", parameters.key_space),
         bytes => format!("{} keys of {bytes} B", parameters.key_space),
     };
-    format!("{}, {} clients, {pace}, {data}", parameters.workload, parameters.clients)
+    let delays = run.details.conditions.as_ref().and_then(Record::delays);
+    let delays = delays.map(|delays| format!("; {delays}")).unwrap_or_default();
+    format!("{}, {} clients, {pace}, {data}{delays}", parameters.workload, parameters.clients)
+}
+
+/// The conditions of each command that made these runs.
+fn records(runs: &[SavedRun]) -> Vec<&Record> {
+    distinct(runs.iter().filter_map(|run| run.details.conditions.as_ref()))
 }
 
 /// The runs by load.
@@ -58,6 +67,7 @@ fn cells(run: &SavedRun) -> Vec<Cell> {
         Cell::plain(&run.details.label),
         Cell::plain(Unit::PerSecond.format(run.operations_per_second)),
         known(time(latency.p50_us)),
+        Cell::plain(floor::multiple(latency.p50_us, run.details.floor_us)),
         known(time(latency.p99_us)),
         known(time(latency.p999_us)),
         known(time(latency.max_us)),
@@ -90,6 +100,7 @@ pub(super) fn text(runs: &[SavedRun]) -> String {
             runs.iter().flat_map(|run| doubts(run)).map(|text| format!("  warning: {text}")),
         );
     }
+    lines.extend(records(runs).into_iter().flat_map(Record::lines));
     lines.iter().map(|line| printable(line) + "\n").collect::<String>() + &rates::text(runs)
 }
 
@@ -108,6 +119,7 @@ pub(crate) fn page(runs: &[SavedRun], violations: &[String]) -> String {
     let peers: Vec<_> = labels.iter().map(peer).collect();
     let machine = labels.iter().find_map(|label| machine_of(label)).cloned().unwrap_or_default();
     let mut out = html::head(&labels.join(" and "), &machine, &peers);
+    records(runs).into_iter().for_each(|record| html::conditions(&mut out, Some(record)));
     html::alarms(&mut out, violations);
     rates::sections(&mut out, runs);
     for (title, runs) in by_load(runs) {

@@ -20,7 +20,9 @@ const MAXIMUM_ROOM: f64 = 0.1;
 #[derive(Clone, Copy, PartialEq)]
 enum Scale {
     /// From 0, with ticks at round multiples of `unit`.
-    Linear { unit: f64 },
+    Linear {
+        unit: f64,
+    },
     Logarithmic,
     /// See [`halvings`].
     Percentile,
@@ -280,16 +282,21 @@ impl Plot {
             series.points.split(|point| !self.can_show(*point)).filter(|piece| !piece.is_empty())
         {
             // A lone point is repeated, so that its line cap shows it.
-            let positions = piece.iter().chain(piece.first().filter(|_| piece.len() == 1)).map(|point| position(*point));
+            let positions = piece
+                .iter()
+                .chain(piece.first().filter(|_| piece.len() == 1))
+                .map(|point| position(*point));
             let path: Vec<_> = positions.map(|(x, y)| format!("{x:.1},{y:.1}")).collect();
             let path = path.join(" ");
             if series.style != Style::Scatter {
-            let _ = write!(
-                out,
-                "<polyline class=\"{class} c{colour}\" points=\"{path}\"><title>{name}</title></polyline>"
-            );
+                let _ = write!(
+                    out,
+                    "<polyline class=\"{class} c{colour}\" points=\"{path}\"><title>{name}</title></polyline>"
+                );
             }
-            for &point in piece.iter().filter(|_| matches!(series.style, Style::Dots | Style::Scatter)) {
+            for &point in
+                piece.iter().filter(|_| matches!(series.style, Style::Dots | Style::Scatter))
+            {
                 let (x, y) = position(point);
                 let _ = write!(
                     out,
@@ -345,12 +352,14 @@ mod tests {
         let series = vec![Series::new("a", 0, points)];
         let svg = Plot::new(Axis::percentile(), Axis::latency(), series).svg("");
         let path = svg.split("points=\"").nth(1).unwrap().split('"').next().unwrap();
-        let coordinates: Vec<(f64, f64)> = (path.split(' ').filter_map(|pair| pair.split_once(',')))
-            .map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap()))
-            .collect();
+        let coordinates: Vec<(f64, f64)> =
+            (path.split(' ').filter_map(|pair| pair.split_once(',')))
+                .map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap()))
+                .collect();
         assert_eq!(coordinates.len(), 6);
         assert!(coordinates.is_sorted_by(|a, b| a.0 < b.0 && a.1 > b.1), "{coordinates:?}");
-        let is_inside = |(x, y): &(f64, f64)| (LEFT..=RIGHT).contains(x) && (TOP..=BOTTOM).contains(y);
+        let is_inside =
+            |(x, y): &(f64, f64)| (LEFT..=RIGHT).contains(x) && (TOP..=BOTTOM).contains(y);
         assert!(coordinates.iter().all(is_inside), "{coordinates:?}");
         assert!(svg.contains(">99.9<") && svg.contains(">max<") && !svg.contains("NaN"), "{svg}");
     }

@@ -1,5 +1,6 @@
 //! CPU time and memory of the servers and of the load generator during a measuring window.
 
+use crate::conditions::delay;
 use crate::load::grpc::Endpoint;
 use crate::load::scrape::{ProcessMetrics, scrape};
 use crate::proc;
@@ -38,6 +39,8 @@ pub(crate) struct Costs {
     pub(crate) server_unknown: Option<String>,
     pub(crate) loader_cores: f64,
     pub(crate) loader_resident_peak_bytes: f64,
+    /// Cores used to delay the network and the disks.
+    pub(crate) conditions_cores: f64,
     /// Cores used by all other processes of the machine; known if the servers run on it.
     pub(crate) other_cores: Option<f64>,
     /// Cores that the load generator may use.
@@ -52,6 +55,7 @@ pub(crate) struct CostMeter {
     source: CostSource,
     began: Instant,
     own: Duration,
+    delays: Duration,
     machine: Duration,
     /// The CPU time of each process at its first and latest sample.
     processes: BTreeMap<u32, [Duration; 2]>,
@@ -63,6 +67,7 @@ pub(crate) struct EndedWindow {
     seconds: f64,
     /// The load generator's CPU time.
     pub(crate) own: Duration,
+    delays: Duration,
     machine: Duration,
     local: (Duration, u64),
     scrapes: Option<[JoinHandle<Scraped>; 2]>,
@@ -80,6 +85,7 @@ impl CostMeter {
             source,
             began: Instant::now(),
             own: proc::own_cpu_time(),
+            delays: delay::cpu_time(),
             machine: proc::machine_busy_time().unwrap_or_default(),
             processes,
         }
@@ -107,9 +113,11 @@ impl CostMeter {
     pub(crate) fn end(mut self) -> EndedWindow {
         let resident = self.sample();
         let cpu = self.processes.values().map(|[first, last]| last.saturating_sub(*first)).sum();
+        let delays = delay::cpu_time().saturating_sub(self.delays);
         EndedWindow {
             seconds: self.began.elapsed().as_secs_f64().max(1e-9),
-            own: proc::own_cpu_time().saturating_sub(self.own),
+            own: proc::own_cpu_time().saturating_sub(self.own + delays),
+            delays,
             machine: proc::machine_busy_time().unwrap_or_default().saturating_sub(self.machine),
             local: (cpu, resident),
             scrapes: self.first_scrape.zip(start_scrape(&self.source)).map(Into::into),
@@ -131,7 +139,7 @@ impl EndedWindow {
             None => (
                 "/proc",
                 Ok(self.local),
-                Some(self.machine.saturating_sub(self.own + self.local.0)),
+                Some(self.machine.saturating_sub(self.own + self.delays + self.local.0)),
             ),
         };
         let own = proc::sample(std::process::id()).unwrap_or_default();
@@ -145,6 +153,7 @@ impl EndedWindow {
             server_unknown: spent.err(),
             loader_cores: self.own.as_secs_f64() / self.seconds,
             loader_resident_peak_bytes: own.resident_peak_bytes as f64,
+            conditions_cores: self.delays.as_secs_f64() / self.seconds,
             other_cores: other.map(|other| other.as_secs_f64() / self.seconds),
             machine_cores: std::thread::available_parallelism().map_or(1, usize::from),
         }
@@ -190,7 +199,15 @@ impl Costs {
                 self.machine_cores
             ));
         }
-        let busy = (server.cpu_cores + self.loader_cores) / self.machine_cores as f64;
+        let busy = server.cpu_cores + self.loader_cores + self.conditions_cores;
+        let busy = busy / self.machine_cores as f64;
+        if busy > crate::limits::SATURATED && self.conditions_cores > crate::limits::OTHER_CORES_MAX
+        {
+            warnings.push(format!(
+                "the machine was saturated, and delaying the network and the disks took {:.1} cores",
+                self.conditions_cores
+            ));
+        }
         if busy > crate::limits::SATURATED && self.loader_cores > server.cpu_cores / 2.0 {
             warnings.push(format!(
                 "the machine was saturated, and the load generator took {:.1} cores beside the \

@@ -6,6 +6,7 @@ use super::figures::{Figures, Latencies};
 use super::histogram::SavedHistogram;
 use super::warnings::warnings;
 use crate::compare::facts::Facts;
+use crate::conditions::Record;
 use crate::load::job::Job;
 use crate::load::recorder::Metrics;
 use crate::load::run::{Finished, Observer};
@@ -45,6 +46,11 @@ pub(crate) struct Details {
     /// The run's name in reports.
     pub(crate) label: String,
     pub(crate) machine: Option<Facts>,
+    /// Known if the benchmark started the server.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) conditions: Option<Record>,
+    /// The least latency of this load under its conditions; 0 if it is unknown.
+    pub(crate) floor_us: f64,
     #[serde(flatten)]
     pub(crate) costs: Costs,
     /// Reasons to doubt the figures.
@@ -149,6 +155,8 @@ impl Collector {
         let details = Details {
             label: label.to_owned(),
             machine: None,
+            conditions: None,
+            floor_us: 0.0,
             warnings: [warnings(&figures), costs.warnings()].concat(),
             costs,
             timeline: self.timeline,

@@ -8,6 +8,7 @@ use crate::compare::facts::Facts;
 use crate::compare::measure::{self, Request};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
+use crate::compare::testbed::Testbed;
 use crate::load::job::Job;
 use crate::load::run::End;
 use crate::report::output;
@@ -146,7 +147,7 @@ fn measure_steps(
             let (peer, plan, parent) = (&with_cores(peer, count), job.plan.clone(), &options.dir);
             let idle = limits::LISTENERS_WAIT;
             let request = Request { peer, plan, round, idle, members: 1, parent };
-            let one = measure::measure_job(&request, job)?;
+            let one = measure::measure_job(&Testbed::plain(parent, 1), &request, job)?;
             if interrupt::requested() {
                 return Err("stopped; no report was written".to_owned());
             }

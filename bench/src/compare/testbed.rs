@@ -1,0 +1,134 @@
+//! Where servers are started, and under which conditions.
+
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use super::peer::{Peer, PeerKind};
+use super::server::{DATA, ScratchDirectory};
+use crate::conditions::delay::Delay;
+use crate::conditions::floor::Floor;
+use crate::conditions::tuning::add_defaults;
+use crate::conditions::user::User;
+use crate::conditions::{ConditionOptions, Conditions, Record, disk, privileges};
+
+/// What all clusters of one command have in common. Clones share their record.
+#[derive(Clone, Debug)]
+pub(crate) struct Testbed {
+    /// The parent of the servers' directories.
+    parent: PathBuf,
+    /// The size of each cluster; where members are added, its final size.
+    pub(crate) members: usize,
+    pub(crate) conditions: Conditions,
+    user: Option<User>,
+    record: Arc<Mutex<Record>>,
+}
+
+impl Testbed {
+    /// Validates the options and measures the floor. Call it on the thread that starts the servers,
+    /// and before any thread that reads their files.
+    pub(crate) fn new(
+        options: &ConditionOptions,
+        parent: &Path,
+        members: usize,
+    ) -> Result<Self, String> {
+        let conditions = options.resolve(members)?;
+        if conditions.has_delayed_disk() {
+            disk::prepare()?;
+        }
+        let mut scratch = ScratchDirectory::create(parent, "floor")?;
+        let resolved = scratch.path().parent().unwrap_or(parent);
+        let user = conditions.run_as.as_deref().map(|name| User::prepare(name, resolved));
+        let user = user.transpose()?;
+        let directory = match conditions.flush_latency {
+            Duration::ZERO => scratch.path().to_owned(),
+            latency => {
+                scratch.mount_data(Delay::of(latency)).map(|()| scratch.path().join(DATA))?
+            }
+        };
+        let floor = Floor::measure(&directory, (members > 1).then_some(conditions.round_trip))?;
+        let record = Arc::new(Mutex::new(Record::new(&conditions, floor)));
+        Ok(Self { parent: parent.to_owned(), members, conditions, user, record })
+    }
+
+    /// Imposes nothing, and has no floor.
+    pub(crate) fn plain(parent: &Path, members: usize) -> Self {
+        let (conditions, record) = (Conditions::default(), Arc::default());
+        Self { parent: parent.to_owned(), members, conditions, user: None, record }
+    }
+
+    /// Adds the flags of `--etcd-flags` and `--tuning`. `is_kubernetes` tells which API is measured.
+    pub(crate) fn tune(&self, peers: Vec<Peer>, is_kubernetes: bool) -> Result<Vec<Peer>, String> {
+        let has_etcd = peers.iter().any(|peer| peer.kind != PeerKind::Mainstay);
+        if !has_etcd && !self.conditions.etcd_flags.is_empty() {
+            return Err("--etcd-flags has no effect unless a server is or uses etcd".to_owned());
+        }
+        if !has_etcd && !is_kubernetes && self.conditions.tuning.is_some() {
+            return Err("--tuning has no effect on Mainstay's etcd API".to_owned());
+        }
+        Ok(peers.into_iter().map(|peer| self.tuned(peer, is_kubernetes)).collect())
+    }
+
+    fn tuned(&self, mut peer: Peer, is_kubernetes: bool) -> Peer {
+        let tuning = self.conditions.tuning;
+        let defaults = match peer.kind {
+            PeerKind::Etcd => {
+                // etcd takes the last value of a flag, so a server's own prevail.
+                peer.arguments.splice(..0, self.conditions.etcd_flags.iter().cloned());
+                tuning.map(|tuning| tuning.etcd_flags())
+            }
+            _ => tuning.filter(|_| is_kubernetes).map(|tuning| tuning.api_server_flags()),
+        };
+        add_defaults(&mut peer.arguments, defaults.unwrap_or_default());
+        peer.store = peer.store.map(|store| Box::new(self.tuned(*store, false)));
+        peer
+    }
+
+    /// A directory for one process. It is the user's once a server has been started on it.
+    pub(crate) fn directory(&self, label: &str) -> Result<ScratchDirectory, String> {
+        Ok(ScratchDirectory::create(&self.parent, label)?.for_user(self.user))
+    }
+
+    /// Records the privileges that these processes of the server `name` have now.
+    pub(crate) fn observe(&self, name: &str, processes: &[u32]) {
+        let seen = processes.iter().flat_map(|process| privileges::of_process(*process));
+        self.locked().privileges.entry(name.to_owned()).or_default().extend(seen);
+    }
+
+    /// The conditions, with what has been observed so far.
+    pub(crate) fn record(&self) -> Record {
+        self.locked().clone()
+    }
+
+    fn locked(&self) -> MutexGuard<'_, Record> {
+        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::conditions::tuning::Tuning;
+
+    #[test]
+    fn flags_reach_both_api_servers_and_the_etcd_behind_one() {
+        let mut testbed = Testbed::plain(Path::new("."), 1);
+        testbed.conditions.tuning = Some(Tuning::Scalability);
+        testbed.conditions.etcd_flags = vec!["--snapshot-count=5".to_owned()];
+        let peer = |text| Peer::parse(text).unwrap();
+        let mut kube = peer("k=kube-apiserver:/k --max-requests-inflight 9");
+        kube.store = Some(Box::new(peer("e=etcd:/e")));
+        let tuned = testbed.tune(vec![kube, peer("m=mainstay:/m")], true).unwrap();
+        let all = Tuning::Scalability.api_server_flags();
+        assert_eq!(tuned[0].arguments, [&["--max-requests-inflight", "9"], &all[1..]].concat());
+        assert_eq!(
+            tuned[0].store.as_ref().unwrap().arguments,
+            ["--snapshot-count=5", "--quota-backend-bytes=8589934592"]
+        );
+        assert_eq!(tuned[1].arguments, all);
+        let stores = testbed.tune(vec![peer("e=etcd:/e"), peer("m=mainstay:/m")], false).unwrap();
+        assert_eq!(stores[1].arguments, [""; 0]);
+        let error = testbed.tune(vec![peer("m=mainstay:/m")], true).unwrap_err();
+        assert!(error.contains("--etcd-flags has no effect"), "{error}");
+    }
+}
