@@ -144,6 +144,7 @@ mod tests {
             ("--api etcd --identity shared", "--identity"),
             ("--peer a=mainstay:m --keep-data", "--keep-data"),
             ("--scenario restart", "--peer"),
+            ("--profile three-zones", "--profile has no effect without --peer"),
             ("--scenario leader-kill --peer a=mainstay:m", "--members 3"),
             ("--pods-per-node 0 --pod-churn 1", "--pod-churn"),
             ("--pods-per-node 0 --watches-per-node 9", "--watches-per-node"),

@@ -3,6 +3,7 @@
 use super::connection::EtcdConnection;
 use super::{Given, parse_duration};
 use crate::cluster::verdict::Objectives;
+use crate::conditions::ConditionOptions;
 use crate::limits;
 use clap::{Args, ValueEnum};
 use serde::{Deserialize, Serialize};
@@ -81,6 +82,8 @@ pub(crate) struct ClusterOptions {
     /// Parent directory of the temporary data directories; selects the disk under test.
     #[arg(long, default_value = ".", requires = "peer", help_heading = "Servers to start")]
     pub(crate) dir: PathBuf,
+    #[command(flatten)]
+    pub(crate) conditions: ConditionOptions,
 }
 
 // How to reach a server that is already running.
@@ -241,6 +244,7 @@ impl ClusterOptions {
         let connection = EtcdConnection::FLAGS;
         let of_running = [&KUBERNETES[..], &["endpoints"], &connection, &RUNNING].concat();
         given.refuse(starts, &of_running, "with --peer, which starts its own server")?;
+        given.refuse(!starts, &ConditionOptions::FLAGS, "without --peer")?;
         let of_kubernetes = [&KUBERNETES[..], &["identity", "watches_per_node"]].concat();
         given.refuse(is_etcd, &of_kubernetes, "with --api etcd")?;
         given.refuse(!is_etcd, &[&ETCD[..], &connection].concat(), "without --api etcd")?;

@@ -18,6 +18,7 @@ use crate::compare::command::{api_server_facts, check_peers, locate_peers, peer_
 use crate::compare::comparison::PeerFacts;
 use crate::compare::facts::Facts;
 use crate::compare::subject::Subject;
+use crate::compare::testbed::Testbed;
 use crate::kube::config;
 use crate::kube::encoder::Format;
 use crate::load::runtime::block_on;
@@ -40,11 +41,17 @@ pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, S
         objectives: options.objectives(),
         shards: vec![options.running.shard.number],
         shard_count: options.running.shard.count,
+        conditions: None,
         servers: Vec::new(),
     };
     let finished = match options.peer.is_empty() {
         true => on_running_server(options, given).map(|server| report.servers.push(server)),
-        false => on_started_servers(options, &mut report.servers),
+        false => {
+            let testbed = Testbed::new(&options.conditions, &options.dir, options.members)?;
+            let finished = on_started_servers(options, &testbed, &mut report.servers);
+            report.conditions = Some(testbed.record());
+            finished
+        }
     };
     if !report.servers.is_empty() {
         print!("{}", text::report(&report));
@@ -101,11 +108,13 @@ fn on_running_server(options: &ClusterOptions, given: &Given) -> Result<ServerRe
 
 fn on_started_servers(
     options: &ClusterOptions,
+    testbed: &Testbed,
     results: &mut Vec<ServerResult>,
 ) -> Result<(), String> {
     let (etcd_bin, peer) = (options.etcd_bin.clone(), options.peer.clone());
     let peers = locate_peers(&PeerArgs { etcd_bin, mainstay_bin: None, peer })?;
     check_peers(&peers, options.api == Api::Kubernetes)?;
+    let peers = testbed.tune(peers, options.api == Api::Kubernetes)?;
     for peer in peers.into_iter().take_while(|_| !interrupt::requested()) {
         let peer = peer.with_large_quota();
         let facts = match options.api {
@@ -113,8 +122,7 @@ fn on_started_servers(
             Api::Kubernetes => api_server_facts(&peer),
         };
         let is_kubernetes = options.api == Api::Kubernetes;
-        let mut servers =
-            Subject::start(&peer, is_kubernetes, &options.dir, "cluster", options.members)?;
+        let mut servers = Subject::start_on(testbed, &peer, is_kubernetes, "cluster")?;
         let (members, target) = servers.address()?;
         let address =
             Address { members, target, costs: CostSource::Processes(servers.processes()) };

@@ -22,6 +22,7 @@ pub(crate) fn page(report: &ClusterReport, violations: &[String]) -> String {
     };
     let peers: Vec<_> = report.servers.iter().map(|server| server.peer.clone()).collect();
     let mut out = html::head(&title, &report.machine, &peers);
+    html::conditions(&mut out, report.conditions.as_ref());
     html::alarms(&mut out, violations);
     answers(&mut out, report);
     html::paragraph(&mut out, &text::description(report));
@@ -232,5 +233,6 @@ fn details(out: &mut String, report: &ClusterReport, server: &ServerResult, one:
     if !one.rows.is_empty() {
         html::table(out, &[&[""][..], &text::COLUMNS].concat(), rows);
     }
-    html::definitions(out, text::facts(one, report.scenario));
+    let facts = text::facts(one, report.scenario).into_iter();
+    html::definitions(out, facts.chain(text::against_the_floor(report, one)));
 }

@@ -4,6 +4,7 @@ use super::verdict::{Objectives, Verdict};
 use crate::cli::simulation::{Api, Scenario, Shape};
 use crate::compare::comparison::PeerFacts;
 use crate::compare::facts::Facts;
+use crate::conditions::Record;
 use crate::result::cost::Costs;
 use crate::result::figures::Latencies;
 use crate::result::histogram::SavedHistogram;
@@ -22,6 +23,9 @@ pub(crate) struct ClusterReport {
     /// The shards that this report covers, from 1, and how many the run had.
     pub(crate) shards: Vec<u64>,
     pub(crate) shard_count: u64,
+    /// Known if the benchmark started the servers.
+    #[serde(default)]
+    pub(crate) conditions: Option<Record>,
     pub(crate) servers: Vec<ServerResult>,
 }
 

@@ -190,6 +190,17 @@ pub(super) fn facts(measurement: &Measurement, scenario: Scenario) -> Vec<(&'sta
     facts
 }
 
+/// The latency of writes as a multiple of the floor, if that is known.
+pub(super) fn against_the_floor(
+    report: &ClusterReport,
+    measurement: &Measurement,
+) -> Option<(&'static str, String)> {
+    let floor = report.conditions.as_ref().filter(|_| measurement.window_seconds > 0.0)?.floor;
+    let writes = measurement.histogram(Class::Write).latencies();
+    let [p50, p99] = [writes.p50_us, writes.p99_us].map(|latency| floor.multiple(latency, true));
+    Some(("floor", format!("completed writes take {p50} the floor at p50, and {p99} at p99")))
+}
+
 /// The measurements that are shown in full.
 pub(super) fn decisive(server: &ServerResult) -> impl Iterator<Item = &Measurement> {
     server.largest_holding().into_iter().chain(server.smallest_failing())
@@ -198,6 +209,7 @@ pub(super) fn decisive(server: &ServerResult) -> impl Iterator<Item = &Measureme
 /// The report for a terminal.
 pub(crate) fn report(report: &ClusterReport) -> String {
     let mut lines = vec![description(report)];
+    lines.extend(report.conditions.iter().flat_map(|record| record.lines()));
     let table_line = |name: &str, cells: &[String]| {
         cells.iter().fold(format!("  {name:<24}"), |line, cell| format!("{line}{cell:>11}"))
     };
@@ -216,7 +228,8 @@ pub(crate) fn report(report: &ClusterReport) -> String {
             }
             let warnings =
                 measurement.verdict.warnings.iter().map(|text| ("warning", text.clone()));
-            let facts = facts(measurement, report.scenario).into_iter().chain(warnings);
+            let facts = facts(measurement, report.scenario).into_iter();
+            let facts = facts.chain(against_the_floor(report, measurement)).chain(warnings);
             lines.extend(facts.map(|(name, text)| format!("  {name:<8} {text}")));
         }
         lines.extend(server.notes.iter().map(|note| format!("  note     {note}")));

@@ -2,6 +2,7 @@
 
 use super::page::load_title;
 use crate::cluster::result::ClusterReport;
+use crate::conditions::Record;
 use crate::limits;
 use crate::result::cost::ServerCost;
 use crate::result::curve::curve;
@@ -92,12 +93,24 @@ fn combine(named: Vec<(impl std::fmt::Display, ClusterReport)>) -> Result<Cluste
         for server in report.servers.iter_mut().filter(|_| has_siblings) {
             server.peer.name = format!("{name}: {}", server.peer.name);
         }
+        if let Some(Record { privileges, .. }) = report.conditions.as_mut().filter(|_| has_siblings)
+        {
+            let servers = std::mem::take(privileges).into_iter();
+            privileges.extend(servers.map(|(server, own)| (format!("{name}: {server}"), own)));
+        }
         report
     });
     let mut all = reports.next().expect("there is a file");
     for report in reports {
         if !report.is_comparable(&all) {
             return Err("the files simulate different clusters, scenarios or SLOs".to_owned());
+        }
+        let delays = |report: &ClusterReport| report.conditions.as_ref().and_then(Record::delays);
+        if delays(&report) != delays(&all) {
+            return Err("the files were measured with different round trips or disks".to_owned());
+        }
+        if let Some((all, own)) = all.conditions.as_mut().zip(report.conditions) {
+            all.privileges.extend(own.privileges);
         }
         all.servers.extend(report.servers);
     }

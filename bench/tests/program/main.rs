@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used)] // helpers of tests are tests
 
 mod cluster;
+mod conditions;
 mod etcd;
 mod figures;
 mod mock;
