@@ -45,8 +45,32 @@ pub const DELETE_KEY_BYTES: usize = LOG_PAYLOAD_BYTES - (256 << 20);
 /// The most bytes that a deleted key takes in the log beyond the key itself.
 pub const DELETE_OVERHEAD_BYTES: usize = 8;
 
-/// The most bytes that a watcher behind the ring reads from the log at once.
-pub const WATCH_LOG_BYTES: usize = 4 << 20;
+/// Bytes of the log that are decoded as one page for watchers behind the ring: about a millisecond
+/// of reading.
+pub const WATCH_LOG_BYTES: usize = 1 << 20;
+
+/// Revisions of the ring that are indexed as one page. A watcher that is less far behind scans.
+pub(crate) const WATCH_RING_PAGE_REVISIONS: usize = 1024;
+
+/// Bytes of decoded history that the process caches for lagging watchers and for reads at old
+/// revisions: as much as the ring holds.
+pub(crate) const HISTORY_CACHE_BYTES: usize = 64 << 20;
+
+/// Milliseconds for which cached history stays without being used, and at most twice as long.
+pub(crate) const HISTORY_CACHE_IDLE_MS: u64 = 30_000;
+
+/// How long a request waits for a read from the disk: etcd's request timeout.
+pub(crate) const DISK_READ_TIMEOUT: Duration = Duration::from_secs(7);
+
+/// The same for a watcher. It is longer, because a client does not retry a cancelled watch.
+pub(crate) const WATCH_DISK_READ_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// How long a status request waits for the sizes of the files before it reports the last ones.
+pub(crate) const DISK_SIZE_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Reads that may have missed their deadline and still occupy a thread or its queue. While there
+/// are this many, the disk is stalled and further reads fail at once.
+pub(crate) const OVERDUE_READS: usize = 64;
 
 /// etcd's maximum lease TTL in seconds.
 pub const LEASE_TTL_MAX: i64 = 9_000_000_000;

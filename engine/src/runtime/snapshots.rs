@@ -100,6 +100,7 @@ impl SnapshotManager {
         let (core, shelf) = (Rc::clone(&manager.core), Rc::clone(&manager.shelf));
         spawn_local(Scrubber::run(Rc::clone(&core), Rc::clone(&shelf), manager.folder.clone()));
         spawn_local(serve(core, shelf, manager.folder.clone()));
+        spawn_local(manager.core.history.clone().free_unused_cache());
         spawn_local(manager.run());
         Ok(())
     }

@@ -405,7 +405,7 @@ impl Store {
     /// The on-disk size of the WAL and snapshots, including key indexes and spare segments.
     pub async fn disk_bytes(&self) -> u64 {
         let history = self.core().history.clone();
-        super::blocking(move || history.disk_bytes_blocking()).await
+        history.disk_bytes().await
     }
 
     /// Reads a document: named server state that is stored beside the keys and hidden from clients.

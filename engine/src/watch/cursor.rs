@@ -1,5 +1,6 @@
 //! One watcher's filter and position.
 
+use super::page::Page;
 use super::ring::bytes_of_record;
 use crate::effect::{Change, Revised};
 use crate::limits::WATCH_STEP_CHANGES;
@@ -88,13 +89,12 @@ impl Cursor {
     }
 
     /// Collects events from effects that start at the span's first revision: whole revisions, at
-    /// least one, up to about `max_bytes`. `end` is the effects' last revision. Returns `None` if
+    /// least one, up to about `max_bytes`. The effects end at `head`. Returns `None` if
     /// nothing matched and the watcher is synced with `head`.
     pub(super) fn collect<'a>(
         &mut self,
         range: &KeyRange,
         revised: impl Iterator<Item = Revised<'a>>,
-        end: Revision,
         head: Revision,
         max_bytes: usize,
     ) -> Option<WatchBatch> {
@@ -124,11 +124,54 @@ impl Cursor {
             };
             looked_at += effect.changes.len();
             for change in effect.changes.iter().filter(|change| self.wants(range, change)) {
-                let previous = change.previous.as_ref().filter(|_| self.previous);
-                bytes += bytes_of_record(&change.record) + previous.map_or(0, bytes_of_record);
-                events.push(Event { record: change.record.clone(), previous: previous.cloned() });
+                bytes += self.add_event(change, &mut events);
             }
         }
+        self.advance(events, head, last, head)
+    }
+
+    /// Like [`collect`](Self::collect), from a page that contains the span's first revision.
+    pub(super) fn collect_page(
+        &mut self,
+        range: &KeyRange,
+        page: &Page,
+        head: Revision,
+        max_bytes: usize,
+    ) -> Option<WatchBatch> {
+        let (first, last) = self.span?;
+        let (mut events, mut bytes, mut current) = (Vec::new(), 0, first);
+        for (looked_at, change) in page.candidates(range, first).enumerate() {
+            let revision = change.record.mod_revision();
+            if revision > last {
+                break;
+            }
+            let enough = bytes >= max_bytes && !events.is_empty();
+            if revision > current && (enough || looked_at >= WATCH_STEP_CHANGES) {
+                return self.advance(events, revision - 1, last, head);
+            }
+            current = revision;
+            if self.wants(range, change) {
+                bytes += self.add_event(change, &mut events);
+            }
+        }
+        self.advance(events, page.revision_after, last, head)
+    }
+
+    /// Returns the event's size.
+    fn add_event(&self, change: &Change, events: &mut Vec<Event>) -> usize {
+        let previous = change.previous.as_ref().filter(|_| self.previous);
+        events.push(Event { record: change.record.clone(), previous: previous.cloned() });
+        bytes_of_record(&change.record) + previous.map_or(0, bytes_of_record)
+    }
+
+    /// Moves past `end`, up to which `events` are complete. `last` is the end of the span.
+    fn advance(
+        &mut self,
+        events: Vec<Event>,
+        end: Revision,
+        last: Revision,
+        head: Revision,
+    ) -> Option<WatchBatch> {
         if end < last {
             self.span = Some((end + 1, last));
             return Some(WatchBatch { revision: end, events });

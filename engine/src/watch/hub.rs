@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::cursor::{Cursor, Touched};
 use super::groups::Groups;
-use super::ring::{Ring, revised_from};
-use super::{PrefixFilter, Summary};
-use crate::effect::{Change, Control, Deleted, Deletion, Item, Revised, SharedBatch};
+use super::ring::Ring;
+use super::{Page, PrefixFilter, Summary};
+use crate::effect::{Change, Control, Deleted, Deletion, Item, SharedBatch};
 use crate::error::StoreError;
 use crate::limits::WATCH_RING_BYTES;
 use crate::record::Revision;
@@ -49,39 +49,6 @@ pub struct FromLog {
     /// Indexes of events whose requested `previous` must be looked up at the preceding revision,
     /// unless that is compacted. The other events have none.
     pub previous_missing: Vec<usize>,
-}
-
-/// The events that may have a previous version: all except creations, unless the same transaction
-/// deleted the key first.
-fn may_have_previous<'a>(
-    batch: &WatchBatch,
-    revised: impl Iterator<Item = Revised<'a>>,
-) -> Vec<usize> {
-    // The WAL returns bulk deletions as effects.
-    let effects = revised.filter_map(|revised| match revised {
-        Revised::Effect(effect) => Some(effect),
-        Revised::Deletion(_) => None,
-    });
-    let mut deleting = effects.filter(|effect| effect.changes.iter().any(is_deletion)).peekable();
-    let mut may_have = Vec::new();
-    for (number, event) in batch.events.iter().enumerate() {
-        let record = &event.record;
-        while deleting.next_if(|effect| effect.revision < record.mod_revision()).is_some() {}
-        let same = deleting.peek().filter(|effect| effect.revision == record.mod_revision());
-        let was_deleted = || {
-            let deletes =
-                |change: &Change| is_deletion(change) && change.record.key() == record.key();
-            same.is_some_and(|effect| effect.changes.iter().any(deletes))
-        };
-        if record.version() != 1 || was_deleted() {
-            may_have.push(number);
-        }
-    }
-    may_have
-}
-
-fn is_deletion(change: &Change) -> bool {
-    change.record.is_tombstone()
 }
 
 #[derive(Debug)]
@@ -319,7 +286,7 @@ impl WatchHub {
     /// at least one.
     pub fn next(&mut self, id: WatcherId, max_bytes: usize) -> Step {
         let (head, compacted) = (self.head, self.compacted);
-        let Some((first, _)) = self.get(id).cursor.span else { return Step::Wait };
+        let Some((first, last)) = self.get(id).cursor.span else { return Step::Wait };
         if !self.ring.reaches_back_to(first) {
             return if first < compacted {
                 Step::Compacted { compacted }
@@ -329,11 +296,11 @@ impl WatchHub {
         }
         let watcher = self.watchers.get_mut(id.index);
         let range = &self.groups.get(watcher.group).range;
-        let effects = self.ring.revised_from(first);
-        match watcher.cursor.collect(range, effects, head, head, max_bytes) {
-            Some(batch) => Step::Batch(batch),
-            None => Step::Wait,
-        }
+        let batch = match self.ring.page(first, last) {
+            Some(page) => watcher.cursor.collect_page(range, page, head, max_bytes),
+            None => watcher.cursor.collect(range, self.ring.revised_from(first), head, max_bytes),
+        };
+        batch.map_or(Step::Wait, Step::Batch)
     }
 
     /// Like [`next`](Self::next), with contiguous WAL batches that start at or before the revision
@@ -344,23 +311,28 @@ impl WatchHub {
         batches: &[SharedBatch],
         max_bytes: usize,
     ) -> FromLog {
+        let before = batches.first().map_or(0, |batch| batch.revision_before);
+        let after = batches.last().map_or(0, |batch| batch.revision_after);
+        let page = Page::of(before, after, batches.iter().flat_map(|batch| batch.revised()));
+        self.deliver_page(id, &page, max_bytes)
+    }
+
+    /// Like [`next`](Self::next), with the WAL's page that contains the revision in
+    /// [`Step::Behind`].
+    pub(crate) fn deliver_page(&mut self, id: WatcherId, page: &Page, max_bytes: usize) -> FromLog {
         let head = self.head;
         let (first, _) =
             self.get(id).cursor.span.expect("only a watcher that is behind needs the log");
-        let begins = batches.first().is_some_and(|batch| batch.revision_before < first);
-        assert!(begins, "the log was read from a later revision than {first}");
-        let end = batches.last().map_or(first - 1, |batch| batch.revision_after);
-        let effects = batches.iter().flat_map(|batch| revised_from(batch, first));
+        assert!(page.contains(first), "what was read from the log lacks revision {first}");
         let watcher = self.watchers.get_mut(id.index);
         let range = &self.groups.get(watcher.group).range;
         let batch = watcher
             .cursor
-            .collect(range, effects, end, head, max_bytes)
+            .collect_page(range, page, head, max_bytes)
             .unwrap_or(WatchBatch { revision: head, events: Vec::new() });
-        let previous_missing = match watcher.cursor.previous {
-            true => may_have_previous(&batch, batches.iter().flat_map(|b| revised_from(b, first))),
-            false => Vec::new(),
-        };
+        let events = if watcher.cursor.previous { &batch.events[..] } else { &[] };
+        let is_missing = |&number: &usize| page.may_have_previous(&events[number].record);
+        let previous_missing = (0..events.len()).filter(is_missing).collect();
         FromLog { batch, previous_missing }
     }
 

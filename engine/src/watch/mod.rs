@@ -5,6 +5,7 @@ mod cursor;
 mod groups;
 mod hub;
 mod intervals;
+mod page;
 mod prefix_filter;
 mod ring;
 mod summary;
@@ -12,5 +13,6 @@ mod summary;
 mod tests;
 
 pub use hub::{FromLog, Step, WatchHub, WatcherId};
+pub(crate) use page::Page;
 pub(crate) use prefix_filter::{PrefixFilter, SharedFilter};
 pub(crate) use summary::Summary;

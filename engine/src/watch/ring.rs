@@ -1,9 +1,11 @@
 //! Recent committed batches, bounded by bytes.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use super::page::Page;
 use crate::effect::{Batch, Deleted, Item, Revised, SharedBatch};
+use crate::limits::{WATCH_RING_PAGE_REVISIONS, WATCH_STEP_CHANGES};
 use crate::record::{Record, Revision};
 
 #[derive(Debug)]
@@ -12,11 +14,18 @@ pub(super) struct Ring {
     batches: VecDeque<(SharedBatch, usize)>,
     bytes: usize,
     max_bytes: usize,
+    /// The pages that lagging watchers have needed, by the revision before each. `None` where the
+    /// revisions have too many changes to sort in one step.
+    pages: BTreeMap<Revision, Option<Page>>,
+    page_revisions: Revision,
 }
 
 impl Ring {
     pub(super) fn new(max_bytes: usize) -> Ring {
-        Ring { batches: VecDeque::new(), bytes: 0, max_bytes }
+        // A page is of use only if the ring holds several.
+        let page_revisions = (max_bytes >> 10).clamp(4, WATCH_RING_PAGE_REVISIONS) as Revision;
+        let (batches, pages) = Default::default();
+        Ring { batches, bytes: 0, max_bytes, pages, page_revisions }
     }
 
     /// Adds a batch and evicts the oldest until the bound holds, always keeping the newest. Returns
@@ -31,6 +40,11 @@ impl Ring {
         while self.bytes > self.max_bytes && self.batches.len() > 1 {
             let Some((batch, bytes)) = self.batches.pop_front() else { break };
             self.bytes -= bytes;
+            while let Some(page) = self.pages.first_entry()
+                && *page.key() < batch.revision_after
+            {
+                page.remove();
+            }
             if Arc::strong_count(&batch) == 1 {
                 // The records are cold, and the drop would load them one by one.
                 records_of(&batch).for_each(Record::prefetch);
@@ -43,6 +57,7 @@ impl Ring {
     /// Removes all batches and returns their deletions.
     pub(super) fn clear(&mut self) -> Vec<Arc<Deleted>> {
         self.bytes = 0;
+        self.pages.clear();
         let batches = std::mem::take(&mut self.batches);
         batches.iter().flat_map(|(batch, _)| deleted(batch).cloned()).collect()
     }
@@ -57,6 +72,31 @@ impl Ring {
         self.batches.front().is_some_and(|(batch, _)| batch.revision_before < revision)
     }
 
+    /// The page that contains `first`, for a watcher that has to examine the revisions up to
+    /// `last`. `None` if those are few, or the page is not wholly in the ring.
+    pub(super) fn page(&mut self, first: Revision, last: Revision) -> Option<&Page> {
+        if last - first < self.page_revisions {
+            return None;
+        }
+        let before = (first - 1) / self.page_revisions * self.page_revisions;
+        let after = before + self.page_revisions;
+        if !self.reaches_back_to(before + 1) {
+            return None;
+        }
+        if !self.pages.contains_key(&before) {
+            let items =
+                || self.revised_from(before + 1).take_while(|item| item.revision() <= after);
+            let changes = items().map(|item| match item {
+                Revised::Effect(effect) => effect.changes.len(),
+                Revised::Deletion(deletion) => deletion.deleted.records().len(),
+            });
+            let is_small = changes.sum::<usize>() <= WATCH_STEP_CHANGES;
+            let page = is_small.then(|| Page::of(before, after, items()));
+            self.pages.insert(before, page);
+        }
+        self.pages.get(&before)?.as_ref()
+    }
+
     /// The effects from a revision on, in order.
     pub(super) fn revised_from(&self, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
         let first = match self.batches.back() {
@@ -69,7 +109,7 @@ impl Ring {
 }
 
 /// A batch's effects from a revision on, in order.
-pub(super) fn revised_from(batch: &Batch, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
+fn revised_from(batch: &Batch, revision: Revision) -> impl Iterator<Item = Revised<'_>> {
     // Revisions have no gaps, so at least this many items precede it.
     let skip = usize::try_from(revision - batch.revision_before - 1).unwrap_or(0);
     let items = batch.items.get(skip..).unwrap_or_default();

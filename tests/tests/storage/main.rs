@@ -9,4 +9,5 @@ mod etcd_migration;
 mod io_backends;
 mod migration_sources;
 mod relaxed_durability;
+mod resuming_watchers;
 mod snapshots;

@@ -1,19 +1,17 @@
 //! Looks up versions that have left memory in the WAL.
 
 use std::rc::Rc;
-use std::time::Duration;
 
 use super::CoreState;
 use crate::error::StoreError;
-use crate::limits::{LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
+use crate::limits::{DISK_READ_TIMEOUT, LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
 use crate::mvcc::Lookup;
 use crate::record::Record;
 use crate::runtime::disk::HistoryError;
 use crate::runtime::spawn_local;
-use crate::runtime::timer::{monotonic_ms, sleep};
+use crate::runtime::timer::monotonic_ms;
 
-/// How often a lookup checks whether a lagging WAL has caught up.
-const LOG_POLL_INTERVAL: Duration = Duration::from_millis(2);
+type Found = Result<Vec<Option<Record>>, HistoryError>;
 
 impl CoreState {
     /// Looks up old versions in the WAL. Several batches run concurrently, so one that waits for a
@@ -35,25 +33,24 @@ impl CoreState {
 
     async fn serve_lookup_batch(self: Rc<Self>, batch: Vec<(u64, Vec<Lookup>)>) {
         let all: Vec<Lookup> = batch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
-        // A member applies what a quorum has logged. If its own disk lags, versions leave memory
-        // before the WAL has them, and a lookup would find older ones.
-        let newest = all.iter().map(|lookup| lookup.revision).max().unwrap_or(0);
-        let committed = self.shared().committed_index();
-        while !self.history.has_logged(committed, newest) {
-            sleep(LOG_POLL_INTERVAL).await;
-        }
-        match self.history.look_up(all).await {
+        match self.find_versions(all).await {
             Ok(found) => {
                 let mut found = found.into_iter();
                 for (id, lookups) in batch {
                     self.complete_lookup(id, Ok(found.by_ref().take(lookups.len()).collect()));
                 }
             }
+            Err(HistoryError::TimedOut) => {
+                // The queued lookups have waited for the same disk.
+                for (id, _) in batch.into_iter().chain(self.lookups.take()) {
+                    self.complete_lookup(id, Err(HistoryError::TimedOut));
+                }
+            }
             Err(error) if batch.len() == 1 => self.complete_lookup(batch[0].0, Err(error)),
             // Retry separately, so that only the reader that hit the error fails.
             Err(_) => {
                 for (id, lookups) in batch {
-                    let found = self.history.look_up(lookups).await;
+                    let found = self.find_versions(lookups).await;
                     self.complete_lookup(id, found);
                 }
             }
@@ -62,8 +59,23 @@ impl CoreState {
         self.look_up.raise();
     }
 
-    fn complete_lookup(self: &Rc<Self>, id: u64, found: Result<Vec<Option<Record>>, HistoryError>) {
-        let found = found.map_err(|error| StoreError::HistoryUnreadable(error.to_string()));
+    async fn find_versions(&self, lookups: Vec<Lookup>) -> Found {
+        // A member applies what a quorum has logged. If its own disk lags, versions leave memory
+        // before the WAL has them, and a lookup would find older ones.
+        let newest = lookups.iter().map(|lookup| lookup.revision).max().unwrap_or(0);
+        let committed = self.shared().committed_revision();
+        let index = self.shared().committed_index();
+        self.history.logged(index, newest, DISK_READ_TIMEOUT).await?;
+        // The index may be published after the revision, so ask the WAL what it holds.
+        let cached_up_to = committed.min(self.history.logged_revision());
+        self.history.versions(lookups, cached_up_to, DISK_READ_TIMEOUT).await
+    }
+
+    fn complete_lookup(self: &Rc<Self>, id: u64, found: Found) {
+        let found = found.map_err(|error| match error {
+            HistoryError::TimedOut => StoreError::TimedOut,
+            error => StoreError::HistoryUnreadable(error.to_string()),
+        });
         self.drive(|replica, out| replica.history_found(id, found, monotonic_ms(), out));
     }
 

@@ -241,6 +241,8 @@ impl World {
             StoreError::TooManyRequests => true,
             StoreError::Stopped => self.ledger.stopping_us.is_some_and(|at_us| at_us >= sent.at_us),
             StoreError::HistoryUnreadable(_) => self.members.values().any(|one| one.was_corrupted),
+            // A read of old versions has a deadline for the disk.
+            StoreError::TimedOut if matches!(request, Request::Range(_)) => true,
             StoreError::NoLeader
             | StoreError::NotLeader
             | StoreError::LeaderChanged

@@ -7,6 +7,7 @@ use super::HistoryError;
 use super::deleted_keys::DeletedKeys;
 use super::keys::{ChangedKey, OpenKeys};
 use super::lookup::Base;
+use crate::limits;
 use crate::log::frame::{FrameHeader, FrameKind};
 use crate::log::key_index::KeyPosition;
 use crate::log::replay::FramePosition;
@@ -15,6 +16,9 @@ use crate::runtime::disk::file::SegmentFile;
 
 /// WAL bytes between two index points.
 const POINT_BYTES: u64 = 256 << 10;
+
+/// Index points per page of the history cache.
+const PAGE_POINTS: usize = limits::WATCH_LOG_BYTES / POINT_BYTES as usize;
 
 /// Number of large deletions whose index is cached. Each takes about a thousandth of its frame.
 const CACHED_DELETIONS: usize = 4;
@@ -272,6 +276,21 @@ impl HistoryIndex {
             |segment| segment.revision_before < revision,
             |point| point.revision_before < revision,
         ))
+    }
+
+    /// The page that holds `revision`, if that is durable. Pages have fixed boundaries, so that
+    /// all readers of a revision read the same one.
+    pub(super) fn find_page(&self, revision: Revision) -> Result<Option<Extent>, HistoryError> {
+        let Some(found) = self.find(revision)?.filter(|_| revision <= self.end().revision) else {
+            return Ok(None);
+        };
+        let segment = self.segments.iter().find(|segment| segment.sequence == found.file.sequence);
+        let points = segment.map_or(&[][..], |segment| &segment.points);
+        let point = points.partition_point(|point| point.offset < found.offset);
+        let first = point - point % PAGE_POINTS;
+        let offset = points.get(first).map_or(found.offset, |point| point.offset);
+        let end = points.get(first + PAGE_POINTS).map_or(found.end, |point| point.offset);
+        Ok(Some(Extent { offset, end, ..found }))
     }
 
     /// The extent in which to start searching for entry `index`. `None` if the entry was released

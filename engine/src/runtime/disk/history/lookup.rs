@@ -7,11 +7,11 @@
 use std::collections::HashMap;
 use std::fmt::Debug;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use super::deleted_keys::{DeletedKeys, LARGE_BYTES};
 use super::frames::read_frame;
-use super::index::{Extent, HistoryIndex, Keys, SegmentIndex};
+use super::index::{Extent, Keys, SegmentIndex};
 use super::keys::{KeyFile, KeySource, Unusable, key_file, scan, write};
 use super::{HistoryError, HistoryReader};
 use crate::log::decode::{DecodeError, RawChange, visit_changes};
@@ -92,21 +92,11 @@ impl Candidate {
 }
 
 impl HistoryReader {
-    fn lock_index(&self) -> MutexGuard<'_, HistoryIndex> {
-        self.index.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns each key's newest version or tombstone at or before its revision, or `None` if there
     /// is none. The revisions must not be compacted. Runs on the blocking thread pool.
     pub async fn look_up(&self, lookups: Vec<Lookup>) -> Result<Vec<Option<Record>>, HistoryError> {
         let reader = self.clone();
         blocking(move || reader.look_up_blocking(&lookups)).await
-    }
-
-    /// Whether the WAL holds the committed entries up to `index`, or all changes up to `revision`.
-    pub(in crate::runtime) fn has_logged(&self, index: u64, revision: Revision) -> bool {
-        let end = self.lock_index().end();
-        end.index >= index || end.revision >= revision
     }
 
     /// Sets the snapshot that covers the segments about to be released.
@@ -305,8 +295,7 @@ impl HistoryReader {
         let _ = write(&view.file.path, &header, positions, self.salt);
         // A segment is released before its files are removed. If that already happened, do not
         // leave this file behind.
-        let index = self.lock_index();
-        if !index.files.contains_key(&view.file.sequence) {
+        if !self.lock_index().files.contains_key(&view.file.sequence) {
             let _ = fs::remove_file(&key_file(&view.file.path));
         }
     }

@@ -3,6 +3,7 @@
 //! An in-memory index holds, per segment, the revision at about every 256 KiB and the location of
 //! its key index. It covers only durable frames, so a reader never sees a partial write.
 
+mod cache;
 pub(super) mod deleted_keys;
 pub(super) mod entries;
 pub(super) mod frames;
@@ -12,14 +13,18 @@ pub(super) mod lookup;
 #[cfg(test)]
 mod lookup_tests;
 pub(super) mod sealed;
+mod shared_reads;
+#[cfg(test)]
+mod shared_reads_tests;
 #[cfg(test)]
 mod tests;
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::frames::Frames;
 use self::index::{Extent, HistoryIndex};
+use self::shared_reads::SharedReads;
 use super::file::SegmentFile;
 use super::fs;
 use crate::effect::{Batch, SharedBatch};
@@ -43,6 +48,8 @@ pub enum HistoryError {
          and restore from a snapshot or a backup if the file is damaged"
     )]
     Damaged { file: String, offset: u64, reason: String },
+    #[error("the disk did not deliver the history in time. Check the disk (dmesg, iostat)")]
+    TimedOut,
 }
 
 /// Total size of the files in a directory. Files removed during the scan count as empty.
@@ -57,9 +64,18 @@ fn folder_bytes(folder: &Path) -> u64 {
 pub struct HistoryReader {
     pub(super) index: Arc<Mutex<HistoryIndex>>,
     pub(super) salt: u64,
+    reads: Arc<SharedReads>,
 }
 
 impl HistoryReader {
+    pub(super) fn new(index: Arc<Mutex<HistoryIndex>>, salt: u64) -> HistoryReader {
+        HistoryReader { index, salt, reads: Arc::new(SharedReads::new()) }
+    }
+
+    pub(super) fn lock_index(&self) -> MutexGuard<'_, HistoryIndex> {
+        self.index.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Reads batches starting with the one that contains `revision`: at least one, and about
     /// `max_bytes` on disk. Returns nothing if `revision` is not durable yet. Runs on the blocking
     /// thread pool.
@@ -77,7 +93,7 @@ impl HistoryReader {
 
     /// Total size of the frames in the WAL.
     pub fn log_bytes(&self) -> u64 {
-        let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = self.lock_index();
         index.segments().map(|(segment, _)| segment.end).sum()
     }
 
@@ -85,7 +101,7 @@ impl HistoryReader {
     /// system.
     pub fn disk_bytes_blocking(&self) -> u64 {
         let wal = {
-            let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+            let index = self.lock_index();
             index.files.values().next().and_then(|file| Some(file.path.parent()?.to_owned()))
         };
         let Some(wal) = wal else { return 0 };
@@ -95,13 +111,13 @@ impl HistoryReader {
 
     /// The index that precedes the oldest WAL entry.
     pub fn begins_after_index(&self) -> u64 {
-        let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = self.lock_index();
         index.segments().next().map_or(0, |(oldest, _)| oldest.first_index - 1)
     }
 
     /// The revision that precedes the oldest readable batch.
     pub fn begins_after(&self) -> Revision {
-        self.index.lock().unwrap_or_else(PoisonError::into_inner).begins_after
+        self.lock_index().begins_after
     }
 
     /// Blocking version of [`read_from`](HistoryReader::read_from).
@@ -157,14 +173,13 @@ impl HistoryReader {
         &self,
         find: impl Fn(&HistoryIndex) -> Result<Option<Extent>, HistoryError>,
     ) -> Result<Option<Extent>, HistoryError> {
-        let lock = || self.index.lock().unwrap_or_else(PoisonError::into_inner);
         loop {
-            let found = find(&lock())?;
+            let found = find(&self.lock_index())?;
             let Some(Extent { file, outline_before: Some(next), .. }) = &found else {
                 return Ok(found);
             };
             let positions = outline_of(file, next, self.salt)?;
-            lock().add_outline(file.sequence, &positions);
+            self.lock_index().add_outline(file.sequence, &positions);
         }
     }
 

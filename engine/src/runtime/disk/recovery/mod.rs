@@ -216,7 +216,7 @@ impl Recovery {
             segment_bytes: options.segment_bytes,
         };
         let history = Arc::new(Mutex::new(self.history));
-        let reader = HistoryReader { index: Arc::clone(&history), salt: start.salt };
+        let reader = HistoryReader::new(Arc::clone(&history), start.salt);
         let commands = mpsc::channel();
         let state = State::new(start, commands.0.clone());
         let shared = Arc::new(Shared::new(state, history));

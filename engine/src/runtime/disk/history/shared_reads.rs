@@ -1,0 +1,302 @@
+//! Reads of committed history on behalf of clients: through the cache, once for all who wait, and
+//! with a deadline.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures_channel::oneshot;
+use futures_util::future::{FutureExt as _, Shared};
+
+use super::cache::HistoryCache;
+use super::frames::Frames;
+use super::index::Extent;
+use super::{HistoryError, HistoryReader};
+use crate::effect::Change;
+use crate::limits;
+use crate::log::decode::visit_changes;
+use crate::log::frame::FrameKind;
+use crate::mvcc::Lookup;
+use crate::record::{Record, Revision};
+use crate::runtime::timer::{monotonic_ms, sleep, timeout};
+use crate::runtime::{blocking, simulated};
+use crate::watch::Page;
+
+/// How often a reader checks whether a lagging WAL has caught up.
+const LOG_POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+/// Where a page starts: the segment and the offset.
+type PageName = (u64, u64);
+
+/// The state that the readers of all cores share.
+#[derive(Debug)]
+pub(super) struct SharedReads {
+    cache: Mutex<HistoryCache>,
+    /// The pages that are being read. Each future resolves when its read has ended.
+    loading: Mutex<BTreeMap<PageName, Shared<oneshot::Receiver<()>>>>,
+    /// Jobs that have missed their deadline and have not ended.
+    overdue: AtomicUsize,
+    /// The last measured size of the data directory.
+    disk_bytes: AtomicU64,
+}
+
+impl SharedReads {
+    pub(super) fn new() -> SharedReads {
+        SharedReads {
+            cache: Mutex::new(HistoryCache::new(simulated::at_most(limits::HISTORY_CACHE_BYTES))),
+            loading: Mutex::default(),
+            overdue: AtomicUsize::new(0),
+            disk_bytes: AtomicU64::new(0),
+        }
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The right to read a page. Dropping it wakes the other readers that want the page.
+struct Load {
+    reads: Arc<SharedReads>,
+    name: PageName,
+    _ended: oneshot::Sender<()>,
+}
+
+impl Drop for Load {
+    fn drop(&mut self) {
+        lock(&self.reads.loading).remove(&self.name);
+    }
+}
+
+/// A job on the blocking pool. It counts as overdue from its deadline until it ends.
+struct Job {
+    reads: Arc<SharedReads>,
+    is_overdue: AtomicBool,
+}
+
+impl Drop for Job {
+    fn drop(&mut self) {
+        if *self.is_overdue.get_mut() {
+            self.reads.overdue.fetch_sub(1, Ordering::Relaxed);
+        }
+    }
+}
+
+impl HistoryReader {
+    /// The page that contains `revision`, which must be at most `committed`. Waits for the WAL to
+    /// hold it, and for each read, for at most `patience`.
+    pub(in crate::runtime) async fn page(
+        &self,
+        revision: Revision,
+        committed: Revision,
+        patience: Duration,
+    ) -> Result<Arc<Page>, HistoryError> {
+        let begun_ms = monotonic_ms();
+        loop {
+            if let Some(page) = lock(&self.reads.cache).page(revision) {
+                return Ok(page);
+            }
+            let extent = self.lock_index().find_page(revision)?;
+            match extent.map(|extent| self.begin_load((extent.file.sequence, extent.offset))) {
+                Some(Ok(load)) => {
+                    let read = move |history: &HistoryReader| {
+                        let _load = load;
+                        history.load_page(revision, committed)
+                    };
+                    if let Some(page) = self.run_within(patience, read).await?? {
+                        return Ok(page);
+                    }
+                }
+                Some(Err(other_load)) => {
+                    let _ended =
+                        timeout(patience, other_load).await.ok_or(HistoryError::TimedOut)?;
+                    continue;
+                }
+                None => {}
+            }
+            // The revision is not durable yet, or its segment was just released.
+            pause(begun_ms, patience).await?;
+        }
+    }
+
+    /// Returns the end of the load that is in progress, if there is one.
+    fn begin_load(&self, name: PageName) -> Result<Load, Shared<oneshot::Receiver<()>>> {
+        let mut loading = lock(&self.reads.loading);
+        if let Some(other) = loading.get(&name) {
+            return Err(other.clone());
+        }
+        let (sender, receiver) = oneshot::channel();
+        loading.insert(name, receiver.shared());
+        Ok(Load { reads: Arc::clone(&self.reads), name, _ended: sender })
+    }
+
+    fn load_page(
+        &self,
+        revision: Revision,
+        committed: Revision,
+    ) -> Result<Option<Arc<Page>>, HistoryError> {
+        // Another load may have ended since the caller looked.
+        if let Some(page) = lock(&self.reads.cache).page(revision) {
+            return Ok(Some(page));
+        }
+        let page = self.retry_after_release(|| {
+            let extent = self.outlined(|index| index.find_page(revision))?;
+            extent.map_or(Ok(None), |extent| read_page(&extent, self.salt, revision, committed))
+        })?;
+        let Some(page) = page.map(Arc::new) else { return Ok(None) };
+        let _evicted = lock(&self.reads.cache).add_page(Arc::clone(&page));
+        Ok(Some(page))
+    }
+
+    /// Waits until the WAL holds the committed entries up to `index`, or all changes up to
+    /// `revision`.
+    pub(in crate::runtime) async fn logged(
+        &self,
+        index: u64,
+        revision: Revision,
+        patience: Duration,
+    ) -> Result<(), HistoryError> {
+        let begun_ms = monotonic_ms();
+        loop {
+            let end = self.lock_index().end();
+            if end.index >= index || end.revision >= revision {
+                return Ok(());
+            }
+            pause(begun_ms, patience).await?;
+        }
+    }
+
+    /// The newest revision that the WAL holds.
+    pub(in crate::runtime) fn logged_revision(&self) -> Revision {
+        self.lock_index().end().revision
+    }
+
+    /// Like [`look_up`](Self::look_up), through the cache and within `patience`. The WAL must hold
+    /// the requested revisions. Results up to `committed` are cached.
+    pub(in crate::runtime) async fn versions(
+        &self,
+        lookups: Vec<Lookup>,
+        committed: Revision,
+        patience: Duration,
+    ) -> Result<Vec<Option<Record>>, HistoryError> {
+        if let Some(found) = lookups.iter().map(|lookup| self.cached_version(lookup)).collect() {
+            return Ok(found);
+        }
+        self.run_within(patience, move |history| history.load_versions(&lookups, committed)).await?
+    }
+
+    fn cached_version(&self, lookup: &Lookup) -> Option<Option<Record>> {
+        lock(&self.reads.cache).version(lookup)
+    }
+
+    fn load_versions(
+        &self,
+        lookups: &[Lookup],
+        committed: Revision,
+    ) -> Result<Vec<Option<Record>>, HistoryError> {
+        let cached: Vec<_> = lookups.iter().map(|lookup| self.cached_version(lookup)).collect();
+        let missing = lookups.iter().zip(&cached).filter(|(_, cached)| cached.is_none());
+        let missing: Vec<Lookup> = missing.map(|(lookup, _)| lookup.clone()).collect();
+        let found = if missing.is_empty() { Vec::new() } else { self.look_up_blocking(&missing)? };
+        for (lookup, found) in missing.iter().zip(&found) {
+            if lookup.revision <= committed {
+                let _evicted = lock(&self.reads.cache).add_version(lookup, found.clone());
+            }
+        }
+        let mut found = found.into_iter();
+        Ok(cached.into_iter().filter_map(|cached| cached.or_else(|| found.next())).collect())
+    }
+
+    /// Periodically frees what the cache holds unused. Never returns.
+    pub(in crate::runtime) async fn free_unused_cache(self) {
+        loop {
+            sleep(Duration::from_millis(limits::HISTORY_CACHE_IDLE_MS)).await;
+            if lock(&self.reads.cache).bytes() > 0 {
+                let unused = lock(&self.reads.cache).age();
+                blocking(move || drop(unused)).await;
+            }
+        }
+    }
+
+    /// Like [`disk_bytes_blocking`](Self::disk_bytes_blocking). If the disk does not respond
+    /// promptly, returns the last known size, so that status requests and metrics do not wait.
+    pub(in crate::runtime) async fn disk_bytes(&self) -> u64 {
+        let measure = |history: &HistoryReader| {
+            history.reads.disk_bytes.store(history.disk_bytes_blocking(), Ordering::Relaxed);
+        };
+        let _late = self.run_within(limits::DISK_SIZE_TIMEOUT, measure).await;
+        self.reads.disk_bytes.load(Ordering::Relaxed)
+    }
+
+    /// Runs `read` on the blocking pool, and waits for at most `patience`. A job that has not
+    /// started by then is skipped. While the disk holds up many, no more are queued.
+    pub(super) async fn run_within<T: Send + 'static>(
+        &self,
+        patience: Duration,
+        read: impl FnOnce(&HistoryReader) -> T + Send + 'static,
+    ) -> Result<T, HistoryError> {
+        if self.reads.overdue.load(Ordering::Relaxed) >= limits::OVERDUE_READS {
+            return Err(HistoryError::TimedOut);
+        }
+        let job = Arc::new(Job { reads: Arc::clone(&self.reads), is_overdue: false.into() });
+        let (history, queued) = (self.clone(), Arc::clone(&job));
+        let run = move || (!queued.is_overdue.load(Ordering::Relaxed)).then(|| read(&history));
+        timeout(patience, blocking(run)).await.flatten().ok_or_else(|| {
+            self.reads.overdue.fetch_add(1, Ordering::Relaxed);
+            job.is_overdue.store(true, Ordering::Relaxed);
+            HistoryError::TimedOut
+        })
+    }
+}
+
+/// Waits before another attempt, unless `patience` has passed since `begun_ms`.
+async fn pause(begun_ms: u64, patience: Duration) -> Result<(), HistoryError> {
+    if Duration::from_millis(monotonic_ms() - begun_ms) >= patience {
+        return Err(HistoryError::TimedOut);
+    }
+    sleep(LOG_POLL_INTERVAL).await;
+    Ok(())
+}
+
+/// Decodes the committed entries of an extent. A damaged entry is an error only if it holds
+/// `revision`; otherwise the page starts after it or ends before it.
+fn read_page(
+    extent: &Extent,
+    salt: u64,
+    revision: Revision,
+    committed: Revision,
+) -> Result<Option<Page>, HistoryError> {
+    let mut frames = Frames::of(extent, salt);
+    let mut changes = Vec::new();
+    let mut revisions: Option<(Revision, Revision)> = None;
+    loop {
+        let has_revision = revisions.is_some_and(|(_, after)| after >= revision);
+        let (offset, read) = match frames.next() {
+            Ok(Some(frame)) => frame,
+            Err(error) if !has_revision => return Err(error),
+            Ok(None) | Err(_) => break,
+        };
+        let (before, after) = (read.header.revision_before, read.header.revision_after);
+        if read.header.kind != FrameKind::Entry || before == after {
+            continue;
+        }
+        if !extent.is_current(&read.header) || after > committed {
+            break;
+        }
+        match frames.payload(offset, &read) {
+            Ok(payload) => {
+                let visited = visit_changes(before, after, payload, |change| {
+                    changes.push(Change { record: change.to_record(), previous: None });
+                });
+                visited.map_err(|error| extent.damaged(offset, error.to_string()))?;
+                revisions = Some((revisions.map_or(before, |(first, _)| first), after));
+            }
+            Err(_) if has_revision => break,
+            Err(_) if after < revision => (changes, revisions) = (Vec::new(), None),
+            Err(error) => return Err(error),
+        }
+    }
+    let revisions = revisions.filter(|&(before, after)| before < revision && revision <= after);
+    Ok(revisions.map(|(before, after)| Page::new(before, after, changes)))
+}
