@@ -190,6 +190,9 @@ pub(crate) const PEER_HASHES: usize = 4;
 /// How long a member waits for a peer's hash: enough for millions of keys on a busy member.
 pub(crate) const PEER_HASH_TIMEOUT: Duration = Duration::from_secs(30);
 
+/// Milliseconds until a segment that could not be packed is tried again.
+pub(crate) const PACK_RETRY_MS: u64 = 30_000;
+
 /// Frames that may be submitted to the log and not yet durable; more than a disk can use at once.
 /// Versions that read only formats 1 to 3 rely on it to distinguish a torn tail from damage.
 pub const LOG_FRAMES_IN_FLIGHT: usize = 64;

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction};
+use mainstay_engine::request::{
+    DeleteRange, KeyRange, Operation, Put, RangeRequest, Transaction, WatchRequest,
+};
 use mainstay_engine::runtime::disk::LogOptions;
 use mainstay_engine::runtime::{Options, StartError, Tuning, open, timer};
 use mainstay_engine::snapshot::policy::Pace;
@@ -412,4 +414,41 @@ fn what_a_store_holds_counts_from_its_first_moment() {
         assert!(store.live_bytes() > 50 * 16_384, "{} bytes", store.live_bytes());
         assert_eq!(store.status().keys, 50);
     });
+}
+
+#[test]
+fn lease_traffic_is_released_without_a_compaction() {
+    let directory = Scratch::new("leases");
+    let path = directory.0.clone();
+    on_core_0(&directory, 1, EAGER, move |store| {
+        let directory = std::mem::ManuallyDrop::new(Scratch(path.clone()));
+        async move {
+            put(&store, "/key", b"old".to_vec(), 0).await;
+            let (lease, _) = store.lease_grant(1000, 0).await.expect("a lease");
+            put(&store, "/key", b"new".to_vec(), lease).await;
+            let started = Instant::now();
+            while directory.segments()[0] < directory.0.join("member/wal/0000000000000004.log") {
+                assert!(started.elapsed() < TIMEOUT, "the WAL is not released");
+                let (passing, _) = store.lease_grant(1000, 0).await.expect("a lease");
+                store.lease_revoke(passing).await.expect("it is revoked");
+            }
+            assert_eq!(directory.files("wal", "history").len(), 1);
+        }
+    });
+    // The second start has to fall back on an older snapshot.
+    for _ in 0..2 {
+        on_core_0(&directory, 2, NEVER, |store| async move {
+            assert_eq!(everything(&store, 2).await[0].value(), b"old");
+            let current = everything(&store, 0).await.remove(0);
+            assert_eq!(current.value(), b"new");
+            assert_eq!(store.leases().await.expect("leases"), [current.lease()]);
+            let range = KeyRange::prefix(b"/");
+            let (previous, no_put, no_delete) = (false, false, false);
+            let request = WatchRequest { range, start_revision: 2, previous, no_put, no_delete };
+            let mut watcher = store.watch(request).await.expect("nothing is compacted");
+            assert_eq!(watcher.next(1 << 20).await.expect("events").events.len(), 2);
+        });
+        let newest = directory.snapshots().pop().expect("a snapshot");
+        fs::write(newest, b"damaged").expect("it is overwritten");
+    }
 }

@@ -63,6 +63,14 @@ impl State {
             progress.show(done, total);
         }
         progress.end();
+        let begins_after = batches.begins_after_index();
+        if begins_after > behind.index {
+            return Err(Failure::other(format!(
+                "the WAL of {} begins after entry {begins_after}, and no readable snapshot reaches \
+                 that far. `mainstayctl salvage` recovers what remains",
+                path.display()
+            )));
+        }
         Ok(state)
     }
 

@@ -12,7 +12,7 @@ pub const BLOCK_BYTES: usize = 4096;
 /// The size of a frame header. The payload follows directly.
 pub const HEADER_BYTES: usize = 80;
 
-const MAGIC: [u8; 4] = *b"MSLF";
+pub(crate) const MAGIC: [u8; 4] = *b"MSLF";
 
 /// What a frame carries.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -141,6 +141,11 @@ fn header_crc(seed: u32, frame: &[u8]) -> u32 {
     let mut hasher = crc32fast::Hasher::new_with_initial(seed);
     hasher.update(&frame[8..HEADER_BYTES]);
     hasher.finalize()
+}
+
+/// The payload length that a header states, whether or not the header is intact.
+pub(super) fn unverified_payload_length(header: &[u8; HEADER_BYTES]) -> usize {
+    u32::from_le_bytes([header[20], header[21], header[22], header[23]]) as usize
 }
 
 /// A header that was read, with its checksums.

@@ -8,6 +8,8 @@ pub mod error;
 pub mod frame;
 pub mod key_index;
 pub mod outline;
+#[doc(hidden)]
+pub mod packed;
 pub mod raw;
 pub mod replay;
 pub mod scan;

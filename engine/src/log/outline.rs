@@ -2,7 +2,7 @@
 //! snapshot covers them.
 
 use super::error::LogError;
-use super::frame::{BLOCK_BYTES, FrameHeader, HEADER_BYTES, ReadHeader, frame_bytes, read_header};
+use super::frame::{BLOCK_BYTES, FrameHeader, HEADER_BYTES, ReadHeader, read_header};
 use super::replay::FramePosition;
 use super::segment::SegmentBytes;
 
@@ -56,20 +56,10 @@ pub fn outline(
         let Some(found) = found.ok().filter(follows) else {
             return Err(damaged(segment, offset, before.as_ref()));
         };
-        let header = found.header;
-        let end = offset + frame_bytes(header.payload_length as usize) as u64;
-        positions.push(FramePosition {
-            kind: header.kind,
-            segment: header.segment,
-            offset,
-            end,
-            index: header.index,
-            term: header.term,
-            revision_before: header.revision_before,
-            revision_after: header.revision_after,
-        });
+        let position = FramePosition::of(&found.header, offset);
+        positions.push(position);
         before = Some(found);
-        offset = end;
+        offset = position.end;
     }
 }
 

@@ -118,6 +118,22 @@ pub struct FramePosition {
     pub revision_after: Revision,
 }
 
+impl FramePosition {
+    /// The position of the frame that has this header and starts at `offset`.
+    pub(crate) fn of(header: &FrameHeader, offset: u64) -> FramePosition {
+        FramePosition {
+            kind: header.kind,
+            segment: header.segment,
+            offset,
+            end: offset + frame_bytes(header.payload_length as usize) as u64,
+            index: header.index,
+            term: header.term,
+            revision_before: header.revision_before,
+            revision_after: header.revision_after,
+        }
+    }
+}
+
 /// The position up to which a snapshot covers the log.
 pub type Behind = Reached;
 
@@ -272,7 +288,7 @@ impl<S: SegmentBytes> Replay<S> {
 
     fn take(&mut self, frame: ScannedFrame) -> Result<(), LogError> {
         let (segment, offset) = (frame.header.segment, frame.offset);
-        self.positions.push(position_of(&frame));
+        self.positions.push(FramePosition::of(&frame.header, offset));
         self.apply_frame(frame).map_err(|reason| inconsistent(segment, offset, reason))
     }
 
@@ -509,20 +525,6 @@ pub fn entry_of(header: &FrameHeader, payload: Bytes) -> LogEntry {
 
 /// The payload of a frame without items.
 pub const EMPTY_BATCH: [u8; 1] = [0];
-
-fn position_of(frame: &ScannedFrame) -> FramePosition {
-    let header = &frame.header;
-    FramePosition {
-        kind: header.kind,
-        segment: header.segment,
-        offset: frame.offset,
-        end: frame.offset + frame_bytes(header.payload_length as usize) as u64,
-        index: header.index,
-        term: header.term,
-        revision_before: header.revision_before,
-        revision_after: header.revision_after,
-    }
-}
 
 fn inconsistent(segment: u64, offset: u64, reason: String) -> LogError {
     LogError::Inconsistent { file: super::segment::file_name(segment), offset, reason }

@@ -311,6 +311,10 @@ impl<S: SegmentBytes> Scanner<S> {
     fn classify_end(&mut self, defect: String) -> Result<(), LogError> {
         let missing = self.position + 1;
         let first = &self.segments[self.current];
+        if first.is_packed() {
+            let evidence = "The segment is packed, which it is only once a later one is in use";
+            return Err(self.corrupt(defect, evidence.to_owned()));
+        }
         if self.position == 0 && first.sequence() > 1 {
             // Older segments are released only after this one has a valid frame.
             return Err(self.corrupt(defect, "Older segments were released already".to_owned()));

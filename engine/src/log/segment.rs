@@ -95,6 +95,11 @@ pub trait SegmentBytes {
 
     fn length(&self) -> u64;
 
+    /// Whether the file is packed. Only a segment that has a successor is.
+    fn is_packed(&self) -> bool {
+        false
+    }
+
     /// Fills `buffer` from `offset` on. The caller stays within `length`.
     fn read(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()>;
 }

@@ -119,7 +119,7 @@ impl Restored {
         let log = recovery.start(options)?;
         self.check_intact(&log.replayed)?;
         self.compact_foreign_history();
-        self.compact_released_history(log.history.begins_after_index());
+        self.compact_released_history(log.history.history_begins_after_index());
         Ok((log, bytes))
     }
 

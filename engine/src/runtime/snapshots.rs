@@ -13,11 +13,13 @@ use mainstay_raft::{self as raft, Install, Membership};
 
 use super::core::CoreState;
 use super::disk::{
-    Base, Draft, Incoming, Partial, SnapshotFile, SnapshotFolder, SnapshotThread, Verification,
+    Base, DirectoryFormat, Draft, Incoming, Partial, SnapshotFile, SnapshotFolder, SnapshotThread,
+    Verification,
 };
 use super::local::exit_after;
 use super::restore::load_incoming;
 use super::scrub::Scrubber;
+use super::simulated;
 use super::start::SnapshotSetup;
 use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, monotonic_us, sleep};
@@ -45,6 +47,7 @@ type Work = Option<Draft>;
 pub(super) struct SnapshotManager {
     core: Rc<CoreState>,
     folder: SnapshotFolder,
+    format: DirectoryFormat,
     thread: SnapshotThread<Work>,
     pace: Pace,
     /// Shared with the snapshot senders.
@@ -58,6 +61,8 @@ pub(super) struct SnapshotManager {
     grown: (u64, u64),
     /// The inputs of the last retention pass, which is skipped while they are unchanged.
     retained: Option<(Revision, usize)>,
+    /// The index up to which the WAL has been, or is about to be, reduced to history files.
+    history_only_up_to: u64,
     /// The earliest retry after a failure.
     not_before_ms: u64,
     /// Whether huge pages have been enabled.
@@ -85,6 +90,7 @@ impl SnapshotManager {
         let manager = SnapshotManager {
             core,
             folder: setup.folder,
+            format: setup.format,
             thread: SnapshotThread::spawn(None)?,
             pace: setup.pace,
             shelf: Rc::new(SnapshotSet::of(setup.kept)),
@@ -93,6 +99,7 @@ impl SnapshotManager {
             bytes_before: 0,
             grown: (monotonic_ms(), setup.log_bytes),
             retained: None,
+            history_only_up_to: 0,
             not_before_ms: 0,
             has_huge_pages: false,
         };
@@ -321,11 +328,13 @@ impl SnapshotManager {
         Ok(())
     }
 
-    fn retention(&self) -> (Revision, Retention) {
-        let compacted = self.core.shared().compacted_revision();
-        let kept: Vec<RetainedSnapshot> =
-            self.shelf.retained.borrow().iter().map(|file| file.kept()).collect();
-        (compacted, Retention::of(&kept, compacted))
+    fn kept(&self) -> Vec<RetainedSnapshot> {
+        self.shelf.retained.borrow().iter().map(|file| file.kept()).collect()
+    }
+
+    /// The index before the oldest entry that stays in the WAL.
+    fn wal_begins_after(&self) -> u64 {
+        self.history_only_up_to.max(self.core.history.begins_after_index())
     }
 
     /// Lets lookups end in the newest snapshot that is exact at every readable revision. A received
@@ -340,11 +349,18 @@ impl SnapshotManager {
     /// Releases snapshots and WAL segments that are no longer needed.
     async fn retain(&mut self) {
         self.shelf.forget_sent(limits::SNAPSHOT_SENDING_MS);
-        let (compacted, Retention { mut delete, base }) = self.retention();
-        let count = self.shelf.retained.borrow().len();
-        if self.retained == Some((compacted, count)) {
+        let (compacted, kept) = (self.core.shared().compacted_revision(), self.kept());
+        if self.retained == Some((compacted, kept.len())) {
             return;
         }
+        let retention = Retention::of(&kept, compacted);
+        // The snapshot before the newest remains a way to recover.
+        if let [.., fallback, _] = kept[..]
+            && Some(fallback.index) > retention.base
+        {
+            self.release_revisionless(fallback.index).await;
+        }
+        let Retention { mut delete, base } = retention.with_wal(&kept, self.wal_begins_after());
         // While peers need older entries, the oldest snapshot stays the base.
         let released = match base {
             Some(base) => self.release_log(base).await,
@@ -367,9 +383,37 @@ impl SnapshotManager {
         self.retained = released.then(|| (compacted, self.shelf.retained.borrow().len()));
     }
 
-    /// Releases the WAL up to `base` unless peers need it. Returns whether it did.
+    /// Releases the WAL and the history files up to `base`, unless peers need them. Returns whether
+    /// it did.
     async fn release_log(&self, base: u64) -> bool {
-        let within_bounds = self.core.history.log_bytes() < limits::LOG_BYTES_FOR_PEERS;
+        if base >= self.wal_begins_after() && !self.give_up_entries(base).await {
+            return false;
+        }
+        // Set the base before releasing the segments that it covers.
+        self.update_base();
+        self.wal().release_before(base + 1);
+        true
+    }
+
+    /// Reduces the WAL up to the snapshot at `index` to its revisions, if it mostly has entries that
+    /// change none. No compaction would release those.
+    async fn release_revisionless(&mut self, index: u64) {
+        let (revisionless, other) = self.core.history.bytes_before(index + 1);
+        // A simulation often disregards the other entries, so that its few leases get here.
+        let other = other * (simulated::at_most(2) as u64 - 1);
+        if self.format.is_dense()
+            && self.pace.keeps_only_history(revisionless, other)
+            && self.give_up_entries(index).await
+        {
+            self.history_only_up_to = index;
+            self.wal().keep_only_history_before(index + 1);
+        }
+    }
+
+    /// Readies Raft and the WAL for the release of the entries up to the snapshot at `index`.
+    /// Returns false if they are still needed.
+    async fn give_up_entries(&self, index: u64) -> bool {
+        let within_bounds = self.core.history.unpacked_bytes() < limits::LOG_BYTES_FOR_PEERS;
         let sending = self.shelf.sending(limits::SNAPSHOT_SENDING_MS);
         let lagging = self.core.drive(|replica, _| {
             let node = replica.member().map(|member| member.sequencer().node());
@@ -378,20 +422,14 @@ impl SnapshotManager {
         // A snapshot receiver needs the entries after that snapshot; a lagging peer needs those it
         // lacks.
         let needed_from = sending.into_iter().chain(lagging.filter(|&matched| matched > 0)).min();
-        if within_bounds && needed_from.is_some_and(|needed| needed < base) {
+        if within_bounds && needed_from.is_some_and(|needed| needed < index) {
             return false;
         }
-        if !self.core.drive(|replica, _| replica.may_compact_log(base)) {
+        if !self.core.drive(|replica, _| replica.may_compact_log(index)) {
             return false;
         }
         // The released segments may hold the newest hard state, such as a vote.
-        if self.core.shared().is_clustered() && self.wal().repeat_hard_state().await.is_err() {
-            return false;
-        }
-        // Set the base before releasing the segments that it covers.
-        self.update_base();
-        self.wal().release_before(base + 1);
-        true
+        !self.core.shared().is_clustered() || self.wal().repeat_hard_state().await.is_ok()
     }
 
     /// Replaces the state with a received snapshot. A failure exits the process; the next start

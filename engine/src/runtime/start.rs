@@ -99,6 +99,7 @@ impl Upkeep {
 /// The snapshots found at start-up.
 pub(super) struct SnapshotSetup {
     pub(super) folder: SnapshotFolder,
+    pub(super) format: DirectoryFormat,
     pub(super) pace: Pace,
     /// Usable snapshots, by index.
     pub(super) kept: Vec<Arc<SnapshotFile>>,
@@ -196,13 +197,20 @@ pub(super) fn replay(
         Some(identity) => Some(restored.restart(identity, &replayed, partial.state())?),
         None => None,
     };
-    // A snapshot that precedes the WAL with a gap is as unusable as a damaged one.
-    let begins_after = log.history.begins_after_index();
+    // A snapshot that precedes the history with a gap is as unusable as a damaged one.
+    let begins_after = log.history.history_begins_after_index();
     let (kept, cut_off): (Vec<_>, Vec<_>) =
         restored.retained.into_iter().partition(|file| file.kept().index >= begins_after);
     let mut damaged = restored.damaged;
     damaged.extend(cut_off.iter().map(|file| file.kept().index));
-    let snapshots = SnapshotSetup { folder, pace: tuning.snapshots, kept, damaged, log_bytes };
+    let snapshots = SnapshotSetup {
+        folder,
+        format: format.clone(),
+        pace: tuning.snapshots,
+        kept,
+        damaged,
+        log_bytes,
+    };
     let State { shards, rest } = restored.state;
     let shared = Shared::new(cores, applied.revision, rest.compacted, applied.index);
     shared.set_committed(applied.revision, applied.index, applied.term);

@@ -363,6 +363,13 @@ impl WalHandle {
         }
     }
 
+    /// Releases the WAL before `index`, which a snapshot covers, and keeps its revisions readable.
+    pub(super) fn keep_only_history_before(&self, index: u64) {
+        if let Some(writer) = self.writer.borrow_mut().as_mut() {
+            writer.keep_only_history_before(index);
+        }
+    }
+
     /// Waits until all appends are durable and unlocks the data directory.
     pub(super) async fn close(&self) {
         let writer = self.writer.borrow_mut().take();

@@ -62,6 +62,13 @@ impl Pace {
         (quiet || compacted_beyond) && log_bytes >= self.quiet_log_bytes.max(live_bytes / 8)
     }
 
+    /// Whether the WAL before a snapshot should be reduced to its revisions, given the stored bytes
+    /// of its entries that change none, and of the rest. That copies the rest, and a member that
+    /// joins later does not get it, so it has to halve the size at least.
+    pub(crate) fn keeps_only_history(&self, revisionless_bytes: u64, other_bytes: u64) -> bool {
+        revisionless_bytes >= other_bytes.max(self.quiet_log_bytes / 8).max(1)
+    }
+
     /// How long to pause after writing `bytes` in `elapsed`.
     pub fn pause(&self, bytes: u64, elapsed: Duration) -> Duration {
         let planned = Duration::from_secs_f64(bytes as f64 / self.bytes_per_second as f64);
@@ -108,6 +115,20 @@ impl Retention {
             .map(|snapshot| snapshot.index)
             .filter(|&index| ![base, next_base, newest].contains(&Some(index)));
         Retention { delete: unneeded.collect(), base }
+    }
+
+    /// If the WAL begins after the base, at `begins_after`, also retains the oldest snapshot that
+    /// it continues. Recovery falls back on that one, and it is sent to peers.
+    pub(crate) fn with_wal(
+        mut self,
+        snapshots: &[RetainedSnapshot],
+        begins_after: u64,
+    ) -> Retention {
+        if begins_after > self.base.unwrap_or(0) {
+            let oldest = snapshots.iter().find(|snapshot| snapshot.index >= begins_after);
+            self.delete.retain(|&index| oldest.is_none_or(|oldest| oldest.index != index));
+        }
+        self
     }
 }
 
@@ -199,6 +220,27 @@ mod tests {
                 let log = now - log_from;
                 assert!(log <= expected, "{snapshot_every} {compact_every} {behind}: {log}");
             }
+        }
+    }
+
+    #[test]
+    fn lease_traffic_is_released_once_it_dominates() {
+        let pace = Pace::default();
+        for (revisionless, other, expected) in
+            [(1, 0, false), (2, 0, true), (99, 100, false), (100, 100, true)]
+        {
+            assert_eq!(pace.keeps_only_history(revisionless * MIB, other * MIB), expected);
+        }
+    }
+
+    #[test]
+    fn a_wal_that_begins_after_the_base_keeps_a_fallback() {
+        let snapshots = [10, 20, 30, 40].map(|index| RetainedSnapshot { index, end: index as i64 });
+        for (compacted, begins_after, delete) in
+            [(0, 0, vec![20, 30]), (0, 25, vec![20]), (11, 30, vec![]), (41, 25, vec![10, 20, 30])]
+        {
+            let retention = Retention::of(&snapshots, compacted).with_wal(&snapshots, begins_after);
+            assert_eq!(retention.delete, delete, "{compacted} {begins_after}");
         }
     }
 

@@ -42,7 +42,7 @@ plants! {
     ConfirmSkipped VoteTwice TruncationLost RollbackSkipped AnswerTooEarly UncommittedApplied
     ChangeNotReplicated ForwardedTwice LeaseNotExtended ComesBackAsItself SnapshotTooEarly
     InstallationForgotten RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader
-    TransferLost DirectorySyncSkipped DurablePositionUnrecorded;
+    TransferLost DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced;
     crate::Bug {
         AckBeforeSync DropFrameAtRecovery ChecksumIgnored ReplaySkipsBatch SnapshotMissesKey
         SnapshotSliceOld ReleaseTooMuch TailNotWiped RevisionReused ProgressAhead EventLost
@@ -57,7 +57,7 @@ plants! {
     }
     DrillBug {
         RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader TransferLost
-        DirectorySyncSkipped DurablePositionUnrecorded;
+        DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced;
     }
 }
 

@@ -4,6 +4,7 @@
 
 mod cores;
 mod data_directory;
+mod dense_history;
 mod durability;
 mod etcd_migration;
 mod io_backends;

@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 
 use super::buffer::AlignedBuffer;
 use super::error::DiskError;
-use super::fs::{self, Access, File};
-use crate::log::frame::BLOCK_BYTES;
+use super::fs::{self, Access, File, FileHandle};
+use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES, frame_bytes};
+use crate::log::packed::{self, Footer, Unpacked};
 use crate::log::segment::{SegmentBytes, file_name, parse_file_name};
 
 /// Size of each write when zero-filling a segment.
@@ -35,10 +36,17 @@ pub(crate) struct OpenMode {
 pub(crate) struct SegmentFile {
     pub(super) sequence: u64,
     pub(super) path: PathBuf,
-    /// The fixed file size. Every block has been written at least once.
+    /// The fixed file size, before any packing. Every block has been written at least once.
     pub(super) capacity: u64,
     pub(super) mode: OpenMode,
-    file: File,
+    form: Form,
+}
+
+#[derive(Debug)]
+enum Form {
+    Plain(File),
+    /// Open for buffered I/O.
+    Packed(SegmentReader),
 }
 
 impl SegmentFile {
@@ -46,33 +54,98 @@ impl SegmentFile {
         let path = wal.join(file_name(sequence));
         let file = open(&path, mode)?;
         let capacity = file.length()?;
-        Ok(SegmentFile { sequence, path, capacity, mode, file })
+        let mut first = AlignedBuffer::zeroed(BLOCK_BYTES);
+        if capacity >= BLOCK_BYTES as u64 {
+            file.read_exact_at(first.bytes_mut(), 0)?;
+        }
+        if capacity < BLOCK_BYTES as u64 || first.bytes().starts_with(&packed::MAGIC) {
+            return SegmentFile::open_packed(&path, sequence);
+        }
+        Ok(SegmentFile { sequence, path, capacity, mode, form: Form::Plain(file) })
+    }
+
+    pub(super) fn open_packed(path: &Path, sequence: u64) -> io::Result<SegmentFile> {
+        let packed = Unpacked::open(StoredFile::open(path, sequence, Access::WRITE)?)?;
+        let (capacity, mode) = (packed.length(), OpenMode { direct: false, synced: false });
+        let (path, form) = (path.to_owned(), Form::Packed(packed));
+        Ok(SegmentFile { sequence, path, capacity, mode, form })
+    }
+
+    /// The same open file, after it got another name.
+    pub(super) fn renamed(self, path: PathBuf) -> SegmentFile {
+        SegmentFile { path, ..self }
+    }
+
+    pub(super) fn handle(&self) -> &dyn FileHandle {
+        match &self.form {
+            Form::Plain(file) => &**file,
+            Form::Packed(packed) => &*packed.stored().file,
+        }
+    }
+
+    /// `None` unless the file is packed.
+    pub(super) fn footer(&self) -> Option<&Footer> {
+        match &self.form {
+            Form::Plain(_) => None,
+            Form::Packed(packed) => packed.footer(),
+        }
+    }
+
+    /// Whether this is a history file, which lacks the entries that change no revision.
+    pub(super) fn is_history(&self) -> bool {
+        self.footer().is_some_and(|footer| footer.history_end.is_some())
+    }
+
+    /// The size of the file, if it is packed.
+    pub(super) fn packed_bytes(&self) -> Option<u64> {
+        match &self.form {
+            Form::Plain(_) => None,
+            Form::Packed(packed) => Some(packed.stored().length),
+        }
+    }
+
+    /// Durably overwrites the payload of the frame at `offset` with one of the same length.
+    pub(super) fn replace_payload(&self, offset: u64, payload: &[u8]) -> io::Result<()> {
+        if let Form::Packed(packed) = &self.form {
+            self.handle().write_all_at(payload, packed.locate(offset)? + HEADER_BYTES as u64)?;
+            return self.handle().sync_data();
+        }
+        let mut frame = AlignedBuffer::zeroed(frame_bytes(payload.len()));
+        self.read(offset, &mut frame.bytes_mut()[..HEADER_BYTES])?;
+        frame.bytes_mut()[HEADER_BYTES..][..payload.len()].copy_from_slice(payload);
+        self.write_durably(offset, frame.bytes())
     }
 
     /// Writes whole blocks and makes them durable.
     pub(super) fn write_durably(&self, offset: u64, blocks: &[u8]) -> io::Result<()> {
-        assert!(blocks.len().is_multiple_of(BLOCK_BYTES));
+        assert!(blocks.len().is_multiple_of(BLOCK_BYTES) && !self.is_packed());
         assert!(offset + blocks.len() as u64 <= self.capacity);
-        self.file.write_all_at(blocks, offset)?;
+        self.handle().write_all_at(blocks, offset)?;
         if !self.mode.synced {
-            self.file.sync_data()?;
+            self.handle().sync_data()?;
         }
         Ok(())
     }
 
     /// The descriptor, for io_uring.
     pub(super) fn raw_fd(&self) -> io::Result<RawFd> {
-        self.file.os_file().map(AsRawFd::as_raw_fd).ok_or_else(|| io::ErrorKind::Unsupported.into())
+        self.handle()
+            .os_file()
+            .map(AsRawFd::as_raw_fd)
+            .ok_or_else(|| io::ErrorKind::Unsupported.into())
     }
 
     /// Syncs the file, including writes by other processes.
     pub(super) fn sync(&self) -> io::Result<()> {
-        self.file.sync_all()
+        self.handle().sync_all()
     }
 
     /// Fills `buffer` from `offset`. Both are block-aligned.
     pub(super) fn read_blocks(&self, offset: u64, buffer: &mut AlignedBuffer) -> io::Result<()> {
-        self.file.read_exact_at(buffer.bytes_mut(), offset)
+        match &self.form {
+            Form::Plain(file) => file.read_exact_at(buffer.bytes_mut(), offset),
+            Form::Packed(packed) => packed.read(offset, buffer.bytes_mut()),
+        }
     }
 }
 
@@ -87,6 +160,10 @@ impl SegmentBytes for SegmentFile {
 
     fn length(&self) -> u64 {
         self.capacity
+    }
+
+    fn is_packed(&self) -> bool {
+        self.footer().is_some()
     }
 
     /// Reads the enclosing blocks, because the file may be open for direct I/O.
@@ -148,34 +225,42 @@ pub(super) fn install(draft: &Path, wal: &Path, sequence: u64) -> io::Result<()>
     fs::sync_directory(wal)
 }
 
-/// A segment opened for recovery: sequential reads through the page cache.
+/// A segment in either form, opened for recovery: sequential reads through the page cache.
+pub(crate) type SegmentReader = Unpacked<StoredFile>;
+
+/// The bytes of a segment's file, read through the page cache.
 #[derive(Debug)]
-pub(super) struct SegmentReader {
+pub(crate) struct StoredFile {
     sequence: u64,
     path: PathBuf,
     length: u64,
     file: File,
 }
 
-impl SegmentReader {
-    pub(super) fn open(wal: &Path, sequence: u64) -> io::Result<SegmentReader> {
-        let path = wal.join(file_name(sequence));
-        let file = fs::open(&path, Access::READ)?;
-        let length = file.length()?;
-        Ok(SegmentReader { sequence, path, length, file })
+impl StoredFile {
+    fn open(path: &Path, sequence: u64, access: Access) -> io::Result<StoredFile> {
+        let file = fs::open(path, access)?;
+        Ok(StoredFile { sequence, path: path.to_owned(), length: file.length()?, file })
     }
+}
+
+/// Whether the file at `path` is a packed segment.
+pub(super) fn is_packed(path: &Path) -> io::Result<bool> {
+    packed::is_packed(&StoredFile::open(path, 0, Access::READ)?)
 }
 
 /// Opens all segments for reading, in order, and returns their sequence numbers.
 pub(super) fn open_segments(wal: &Path) -> Result<(Vec<u64>, Vec<SegmentReader>), DiskError> {
     let failed = DiskError::directory(wal, "listing its files");
     let sequences = fs::list_numbered(wal, parse_file_name).map_err(failed)?;
-    let open = |&sequence: &u64| SegmentReader::open(wal, sequence);
+    let open = |&sequence: &u64| {
+        Unpacked::open(StoredFile::open(&wal.join(file_name(sequence)), sequence, Access::READ)?)
+    };
     let segments: io::Result<Vec<SegmentReader>> = sequences.iter().map(open).collect();
     Ok((sequences, segments.map_err(DiskError::directory(wal, "opening its files"))?))
 }
 
-impl SegmentBytes for SegmentReader {
+impl SegmentBytes for StoredFile {
     fn sequence(&self) -> u64 {
         self.sequence
     }

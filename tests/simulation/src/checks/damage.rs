@@ -9,6 +9,7 @@
 use std::io;
 
 use mainstay_engine::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes};
+use mainstay_engine::log::packed::Unpacked;
 use mainstay_engine::log::scan::{LogEnd, ScannedFrame, Scanner};
 use mainstay_engine::log::segment::{SegmentBytes, file_name, parse_file_name};
 use mainstay_engine::runtime::StartError;
@@ -47,6 +48,10 @@ impl SegmentBytes for Segment<'_> {
     }
 }
 
+fn unpacked(disk: &Disk, name: String) -> Unpacked<Segment<'_>> {
+    Unpacked::open(Segment { disk, name }).expect("memory is readable")
+}
+
 fn base_name(name: &str) -> &str {
     name.rsplit('/').next().unwrap_or(name)
 }
@@ -60,7 +65,7 @@ fn scan(disk: &Disk) -> Option<(Vec<ScannedFrame>, LogEnd)> {
     let format = disk.with_bytes(&disk.names("/FORMAT").pop()?, |bytes| bytes.to_vec());
     let format = String::from_utf8(format).ok()?;
     let salt = u64::from_str_radix(format.lines().nth(1)?.strip_prefix("salt ")?, 16).ok()?;
-    let segments = disk.names(".log").into_iter().map(|name| Segment { disk, name }).collect();
+    let segments = disk.names(".log").into_iter().map(|name| unpacked(disk, name)).collect();
     let (mut scanner, mut frames) = (Scanner::new(salt, segments, None).ok()?, Vec::new());
     while let Some(frame) = scanner.next_frame().ok()? {
         frames.push(frame);
@@ -102,8 +107,16 @@ fn proven(disk: &Disk) -> Vec<ScannedFrame> {
 
 /// Reads or alters a frame, from its header to the end of its padding.
 fn with_frame<T>(disk: &Disk, frame: &ScannedFrame, access: impl FnOnce(&mut [u8]) -> T) -> T {
-    disk.with_bytes(&segment_name(frame.header.segment), |bytes| {
-        access(&mut bytes[frame.offset as usize..][..frame_bytes(frame.payload.len())])
+    let segment = unpacked(disk, segment_name(frame.header.segment));
+    let offset = segment.locate(frame.offset).expect("it was scanned") as usize;
+    let padded = frame_bytes(frame.payload.len());
+    let stored = if segment.is_packed() { HEADER_BYTES + frame.payload.len() } else { padded };
+    disk.with_bytes(&segment.name(), |bytes| {
+        let mut copy = bytes[offset..][..stored].to_vec();
+        copy.resize(padded, 0);
+        let result = access(&mut copy);
+        bytes[offset..][..stored].copy_from_slice(&copy[..stored]);
+        result
     })
 }
 

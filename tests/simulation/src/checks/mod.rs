@@ -4,6 +4,8 @@
 mod damage;
 mod evaluate;
 pub(crate) mod model;
+#[cfg(test)]
+mod packing;
 pub(crate) mod responses;
 mod state;
 pub(crate) mod truth;

@@ -37,6 +37,8 @@ pub(crate) enum Space {
 pub(crate) struct Counts {
     pub(crate) snapshots: usize,
     pub(crate) released_segments: usize,
+    pub(crate) packed_segments: usize,
+    pub(crate) history_files: usize,
     pub(crate) writes: Fates,
 }
 
@@ -272,7 +274,8 @@ impl FileSystem for Disk {
         if access.truncate {
             *lock(&contents) = Contents::durable(inode, Vec::new());
         }
-        let plant = state.plant.filter(|_| name(path).ends_with(".log"));
+        let suffix = |plant| if plant == Plant::PackedNotSynced { ".packed.tmp" } else { ".log" };
+        let plant = state.plant.filter(|&plant| name(path).ends_with(suffix(plant)));
         Ok(Box::new(File { disk: self.clone(), contents, access, plant }))
     }
 
@@ -297,7 +300,20 @@ impl FileSystem for Disk {
         let node = state.node(from)?;
         state.counts.snapshots += usize::from(to.ends_with(".snap") && !from.contains("received"));
         state.counts.released_segments += usize::from(to.ends_with(".spare"));
+        state.counts.history_files += usize::from(to.ends_with(".history"));
         state.change_names(vec![(from.to_owned(), None), (to.to_owned(), Some(node))]);
+        Ok(())
+    }
+
+    fn exchange(&self, first: &Path, second: &Path) -> io::Result<()> {
+        let (mut state, first, second) = (self.modify()?, name(first), name(second));
+        state.counts.packed_segments += 1;
+        // Some file systems cannot.
+        if state.random.chance(20) {
+            return Err(ErrorKind::Unsupported.into());
+        }
+        let nodes = (Some(state.node(second)?), Some(state.node(first)?));
+        state.change_names(vec![(first.to_owned(), nodes.0), (second.to_owned(), nodes.1)]);
         Ok(())
     }
 
@@ -387,6 +403,9 @@ impl FileHandle for File {
 
     fn sync_data(&self) -> io::Result<()> {
         let _state = self.disk.modify()?;
+        if self.plant == Some(Plant::PackedNotSynced) {
+            return Ok(());
+        }
         lock(&self.contents).sync(if self.plant == Some(Plant::AckBeforeSync) { 2 } else { 0 });
         Ok(())
     }

@@ -246,6 +246,8 @@ impl World {
         let counts = self.members[&id].disk.take_counts();
         self.report.snapshots += counts.snapshots;
         self.report.released += counts.released_segments;
+        self.packed_segments += counts.packed_segments;
+        self.history_files += counts.history_files;
         self.faults.writes_lost += counts.writes.lost;
         self.faults.writes_torn += counts.writes.torn;
         self.faults.writes_late += counts.writes.late;

@@ -139,6 +139,8 @@ pub(crate) struct World {
     trace: bool,
     pub(crate) report: Report,
     pub(crate) faults: Faults,
+    pub(crate) packed_segments: usize,
+    pub(crate) history_files: usize,
     /// The counters that only a single node's report has.
     pub(crate) single: crate::Report,
 }
@@ -167,6 +169,8 @@ impl World {
             trace,
             report: Report { histories: 1, ..Report::default() },
             faults: Faults::default(),
+            packed_segments: 0,
+            history_files: 0,
             single: crate::Report::default(),
             swarm,
         };

@@ -46,6 +46,10 @@ pub trait FileSystem {
     fn metadata(&self, path: &Path) -> io::Result<Metadata>;
     fn list(&self, directory: &Path) -> io::Result<Vec<PathBuf>>;
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
+    /// Swaps two files in one step. Fails with `Unsupported` where the file system cannot.
+    fn exchange(&self, _first: &Path, _second: &Path) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
     fn remove_file(&self, path: &Path) -> io::Result<()>;
     fn create_directory(&self, path: &Path) -> io::Result<()>;
     fn sync_directory(&self, path: &Path) -> io::Result<()>;
@@ -114,6 +118,10 @@ pub(super) fn list_numbered(
 
 pub(super) fn rename(from: &Path, to: &Path) -> io::Result<()> {
     on(|system| system.rename(from, to))
+}
+
+pub(super) fn exchange(first: &Path, second: &Path) -> io::Result<()> {
+    on(|system| system.exchange(first, second))
 }
 
 pub(super) fn remove_file(path: &Path) -> io::Result<()> {

@@ -1,20 +1,15 @@
 //! Reads WAL entries by index, for followers that lag behind Raft's in-memory log and for a member
 //! whose apply backlog exceeds it.
 
-use std::io;
-
 use bytes::Bytes;
 use mainstay_raft::{Damage, EntriesWanted, EntryKind};
 
 use super::frames::Frames;
 use super::index::Extent;
 use super::{HistoryError, HistoryReader};
-use crate::log::frame::{
-    BLOCK_BYTES, FrameHeader, FrameKind, HEADER_BYTES, ReadHeader, frame_bytes,
-};
+use crate::log::frame::{FrameHeader, FrameKind, ReadHeader, frame_bytes};
 use crate::log::replay::{EMPTY_BATCH, entry_of};
 use crate::runtime::blocking;
-use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::sequencer::LogEntry;
 
 /// The result of reading a range of entries.
@@ -91,14 +86,8 @@ impl HistoryReader {
             let reason = format!("the copy of entry {} has another content", entry.index);
             stretch.damaged(offset, reason)
         })?;
-        let mut frame = AlignedBuffer::zeroed(frame_bytes(payload.len()));
-        let mut block = AlignedBuffer::zeroed(BLOCK_BYTES);
-        let failed = |error: io::Error| stretch.damaged(offset, error.to_string());
-        stretch.file.read_blocks(offset, &mut block).map_err(failed)?;
-        let bytes = frame.bytes_mut();
-        bytes[..HEADER_BYTES].copy_from_slice(&block.bytes()[..HEADER_BYTES]);
-        bytes[HEADER_BYTES..][..payload.len()].copy_from_slice(payload);
-        stretch.file.write_durably(offset, frame.bytes()).map_err(failed)
+        let written = stretch.file.replace_payload(offset, payload);
+        written.map_err(|error| stretch.damaged(offset, error.to_string()))
     }
 
     /// Finds the frame and header of a durable entry.

@@ -68,17 +68,23 @@ impl<'a> Frames<'a> {
 
     /// Returns the offset and header of the next frame.
     pub(crate) fn next(&mut self) -> Result<Option<(u64, ReadHeader)>, HistoryError> {
-        let (offset, extent) = (self.next, self.window.extent);
-        if offset >= extent.end {
-            return Ok(None);
+        let extent = self.window.extent;
+        while self.next < extent.end {
+            let offset = self.next;
+            let damaged = |reason: String| extent.damaged(offset, reason);
+            let block = self.window.read(offset, BLOCK_BYTES);
+            let block = block.map_err(|error| damaged(error.to_string()))?;
+            // The frames that a history file lacks read as zeros.
+            if extent.file.is_history() && block[..HEADER_BYTES] == [0; HEADER_BYTES] {
+                self.next += BLOCK_BYTES as u64;
+                continue;
+            }
+            let read = read_header(block, self.salt, extent.file.sequence)
+                .map_err(|defect| damaged(defect.to_string()))?;
+            self.next += frame_bytes(read.header.payload_length as usize) as u64;
+            return Ok(Some((offset, read)));
         }
-        let damaged = |reason: String| extent.damaged(offset, reason);
-        let block =
-            self.window.read(offset, BLOCK_BYTES).map_err(|error| damaged(error.to_string()))?;
-        let read = read_header(block, self.salt, extent.file.sequence)
-            .map_err(|defect| damaged(defect.to_string()))?;
-        self.next += frame_bytes(read.header.payload_length as usize) as u64;
-        Ok(Some((offset, read)))
+        Ok(None)
     }
 
     /// The payload of the frame at `offset`.
@@ -88,15 +94,21 @@ impl<'a> Frames<'a> {
         read: &ReadHeader,
     ) -> Result<&[u8], HistoryError> {
         let extent = self.window.extent;
-        let damaged = |reason: String| extent.damaged(offset, reason);
-        let length = read.header.payload_length as usize;
-        let frame = self
-            .window
-            .read(offset, frame_bytes(length))
-            .map_err(|error| damaged(error.to_string()))?;
-        let payload = &frame[HEADER_BYTES..][..length];
-        read.check_payload(payload).map_err(|defect| damaged(defect.to_string()))?;
+        let payload = &self.unverified(offset, read)?[HEADER_BYTES..];
+        read.check_payload(payload).map_err(|defect| extent.damaged(offset, defect.to_string()))?;
         Ok(payload)
+    }
+
+    /// The header and payload of the frame at `offset`, even if the payload is damaged.
+    pub(super) fn unverified(
+        &mut self,
+        offset: u64,
+        read: &ReadHeader,
+    ) -> Result<&[u8], HistoryError> {
+        let (extent, length) = (self.window.extent, read.header.payload_length as usize);
+        let frame = self.window.read(offset, frame_bytes(length));
+        let frame = frame.map_err(|error| extent.damaged(offset, error.to_string()))?;
+        Ok(&frame[..HEADER_BYTES + length])
     }
 }
 

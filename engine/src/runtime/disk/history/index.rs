@@ -57,6 +57,8 @@ pub(crate) struct SegmentIndex {
     points: Vec<Point>,
     /// End offset of the last durable entry.
     pub(crate) end: u64,
+    /// Bytes of the entries that change no revision, with their padding.
+    revisionless_bytes: u64,
     /// Whether `points` and `end` are known. False for segments that recovery skipped.
     pub(crate) outlined: bool,
     pub(crate) keys: Keys,
@@ -154,6 +156,7 @@ impl HistoryIndex {
             revision_before: position.revision_after,
             points: Vec::new(),
             end: position.end,
+            revisionless_bytes: 0,
             outlined: true,
             keys: match self.writing {
                 true => Keys::Memory(OpenKeys::new(position.revision_after, 0)),
@@ -184,16 +187,7 @@ impl HistoryIndex {
 
     /// Records a segment that recovery skips, given its first frame.
     pub(crate) fn add_unread(&mut self, start: &FrameHeader) {
-        let position = FramePosition {
-            kind: start.kind,
-            segment: start.segment,
-            offset: 0,
-            end: 0,
-            index: start.index,
-            term: start.term,
-            revision_before: start.revision_before,
-            revision_after: start.revision_after,
-        };
+        let position = FramePosition { end: 0, ..FramePosition::of(start, 0) };
         self.add(position, &[]);
         if let Some(segment) = self.segments.back_mut() {
             segment.outlined = false;
@@ -206,6 +200,9 @@ impl HistoryIndex {
             |segment: &&mut SegmentIndex| segment.sequence == sequence && !segment.outlined;
         if let Some(segment) = self.segments.iter_mut().find(unread) {
             positions.iter().for_each(|&position| segment.add(position));
+            // A history file may lack the last frames, but its key index was made with them.
+            let footer = self.files.get(&sequence).and_then(|file| file.footer());
+            segment.end = footer.map_or(segment.end, |footer| footer.end);
             segment.outlined = true;
         }
     }
@@ -249,6 +246,94 @@ impl HistoryIndex {
         let files = &self.files;
         self.deletions.retain(|keys| files.contains_key(&keys.segment()));
         released
+    }
+
+    /// The index that precedes the oldest entry of the WAL. History files are not part of it.
+    pub(super) fn wal_begins_after(&self) -> u64 {
+        let oldest = self.segments().find(|(_, file)| !file.is_history());
+        oldest.map_or(0, |(oldest, _)| oldest.first_index - 1)
+    }
+
+    /// The segments that are complete and not packed, in ascending order.
+    pub(super) fn sealed_unpacked(&self) -> Vec<u64> {
+        let newest = self.segments.back().map(|newest| newest.sequence);
+        let unpacked = self.segments().filter(|(_, file)| file.footer().is_none());
+        unpacked.map(|(_, file)| file.sequence).filter(|&one| Some(one) != newest).collect()
+    }
+
+    /// Makes readers use another form of a segment's file, and returns the previous one. Does
+    /// nothing if the segment was released.
+    pub(super) fn replace_file(&mut self, file: &Arc<SegmentFile>) -> Option<Arc<SegmentFile>> {
+        Some(std::mem::replace(self.files.get_mut(&file.sequence)?, Arc::clone(file)))
+    }
+
+    /// The segments of the WAL whose entries all precede `index`, oldest first.
+    fn wal_before(&self, index: u64) -> impl Iterator<Item = (&SegmentIndex, &Arc<SegmentFile>)> {
+        let pairs = self.segments().zip(self.segments().skip(1));
+        let before = pairs.take_while(move |(_, (next, _))| next.first_index <= index);
+        before.map(|(segment, _)| segment).filter(|(_, file)| !file.is_history())
+    }
+
+    /// See [`HistoryReader::bytes_before`](super::HistoryReader::bytes_before).
+    pub(super) fn bytes_before(&self, index: u64) -> (u64, u64) {
+        self.wal_before(index).fold((0, 0), |(revisionless, others), (segment, file)| {
+            let (some, all) = match file.footer().zip(file.packed_bytes()) {
+                Some((footer, bytes)) => (footer.revisionless_bytes, bytes),
+                None if segment.outlined => (segment.revisionless_bytes, segment.end),
+                None if segment.has_revisions() => (0, file.capacity),
+                None => (file.capacity, file.capacity),
+            };
+            (revisionless + some, others + all.saturating_sub(some))
+        })
+    }
+
+    /// The oldest segment of the WAL, if its entries all precede `index`, and where its history
+    /// file ends. It needs none if it has no revisions, unless it marks where the history begins.
+    pub(super) fn oldest_before(&self, index: u64) -> Option<(u64, Option<Cut>)> {
+        let (segment, _) = self.wal_before(index).next()?;
+        let is_oldest = self.segments[0].sequence == segment.sequence;
+        let is_overwritten = segment.upto.index + 1 < segment.first_index;
+        let needs_file = !is_overwritten && (is_oldest || segment.has_revisions());
+        Some((segment.sequence, needs_file.then_some(segment.upto)))
+    }
+
+    /// Releases a sealed segment that has no revisions.
+    pub(super) fn remove_segment(&mut self, sequence: u64) -> Option<Arc<SegmentFile>> {
+        self.segments.retain(|segment| segment.sequence != sequence);
+        self.begins_after = self.segments[0].revision_before;
+        self.files.remove(&sequence)
+    }
+
+    /// Whether segments precede an installed snapshot.
+    pub(super) fn has_obsolete_segments(&self) -> bool {
+        !self.obsolete.is_empty()
+    }
+
+    /// Adds a history file with this first frame, if it ends where the oldest segment begins.
+    pub(super) fn prepend(
+        &mut self,
+        file: &Arc<SegmentFile>,
+        start: &FrameHeader,
+        end: Cut,
+    ) -> bool {
+        let begins = |oldest: &SegmentIndex| oldest.revision_before.min(oldest.upto.revision);
+        if self.segments.front().map(begins) != Some(end.revision) {
+            return false;
+        }
+        self.add_file(Arc::clone(file));
+        self.begins_after = start.revision_after;
+        self.segments.push_front(SegmentIndex {
+            sequence: file.sequence,
+            first_index: start.index + 1,
+            revision_before: start.revision_after,
+            points: Vec::new(),
+            end: 0,
+            revisionless_bytes: 0,
+            outlined: false,
+            keys: Keys::File,
+            upto: end,
+        });
+        true
     }
 
     /// The cached index of the large deletion at this position.
@@ -296,7 +381,9 @@ impl HistoryIndex {
     /// The extent in which to start searching for entry `index`. `None` if the entry was released
     /// or is not durable yet.
     pub(crate) fn find_entry(&self, index: u64) -> Option<Extent> {
-        self.find_where(|segment| segment.first_index <= index, |point| point.index <= index)
+        let found =
+            self.find_where(|segment| segment.first_index <= index, |point| point.index <= index);
+        found.filter(|extent| !extent.file.is_history())
     }
 
     /// Finds the newest segment, and the last point in it, that satisfy the predicates.
@@ -325,8 +412,11 @@ impl HistoryIndex {
         if segment.sequence == sequence && segment.end > end {
             return self.extent(segment, end);
         }
-        let next = if segment.sequence == sequence { number + 1 } else { number };
-        let next = self.segments.get(next).filter(|next| next.sequence == sequence + 1)?;
+        // The sequence numbers of history files have gaps.
+        let next = match segment.sequence == sequence {
+            true => self.segments.get(number + 1)?,
+            false => Some(segment).filter(|next| next.sequence == sequence + 1)?,
+        };
         self.extent(next, 0)
     }
 
@@ -338,15 +428,26 @@ impl HistoryIndex {
 
     fn extent(&self, segment: &SegmentIndex, offset: u64) -> Option<Extent> {
         let file = Arc::clone(self.files.get(&segment.sequence)?);
-        let next = self.files.get(&(segment.sequence + 1)).filter(|_| !segment.outlined);
-        let upto_index = segment.upto.index;
-        Some(Extent { file, offset, end: segment.end, upto_index, outline_before: next.cloned() })
+        let outline = match file.footer() {
+            _ if segment.outlined => None,
+            Some(footer) if file.is_history() => Some(Outline::Packed { end: footer.end }),
+            _ => self.files.get(&(segment.sequence + 1)).cloned().map(Outline::Before),
+        };
+        Some(Extent { file, offset, end: segment.end, upto_index: segment.upto.index, outline })
     }
 }
 
 impl SegmentIndex {
+    /// Whether entries that were not overwritten change a revision. The segment must be sealed.
+    fn has_revisions(&self) -> bool {
+        self.upto.revision > self.revision_before
+    }
+
     fn add(&mut self, position: FramePosition) {
         self.end = position.end;
+        if position.kind.is_entry() && position.revision_after == position.revision_before {
+            self.revisionless_bytes += position.end - position.offset;
+        }
         let newest = self.points.last();
         if position.kind.is_entry()
             && newest.is_none_or(|newest| position.offset >= newest.offset + POINT_BYTES)
@@ -365,15 +466,24 @@ pub(crate) struct Extent {
     pub(crate) end: u64,
     /// Entries with a larger index were overwritten.
     pub(crate) upto_index: u64,
-    /// Set if the segment is not indexed yet: the next segment, which is needed to index it.
-    pub(crate) outline_before: Option<Arc<SegmentFile>>,
+    /// Set if the segment is not indexed yet.
+    pub(crate) outline: Option<Outline>,
+}
+
+/// What shows where the frames of a segment end.
+#[derive(Debug)]
+pub(crate) enum Outline {
+    /// The first frame of the next segment.
+    Before(Arc<SegmentFile>),
+    /// The footer of a history file.
+    Packed { end: u64 },
 }
 
 impl Extent {
     /// An extent of an indexed segment.
     pub(crate) fn of(file: &Arc<SegmentFile>, offset: u64, end: u64) -> Extent {
         let (file, upto_index) = (Arc::clone(file), u64::MAX);
-        Extent { file, offset, end, upto_index, outline_before: None }
+        Extent { file, offset, end, upto_index, outline: None }
     }
 
     /// Whether the frame has not been overwritten.

@@ -6,6 +6,7 @@
 mod cache;
 pub(super) mod deleted_keys;
 pub(super) mod entries;
+pub(super) mod files;
 pub(super) mod frames;
 pub(super) mod index;
 pub(super) mod keys;
@@ -13,6 +14,9 @@ pub(super) mod lookup;
 #[cfg(test)]
 mod lookup_tests;
 pub(super) mod sealed;
+pub(super) mod pack;
+#[cfg(test)]
+mod pack_tests;
 mod shared_reads;
 #[cfg(test)]
 mod shared_reads_tests;
@@ -23,7 +27,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::frames::Frames;
-use self::index::{Extent, HistoryIndex};
+use self::index::{Extent, HistoryIndex, Outline};
 use self::shared_reads::SharedReads;
 use super::file::SegmentFile;
 use super::fs;
@@ -91,10 +95,23 @@ impl HistoryReader {
         blocking(move || reader.read_from_blocking(revision, max_bytes)).await
     }
 
-    /// Total size of the frames in the WAL.
+    /// Total size of the frames in the WAL and its history files, as they are stored.
     pub fn log_bytes(&self) -> u64 {
         let index = self.lock_index();
-        index.segments().map(|(segment, _)| segment.end).sum()
+        index.segments().map(|(segment, file)| file.packed_bytes().unwrap_or(segment.end)).sum()
+    }
+
+    /// Total size of the frames in the WAL with their padding, as a peer would write them.
+    pub(in crate::runtime) fn unpacked_bytes(&self) -> u64 {
+        let index = self.lock_index();
+        let in_wal = index.segments().filter(|(_, file)| !file.is_history());
+        in_wal.map(|(segment, _)| segment.end).sum()
+    }
+
+    /// The stored bytes of the segments whose entries all precede `index`: those of entries that
+    /// change no revision, and all others.
+    pub(in crate::runtime) fn bytes_before(&self, index: u64) -> (u64, u64) {
+        self.lock_index().bytes_before(index)
     }
 
     /// Total size of segments, spare segments, key indexes and snapshots. Blocks on the file
@@ -111,8 +128,17 @@ impl HistoryReader {
 
     /// The index that precedes the oldest WAL entry.
     pub fn begins_after_index(&self) -> u64 {
-        let index = self.lock_index();
-        index.segments().next().map_or(0, |(oldest, _)| oldest.first_index - 1)
+        self.lock_index().wal_begins_after()
+    }
+
+    /// The index after which all revisions are readable, in history files or in the WAL.
+    pub(in crate::runtime) fn history_begins_after_index(&self) -> u64 {
+        self.lock_index().segments().next().map_or(0, |(oldest, _)| oldest.first_index - 1)
+    }
+
+    /// The sequence number of the segment that is being written.
+    pub(super) fn newest_sequence(&self) -> u64 {
+        self.lock_index().files.keys().next_back().copied().unwrap_or(0)
     }
 
     /// The revision that precedes the oldest readable batch.
@@ -175,10 +201,13 @@ impl HistoryReader {
     ) -> Result<Option<Extent>, HistoryError> {
         loop {
             let found = find(&self.lock_index())?;
-            let Some(Extent { file, outline_before: Some(next), .. }) = &found else {
+            let Some(Extent { file, outline: Some(outline), .. }) = &found else {
                 return Ok(found);
             };
-            let positions = outline_of(file, next, self.salt)?;
+            let positions = match outline {
+                Outline::Before(next) => outline_of(file, next, self.salt)?,
+                Outline::Packed { end } => positions_in(&Extent::of(file, 0, *end), self.salt)?,
+            };
             self.lock_index().add_outline(file.sequence, &positions);
         }
     }
@@ -228,6 +257,15 @@ fn outline_of(
         None => Err(damaged(next, 0, None)),
     });
     positions.map_err(unreadable)
+}
+
+/// The positions of the frames in an extent. Payloads are not checked.
+fn positions_in(extent: &Extent, salt: u64) -> Result<Vec<FramePosition>, HistoryError> {
+    let (mut frames, mut positions) = (Frames::of(extent, salt), Vec::new());
+    while let Some((offset, read)) = frames.next()? {
+        positions.push(FramePosition::of(&read.header, offset));
+    }
+    Ok(positions)
 }
 
 #[derive(PartialEq, Eq)]

@@ -1,6 +1,7 @@
 //! Finds every recognizable frame of a damaged WAL.
 //!
-//! Recovery stops at the first gap. A survey tries every block of every segment instead; the salted
+//! Recovery stops at the first gap. A survey tries every block of every segment instead, and every
+//! byte of a packed one; the salted
 //! header checksums keep stale blocks and client data from passing as frames.
 
 use std::collections::BTreeMap;
@@ -12,11 +13,10 @@ use std::path::Path;
 
 use crate::effect::Batch;
 use crate::log::decode::decode;
-use crate::log::frame::{
-    BLOCK_BYTES, FrameHeader, FrameKind, HEADER_BYTES, frame_bytes, read_header,
-};
+use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind, HEADER_BYTES, read_header};
 use crate::log::replay::Reached;
 use crate::log::segment::parse_file_name;
+use crate::log::{frame, packed};
 use crate::runtime::disk::DiskError;
 use crate::runtime::disk::recovery::{durable, stopped};
 
@@ -125,20 +125,43 @@ fn open(wal: &Path) -> io::Result<BTreeMap<u64, File>> {
 
 /// Appends a segment's frames. A block that cannot be read counts as damaged.
 fn scan(file: &File, length: u64, (salt, sequence): (u64, u64), frames: &mut Vec<FoundFrame>) {
+    // Either sign is enough, since the other may be damaged.
+    let mut magic = [0; packed::MAGIC.len()];
+    let is_packed = !length.is_multiple_of(BLOCK_BYTES as u64)
+        || (file.read_exact_at(&mut magic, 0).is_ok() && magic == packed::MAGIC);
+    let next_candidate = |from: u64| match is_packed {
+        true => find_magic(file, from, length),
+        false => from.next_multiple_of(BLOCK_BYTES as u64),
+    };
     let mut offset = 0;
     while offset < length {
         let mut bytes = [0; HEADER_BYTES];
         let read = file.read_exact_at(&mut bytes, offset).ok();
         let Some(read) = read.and_then(|()| read_header(&bytes, salt, sequence).ok()) else {
-            offset += BLOCK_BYTES as u64;
+            offset = next_candidate(offset + 1);
             continue;
         };
         let header = read.header;
         let is_intact = payload(file, offset, &header)
             .is_some_and(|payload| read.check_payload(&payload).is_ok());
         frames.push(FoundFrame { header, is_intact, offset });
-        offset += frame_bytes(header.payload_length as usize) as u64;
+        offset = next_candidate(offset + HEADER_BYTES as u64 + u64::from(header.payload_length));
     }
+}
+
+/// The first offset from `from` on at which a frame may start, or `length`.
+fn find_magic(file: &File, mut from: u64, length: u64) -> u64 {
+    let mut window = [0; 256];
+    while from + HEADER_BYTES as u64 <= length {
+        let size = (length - from).min(window.len() as u64) as usize;
+        let read = file.read_exact_at(&mut window[..size], from).map(|()| &window[..size]);
+        let mut starts = read.unwrap_or_default().windows(frame::MAGIC.len());
+        if let Some(start) = starts.position(|bytes| bytes == frame::MAGIC) {
+            return from + start as u64;
+        }
+        from += (size - frame::MAGIC.len()) as u64;
+    }
+    length
 }
 
 fn payload(file: &File, offset: u64, header: &FrameHeader) -> Option<Vec<u8>> {

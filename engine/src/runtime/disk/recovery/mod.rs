@@ -217,6 +217,7 @@ impl Recovery {
         };
         let history = Arc::new(Mutex::new(self.history));
         let reader = HistoryReader::new(Arc::clone(&history), start.salt);
+        warnings.extend(super::history::files::adopt(wal, &reader).map_err(&failed)?);
         let commands = mpsc::channel();
         let state = State::new(start, commands.0.clone());
         let shared = Arc::new(Shared::new(state, history));
@@ -225,6 +226,7 @@ impl Recovery {
             commands: commands.1,
             files,
             history: reader.clone(),
+            format: self.directory.format(),
             root: self.directory.path().to_owned(),
         };
         let preferred = options.prefer_threads && realtime_is_permitted();

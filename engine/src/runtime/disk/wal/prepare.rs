@@ -1,8 +1,8 @@
-//! The thread that preallocates segments, writes the key indexes of full ones, removes released
+//! The thread that preallocates segments, indexes and packs full ones, removes released
 //! ones and raises the format of the directory.
 //!
 //! A released segment becomes a spare (`NAME.spare`) and is later renamed to be the next segment.
-//! Its blocks are already allocated, and its old frames are invalid under the new sequence number.
+//! So does the old file of a packed one. Its blocks are already allocated, and its old frames are invalid under the new sequence number.
 
 use std::collections::VecDeque;
 use std::io;
@@ -14,18 +14,22 @@ use std::thread::{Builder, JoinHandle};
 use std::time::Duration;
 
 use super::state::{Shared, State};
-use crate::log::segment::file_name;
+use crate::log::segment::{SegmentBytes, file_name};
+use crate::runtime::disk::DirectoryFormat;
 use crate::runtime::disk::directory::{FORMAT_MEMBERS, raise_format};
 use crate::runtime::disk::error::LogFailure;
-use crate::runtime::disk::file::{OpenMode, SegmentFile, create_zeroed, install};
+use crate::runtime::disk::file::{OpenMode, SegmentFile, create_zeroed, install, is_packed};
 use crate::runtime::disk::fs::{self, free_bytes, sync_directory};
 use crate::runtime::disk::history::HistoryReader;
+use crate::runtime::disk::history::files::{extract_next, history_file};
 use crate::runtime::disk::history::keys::key_file;
+use crate::runtime::disk::history::pack::{Packed, Packing};
 use crate::runtime::disk::recovery::newest;
 use crate::runtime::local::AbortOnPanic;
+use crate::runtime::simulated;
 
-/// Delay before retrying a failed segment release.
-const RELEASE_RETRY: Duration = Duration::from_secs(30);
+/// Delay before retrying to release or pack a segment.
+const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Maximum number of spare segments.
 const SPARES: usize = 2;
@@ -41,6 +45,11 @@ pub(crate) enum Command {
     },
     /// Recycle or delete a segment that left the WAL.
     Release(Arc<SegmentFile>),
+    /// Take the segments whose entries all precede this index out of the WAL, and keep their
+    /// revisions in history files.
+    KeepOnlyHistory {
+        before: u64,
+    },
     /// Raise the directory to the format of a cluster member.
     RaiseFormat,
     Stop,
@@ -58,13 +67,15 @@ pub(crate) struct Work {
     pub(crate) commands: Receiver<Command>,
     pub(crate) files: Files,
     pub(crate) history: HistoryReader,
+    /// Segments are packed once it is dense.
+    pub(in crate::runtime) format: DirectoryFormat,
     /// The data directory.
     pub(crate) root: PathBuf,
 }
 
 impl Work {
     fn run(mut self) {
-        while let Some(command) = self.files.next_command(&self.commands) {
+        while let Some(command) = self.next_command() {
             if matches!(command, Command::Stop) {
                 return self.carry_out_and_release(command);
             }
@@ -72,17 +83,80 @@ impl Work {
         }
     }
 
-    fn carry_out(&mut self, command: Command) {
-        let shared = &self.shared;
-        match command {
-            Command::Prepare { sequence, capacity } => {
-                match self.files.prepare(sequence, capacity, shared) {
-                    Ok(segment) => shared.change(|state| state.add_prepared(segment)),
-                    Err(failure) => shared.change(|state| state.prepare_failed(failure)),
+    /// Returns the next command, and does the work that can wait while there is none. `None` when
+    /// the channel is closed.
+    fn next_command(&mut self) -> Option<Command> {
+        loop {
+            match self.commands.try_recv() {
+                Ok(command) => return Some(command),
+                Err(TryRecvError::Disconnected) => return None,
+                Err(TryRecvError::Empty) => {}
+            }
+            if !self.files.release_next() && !self.shrink_next() {
+                match self.commands.recv_timeout(RETRY_INTERVAL) {
+                    Err(RecvTimeoutError::Timeout) => {}
+                    result => return result.ok(),
                 }
             }
+        }
+    }
+
+    /// Makes one sealed segment take less space. Returns false if none is waiting.
+    fn shrink_next(&mut self) -> bool {
+        let Work { shared, files, history, .. } = self;
+        let is_stopping = || shared.lock().stopping;
+        if !self.format.is_dense() || is_stopping() {
+            return false;
+        }
+        match extract_next(&files.wal, history, files.history_before, &is_stopping) {
+            Ok(Some(segment)) => {
+                files.released.push_back(segment);
+                return true;
+            }
+            Ok(None) => {}
+            Err(error) => {
+                // The next snapshot asks again.
+                files.history_before = 0;
+                if !is_stopping() {
+                    tracing::warn!(
+                        "WAL entries that change no revision cannot be released: {error}. It is \
+                         tried again after the next snapshot; until then the WAL grows"
+                    );
+                }
+            }
+        }
+        match files.packing.pack_next(history, &is_stopping) {
+            Packed::Nothing => return false,
+            Packed::Done => {}
+            Packed::Freed(old) => {
+                // If this fails, the next start deletes the file.
+                let _ = files.recycle_packed(&old, history.newest_sequence());
+            }
+        }
+        true
+    }
+
+    /// Prepares a segment. On a full disk, first makes space by packing others.
+    fn prepare(&mut self, sequence: u64, capacity: u64) -> Result<Arc<SegmentFile>, LogFailure> {
+        loop {
+            let prepared = self.files.prepare(sequence, capacity, &self.shared);
+            let is_full = prepared.as_ref().is_err_and(|failure| failure.out_of_space);
+            if !is_full || !(self.files.release_next() || self.shrink_next()) {
+                return prepared;
+            }
+        }
+    }
+
+    fn carry_out(&mut self, command: Command) {
+        let shared = Arc::clone(&self.shared);
+        match command {
+            Command::Prepare { sequence, capacity } => match self.prepare(sequence, capacity) {
+                Ok(segment) => shared.change(|state| state.add_prepared(segment)),
+                Err(failure) => shared.change(|state| state.prepare_failed(failure)),
+            },
             Command::IndexKeys { sequence } => self.history.write_keys(sequence),
             Command::Release(segment) => self.files.released.push_back(segment),
+            Command::KeepOnlyHistory { before } => self.files.history_before = before,
             Command::RaiseFormat => {
                 match raise_format(&self.root, self.history.salt, FORMAT_MEMBERS) {
                     Ok(()) => shared.change(State::format_raised),
@@ -97,10 +171,12 @@ impl Work {
         }
     }
 
-    /// Carries out a command, then releases every segment that can be released.
+    /// Carries out a command, then releases every segment that can be released. A simulation, which
+    /// has no thread that waits for commands, also shrinks some segments.
     pub(crate) fn carry_out_and_release(&mut self, command: Command) {
         self.carry_out(command);
-        while !self.files.released.is_empty() && self.files.release_next() {}
+        let shrinks = || simulated::is_entered() && simulated::at_most(2) == 1;
+        while self.files.release_next() || (shrinks() && self.shrink_next()) {}
     }
 
     pub(crate) fn try_receive(&self) -> Option<Command> {
@@ -132,6 +208,12 @@ impl Preparer {
             // If the thread has exited, the next start releases the segment.
             let _ = self.commands.send(Command::Release(segment));
         }
+    }
+
+    /// See [`Command::KeepOnlyHistory`].
+    pub(crate) fn keep_only_history(&self, before: u64) {
+        // If the thread has exited, the segments stay.
+        let _ = self.commands.send(Command::KeepOnlyHistory { before });
     }
 }
 
@@ -173,34 +255,16 @@ pub(crate) struct Files {
     released: VecDeque<Arc<SegmentFile>>,
     /// The last release failed and a warning was logged.
     release_failed: bool,
+    packing: Packing,
+    /// The segments whose entries all precede this index leave the WAL for history files.
+    history_before: u64,
 }
 
 impl Files {
-    /// Returns the next command, releasing segments while there is none. `None` when the channel is
-    /// closed.
-    fn next_command(&mut self, commands: &Receiver<Command>) -> Option<Command> {
-        loop {
-            match commands.try_recv() {
-                Ok(command) => return Some(command),
-                Err(TryRecvError::Disconnected) => return None,
-                Err(TryRecvError::Empty) => {}
-            }
-            if self.released.is_empty() {
-                return commands.recv().ok();
-            }
-            if !self.release_next() {
-                match commands.recv_timeout(RELEASE_RETRY) {
-                    Err(RecvTimeoutError::Timeout) => {}
-                    result => return result.ok(),
-                }
-            }
-        }
-    }
-
-    /// Releases the oldest segment. A failure only leaves the WAL larger; it is retried later and
+    /// Releases the oldest segment, and returns whether it did. A failure only leaves the WAL larger; it is retried later and
     /// at the next start.
     fn release_next(&mut self) -> bool {
-        let Some(segment) = self.released.pop_front() else { return true };
+        let Some(segment) = self.released.pop_front() else { return false };
         match self.release(&segment) {
             Ok(()) => {
                 self.release_failed = false;
@@ -212,7 +276,7 @@ impl Files {
                         "{} is no longer needed but cannot be removed: {error}. It \
                          is retried every {} seconds; until then the log grows",
                         segment.path.display(),
-                        RELEASE_RETRY.as_secs()
+                        RETRY_INTERVAL.as_secs()
                     );
                 }
                 self.release_failed = true;
@@ -231,13 +295,17 @@ impl Files {
             spares: Vec::new(),
             released: VecDeque::new(),
             release_failed: false,
+            packing: Packing::default(),
+            history_before: 0,
         };
         for path in fs::list(wal)? {
             let is = |extension| path.extension().is_some_and(|found| found == extension);
             if is("spare") {
                 files.keep_or_delete(path)?;
             } else if (is("tmp") && !newest::is_marker(&path))
-                || (is("keys") && !fs::exists(&path.with_extension("log")))
+                || (is("keys")
+                    && !fs::exists(&path.with_extension("log"))
+                    && !fs::exists(&history_file(&path)))
             {
                 fs::remove_file(&path)?;
             }
@@ -283,24 +351,37 @@ impl Files {
     }
 
     fn release(&mut self, segment: &Arc<SegmentFile>) -> io::Result<()> {
-        // The key index may not exist.
-        let _ = fs::remove_file(&key_file(&segment.path));
+        if segment.is_history() || !fs::exists(&history_file(&segment.path)) {
+            // The key index may not exist.
+            let _ = fs::remove_file(&key_file(&segment.path));
+        }
         // The history index dropped its reference, so no new reader can appear.
-        if Arc::strong_count(segment) == 1 {
+        if Arc::strong_count(segment) == 1 && !segment.is_packed() {
             let spare = segment.path.with_extension("spare");
             ignore_not_found(fs::rename(&segment.path, &spare))?;
             if fs::exists(&spare) {
                 self.keep_or_delete(spare)?;
             }
         } else {
-            // A reader still has it open, so its blocks must not be reused.
+            // It is too small to reuse, or a reader still has it open.
             ignore_not_found(fs::remove_file(&segment.path))?;
         }
         sync_directory(&self.wal)
     }
 
+    /// Makes the old file of a packed segment the spare for the one after `newest`, unless that has
+    /// its file already.
+    fn recycle_packed(&mut self, old: &Path, newest: u64) -> io::Result<()> {
+        if !self.spares.is_empty() || fs::exists(&self.wal.join(file_name(newest + 1))) {
+            return fs::remove_file(old);
+        }
+        let spare = old.with_extension("").with_extension("spare");
+        fs::rename(old, &spare)?;
+        self.keep_or_delete(spare)
+    }
+
     fn keep_or_delete(&mut self, spare: PathBuf) -> io::Result<()> {
-        let standard = fs::metadata(&spare)?.length == self.segment_bytes;
+        let standard = fs::metadata(&spare)?.length == self.segment_bytes && !is_packed(&spare)?;
         if standard && self.spares.contains(&spare) {
             return Ok(());
         }

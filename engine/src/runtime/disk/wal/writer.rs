@@ -370,6 +370,15 @@ impl LogWriter {
         self.notify_simulated();
     }
 
+    /// Like [`release_before`](Self::release_before), but the revisions of those segments stay
+    /// readable. Does nothing until the directory has the dense format.
+    pub(in crate::runtime) fn keep_only_history_before(&mut self, index: u64) {
+        // Segments that an installed snapshot has replaced go first.
+        self.release_before(0);
+        self.preparer.keep_only_history(index);
+        self.notify_simulated();
+    }
+
     /// Waits until all appends are durable, writes the clean shutdown marker and stops the writer.
     pub async fn close(self) -> Result<(), DiskError> {
         self.shared.change(State::close);

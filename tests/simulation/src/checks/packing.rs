@@ -1,0 +1,47 @@
+//! Tests that histories pack segments and write history files, with crashes in between, and that
+//! the checks notice if either is done unsafely.
+
+use crate::caught;
+use crate::planted::Plant;
+use crate::random::Random;
+use crate::swarm::Swarm;
+use crate::world::World;
+
+/// Runs a history with frequent snapshots, crashes and reads of the WAL. Returns how many segments
+/// it packed, and how many history files it wrote.
+fn run(seed: u64, is_cluster: bool, plant: Option<Plant>) -> Result<(usize, usize), String> {
+    caught(move || {
+        let mut random = Random::new(seed);
+        let mut swarm = match is_cluster {
+            true => Swarm::of_cluster(&mut random, Some(3), plant),
+            false => Swarm::of_single_node(&mut random, 300, plant),
+        };
+        (swarm.dense_from_us, swarm.snapshot_bytes) = (0, 1);
+        (swarm.ring_bytes, swarm.old_reads, swarm.watchers) = (1, 60, 3);
+        // Lease grants and revocations.
+        (swarm.request_weights[5], swarm.request_weights[6]) = (8, 3);
+        swarm.fault_weights.crash = swarm.fault_weights.crash.max(4);
+        let mut world = World::new(random, swarm, false);
+        world.run();
+        (world.packed_segments, world.history_files)
+    })
+}
+
+#[test]
+fn packing_and_history_files_lose_nothing() {
+    for (is_cluster, seeds) in [(false, 40), (true, 10)] {
+        let (mut packed, mut history_files) = (0, 0);
+        for seed in 0..seeds {
+            let counts = run(seed, is_cluster, None);
+            let counts = counts.unwrap_or_else(|reason| panic!("seed {seed}: {reason}"));
+            (packed, history_files) = (packed + counts.0, history_files + counts.1);
+        }
+        println!("{seeds} seeds: {packed} segments packed, {history_files} history files");
+        assert!(packed > 100 && history_files > 20);
+    }
+}
+
+#[test]
+fn packed_file_that_is_not_synced_is_noticed() {
+    assert!((0..40).any(|seed| run(seed, false, Some(Plant::PackedNotSynced)).is_err()));
+}
