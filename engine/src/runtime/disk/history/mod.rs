@@ -13,10 +13,10 @@ pub(super) mod keys;
 pub(super) mod lookup;
 #[cfg(test)]
 mod lookup_tests;
-pub(super) mod sealed;
 pub(super) mod pack;
 #[cfg(test)]
 mod pack_tests;
+pub(super) mod sealed;
 mod shared_reads;
 #[cfg(test)]
 mod shared_reads_tests;
@@ -134,11 +134,6 @@ impl HistoryReader {
     /// The index after which all revisions are readable, in history files or in the WAL.
     pub(in crate::runtime) fn history_begins_after_index(&self) -> u64 {
         self.lock_index().segments().next().map_or(0, |(oldest, _)| oldest.first_index - 1)
-    }
-
-    /// The sequence number of the segment that is being written.
-    pub(super) fn newest_sequence(&self) -> u64 {
-        self.lock_index().files.keys().next_back().copied().unwrap_or(0)
     }
 
     /// The revision that precedes the oldest readable batch.

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::os::unix::fs::FileExt;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use mainstay_raft::EntriesWanted;
@@ -93,14 +94,14 @@ fn check_reads(history: &HistoryReader) {
     assert_eq!(version(history, "key-20", 20), None);
 }
 
-/// Flips a bit in a packed segment, at a distance from the first frame header of entry `index`.
-fn flip(directory: &TestDirectory, sequence: u64, index: u64, distance: usize) {
-    let bytes = fs::read(directory.segment(sequence)).unwrap();
+/// Flips a bit in a packed segment, at a distance from the header of entry `index`.
+fn flip(path: &Path, index: u64, distance: usize) {
+    let bytes = fs::read(path).unwrap();
     let is_header = |header: &[u8]| {
         header.starts_with(b"MSLF") && header[16] == 2 && header[56..64] == index.to_le_bytes()
     };
     let at = bytes.windows(HEADER_BYTES).position(is_header).unwrap() + distance;
-    let file = fs::File::options().write(true).open(directory.segment(sequence)).unwrap();
+    let file = fs::File::options().write(true).open(path).unwrap();
     file.write_all_at(&[bytes[at] ^ 1], at as u64).unwrap();
 }
 
@@ -172,7 +173,7 @@ fn reader_keeps_its_file_while_that_is_packed_and_others_are_recycled() {
 fn damaged_payload_in_a_packed_segment_is_repaired() {
     let (directory, log) = packed();
     let EntriesRead::Entries(copy) = entries(&log.history, 20, 20) else { panic!("no entry") };
-    flip(&directory, 2, 20, HEADER_BYTES + 5);
+    flip(&directory.segment(2), 20, HEADER_BYTES + 5);
     assert!(
         matches!(entries(&log.history, 20, 20), EntriesRead::Damaged(found) if found.index == 20)
     );
@@ -184,15 +185,15 @@ fn damaged_payload_in_a_packed_segment_is_repaired() {
 
 #[test]
 fn damage_is_refused_and_salvage_finds_all_other_entries() {
-    // The block number, the magic, the payload length and the payload.
-    for (index, distance, intact) in [(20, 0, 99), (20, 21, 99), (20, HEADER_BYTES + 5, 99)] {
+    // The magic, the payload length and the payload.
+    for distance in [0, 21, HEADER_BYTES + 5] {
         let (directory, log) = packed();
         drop(log);
-        flip(&directory, 2, index, distance);
+        flip(&directory.segment(2), 20, distance);
         let error = try_open(&directory, true, Behind::default()).err().unwrap().to_string();
         assert!(error.contains("damaged") && error.contains("02.log"), "{error}");
         let survey = IdleDirectory::open(&directory.0).unwrap().survey(|_, _| {}).unwrap();
-        assert_eq!(survey.entries().filter_map(|entry| survey.batch(entry)).count(), intact);
+        assert_eq!(survey.entries().filter_map(|entry| survey.batch(entry)).count(), 99);
     }
 }
 
@@ -261,6 +262,28 @@ fn history_files_keep_the_revisions_and_nothing_else() {
     until("the history file stays", || history_files(&directory) == [4]);
     assert!(!directory.segment(1).with_extension("keys").exists());
     assert_eq!(log.history.begins_after(), 3);
+}
+
+/// The sequence numbers of the files in which the scrubber finds damage.
+fn scrub(history: &HistoryReader) -> Vec<u64> {
+    let (mut damaged, mut sequence) = (Vec::new(), 0);
+    while let Some(mut segment) = history.sealed_segment_after(sequence) {
+        let mut findings = Vec::new();
+        while segment.verify_more(BLOCK_BYTES, &mut findings).is_some() {}
+        sequence = segment.sequence();
+        damaged.extend(findings.first().map(|_| sequence));
+    }
+    damaged
+}
+
+#[test]
+fn scrubber_verifies_packed_segments_and_history_files() {
+    let (directory, log) = mostly_leases();
+    await_packing(&log);
+    assert_eq!(scrub(&log.history), [0; 0]);
+    flip(&directory.segment(4).with_extension("history"), 50, HEADER_BYTES + 5);
+    flip(&directory.segment(6), 80, HEADER_BYTES + 1);
+    assert_eq!(scrub(&log.history), [4, 6]);
 }
 
 #[test]

@@ -1,44 +1,49 @@
-//! Hands out the sealed segments of a running WAL for verification.
+//! Hands out the sealed segments and history files of a running WAL for verification.
 
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
-use super::HistoryReader;
+use super::frames::Frames;
+use super::index::Extent;
+use super::{HistoryError, HistoryReader};
 use crate::log::outline::read_start;
 use crate::log::segment::SegmentBytes;
 use crate::log::verify::{Finding, Verifier};
 use crate::runtime::disk::file::SegmentFile;
 
-/// A segment that is no longer written. Its blocks are not reused while this exists.
+/// A segment that is no longer written. It holds no file between two steps, so the space of one
+/// that is packed or released meanwhile is free at once. Offsets are the same in all its forms.
 pub(in crate::runtime) struct SealedSegment {
-    file: Arc<SegmentFile>,
-    next: Arc<SegmentFile>,
-    salt: u64,
+    history: HistoryReader,
+    sequence: u64,
+    name: String,
     verifier: Option<Verifier>,
+    /// The progress through a history file.
+    offset: u64,
 }
 
 impl HistoryReader {
     /// The sequence number of the segment that is being written.
     pub(in crate::runtime) fn newest_segment(&self) -> u64 {
-        let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
-        index.files.keys().next_back().copied().unwrap_or(0)
+        self.lock_index().files.keys().next_back().copied().unwrap_or(0)
     }
 
     /// The oldest sealed segment with a sequence number above `after`.
     pub(in crate::runtime) fn sealed_segment_after(&self, after: u64) -> Option<SealedSegment> {
-        let index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut files = index.files.range(after + 1..).map(|(_, file)| Arc::clone(file));
-        let (file, next) = (files.next()?, files.next()?);
-        Some(SealedSegment { file, next, salt: self.salt, verifier: None })
+        let index = self.lock_index();
+        let mut files = index.files.range(after + 1..);
+        let ((&sequence, file), _next) = (files.next()?, files.next()?);
+        let (history, name) = (self.clone(), file.name());
+        Some(SealedSegment { history, sequence, name, verifier: None, offset: 0 })
     }
 }
 
 impl SealedSegment {
     pub(in crate::runtime) fn sequence(&self) -> u64 {
-        self.file.sequence()
+        self.sequence
     }
 
     pub(in crate::runtime) fn name(&self) -> String {
-        self.file.name()
+        self.name.clone()
     }
 
     /// Verifies about `max_bytes` more and returns how many; `None` at the end. Blocks.
@@ -47,12 +52,47 @@ impl SealedSegment {
         max_bytes: usize,
         findings: &mut Vec<Finding>,
     ) -> Option<u64> {
+        let file_of = |sequence| self.history.lock_index().files.get(&sequence).cloned();
+        let (file, salt) = (file_of(self.sequence)?, self.history.salt);
+        if file.is_history() {
+            self.name = file.name();
+            return self.verify_history(&file, max_bytes, findings);
+        }
         if self.verifier.is_none() {
             // Without this header the end is unknown. It is reported with its own segment.
-            let next = read_start(&*self.next, self.salt).ok()??;
-            self.verifier = Some(Verifier::new(self.salt, next.header));
+            let next = read_start(&*file_of(self.sequence + 1)?, salt).ok()??;
+            self.verifier = Some(Verifier::new(salt, next.header));
         }
         let verifier = self.verifier.as_mut().filter(|verifier| !verifier.is_done())?;
-        Some(verifier.step(&*self.file, max_bytes, findings))
+        Some(verifier.step(&*file, max_bytes, findings))
+    }
+
+    /// A history file has no chain. Reading it verifies the checksums of its pieces instead.
+    fn verify_history(
+        &mut self,
+        file: &Arc<SegmentFile>,
+        max_bytes: usize,
+        findings: &mut Vec<Finding>,
+    ) -> Option<u64> {
+        let extent = Extent::of(file, self.offset, file.footer()?.end);
+        let (mut frames, mut bytes) = (Frames::of(&extent, self.history.salt), 0);
+        let mut verify = || -> Result<Option<u64>, HistoryError> {
+            while let Some((offset, read)) = frames.next()? {
+                if bytes >= max_bytes {
+                    return Ok(Some(offset));
+                }
+                bytes += frames.payload(offset, &read)?.len();
+            }
+            Ok(None)
+        };
+        match verify() {
+            Ok(next) => self.offset = next.unwrap_or(extent.end),
+            Err(HistoryError::Damaged { offset, reason, .. }) => {
+                findings.push(Finding { offset, reason, entry: None });
+                return None;
+            }
+            Err(_) => return None,
+        }
+        (extent.offset < extent.end).then_some(bytes as u64)
     }
 }

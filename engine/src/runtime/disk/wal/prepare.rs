@@ -130,7 +130,7 @@ impl Work {
             Packed::Done => {}
             Packed::Freed(old) => {
                 // If this fails, the next start deletes the file.
-                let _ = files.recycle_packed(&old, history.newest_sequence());
+                let _ = files.recycle_packed(&old, history.newest_segment());
             }
         }
         true
