@@ -153,7 +153,7 @@ impl Node {
     }
 
     /// Sends due heartbeats and entries.
-    pub(crate) fn send_to_peers(&mut self) {
+    pub(crate) fn send_to_peers(&mut self, announces_commit: bool) {
         if self.leading.heartbeat_due {
             self.leading.heartbeat_due = false;
             self.send_heartbeats();
@@ -161,6 +161,9 @@ impl Node {
         let peers: Vec<u64> = self.leading.peers.keys().copied().collect();
         for peer in peers {
             self.replicate(peer);
+            if announces_commit {
+                self.send_commit(peer);
+            }
         }
     }
 

@@ -84,7 +84,7 @@ impl Node {
     /// A leader that is no longer a voter leads until that change is committed (dissertation,
     /// 4.2.2). It then announces the commit and transfers leadership to the most up-to-date voter.
     fn resign(&mut self) {
-        self.send_to_peers();
+        self.send_to_peers(true);
         let voters = self.history.membership().voters.iter();
         let best = voters.max_by_key(|id| self.leading.peers.get(id).map(|peer| peer.matched));
         if let Some(best) = best.copied() {

@@ -15,7 +15,6 @@ impl Node {
     /// Sends `peer` the entries that it lacks, within the flow control limits.
     pub(crate) fn replicate(&mut self, peer: u64) {
         while self.send_next(peer) {}
-        self.send_commit(peer);
     }
 
     /// Sends one append, or requests its entries from the owner. Returns whether another could
@@ -84,7 +83,7 @@ impl Node {
 
     /// Sends the commit index to an otherwise idle peer. It gets no response, which would wake the
     /// leader once more per write of a single client.
-    fn send_commit(&mut self, peer: u64) {
+    pub(crate) fn send_commit(&mut self, peer: u64) {
         let (tick, commit) = (self.now, self.hard_state.commit);
         let Some(progress) = self.leading.peers.get_mut(&peer) else { return };
         let known_commit = commit.min(progress.next - 1);

@@ -55,8 +55,18 @@ impl Writes {
 impl Node {
     /// Takes the accumulated work for the owner.
     pub fn ready(&mut self) -> Ready {
+        self.take_ready(true)
+    }
+
+    /// Like [`ready`](Node::ready), for a leader that is about to propose. It sends no message only
+    /// to announce a commit, since the next append does that.
+    pub fn ready_before_proposal(&mut self) -> Ready {
+        self.take_ready(false)
+    }
+
+    fn take_ready(&mut self, announces_commit: bool) -> Ready {
         if self.role == Role::Leader && !self.leading.peers.is_empty() {
-            self.send_to_peers();
+            self.send_to_peers(announces_commit);
         }
         let mut ready = std::mem::take(&mut self.out);
         ready.entries = std::mem::take(&mut self.log.unsent);

@@ -279,6 +279,11 @@ impl Cluster {
         }
     }
 
+    /// The writes that a member has requested and that are not finished.
+    pub(crate) fn pending_writes(&self, id: u64) -> usize {
+        self.members[&id].pending.len()
+    }
+
     /// Finishes up to so many writes.
     pub(crate) fn write(&mut self, id: u64, count: usize) {
         for _ in 0..count {

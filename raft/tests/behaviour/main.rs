@@ -4,3 +4,4 @@ mod cases;
 mod cluster;
 mod paper;
 mod regressions;
+mod unequal_disks;
