@@ -150,6 +150,7 @@ impl ClusterOptions {
             election_ticks: u32::try_from(ticks).expect("clamped"),
             heartbeat_ticks: 1,
             pre_vote: self.pre_vote,
+            message_bytes: limits::PEER_MESSAGE_BYTES,
             entry_bytes: BLOCK_BYTES,
             inflight_bytes: limits::PEER_WINDOW_BYTES,
             ..mainstay_raft::Options::default()

@@ -193,13 +193,24 @@ pub(crate) const PEER_HASH_TIMEOUT: Duration = Duration::from_secs(30);
 /// Milliseconds until a segment that could not be packed is tried again.
 pub(crate) const PACK_RETRY_MS: u64 = 30_000;
 
-/// Frames that may be submitted to the log and not yet durable; more than a disk can use at once.
-/// Versions that read only formats 1 to 3 rely on it to distinguish a torn tail from damage.
+/// Frames in flight to the disk, above which no further write starts. Before format 4 it also ends a
+/// write, because the recovery of older versions takes more frames in flight for damage.
 pub const LOG_FRAMES_IN_FLIGHT: usize = 64;
 
-/// The size of each registered io_uring buffer. These count against the locked memory limit, and
-/// larger frames are written from their own memory instead of being copied.
+/// Bytes of frames that share one write and one flush: 2,048 small entries. Core 0 takes a few
+/// milliseconds to copy them. A larger frame is written alone.
+pub(crate) const LOG_WRITE_BYTES: usize = 8 << 20;
+
+/// The size of each registered io_uring buffer. These count against the locked memory limit, so
+/// larger writes use ordinary memory.
 pub(crate) const LOG_REGISTERED_BUFFER_BYTES: usize = 64 << 10;
+
+/// The largest write buffer that is kept for the next write: one full entry, and some small ones.
+pub(crate) const LOG_RETAINED_BUFFER_BYTES: usize = 2 * ENTRY_BYTES;
+
+/// Milliseconds that a start waits for the writes of a killed process. The kernel gives a disk 30
+/// seconds before it resets the device.
+pub(crate) const EARLIER_WRITES_MS: u64 = 60_000;
 
 /// Changes per chunk of the newest segment's key index: small enough to copy for each reader, large
 /// enough that chunks are few.
@@ -220,6 +231,10 @@ pub const LOOKUP_BUNCHES: usize = 2;
 /// Bytes of entries sent to a member and not yet acknowledged as durable. A small entry counts as
 /// one log block.
 pub const PEER_WINDOW_BYTES: usize = 32 << 20;
+
+/// Bytes of entries in one message to a member, counted likewise. A member that catches up needs at
+/// most one flush per message.
+pub(crate) const PEER_MESSAGE_BYTES: usize = 4 << 20;
 
 /// Appends that may be outstanding, in flight or queued: what several successive leaders send to a
 /// member whose disk is stalled.
@@ -282,10 +297,6 @@ const _: () =
 /// commit. Enough for the election timeout after which it transfers leadership.
 pub(crate) const LAGGING_DISK_WRITES: usize = 4_096;
 pub(crate) const LAGGING_DISK_BYTES: usize = 16 << 20;
-
-/// Milliseconds that a WAL write may take before a leader stops waiting for its own disk. A healthy
-/// disk takes a few.
-pub(crate) const LAGGING_DISK_MS: u64 = 100;
 
 /// Milliseconds that a WAL write may take before it is logged as slow, as in etcd.
 pub(crate) const SLOW_DISK_MS: u64 = 1_000;

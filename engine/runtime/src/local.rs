@@ -57,6 +57,14 @@ pub fn exit_after(reason: String) -> ! {
     tracing::error!("{reason}");
     match simulated::system() {
         Some(system) => system.exit(reason),
-        None => std::process::exit(1),
+        None => exit_from_another_thread(),
     }
+}
+
+/// `exit` runs the destructors of its thread's locals. A core's hold its tasks, and the one that is
+/// calling cannot be dropped.
+fn exit_from_another_thread() -> ! {
+    let exiting = std::thread::Builder::new().spawn(|| std::process::exit(1));
+    let _ = exiting.map(std::thread::JoinHandle::join);
+    std::process::abort()
 }

@@ -370,7 +370,7 @@ impl Replica {
     /// Time passes: leases expire.
     pub fn tick(&mut self, now_ms: u64, out: &mut Output) {
         if let Some(member) = &mut self.member {
-            member.monitor_disk(now_ms, &self.shared, out);
+            member.monitor_disk(now_ms, &self.shared);
             member.tick(out);
             out.work = true;
         }

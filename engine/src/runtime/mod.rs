@@ -13,6 +13,7 @@ pub mod executor;
 pub mod io_backend;
 mod mesh;
 pub mod peers;
+mod pipeline;
 mod rejoin;
 mod replicas;
 mod restore;

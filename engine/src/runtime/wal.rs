@@ -15,6 +15,7 @@ use mainstay_raft::SnapshotPart;
 use super::disk::{HistoryReader, LogFailure, LogWriter, Partial, RingOptions, Stager};
 use super::io_backend::{self, IoBackend};
 use super::local::{Flag, exit_after};
+use super::pipeline::{self, CommitLatency};
 use super::timer::{monotonic_us, sleep};
 use super::{blocking, scheduler, spawn_local};
 use crate::limits;
@@ -23,15 +24,6 @@ use crate::log::replay::Reached;
 use crate::log::{HardState, Membership};
 use crate::sequencer::{LogEntry, LogWrite};
 use crate::shared::Shared;
-
-/// Maximum batches in flight, equal to the WAL's I/O depth. Requests that arrive meanwhile join the
-/// next batch.
-pub(super) const DEPTH: usize = 4;
-
-/// Below this write latency only one batch is in flight. Each write costs more CPU than ten small
-/// requests, and the added wait is short. On a slower disk a request would wait for two writes
-/// instead of one.
-const FAST_WRITE_US: u64 = 1000;
 
 /// Maximum time that a busy core serves ready requests before it writes a batch: about two writes
 /// of a fast disk. A durable write costs as much CPU as five to ten requests.
@@ -85,6 +77,7 @@ pub(super) struct WalHandle {
     /// The newest durable Raft write number.
     durable_write: Cell<u64>,
     begun_number: Cell<u64>,
+    commit_latency: RefCell<CommitLatency>,
 }
 
 impl WalHandle {
@@ -116,6 +109,7 @@ impl WalHandle {
             durable_number: Cell::new(0),
             durable_write: Cell::new(0),
             begun_number: Cell::new(0),
+            commit_latency: RefCell::default(),
         }
     }
 
@@ -150,16 +144,25 @@ impl WalHandle {
 
     /// The current limit of batches in flight.
     pub(super) fn depth(&self) -> usize {
-        let write_us = self.writer.borrow().as_ref().map_or(0, LogWriter::write_us);
-        // In a cluster, batches also wait for replication.
-        if self.shared.is_clustered() || write_us >= FAST_WRITE_US { DEPTH } else { 1 }
+        pipeline::depth(match self.shared.is_clustered() {
+            true => self.commit_latency.borrow().latency_us(),
+            false => self.writer.borrow().as_ref().map_or(0, LogWriter::write_us),
+        })
+    }
+
+    /// Notes that the entries up to `index` are committed.
+    pub(super) fn committed(&self, index: u64) {
+        self.commit_latency.borrow_mut().committed(index, monotonic_us);
     }
 
     /// How long the next batch may wait for more requests. Zero while a batch is in flight, because
     /// requests accumulate anyway.
     pub(super) fn gathering_us(&self) -> u64 {
-        let is_single_node = !self.shared.is_clustered();
-        if is_single_node && self.open.borrow().is_empty() { GATHERING_US } else { 0 }
+        let is_in_flight = match self.shared.is_clustered() {
+            true => self.commit_latency.borrow().is_pending(),
+            false => !self.open.borrow().is_empty(),
+        };
+        if is_in_flight { 0 } else { GATHERING_US }
     }
 
     /// The stager for large payloads; `None` once closed.
@@ -177,26 +180,22 @@ impl WalHandle {
         let hard_state = write.promised();
         let (first, last) = (write.entries.first(), write.entries.last());
         let entries = first.zip(last).map(|(first, last)| (first.index, last.index));
-        let mut bytes = 0;
-        if let Some(state) = hard_state
-            && writer.append_hard_state(state).is_err()
+        let bytes = write.entries.iter().map(|entry| frame_bytes(entry.payload.len()) as u64).sum();
+        let Ok(number) = writer.append_together(hard_state, write.entries) else { return };
+        if let Some((_, last)) = entries
+            && self.shared.is_clustered()
+            && self.shared.is_leader()
         {
-            return;
-        }
-        for entry in write.entries {
-            bytes += frame_bytes(entry.payload.len()) as u64;
-            if writer.append_entry(entry).is_err() {
-                return;
-            }
+            self.commit_latency.borrow_mut().proposed(last, appended_us);
         }
         let repairs = write.repairs.into_iter().map(Work::Repair);
         self.side.enqueue(repairs.chain(write.snapshot_parts.into_iter().map(Work::Part)));
-        let (number, side) = (writer.appended(), self.side.queued.get());
-        let write = write.number;
+        let (write, side) = (write.number, self.side.queued.get());
         let open = PendingWrite { number, write, side, entries, hard_state, bytes, appended_us };
-        let mut all = self.open.borrow_mut();
-        all.push_back(open);
-        self.durable_index.set(durable_up_to(self.durable_index.get(), &all));
+        self.open.borrow_mut().push_back(open);
+        if let Some((first, _)) = entries {
+            self.durable_index.set(self.durable_index.get().min(first - 1));
+        }
     }
 
     /// Waits for more writes to become durable and returns the newest Raft write number. A WAL
@@ -250,10 +249,11 @@ impl WalHandle {
         let mut open = self.open.borrow_mut();
         let is_done = |first: &mut PendingWrite| first.number <= number && first.side <= side;
         let before = self.durable_write.get();
+        let mut last_index = None;
         while let Some(first) = open.pop_front_if(is_done) {
             if let Some((_, last)) = first.entries {
                 self.shared.count_logged(first.bytes, monotonic_us() - first.appended_us);
-                self.durable_index.set(durable_up_to(last, &open));
+                last_index = Some(last);
                 self.bytes.set(self.bytes.get() + first.bytes);
             }
             if first.write > 0 {
@@ -262,6 +262,9 @@ impl WalHandle {
             if let Some(hard_state) = first.hard_state {
                 self.hard_state.set(hard_state);
             }
+        }
+        if let Some(last) = last_index {
+            self.durable_index.set(durable_up_to(last, &open));
         }
         let newest = self.durable_write.get();
         (newest > before).then_some(newest)
@@ -301,9 +304,7 @@ impl WalHandle {
         let number = {
             let mut writer = self.writer.borrow_mut();
             let Some(writer) = writer.as_mut() else { return Ok(()) };
-            for entry in entries {
-                writer.append_entry(entry)?;
-            }
+            writer.append_together(None, entries)?;
             let state = HardState { commit: last, ..writer.hard_state() };
             writer.append_hard_state(state)?
         };

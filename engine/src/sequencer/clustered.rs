@@ -127,7 +127,12 @@ impl Sequencer {
 
     /// Takes Raft's `Ready`, with its log write split off.
     pub(crate) fn take_ready(&mut self) -> (Option<LogWrite>, Ready) {
-        let mut ready = self.node.ready();
+        // A commit makes room for the batch that waits, whose entry can announce it.
+        let proposes = self.has_work() && self.tail().has_backlog_room();
+        let mut ready = match proposes && self.node.may_propose().is_ok() {
+            true => self.node.ready_before_proposal(),
+            false => self.node.ready(),
+        };
         let tail = self.tail.as_mut().expect("the member is clustered");
         let entries = std::mem::take(&mut ready.entries);
         let entries: Vec<LogEntry> = entries.iter().map(|entry| tail.append(entry)).collect();

@@ -54,8 +54,6 @@ pub(crate) struct Tail {
     writes: VecDeque<PendingWrite>,
     /// Payload bytes of `writes`.
     write_bytes: usize,
-    /// This member's disk lags, so proposals do not wait for it.
-    disk_lags: bool,
     durable_index: u64,
 }
 
@@ -75,7 +73,6 @@ impl Tail {
             taken: 0,
             writes: VecDeque::new(),
             write_bytes: 0,
-            disk_lags: false,
             durable_index: index,
         };
         for entry in pending {
@@ -106,16 +103,16 @@ impl Tail {
         usize::try_from(self.last_index() - done).expect("they are in memory")
     }
 
-    /// Entries that count towards the limit of a leader's pipeline. A lagging disk holds proposals
-    /// back only when its backlog is full; until then the followers' disks commit them.
+    /// Entries that count towards the limit of a leader's pipeline. Its own disk holds proposals
+    /// back only when the backlog is full; until then the followers' disks can commit them.
     pub(crate) fn in_pipeline(&self) -> usize {
-        let has_room = self.writes.len() < limits::LAGGING_DISK_WRITES
-            && self.write_bytes < limits::LAGGING_DISK_BYTES;
-        if self.disk_lags && has_room { self.entries.len() } else { self.in_flight() }
+        if self.has_backlog_room() { self.entries.len() } else { self.in_flight() }
     }
 
-    pub(crate) fn set_disk_lags(&mut self, lags: bool) {
-        self.disk_lags = lags;
+    /// Whether this member's disk may fall further behind.
+    pub(crate) fn has_backlog_room(&self) -> bool {
+        self.writes.len() < limits::LAGGING_DISK_WRITES
+            && self.write_bytes < limits::LAGGING_DISK_BYTES
     }
 
     pub(crate) fn durable_index(&self) -> u64 {

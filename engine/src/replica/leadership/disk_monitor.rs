@@ -2,7 +2,6 @@
 //!
 //! | oldest pending write | reaction |
 //! |---|---|
-//! | [`LAGGING_DISK_MS`](limits::LAGGING_DISK_MS) | a leader commits on its followers' disks |
 //! | one election timeout | it transfers leadership, if the followers are ahead of its disk |
 //! | two election timeouts | the member reports that it is not ready |
 //! | three election timeouts | a leader whose transfer has failed steps down |
@@ -10,7 +9,7 @@
 use std::collections::VecDeque;
 
 use crate::limits;
-use crate::replica::{Member, Output};
+use crate::replica::Member;
 use crate::shared::Shared;
 
 /// The most that one observation adds to the clock. A longer pause means that the process was not
@@ -55,19 +54,13 @@ impl Member {
         self.cluster.disk.wait_ms()
     }
 
-    pub(crate) fn monitor_disk(&mut self, now_ms: u64, shared: &Shared, out: &mut Output) {
+    pub(crate) fn monitor_disk(&mut self, now_ms: u64, shared: &Shared) {
         self.cluster.disk.observe(now_ms, self.sequencer.pending_writes());
         let (wait_ms, election_ms) = (self.disk_wait_ms(), self.cluster.rules.election_ms);
         shared.set_disk_is_stalled(wait_ms >= 2 * election_ms);
-        if !self.is_clustered() {
+        if !self.is_clustered() || !self.leads() {
             return;
         }
-        let lags = wait_ms >= limits::LAGGING_DISK_MS;
-        self.sequencer.tail_mut().set_disk_lags(lags);
-        if !self.leads() {
-            return;
-        }
-        out.pump |= lags && self.has_work();
         let is_overtaken = self.sequencer.node().commit() > self.sequencer.tail().durable_index();
         if wait_ms >= 3 * election_ms && is_overtaken {
             // A transfer needs a follower with the whole log, which may be unreadable here.

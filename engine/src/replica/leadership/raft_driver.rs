@@ -318,7 +318,7 @@ impl Replica {
         let member = self.member.as_mut().expect("only core 0 has raft");
         if member.is_clustered() {
             member.cluster.peer_activity.tick(now_ms);
-            member.monitor_disk(now_ms, &self.shared, out);
+            member.monitor_disk(now_ms, &self.shared);
             member.sequencer.node_mut().tick();
             member.cluster.raft_pending = true;
             let mut mail = Outbox { own: &mut self.own, out };

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use super::CoreState;
 use crate::replica::{Output, Replica};
+use crate::runtime::pipeline::DEPTH;
 use crate::runtime::timer::{monotonic_ms, sleep};
-use crate::runtime::wal::{DEPTH, WalHandle};
+use crate::runtime::wal::WalHandle;
 use crate::runtime::{poller, yield_now};
 
 impl CoreState {

@@ -238,7 +238,8 @@ impl CoreState {
     /// Leaves `out` empty.
     fn apply_output(self: &Rc<Self>, out: &mut Output) {
         // Most steps fill one or two of the vectors, and draining an empty one is not free.
-        if !out.commits.is_empty() {
+        if let Some(last) = out.commits.last() {
+            self.wal.iter().for_each(|wal| wal.committed(last.index));
             out.commits.drain(..).for_each(|batch| self.broadcast(&batch));
         }
         if !out.messages.is_empty() {

@@ -22,6 +22,13 @@ pub enum DiskError {
          directory with --data-dir", path.display(), holder(*pid)
     )]
     Locked { path: PathBuf, pid: Option<u32> },
+    /// A write of a killed process could still land on what this one would write.
+    #[error(
+        "{} is still locked after {seconds} s: the disk has not completed a write of the process \
+         that used it before. Check the disk (dmesg, SMART), then start again; nothing was changed",
+        file.display()
+    )]
+    WriteInFlight { file: PathBuf, seconds: u64 },
     #[error(
         "the data directory {} has format {found}, this program reads up to {supported}: start \
          the version of Mainstay that wrote it, or a newer one", path.display()

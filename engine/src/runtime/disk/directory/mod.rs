@@ -19,6 +19,7 @@ use super::recovery::Recovery;
 use super::recovery::durable::DurableFile;
 use super::snapshot::SnapshotFolder;
 use crate::log::replay::{Behind, Commitment};
+use crate::runtime::disk::wal::segment_locks::await_earlier_writes;
 
 pub(super) const FORMAT_SNAPSHOTS: Contents = Contents::Snapshots;
 pub(super) const FORMAT_MEMBERS: Contents = Contents::Members;
@@ -47,6 +48,7 @@ impl DataDirectory {
         }
         create_directories(&wal).map_err(DiskError::directory(path, "creating directories"))?;
         let lock = lock(path)?;
+        await_earlier_writes(&wal)?;
         let file = read_or_create_format(path, &wal)?;
         let (salt, contents, format) = (file.salt, file.contents, DirectoryFormat::new(path, file));
         Ok(DataDirectory { path: path.to_owned(), wal, salt, contents, format, _lock: lock })

@@ -69,6 +69,8 @@ pub trait FileHandle: Debug + Send + Sync {
     fn sync_all(&self) -> io::Result<()>;
     /// Takes a lock that lasts as long as the handle. Returns false if another one conflicts.
     fn try_lock(&self, shared: bool) -> io::Result<bool>;
+    /// Releases the lock early.
+    fn unlock(&self) {}
     /// Hints that a range will be read soon.
     fn read_ahead(&self, _offset: u64, _bytes: u64) {}
     /// The operating system's file, unless this one is simulated.

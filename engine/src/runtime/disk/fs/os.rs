@@ -97,6 +97,11 @@ impl FileHandle for OsFile {
         }
     }
 
+    fn unlock(&self) {
+        // Closing the file releases it too.
+        let _ = self.0.unlock();
+    }
+
     fn read_ahead(&self, offset: u64, bytes: u64) {
         // Without the hint, reading is only slower.
         let _ = fadvise(&self.0, offset, NonZeroU64::new(bytes), Advice::WillNeed);

@@ -208,6 +208,7 @@ impl Recovery {
         self.history.begin_writing();
         let start = Start {
             salt: self.directory.salt(),
+            format: self.directory.format(),
             segment: current,
             end: replayed.end,
             reached: replayed.reached,
@@ -220,7 +221,7 @@ impl Recovery {
         warnings.extend(super::history::files::adopt(wal, &reader).map_err(&failed)?);
         let commands = mpsc::channel();
         let state = State::new(start, commands.0.clone());
-        let shared = Arc::new(Shared::new(state, history));
+        let shared = Arc::new(Shared::new(state, history)?);
         let work = Work {
             shared: Arc::clone(&shared),
             commands: commands.1,

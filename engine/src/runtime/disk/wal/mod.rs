@@ -2,10 +2,14 @@
 
 #[cfg(test)]
 mod cluster_log_tests;
+mod group;
+#[cfg(test)]
+mod group_tests;
 pub(super) mod prepare;
 pub(super) mod priority;
 pub(super) mod probe;
 pub(super) mod ring;
+pub(super) mod segment_locks;
 pub(super) mod simulated_writer;
 pub(super) mod staged;
 #[cfg(test)]

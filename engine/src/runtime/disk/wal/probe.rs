@@ -1,4 +1,4 @@
-//! Measures whether O_DSYNC or fdatasync is faster on this disk.
+//! Measures whether O_DSYNC or fdatasync is faster for the writer threads on this disk.
 //!
 //! The probe writes zeros to the unused blocks at the end of the WAL.
 
@@ -10,6 +10,7 @@ use super::priority::set_realtime_priority;
 use crate::log::frame::BLOCK_BYTES;
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::file::{OpenMode, SegmentFile};
+use crate::runtime::io_backend::{self, IoBackend};
 
 /// Writes per method: a few milliseconds on a fast disk.
 const WRITES: u64 = 8;
@@ -31,6 +32,10 @@ pub(crate) fn synced_writes_are_faster(
     direct: bool,
     prefer_thread: bool,
 ) -> io::Result<bool> {
+    // The ring chooses a method for each write, which O_DSYNC would prevent.
+    if io_backend::current() == IoBackend::IoUring {
+        return Ok(false);
+    }
     // Use a thread with the same priority as the writer threads.
     let probe = || {
         if prefer_thread {

@@ -6,8 +6,10 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Poll, Waker};
 
+use super::group::Group;
 use super::prepare::Work;
-use super::state::{Shared, State, Write};
+use super::state::{Shared, State};
+use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::simulated::{self, Host, JobKind};
 use crate::runtime::spawn_local;
 use crate::runtime::timer::monotonic_us;
@@ -20,6 +22,12 @@ pub(crate) struct SimulatedWriter {
     has_task: AtomicBool,
     writes: AtomicUsize,
     is_preparing: AtomicBool,
+}
+
+fn blocks(group: &Group) -> AlignedBuffer {
+    let mut buffer = AlignedBuffer::default();
+    group.copy_to(&mut buffer);
+    buffer
 }
 
 impl SimulatedWriter {
@@ -39,9 +47,9 @@ impl SimulatedWriter {
             return self.shared.wake_writers();
         }
         loop {
-            let write = self.shared.lock().next_write();
-            match write {
-                Some(write) => self.complete(write, monotonic_us()),
+            let group = self.shared.lock().next_group();
+            match group {
+                Some(group) => self.complete(&blocks(&group), group, monotonic_us()),
                 None if self.work().carry_out_next() => {}
                 None => break,
             }
@@ -70,15 +78,16 @@ impl SimulatedWriter {
     fn submit_writes(self: &Arc<Self>, host: &dyn Host) {
         while self.writes.load(Ordering::Relaxed) < self.depth {
             let mut state = self.shared.lock();
-            let Some(write) = state.next_write() else { return };
+            let Some(group) = state.next_group() else { return };
             let waiters = std::mem::take(&mut state.placed_wakers);
             drop(state);
             waiters.into_iter().for_each(Waker::wake);
             self.writes.fetch_add(1, Ordering::Relaxed);
-            host.begin_write(&write.file.path, write.frame_position.offset, write.buffer.bytes());
+            let blocks = blocks(&group);
+            host.begin_write(&group.file.path, group.offset(), blocks.bytes());
             let (writer, begun_us) = (Arc::clone(self), monotonic_us());
             let complete = move || {
-                writer.complete(write, begun_us);
+                writer.complete(&blocks, group, begun_us);
                 writer.writes.fetch_sub(1, Ordering::Relaxed);
                 writer.shared.wake_writers();
             };
@@ -86,9 +95,9 @@ impl SimulatedWriter {
         }
     }
 
-    fn complete(&self, write: Write, begun_us: u64) {
-        let result = write.file.write_durably(write.frame_position.offset, write.buffer.bytes());
-        self.shared.complete(write, monotonic_us() - begun_us, result);
+    fn complete(&self, blocks: &AlignedBuffer, group: Group, begun_us: u64) {
+        let result = group.file.write_durably(group.offset(), blocks.bytes());
+        self.shared.complete(group, monotonic_us() - begun_us, result);
     }
 
     fn submit_command(self: &Arc<Self>, host: &dyn Host) {

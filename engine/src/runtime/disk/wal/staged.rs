@@ -37,8 +37,6 @@ pub(crate) struct Staged {
     pub(crate) sequence: u64,
     pub(crate) payload_length: u32,
     pub(crate) payload_crc: u32,
-    /// The start of the payload, after space for the header.
-    pub(crate) first_block: AlignedBuffer,
 }
 
 /// Stages large payloads. Clones can be used on any thread that may block.
@@ -59,12 +57,12 @@ impl Stager {
         }
         let number = self.shared.lock().next_staged_number();
         let draft = self.wal.join(format!("staged-{number}.tmp"));
-        let staged = self.write(&draft, payload).and_then(|first_block| {
+        let is_staged = self.write(&draft, payload).is_ok_and(|()| {
             let (payload_length, payload_crc) = (payload.len() as u32, payload_crc(payload));
-            let staged = Staged { number, sequence: 0, payload_length, payload_crc, first_block };
+            let staged = Staged { number, sequence: 0, payload_length, payload_crc };
             self.insert_segment(&draft, staged)
         });
-        if !matches!(staged, Ok(true)) {
+        if !is_staged {
             // If this fails, the next start deletes the file.
             let _ = fs::remove_file(&draft);
             return None;
@@ -72,8 +70,8 @@ impl Stager {
         Some(number)
     }
 
-    /// Writes a segment with the whole frame except its header. Returns the frame's first block.
-    fn write(&self, draft: &Path, payload: &[u8]) -> io::Result<AlignedBuffer> {
+    /// Writes a segment with the whole frame except its header.
+    fn write(&self, draft: &Path, payload: &[u8]) -> io::Result<()> {
         let frame_bytes = frame_bytes(payload.len());
         let capacity = (BLOCK_BYTES + frame_bytes) as u64;
         if free_bytes(&self.wal)? < capacity + limits::DISK_RESERVE_BYTES {
@@ -95,30 +93,27 @@ impl Stager {
             thread::sleep(WRITE_PAUSE);
         }
         assert_eq!(offset, capacity, "every block is written");
-        file.sync_all()?;
-        Ok(first_block)
+        file.sync_all()
     }
 
     /// Inserts the segment between the current one and the prepared one. Returns whether it
     /// succeeded.
-    fn insert_segment(&self, draft: &Path, mut staged: Staged) -> io::Result<bool> {
-        let Some(ready) = self.borrow_prepared() else { return Ok(false) };
+    fn insert_segment(&self, draft: &Path, mut staged: Staged) -> bool {
+        let Some(ready) = self.borrow_prepared() else { return false };
         staged.sequence = ready.sequence;
-        let moved = self.rename(draft, &ready);
-        let failed = |error: &io::Error| {
-            LogFailure::new(&ready.path, 0, "putting a segment in its place", error)
-        };
-        match moved {
-            Ok(segments) => {
-                self.shared.change(|state| state.add_staged(segments, staged));
-                Ok(true)
-            }
-            Err(error) => {
-                // The state of the renames is unknown.
-                self.shared.change(|state| state.fail(failed(&error)));
-                Err(error)
-            }
-        }
+        let failed =
+            |error| LogFailure::new(&ready.path, 0, "putting a segment in its place", &error);
+        let segments = self.rename(draft, &ready).map_err(failed).and_then(|segments| {
+            segments.iter().try_for_each(|segment| self.shared.segment_locks.add(segment))?;
+            Ok(segments)
+        });
+        let is_inserted = segments.is_ok();
+        self.shared.change(|state| match segments {
+            Ok(segments) => state.add_staged(segments, staged),
+            // The state of the renames is unknown.
+            Err(failure) => state.fail(failure),
+        });
+        is_inserted
     }
 
     /// Takes the prepared segment, waiting for one if necessary.

@@ -11,25 +11,23 @@ use std::thread::{self, Thread};
 use bytes::Bytes;
 use mainstay_raft::Membership;
 
+use super::group::{Frame, Group};
 use super::prepare::{Command, has_time};
+use super::segment_locks::SegmentLocks;
 use super::staged::Staged;
 use crate::limits;
 use crate::log::HardState;
 use crate::log::append::{Appender, EntryMeta, FrameMeta};
 use crate::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes, payload_crc};
-use crate::log::replay::{FramePosition, Reached};
+use crate::log::replay::Reached;
 use crate::log::scan::{KnownEnd, LogEnd};
 use crate::log::segment::{FORMAT_VERSION, Restart, SegmentStart};
 use crate::log::terms::Terms;
-use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::error::LogFailure;
 use crate::runtime::disk::file::SegmentFile;
+use crate::runtime::disk::format::DirectoryFormat;
 use crate::runtime::disk::history::index::HistoryIndex;
-use crate::runtime::disk::history::keys::{ChangedKey, changed_keys};
-
-/// Number and maximum size of pooled buffers.
-const POOL_BUFFERS: usize = 16;
-const POOL_BUFFER_BYTES: usize = limits::ENTRY_BYTES + BLOCK_BYTES;
+use crate::runtime::disk::history::keys::ChangedKey;
 
 /// A frame that has not been assigned a position.
 pub(crate) struct Waiting {
@@ -38,8 +36,7 @@ pub(crate) struct Waiting {
 }
 
 enum Contents {
-    /// The payload, after space for the header.
-    Frame(AlignedBuffer),
+    Payload(Bytes),
     /// A payload staged under this number, with a copy in case it has to be written normally.
     Staged(u64, Bytes),
     /// A restart segment, with the hard state and membership at that point.
@@ -47,22 +44,15 @@ enum Contents {
 }
 
 impl Waiting {
-    /// Copies `payload` into `buffer`, which must also have space for the header.
-    pub(crate) fn new(
-        kind: FrameKind,
-        payload: &[u8],
-        entry: Option<EntryMeta>,
-        mut buffer: AlignedBuffer,
-    ) -> Waiting {
+    pub(crate) fn new(kind: FrameKind, payload: Bytes, entry: Option<EntryMeta>) -> Waiting {
         assert!(payload.len() <= limits::LOG_PAYLOAD_BYTES);
-        buffer.bytes_mut()[HEADER_BYTES..][..payload.len()].copy_from_slice(payload);
         let meta = FrameMeta {
             kind,
             payload_length: payload.len() as u32,
-            payload_crc: payload_crc(payload),
+            payload_crc: payload_crc(&payload),
             entry,
         };
-        Waiting { meta, contents: Contents::Frame(buffer) }
+        Waiting { meta, contents: Contents::Payload(payload) }
     }
 
     /// A frame that restarts the log in a new segment.
@@ -83,6 +73,7 @@ impl Waiting {
 
     /// An entry whose payload was staged under `number`.
     pub(crate) fn staged(number: u64, payload: Bytes, entry: EntryMeta) -> Waiting {
+        assert!(payload.len() <= limits::LOG_PAYLOAD_BYTES);
         let meta = FrameMeta {
             kind: FrameKind::Entry,
             payload_length: payload.len() as u32,
@@ -94,49 +85,18 @@ impl Waiting {
     }
 }
 
-/// A positioned frame, ready to be written.
-pub(crate) struct Write {
-    pub(crate) position: u64,
-    pub(crate) file: Arc<SegmentFile>,
-    pub(crate) frame_position: FramePosition,
-    payload_length: usize,
-    /// The frame, or only its first block if it was staged.
-    pub(crate) buffer: AlignedBuffer,
-    staged: bool,
-}
-
-impl Write {
-    /// The keys that the frame changes.
-    pub(crate) fn changed_keys(&self) -> Vec<ChangedKey> {
-        // A staged frame has many keys; they are indexed on demand.
-        if self.frame_position.kind != FrameKind::Entry || self.staged {
-            return Vec::new();
-        }
-        let payload = &self.buffer.bytes()[HEADER_BYTES..][..self.payload_length];
-        changed_keys(
-            self.frame_position.revision_before,
-            self.frame_position.revision_after,
-            payload,
-        )
-    }
-}
-
-/// Tracks a [`Write`] until it and all earlier ones are durable.
+/// Tracks a [`Group`] until it and all earlier ones are durable.
 struct InFlight {
-    position: u64,
-    segment: Arc<SegmentFile>,
-    /// The append number; 0 for segment start frames.
-    number: u64,
-    frame_position: FramePosition,
-    /// Set when the write completes.
-    keys: Option<Vec<ChangedKey>>,
-    staged: bool,
+    last_position: u64,
+    /// Set when the write completes: the group, and the keys that each of its frames changes.
+    written: Option<(Group, Vec<Vec<ChangedKey>>)>,
 }
 
 pub(crate) struct State {
     pub(crate) waiting: VecDeque<Waiting>,
     in_flight: VecDeque<InFlight>,
     appender: Appender,
+    format: DirectoryFormat,
     /// The segment being appended to.
     segment: Arc<SegmentFile>,
     prepared: VecDeque<Arc<SegmentFile>>,
@@ -167,7 +127,6 @@ pub(crate) struct State {
     pub(crate) failure: Option<LogFailure>,
     pub(crate) wakers: Vec<Waker>,
     pub(crate) stopping: bool,
-    pool: Vec<AlignedBuffer>,
     /// Parked writer threads.
     idle: Vec<Thread>,
     /// The writer threads must exit, because io_uring takes over.
@@ -182,17 +141,26 @@ pub(crate) struct Shared {
     /// The latency of the most recent durable write.
     pub(crate) write_us: AtomicU64,
     state: Mutex<State>,
+    pub(super) segment_locks: SegmentLocks,
     pub(crate) history: Arc<Mutex<HistoryIndex>>,
 }
 
 impl Shared {
-    pub(crate) fn new(state: State, history: Arc<Mutex<HistoryIndex>>) -> Shared {
-        Shared {
+    pub(crate) fn new(
+        state: State,
+        history: Arc<Mutex<HistoryIndex>>,
+    ) -> Result<Shared, LogFailure> {
+        let segment_locks = SegmentLocks::new();
+        for segment in state.prepared.iter().chain([&state.segment]) {
+            segment_locks.add(segment)?;
+        }
+        Ok(Shared {
             reserve_bytes: AtomicU64::new(limits::DISK_RESERVE_BYTES),
             write_us: AtomicU64::new(0),
             state: Mutex::new(state),
+            segment_locks,
             history,
-        }
+        })
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, State> {
@@ -201,22 +169,24 @@ impl Shared {
     }
 
     /// Records the completion of a write and wakes its waiters.
-    pub(crate) fn complete(&self, write: Write, elapsed_us: u64, result: io::Result<()>) {
+    pub(super) fn complete(&self, group: Group, elapsed_us: u64, result: io::Result<()>) {
         self.write_us.store(elapsed_us, Ordering::Relaxed);
-        let result = result.map_err(|error| {
-            LogFailure::new(
-                &write.file.path,
-                write.frame_position.offset,
-                "a durable write",
-                &error,
-            )
-        });
-        // Index the keys outside the lock, while the payload is available.
-        let keys = write.changed_keys();
-        self.update(|state| match result {
-            Ok(()) => state.written(write, keys, &self.history),
-            Err(failure) => state.fail(failure),
-        });
+        if let Err(error) = result {
+            let (path, offset) = (&group.file.path, group.offset());
+            let failure = LogFailure::new(path, offset, "a durable write", &error);
+            return self.update(|state| state.fail(failure));
+        }
+        // Index the keys outside the lock.
+        let keys = group.frames.iter().map(Frame::changed_keys).collect();
+        self.update(|state| state.written(group, keys, &self.history));
+    }
+
+    /// Locks a prepared segment and offers it to the writer.
+    pub(super) fn add_prepared(&self, segment: Arc<SegmentFile>) {
+        match self.segment_locks.add(&segment) {
+            Ok(()) => self.change(|state| state.add_prepared(segment)),
+            Err(failure) => self.change(|state| state.fail(failure)),
+        }
     }
 
     /// Applies a state change and wakes all waiting tasks and writers.
@@ -247,7 +217,7 @@ impl Shared {
     /// Releases the lock and, if a frame is waiting, wakes the io_uring task or the most recently
     /// active thread, whose stack is still cached.
     pub(crate) fn unlock_and_wake_writer(mut state: MutexGuard<'_, State>) {
-        if state.waiting.is_empty() {
+        if state.waiting.is_empty() || !state.may_start_write() {
             return;
         }
         let (thread, task) = (state.idle.pop(), state.ring_task.take());
@@ -271,6 +241,7 @@ impl Shared {
 /// The state of the WAL when writing starts.
 pub(crate) struct Start {
     pub(crate) salt: u64,
+    pub(in crate::runtime) format: DirectoryFormat,
     pub(crate) segment: Arc<SegmentFile>,
     pub(crate) end: LogEnd,
     pub(crate) reached: Reached,
@@ -288,6 +259,7 @@ impl State {
             in_flight: VecDeque::new(),
             appender: Appender::new(start.salt, &start.end, capacity, start.reached)
                 .with_terms(start.terms),
+            format: start.format,
             segment: start.segment,
             prepared: start.prepared.into_iter().collect(),
             preparing: false,
@@ -308,34 +280,50 @@ impl State {
             failure: None,
             wakers: Vec::new(),
             stopping: false,
-            pool: Vec::new(),
             idle: Vec::new(),
             threads_retired: false,
             ring_task: None,
         }
     }
 
-    /// Returns a buffer of at least `length` bytes whose last block is zeroed.
-    pub(crate) fn take_buffer(&mut self, length: usize) -> AlignedBuffer {
-        let mut buffer = self.pool.pop().unwrap_or_default();
-        buffer.resize(length);
-        let bytes = buffer.bytes_mut();
-        let last_block = bytes.len() - BLOCK_BYTES;
-        bytes[last_block..].fill(0);
-        buffer
+    /// Whether the writes in flight allow another. Behind a backlog it is better to wait, and to
+    /// write everything at once.
+    fn may_start_write(&self) -> bool {
+        self.frames_in_flight() < limits::LOG_FRAMES_IN_FLIGHT
     }
 
-    fn give_buffer(&mut self, buffer: AlignedBuffer) {
-        if self.pool.len() < POOL_BUFFERS && buffer.capacity() <= POOL_BUFFER_BYTES {
-            self.pool.push(buffer);
-        }
+    fn frames_in_flight(&self) -> usize {
+        (self.appender.position() - self.durable_position) as usize
     }
 
-    /// Returns the next write, if a frame is waiting and a segment has space for it.
-    pub(crate) fn next_write(&mut self) -> Option<Write> {
-        if self.failure.is_some() || self.in_flight.len() >= limits::LOG_FRAMES_IN_FLIGHT {
+    /// Returns the next write: all waiting frames that the segment and the limits have room for.
+    pub(super) fn next_group(&mut self) -> Option<Group> {
+        if self.failure.is_some() || !self.may_start_write() {
             return None;
         }
+        // Versions that do not know format 4 take more frames in flight for damage.
+        let is_unlimited = self.format.is_dense();
+        let (mut frames, mut length) = (Vec::new(), 0);
+        while (is_unlimited || self.may_start_write())
+            && let Some(frame) = self.next_frame(length)
+        {
+            length += frame.length();
+            frames.push(frame);
+            // The rest of a staged frame lies between its first block and the next frame.
+            if frames.last().is_some_and(|frame: &Frame| frame.is_staged) {
+                break;
+            }
+        }
+        if frames.is_empty() {
+            return None;
+        }
+        let last_position = self.appender.position();
+        self.in_flight.push_back(InFlight { last_position, written: None });
+        Some(Group { file: Arc::clone(&self.segment), frames, length, last_position })
+    }
+
+    /// Positions the next frame, if it can follow the `group_bytes` that a group has so far.
+    fn next_frame(&mut self, group_bytes: usize) -> Option<Frame> {
         if self.awaits_format() {
             return None;
         }
@@ -349,16 +337,20 @@ impl State {
         let begins = first.meta.kind == FrameKind::Restart || self.first_replaces();
         let elsewhere = staged.is_some_and(|sequence| sequence != self.segment.sequence);
         if !self.appender.fits(length) || !spans || elsewhere || begins {
-            return self.change_segment(length);
+            return if group_bytes == 0 { self.change_segment(length) } else { None };
+        }
+        let is_too_long = group_bytes + length as usize > limits::LOG_WRITE_BYTES;
+        if group_bytes > 0 && is_too_long && staged.is_none() {
+            return None;
         }
         let waiting = self.waiting.pop_front()?;
         self.placed += 1;
         let number = self.placed;
-        let write = self.place(waiting, number);
+        let frame = self.place(waiting, number);
         if self.appender.offset() >= self.segment.capacity / 4 {
             self.want_prepared(0);
         }
-        Some(write)
+        Some(frame)
     }
 
     /// Holds back the next append until the preparer has raised the format.
@@ -386,7 +378,7 @@ impl State {
         true
     }
 
-    fn change_segment(&mut self, frame_bytes: u64) -> Option<Write> {
+    fn change_segment(&mut self, frame_bytes: u64) -> Option<Frame> {
         let needed = frame_bytes + BLOCK_BYTES as u64;
         let Some(next) = self.prepared.pop_front() else {
             self.blocked = Some(needed);
@@ -413,7 +405,7 @@ impl State {
         entry.is_some_and(|entry| self.appender.replaces(&entry))
     }
 
-    fn start_segment(&mut self) -> Write {
+    fn start_segment(&mut self) -> Frame {
         let start =
             SegmentStart { format_version: FORMAT_VERSION, capacity: self.segment.capacity };
         let first = self.waiting.front();
@@ -422,8 +414,7 @@ impl State {
             let payload = Restart { start, hard_state, membership }.encode();
             let waiting = self.waiting.pop_front().expect("just seen");
             self.placed += 1;
-            let buffer = self.take_buffer(frame_bytes(payload.len()));
-            let waiting = Waiting::new(FrameKind::Restart, &payload, waiting.meta.entry, buffer);
+            let waiting = Waiting::new(FrameKind::Restart, payload.into(), waiting.meta.entry);
             return self.place(waiting, self.placed);
         }
         if self.first_replaces()
@@ -431,9 +422,8 @@ impl State {
         {
             self.appender.begin_replacing(&entry);
         }
-        let payload = start.encode();
-        let buffer = self.take_buffer(frame_bytes(payload.len()));
-        self.place(Waiting::new(FrameKind::SegmentStart, &payload, None, buffer), 0)
+        let payload = Bytes::copy_from_slice(&start.encode());
+        self.place(Waiting::new(FrameKind::SegmentStart, payload, None), 0)
     }
 
     /// If the next frame was staged, returns its segment. A staged frame that lost its segment
@@ -447,79 +437,53 @@ impl State {
             return Some(staged.sequence);
         }
         let payload = payload.clone();
-        let buffer = self.take_buffer(frame_bytes(payload.len()));
         let first = self.waiting.front_mut()?;
-        *first = Waiting::new(first.meta.kind, &payload, first.meta.entry, buffer);
+        *first = Waiting::new(first.meta.kind, payload, first.meta.entry);
         None
     }
 
-    fn place(&mut self, mut waiting: Waiting, number: u64) -> Write {
-        let (buffer, staged) = match waiting.contents {
-            Contents::Frame(buffer) => (buffer, false),
-            Contents::Staged(..) => {
+    fn place(&mut self, mut waiting: Waiting, number: u64) -> Frame {
+        let (payload, is_staged) = match waiting.contents {
+            Contents::Payload(payload) => (payload, false),
+            Contents::Staged(_, payload) => {
                 let staged = self.staged.take().expect("settled just now");
                 assert_eq!(staged.payload_length, waiting.meta.payload_length);
                 waiting.meta.payload_crc = staged.payload_crc;
-                (staged.first_block, true)
+                (payload.slice(..payload.len().min(BLOCK_BYTES - HEADER_BYTES)), true)
             }
             Contents::Restart(..) => unreachable!("it begins a segment"),
         };
-        self.place_buffer(&waiting.meta, buffer, staged, number)
+        let mut header = [0; HEADER_BYTES];
+        let position =
+            self.appender.place_beginning(&waiting.meta, self.durable_position, &mut header);
+        Frame { header, payload, position, number, is_staged }
     }
 
-    fn place_buffer(
-        &mut self,
-        meta: &FrameMeta,
-        mut buffer: AlignedBuffer,
-        staged: bool,
-        number: u64,
-    ) -> Write {
-        let frame = buffer.bytes_mut();
-        let frame_position = match staged {
-            true => self.appender.place_beginning(meta, self.durable_position, frame),
-            false => self.appender.place(meta, self.durable_position, frame),
-        };
-        let position = self.appender.position();
-        let segment = Arc::clone(&self.segment);
-        self.in_flight.push_back(InFlight {
-            position,
-            segment,
-            number,
-            frame_position,
-            keys: None,
-            staged,
-        });
-        let file = Arc::clone(&self.segment);
-        let payload_length = meta.payload_length as usize;
-        Write { position, file, frame_position, payload_length, buffer, staged }
-    }
-
-    fn written(&mut self, write: Write, keys: Vec<ChangedKey>, history: &Mutex<HistoryIndex>) {
+    fn written(&mut self, group: Group, keys: Vec<Vec<ChangedKey>>, history: &Mutex<HistoryIndex>) {
         if self.failure.is_some() {
             return;
         }
-        let position = write.position;
-        self.give_buffer(write.buffer);
         let mut in_flight = self.in_flight.iter_mut();
-        let written = in_flight.find(|in_flight| in_flight.position == position);
-        written.expect("what was written was in flight").keys = Some(keys);
-        if self.in_flight.front().is_none_or(|first| first.keys.is_none()) {
-            return;
-        }
-        let mut history = history.lock().unwrap_or_else(PoisonError::into_inner);
-        while let Some(first) = self.in_flight.pop_front_if(|first| first.keys.is_some()) {
-            assert!(first.position == self.durable_position + 1);
-            self.durable_position = first.position;
-            self.durable = self.durable.max(first.number);
-            if first.frame_position.kind.begins_segment() {
-                history.add_file(first.segment);
-                // The preparer outlives the writer threads.
-                let sequence = first.frame_position.segment - 1;
-                let _ = self.prepare.send(Command::IndexKeys { sequence });
-            }
-            history.add(first.frame_position, &first.keys.unwrap_or_default());
-            if first.staged {
-                history.keys_are_in_file(first.frame_position.segment);
+        let own = in_flight.find(|in_flight| in_flight.last_position == group.last_position);
+        own.expect("what was written was in flight").written = Some((group, keys));
+        while let Some(InFlight { written: Some((group, keys)), .. }) =
+            self.in_flight.pop_front_if(|first| first.written.is_some())
+        {
+            assert_eq!(group.last_position, self.durable_position + group.frames.len() as u64);
+            self.durable_position = group.last_position;
+            let mut history = history.lock().unwrap_or_else(PoisonError::into_inner);
+            for (frame, keys) in group.frames.iter().zip(keys) {
+                self.durable = self.durable.max(frame.number);
+                if frame.position.kind.begins_segment() {
+                    history.add_file(Arc::clone(&group.file));
+                    // The preparer outlives the writer threads.
+                    let sequence = frame.position.segment - 1;
+                    let _ = self.prepare.send(Command::IndexKeys { sequence });
+                }
+                history.add(frame.position, &keys);
+                if frame.is_staged {
+                    history.keys_are_in_file(frame.position.segment);
+                }
             }
         }
     }
@@ -567,7 +531,11 @@ impl State {
         if self.preparing || hopeless || !self.prepared.is_empty() {
             return;
         }
-        let capacity = (self.segment.capacity * 4).min(self.segment_bytes);
+        // A backlog does not wait for each of the growing sizes in turn.
+        let lengths =
+            self.waiting.iter().map(|frame| frame_bytes(frame.meta.payload_length as usize));
+        let backlog = (lengths.sum::<usize>() + BLOCK_BYTES).next_power_of_two() as u64;
+        let capacity = (self.segment.capacity * 4).max(backlog).min(self.segment_bytes);
         let capacity = capacity.max(needed);
         let sequence = self.segment.sequence + 1;
         // The preparer outlives the writer threads.
@@ -605,8 +573,7 @@ impl State {
         self.prepared.extend(segments);
     }
 
-    /// Adds a prepared segment.
-    pub(crate) fn add_prepared(&mut self, segment: Arc<SegmentFile>) {
+    fn add_prepared(&mut self, segment: Arc<SegmentFile>) {
         self.preparing = false;
         self.prepare_failure = None;
         self.prepared.push_back(segment);

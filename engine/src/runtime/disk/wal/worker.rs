@@ -1,12 +1,14 @@
-//! The writer of the threads back end. Each thread blocks on one frame at a time, so the thread
+//! The writer of the threads back end. Each thread blocks on one write at a time, so the thread
 //! count is the I/O depth. Positions are assigned and writes are acknowledged in order.
 
 use std::sync::Arc;
 use std::task::Waker;
 use std::thread::{Builder, JoinHandle};
 
+use super::group::{Group, trim};
 use super::priority::set_realtime_priority;
-use super::state::{Shared, Write};
+use super::state::Shared;
+use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::local::AbortOnPanic;
 use crate::runtime::timer::monotonic_us;
 
@@ -32,27 +34,30 @@ pub(crate) fn spawn(
 }
 
 fn run(shared: &Shared) {
-    while let Some(write) = next_write(shared) {
+    let mut buffer = AlignedBuffer::default();
+    while let Some(group) = next_group(shared) {
+        group.copy_to(&mut buffer);
         let begun_us = monotonic_us();
-        let result = write.file.write_durably(write.frame_position.offset, write.buffer.bytes());
-        shared.complete(write, monotonic_us() - begun_us, result);
+        let result = group.file.write_durably(group.offset(), buffer.bytes());
+        shared.complete(group, monotonic_us() - begun_us, result);
+        trim(&mut buffer);
     }
     // Let the other threads see the shutdown.
     shared.wake_writers();
 }
 
 /// Waits for the next write; `None` on shutdown or failure.
-fn next_write(shared: &Shared) -> Option<Write> {
+fn next_group(shared: &Shared) -> Option<Group> {
     let mut state = shared.lock();
     loop {
         if state.threads_retired {
             return None;
         }
-        if let Some(write) = state.next_write() {
+        if let Some(group) = state.next_group() {
             let wakers = std::mem::take(&mut state.placed_wakers);
             Shared::unlock_and_wake_writer(state);
             wakers.into_iter().for_each(Waker::wake);
-            return Some(write);
+            return Some(group);
         }
         if state.failure.is_some() || (state.stopping && state.waiting.is_empty()) {
             return None;

@@ -18,7 +18,7 @@ use super::state::{Shared, State, Waiting};
 use crate::limits;
 use crate::log::append::EntryMeta;
 use crate::log::encode::{EncodedEntry, HardState};
-use crate::log::frame::{FrameKind, frame_bytes};
+use crate::log::frame::FrameKind;
 use crate::log::replay::{EMPTY_BATCH, Reached};
 use crate::record::Revision;
 use crate::runtime::disk::block_on::block_on;
@@ -32,7 +32,7 @@ use crate::sequencer::LogEntry;
 /// How a write becomes durable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Durability {
-    /// Measure both methods for a few milliseconds at start-up and use the faster.
+    /// Let the back end choose. Writer threads measure both methods at start-up.
     #[default]
     Measured,
     /// O_DSYNC: the write itself is durable (FUA, or a flush by the kernel).
@@ -115,7 +115,9 @@ impl LogWriter {
             Reached { index: entry.index, term: entry.term, revision: entry.revision_after };
         let meta = EntryMeta { revision_before: entry.revision_before, reached };
         self.note(&meta);
-        self.submit(FrameKind::Entry, &entry.payload, Some(meta))
+        let number = self.queue(Waiting::new(FrameKind::Entry, entry.payload.into(), Some(meta)));
+        self.wake_writer();
+        number
     }
 
     /// Appends a Raft entry. An entry with an existing index overwrites that entry and all later
@@ -123,6 +125,25 @@ impl LogWriter {
     ///
     /// Panics as [`append`](LogWriter::append) does.
     pub fn append_entry(&mut self, entry: LogEntry) -> Result<u64, LogFailure> {
+        self.append_together(None, [entry])
+    }
+
+    /// Appends a hard state and entries so that they share a write. Returns the newest append
+    /// number.
+    pub(in crate::runtime) fn append_together(
+        &mut self,
+        hard_state: Option<HardState>,
+        entries: impl IntoIterator<Item = LogEntry>,
+    ) -> Result<u64, LogFailure> {
+        let mut number = hard_state.map(|state| self.queue_hard_state(state)).transpose()?;
+        for entry in entries {
+            number = Some(self.queue_entry(entry)?);
+        }
+        self.wake_writer();
+        Ok(number.unwrap_or_else(|| self.appended()))
+    }
+
+    fn queue_entry(&mut self, entry: LogEntry) -> Result<u64, LogFailure> {
         let (index, term, revision) = (entry.index, entry.term, entry.revision_after);
         let reached = Reached { index, term, revision };
         let meta = EntryMeta { revision_before: entry.revision_before, reached };
@@ -130,19 +151,16 @@ impl LogWriter {
             self.require_member_format();
         }
         self.note(&meta);
-        match (entry.kind, entry.staged) {
+        self.queue(match (entry.kind, entry.staged) {
             (EntryKind::Membership, _) => {
-                self.submit(FrameKind::Membership, &entry.payload, Some(meta))
+                Waiting::new(FrameKind::Membership, entry.payload, Some(meta))
             }
-            (EntryKind::Normal, Some(number)) => {
-                assert!(entry.payload.len() <= limits::LOG_PAYLOAD_BYTES);
-                self.push(Waiting::staged(number, entry.payload, meta))
-            }
+            (EntryKind::Normal, Some(number)) => Waiting::staged(number, entry.payload, meta),
             (EntryKind::Normal, None) if entry.payload.is_empty() => {
-                self.submit(FrameKind::Entry, &EMPTY_BATCH, Some(meta))
+                Waiting::new(FrameKind::Entry, Bytes::from_static(&EMPTY_BATCH), Some(meta))
             }
-            (EntryKind::Normal, None) => self.submit(FrameKind::Entry, &entry.payload, Some(meta)),
-        }
+            (EntryKind::Normal, None) => Waiting::new(FrameKind::Entry, entry.payload, Some(meta)),
+        })
     }
 
     /// Restarts the log after `reached` with `membership`, because a received snapshot covers
@@ -151,7 +169,9 @@ impl LogWriter {
         assert_eq!(self.in_flight(), 0, "cannot restart the log with appends in flight");
         self.require_member_format();
         self.newest_index = reached.index;
-        self.push(Waiting::restart(reached, self.hard_state, membership))
+        let number = self.queue(Waiting::restart(reached, self.hard_state, membership));
+        self.wake_writer();
+        number
     }
 
     /// Has the directory raised to the cluster member format, which older versions refuse, before
@@ -176,12 +196,11 @@ impl LogWriter {
     /// Appends an entry whose payload was [staged](Stager::stage) under `number`. If the staged
     /// segment was lost, the entry is written normally.
     pub fn append_staged(&mut self, entry: StagedEntry, number: u64) -> Result<u64, LogFailure> {
-        assert!(entry.payload.len() <= limits::LOG_PAYLOAD_BYTES);
-        let reached =
-            Reached { index: entry.index, term: entry.term, revision: entry.revision_after };
-        let meta = EntryMeta { revision_before: entry.revision_before, reached };
-        self.note(&meta);
-        self.push(Waiting::staged(number, entry.payload, meta))
+        let StagedEntry { term, index, revision_before, revision_after, payload } = entry;
+        let (kind, staged) = (EntryKind::Normal, Some(number));
+        let entry =
+            LogEntry { index, term, kind, revision_before, revision_after, payload, staged };
+        self.append_entry(entry)
     }
 
     /// Replaces the writer threads by an io_uring that the calling core drives. After an error the
@@ -262,12 +281,20 @@ impl LogWriter {
 
     /// Appends Raft's hard state and returns its append number.
     pub fn append_hard_state(&mut self, state: HardState) -> Result<u64, LogFailure> {
+        self.append_together(Some(state), [])
+    }
+
+    fn queue_hard_state(&mut self, state: HardState) -> Result<u64, LogFailure> {
         self.hard_state = state;
         // An empty WAL keeps the single-node format.
         if self.is_clustered && !self.has_member_format && self.durable_now() > 0 {
             self.require_member_format();
         }
-        self.submit(FrameKind::HardState, &state.encode(), None)
+        self.queue(Waiting::new(
+            FrameKind::HardState,
+            Bytes::copy_from_slice(&state.encode()),
+            None,
+        ))
     }
 
     /// Waits until more than `after` appends are durable and returns how many are.
@@ -333,7 +360,7 @@ impl LogWriter {
         self.shared.lock().in_flight()
     }
 
-    /// The maximum number of writes in flight. Further appends queue in memory.
+    /// The maximum number of writes in flight. Further appends queue in memory, and share a write.
     pub fn depth(&self) -> usize {
         self.depth
     }
@@ -399,32 +426,20 @@ impl LogWriter {
             .map_err(DiskError::directory(wal, "noting the orderly stop"))
     }
 
-    fn submit(
-        &mut self,
-        kind: FrameKind,
-        payload: &[u8],
-        entry: Option<EntryMeta>,
-    ) -> Result<u64, LogFailure> {
-        let buffer = {
-            let mut state = self.shared.lock();
-            assert!(state.in_flight() < limits::LOG_APPENDS as u64);
-            state.take_buffer(frame_bytes(payload.len()))
-        };
-        // Copy and checksum outside the lock.
-        self.push(Waiting::new(kind, payload, entry, buffer))
-    }
-
-    fn push(&mut self, waiting: Waiting) -> Result<u64, LogFailure> {
+    fn queue(&mut self, waiting: Waiting) -> Result<u64, LogFailure> {
         let mut state = self.shared.lock();
         if let Some(failure) = &state.failure {
             return Err(failure.clone());
         }
+        assert!(state.in_flight() < limits::LOG_APPENDS as u64);
         state.appended += 1;
         state.waiting.push_back(waiting);
-        let number = state.appended;
-        Shared::unlock_and_wake_writer(state);
+        Ok(state.appended)
+    }
+
+    fn wake_writer(&self) {
+        Shared::unlock_and_wake_writer(self.shared.lock());
         self.notify_simulated();
-        Ok(number)
     }
 }
 
@@ -433,5 +448,6 @@ impl Drop for LogWriter {
         self.shared.lock().stopping = true;
         self.join_threads();
         self.ring = None;
+        self.shared.segment_locks.release();
     }
 }

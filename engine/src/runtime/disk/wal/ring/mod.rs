@@ -1,6 +1,6 @@
-//! Writes the WAL through io_uring from core 0, with no thread in between.
+//! Writes the WAL through io_uring from core 0.
 //!
-//! A task submits frames as they are appended, and the core's [`poller`] wakes it for completions.
+//! A task submits the waiting frames, and the core's [`poller`] wakes it for completions.
 
 mod queue;
 mod sync_policy;
@@ -16,7 +16,6 @@ use std::time::Duration;
 
 use super::priority::prioritize_io_workers;
 use super::state::Shared;
-use crate::runtime::disk::error::LogFailure;
 use crate::runtime::local::AbortOnPanic;
 use crate::runtime::timer::monotonic_us;
 use crate::runtime::{blocking, poller, spawn_local};
@@ -24,7 +23,7 @@ use queue::{Completed, Queue};
 pub(crate) use sync_policy::SyncMethod;
 use sync_policy::SyncPolicy;
 
-/// How often new io_uring workers are given real-time priority while they issue syncs.
+/// How often new io_uring workers are given real-time priority while the WAL is written.
 const PRIORITIZE_INTERVAL_US: u64 = 1_000_000;
 
 /// How the ring is set up.
@@ -107,8 +106,7 @@ async fn drive(driver: Weak<Mutex<Driver>>) {
         let Some(driver) = driver.upgrade() else { return Poll::Ready(()) };
         let mut driver = lock(&driver);
         driver.task = Some(context.waker().clone());
-        driver.step();
-        if driver.should_prioritize_workers() {
+        if driver.step() && driver.should_prioritize_workers() {
             let executor = rustix::thread::gettid().as_raw_nonzero().get();
             spawn_local(blocking(move || prioritize_io_workers(executor)));
         }
@@ -122,15 +120,17 @@ impl Driver {
         if self.queue.needs_reaping() { self.task.take() } else { None }
     }
 
-    /// Reports completed writes and submits waiting frames.
-    fn step(&mut self) {
-        while let Some(Completed { write, method, elapsed_us, result }) = self.queue.reap() {
+    /// Reports completed writes and submits waiting frames. Returns whether a write completed.
+    fn step(&mut self) -> bool {
+        let mut has_completed = false;
+        while let Some(Completed { group, method, elapsed_us, result }) = self.queue.reap() {
             self.policy.record(method, elapsed_us, monotonic_us());
-            self.shared.complete(write, elapsed_us, result);
+            self.shared.complete(group, elapsed_us, result);
+            has_completed = true;
         }
         while self.queue.has_room() {
             let mut state = self.shared.lock();
-            let Some(write) = state.next_write() else {
+            let Some(group) = state.next_group() else {
                 state.ring_task.clone_from(&self.task);
                 break;
             };
@@ -138,23 +138,18 @@ impl Driver {
             drop(state);
             waiters.into_iter().for_each(Waker::wake);
             // Every write to a file opened with O_DSYNC is synced anyway.
-            let method = match write.file.mode.synced {
+            let method = match group.file.mode.synced {
                 true => SyncMethod::Dsync,
                 false => self.policy.method(monotonic_us()),
             };
-            let (file, offset) = (Arc::clone(&write.file), write.frame_position.offset);
-            if let Err(error) = self.queue.push(write, method) {
-                let failure = LogFailure::new(&file.path, offset, "registering the file", &error);
-                self.shared.change(|state| state.fail(failure));
-            }
+            self.queue.push(group, method);
         }
         self.queue.submit();
+        has_completed
     }
 
     fn should_prioritize_workers(&mut self) -> bool {
-        let Some(due_us) = self.prioritize_at_us.filter(|_| self.policy.has_linked_syncs()) else {
-            return false;
-        };
+        let Some(due_us) = self.prioritize_at_us else { return false };
         let now_us = monotonic_us();
         if now_us >= due_us {
             self.prioritize_at_us = Some(now_us + PRIORITIZE_INTERVAL_US);

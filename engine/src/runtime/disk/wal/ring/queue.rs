@@ -1,4 +1,8 @@
-//! The WAL's io_uring: durable writes of whole frames, with registered files and buffers.
+//! The WAL's io_uring: durable writes of frame groups.
+//!
+//! Every write has `IOSQE_ASYNC`, so that one of the ring's workers issues it. Without the flag the
+//! kernel tries it within `io_uring_enter`, and there ext4 waits for its journal in order to update
+//! the file's modification time, for as long as the device is stalled.
 #![allow(unsafe_code)] // io_uring takes addresses
 
 use std::io;
@@ -10,7 +14,7 @@ use super::SyncMethod;
 use crate::limits::LOG_REGISTERED_BUFFER_BYTES;
 use crate::runtime::affinity;
 use crate::runtime::disk::buffer::AlignedBuffer;
-use crate::runtime::disk::wal::state::Write;
+use crate::runtime::disk::wal::group::{Group, trim};
 use crate::runtime::local::AbortOnPanic;
 use crate::runtime::timer::monotonic_us;
 
@@ -18,7 +22,7 @@ use crate::runtime::timer::monotonic_us;
 /// ordinary frames take several writes.
 const WRITE_BYTES_MAX: usize = if cfg!(test) { 128 << 10 } else { 1 << 30 };
 
-/// Consecutive attempts that may fail because of a signal or a shortage of kernel memory.
+/// Consecutive attempts that may fail because of a signal or a shortage of memory or threads.
 const ATTEMPTS: u32 = 1000;
 
 /// How long the SQPOLL thread polls before it sleeps.
@@ -27,24 +31,22 @@ const SQPOLL_IDLE_MS: u32 = 10;
 /// The bit of `user_data` that marks a sync. The others hold the slot.
 const IS_SYNC: u64 = 1 << 63;
 
-/// A frame that is durable or has failed.
+/// A write that is durable or has failed.
 pub(super) struct Completed {
-    pub(super) write: Write,
+    pub(super) group: Group,
     pub(super) method: SyncMethod,
     pub(super) elapsed_us: u64,
     pub(super) result: io::Result<()>,
 }
 
 struct InFlight {
-    write: Write,
+    group: Group,
     method: SyncMethod,
     started_us: u64,
-    /// The index among the registered files.
-    file: u32,
     progress: Progress,
 }
 
-/// What the completions of one frame have shown so far.
+/// What the completions of one group have shown so far.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Progress {
     unwritten_bytes: usize,
@@ -68,8 +70,10 @@ impl Progress {
                 return;
             }
             (false, 0) => libc::EIO,
+            // The kernel cancels a write for which it cannot start a worker.
             (false, _)
-                if matches!(-result, libc::EINTR | libc::EAGAIN) && self.retries < ATTEMPTS =>
+                if matches!(-result, libc::EINTR | libc::EAGAIN | libc::ECANCELED)
+                    && self.retries < ATTEMPTS =>
             {
                 self.retries += 1;
                 return;
@@ -81,13 +85,19 @@ impl Progress {
     }
 }
 
+/// The place of one write, with the memory that the kernel reads.
+#[derive(Default)]
+struct Slot {
+    in_flight: Option<InFlight>,
+    /// Empty if the locked memory limit does not allow registered buffers.
+    registered: AlignedBuffer,
+    /// For writes that do not fit there.
+    unregistered: AlignedBuffer,
+}
+
 pub(super) struct Queue {
     ring: IoUring,
-    slots: Vec<Option<InFlight>>,
-    /// One per slot, or none if the locked memory limit does not allow them.
-    buffers: Vec<AlignedBuffer>,
-    /// The sequence number of each registered segment.
-    files: Vec<Option<u64>>,
+    slots: Vec<Slot>,
     /// Whether completions only arrive during `io_uring_enter`.
     must_poll: bool,
 }
@@ -102,7 +112,6 @@ impl Queue {
             builder.setup_iopoll();
         }
         let ring: IoUring = builder.build((2 * depth as u32).next_power_of_two())?;
-        ring.submitter().register_files(&vec![-1; depth])?;
         // Workers must not be confined to a pinned executor's CPU. Linux 5.14 added this call.
         let _ = ring.submitter().register_iowq_aff(&affinity::process_mask()?);
         let buffer = |_| AlignedBuffer::zeroed(LOG_REGISTERED_BUFFER_BYTES);
@@ -112,12 +121,12 @@ impl Queue {
             iov_base: buffer.bytes_mut().as_mut_ptr().cast(),
         };
         let vectors: Vec<libc::iovec> = buffers.iter_mut().map(vector).collect();
-        // SAFETY: the buffers are never resized, and are dropped after the ring.
+        // SAFETY: the buffers are never reallocated, and are dropped after the ring.
         if unsafe { ring.submitter().register_buffers(&vectors) }.is_err() {
-            buffers.clear();
+            buffers.fill_with(AlignedBuffer::default);
         }
-        let slots = (0..depth).map(|_| None).collect();
-        Ok(Queue { ring, slots, buffers, files: vec![None; depth], must_poll: iopoll && !sqpoll })
+        let slots = buffers.into_iter().map(|registered| Slot { registered, ..Slot::default() });
+        Ok(Queue { ring, slots: slots.collect(), must_poll: iopoll && !sqpoll })
     }
 
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
@@ -126,11 +135,11 @@ impl Queue {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.slots.iter().all(Option::is_none)
+        self.slots.iter().all(|slot| slot.in_flight.is_none())
     }
 
     pub(super) fn has_room(&self) -> bool {
-        self.slots.iter().any(Option::is_none)
+        self.slots.iter().any(|slot| slot.in_flight.is_none())
     }
 
     /// Whether [`reap`](Queue::reap) or [`submit`](Queue::submit) has work to do.
@@ -139,68 +148,41 @@ impl Queue {
     }
 
     /// Queues a durable write. There must be [room](Queue::has_room).
-    pub(super) fn push(&mut self, write: Write, method: SyncMethod) -> io::Result<()> {
-        let slot = self.slots.iter().position(Option::is_none).expect("the queue has room");
-        let file = self.register(&write)?;
-        let frame = write.buffer.bytes();
-        assert!(write.frame_position.offset + frame.len() as u64 <= write.file.capacity);
-        if let Some(buffer) = self.buffers.get_mut(slot)
-            && let Some(copy) = buffer.bytes_mut().get_mut(..frame.len())
-        {
-            copy.copy_from_slice(frame);
+    pub(super) fn push(&mut self, group: Group, method: SyncMethod) {
+        assert!(group.offset() + group.length as u64 <= group.file.capacity);
+        let free = self.slots.iter().position(|slot| slot.in_flight.is_none());
+        let number = free.expect("the queue has room");
+        let slot = &mut self.slots[number];
+        match group.length <= slot.registered.capacity() {
+            true => group.copy_to(&mut slot.registered),
+            false => group.copy_to(&mut slot.unregistered),
         }
-        let progress = Progress { unwritten_bytes: frame.len(), ..Progress::default() };
-        let started_us = monotonic_us();
-        self.slots[slot] = Some(InFlight { write, method, started_us, file, progress });
-        self.queue_operations(slot);
-        Ok(())
+        let progress = Progress { unwritten_bytes: group.length, ..Progress::default() };
+        slot.in_flight = Some(InFlight { group, method, started_us: monotonic_us(), progress });
+        self.queue_operations(number);
     }
 
-    /// Returns the index of the write's segment among the registered files. Unregisters the
-    /// segments that are no longer written, so that deleting them frees their space.
-    fn register(&mut self, write: &Write) -> io::Result<u32> {
-        let sequence = Some(write.file.sequence);
-        for (index, file) in (0..).zip(&mut self.files) {
-            let is_used = || self.slots.iter().flatten().any(|other| other.file == index);
-            if file.is_some() && *file != sequence && !is_used() {
-                self.ring.submitter().register_files_update(index, &[-1])?;
-                *file = None;
-            }
-        }
-        if let Some(index) = self.files.iter().position(|file| *file == sequence) {
-            return Ok(index as u32);
-        }
-        let index = self.files.iter().position(Option::is_none).expect("one file per slot");
-        self.ring.submitter().register_files_update(index as u32, &[write.file.raw_fd()?])?;
-        self.files[index] = sequence;
-        Ok(index as u32)
-    }
-
-    /// Queues the next write of a frame, and the sync if that write is the last.
+    /// Queues the next write of a group, and the sync if that write is the last.
     fn queue_operations(&mut self, slot: usize) {
-        let in_flight = self.slots[slot].as_mut().expect("the slot is in use");
-        let frame = in_flight.write.buffer.bytes();
-        let written = frame.len() - in_flight.progress.unwritten_bytes;
+        let Slot { in_flight, registered, unregistered } = &mut self.slots[slot];
+        let in_flight = in_flight.as_mut().expect("the slot is in use");
+        let group = &in_flight.group;
+        let written = group.length - in_flight.progress.unwritten_bytes;
         let length = in_flight.progress.unwritten_bytes.min(WRITE_BYTES_MAX);
-        let (file, offset) =
-            (types::Fixed(in_flight.file), in_flight.write.frame_position.offset + written as u64);
+        let file = types::Fd(group.file.raw_fd().expect("only real files are written by a ring"));
+        let offset = group.offset() + written as u64;
         let flags = if in_flight.method == SyncMethod::Dsync { libc::RWF_DSYNC } else { 0 };
-        let copy = self.buffers.get(slot).and_then(|buffer| buffer.bytes().get(..frame.len()));
-        let write = match copy {
-            Some(copy) => {
-                opcode::WriteFixed::new(file, copy[written..].as_ptr(), length as u32, slot as u16)
-                    .offset(offset)
-                    .rw_flags(flags)
-                    .build()
-            }
-            None => opcode::Write::new(file, frame[written..].as_ptr(), length as u32)
-                .offset(offset)
-                .rw_flags(flags)
-                .build(),
+        let write = if group.length <= registered.capacity() {
+            let start = registered.bytes()[written..].as_ptr();
+            let write = opcode::WriteFixed::new(file, start, length as u32, slot as u16);
+            write.offset(offset).rw_flags(flags).build()
+        } else {
+            let start = unregistered.bytes()[written..].as_ptr();
+            opcode::Write::new(file, start, length as u32).offset(offset).rw_flags(flags).build()
         };
-        let write = write.user_data(slot as u64);
+        let write = write.flags(squeue::Flags::ASYNC).user_data(slot as u64);
         let sync = opcode::Fsync::new(file).flags(types::FsyncFlags::DATASYNC).build();
-        let is_last = written + length == frame.len();
+        let is_last = written + length == group.length;
         let operations = match in_flight.method == SyncMethod::Linked && is_last {
             true => {
                 &[write.flags(squeue::Flags::IO_LINK), sync.user_data(slot as u64 | IS_SYNC)][..]
@@ -208,7 +190,7 @@ impl Queue {
             false => &[write],
         };
         in_flight.progress.outstanding = operations.len() as u8;
-        // SAFETY: the slot owns the frame and its registered copy, and keeps them unchanged until
+        // SAFETY: the slot owns the file and the buffers, and keeps them unchanged until
         // all of these operations have completed. Dropping the queue waits for that.
         let pushed = unsafe { self.ring.submission().push_multiple(operations) };
         pushed.expect("the ring has two entries per slot");
@@ -240,12 +222,13 @@ impl Queue {
         panic!("io_uring accepts no WAL writes: {:?}", self.ring.submit());
     }
 
-    /// Returns the next frame that is durable or has failed, in any order. It may queue retries.
+    /// Returns the next write that is durable or has failed, in any order. It may queue retries.
     pub(super) fn reap(&mut self) -> Option<Completed> {
         loop {
             let completion = self.ring.completion().next()?;
             let slot = (completion.user_data() & !IS_SYNC) as usize;
-            let progress = &mut self.slots[slot].as_mut().expect("the slot is in use").progress;
+            let in_flight = self.slots[slot].in_flight.as_mut();
+            let progress = &mut in_flight.expect("the slot is in use").progress;
             progress.record(completion.user_data() & IS_SYNC != 0, completion.result());
             if progress.outstanding > 0 {
                 continue;
@@ -254,10 +237,12 @@ impl Queue {
                 self.queue_operations(slot);
                 continue;
             }
-            let InFlight { write, method, started_us, progress, .. } = self.slots[slot].take()?;
+            trim(&mut self.slots[slot].unregistered);
+            let InFlight { group, method, started_us, progress } =
+                self.slots[slot].in_flight.take()?;
             let result = progress.errno.map(io::Error::from_raw_os_error).map_or(Ok(()), Err);
             return Some(Completed {
-                write,
+                group,
                 method,
                 elapsed_us: monotonic_us() - started_us,
                 result,
@@ -291,6 +276,7 @@ mod tests {
             (4096, -ECANCELED, 4096, None),
             (-EINTR, -ECANCELED, 8192, None),
             (-EAGAIN, -ECANCELED, 8192, None),
+            (-ECANCELED, -ECANCELED, 8192, None),
             (0, -ECANCELED, 8192, Some(EIO)),
             (-ENOSPC, -ECANCELED, 8192, Some(ENOSPC)),
             (8192, -EIO, 0, Some(EIO)),

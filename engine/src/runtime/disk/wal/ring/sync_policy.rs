@@ -27,7 +27,6 @@ pub(crate) enum SyncMethod {
 pub(super) struct SyncPolicy {
     fixed: Option<SyncMethod>,
     linked_until_us: u64,
-    last_completed: SyncMethod,
     /// The fastest write of the previous window and of the current one.
     fastest_us: [u64; 2],
     /// Writes, and delayed writes, in the current window.
@@ -37,14 +36,7 @@ pub(super) struct SyncPolicy {
 
 impl SyncPolicy {
     pub(super) fn new(fixed: Option<SyncMethod>) -> SyncPolicy {
-        SyncPolicy {
-            fixed,
-            linked_until_us: 0,
-            last_completed: SyncMethod::Dsync,
-            fastest_us: [u64::MAX; 2],
-            writes: 0,
-            delayed: 0,
-        }
+        SyncPolicy { fixed, linked_until_us: 0, fastest_us: [u64::MAX; 2], writes: 0, delayed: 0 }
     }
 
     /// The method for the next write.
@@ -53,14 +45,8 @@ impl SyncPolicy {
         self.fixed.unwrap_or(if is_linked { SyncMethod::Linked } else { SyncMethod::Dsync })
     }
 
-    /// Whether the last completed write used a worker.
-    pub(super) fn has_linked_syncs(&self) -> bool {
-        self.last_completed == SyncMethod::Linked
-    }
-
     /// Records a completed write.
     pub(super) fn record(&mut self, method: SyncMethod, elapsed_us: u64, now_us: u64) {
-        self.last_completed = method;
         if self.writes == WINDOW {
             (self.writes, self.delayed) = (0, 0);
             self.fastest_us = [self.fastest_us[1], u64::MAX];

@@ -1,0 +1,77 @@
+//! A group is what one WAL write holds: consecutive frames of one segment, with one flush.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use crate::limits;
+use crate::log::frame::{FrameKind, HEADER_BYTES, frame_bytes};
+use crate::log::replay::FramePosition;
+use crate::runtime::disk::buffer::AlignedBuffer;
+use crate::runtime::disk::file::SegmentFile;
+use crate::runtime::disk::history::keys::{ChangedKey, changed_keys};
+
+/// A frame that has its position in the WAL.
+pub(super) struct Frame {
+    pub(super) header: [u8; HEADER_BYTES],
+    /// Of a staged frame, only the part in its first block.
+    pub(super) payload: Bytes,
+    pub(super) position: FramePosition,
+    /// The append number; 0 for a segment start.
+    pub(super) number: u64,
+    pub(super) is_staged: bool,
+}
+
+impl Frame {
+    /// The bytes to write.
+    pub(super) fn length(&self) -> usize {
+        frame_bytes(self.payload.len())
+    }
+
+    /// The keys that the frame changes.
+    pub(super) fn changed_keys(&self) -> Vec<ChangedKey> {
+        // A staged frame has many keys; they are indexed on demand.
+        if self.position.kind != FrameKind::Entry || self.is_staged {
+            return Vec::new();
+        }
+        changed_keys(self.position.revision_before, self.position.revision_after, &self.payload)
+    }
+}
+
+/// At least one frame, ready to be written.
+pub(super) struct Group {
+    pub(super) file: Arc<SegmentFile>,
+    pub(super) frames: Vec<Frame>,
+    /// The bytes to write.
+    pub(super) length: usize,
+    /// The WAL position of the last frame.
+    pub(super) last_position: u64,
+}
+
+impl Group {
+    /// Where the write starts in the segment.
+    pub(super) fn offset(&self) -> u64 {
+        self.frames[0].position.offset
+    }
+
+    /// Makes `buffer` hold exactly the blocks to write. It is reallocated only if it is too small.
+    pub(super) fn copy_to(&self, buffer: &mut AlignedBuffer) {
+        buffer.resize(self.length);
+        let mut rest = buffer.bytes_mut();
+        for frame in &self.frames {
+            let blocks = rest.split_off_mut(..frame.length()).expect("the length is their sum");
+            let (header, body) = blocks.split_at_mut(HEADER_BYTES);
+            let (payload, padding) = body.split_at_mut(frame.payload.len());
+            header.copy_from_slice(&frame.header);
+            payload.copy_from_slice(&frame.payload);
+            padding.fill(0);
+        }
+    }
+}
+
+/// Frees a writer's buffer after a write of unusual size.
+pub(super) fn trim(buffer: &mut AlignedBuffer) {
+    if buffer.capacity() > limits::LOG_RETAINED_BUFFER_BYTES {
+        *buffer = AlignedBuffer::default();
+    }
+}
