@@ -42,7 +42,7 @@ plants! {
     ConfirmSkipped VoteTwice TruncationLost RollbackSkipped AnswerTooEarly UncommittedApplied
     ChangeNotReplicated ForwardedTwice LeaseNotExtended ComesBackAsItself SnapshotTooEarly
     InstallationForgotten RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader
-    TransferLost DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced;
+    TransferLost DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced LockEndsEarly FlushPerFrame;
     crate::Bug {
         AckBeforeSync DropFrameAtRecovery ChecksumIgnored ReplaySkipsBatch SnapshotMissesKey
         SnapshotSliceOld ReleaseTooMuch TailNotWiped RevisionReused ProgressAhead EventLost
@@ -57,7 +57,7 @@ plants! {
     }
     DrillBug {
         RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader TransferLost
-        DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced;
+        DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced LockEndsEarly FlushPerFrame;
     }
 }
 

@@ -208,6 +208,15 @@ impl Swarm {
         self.ring_bytes = WATCH_RING_BYTES;
     }
 
+    /// Makes everything fast, and Raft's windows and the segments as wide as in production.
+    pub(crate) fn make_flushes_the_limit(&mut self) {
+        self.allow_lagging_wal();
+        (self.network.delay_us, self.write_us, self.task_us) = (200, 100, 2);
+        (self.message_bytes, self.inflight_messages) = (4 << 20, 256);
+        (self.log.first_segment_bytes, self.log.segment_bytes) = (8 << 20, 8 << 20);
+        self.snapshot_bytes = 1 << 40;
+    }
+
     /// Gives some keys relaxed durability classes.
     pub(crate) fn relax_durability(&mut self) {
         self.is_relaxed = true;

@@ -183,6 +183,25 @@ mod clusters {
         }
     }
 
+    #[test]
+    fn writes_of_a_killed_process_do_not_harm_its_successor() {
+        for members in [1, 3] {
+            scripted(members, &[Drill::LateWrites]);
+        }
+    }
+
+    #[test]
+    fn member_exits_after_a_failed_flush() {
+        for members in [1, 3] {
+            scripted(members, &[Drill::FailedFlush, Drill::RestartAll]);
+        }
+    }
+
+    #[test]
+    fn slow_follower_builds_no_backlog() {
+        scripted(3, &[Drill::SlowFollower]);
+    }
+
     /// Each read is sent when core 0 has published the snapshot's revision and another core still
     /// has its old shard, and is checked against the committed log.
     #[test]

@@ -203,7 +203,8 @@ impl World {
     /// Sometimes copies a single node's disk before a start, for [`check_trial`](Self::check_trial).
     pub(crate) fn copy_for_trial(&mut self, disk: &Disk) -> Option<Disk> {
         let is_due = self.is_single_node() && !self.swarm.is_relaxed && self.random.chance(60);
-        is_due.then(|| disk.copy(&mut self.random))
+        // The copy would lack the writes that land during the start.
+        (is_due && !disk.has_late_writes()).then(|| disk.copy(&mut self.random))
     }
 
     /// Damages a copy of the disk that a single node has just started from. Recovery must refuse

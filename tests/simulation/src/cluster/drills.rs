@@ -49,6 +49,12 @@ pub enum Drill {
     Traffic,
     /// Zeroes the end of a member's WAL, which it must get again as a new incarnation.
     LoseTail,
+    /// Kills one member again and again while its WAL writes are in flight, and restarts it at once.
+    LateWrites,
+    /// Fails a flush of one member's WAL.
+    FailedFlush,
+    /// Gives a follower a slow disk, stops the other followers, and lets them catch up.
+    SlowFollower,
 }
 
 /// A planted bug that only a drill can show.
@@ -69,6 +75,10 @@ pub enum DrillBug {
     DirectorySyncSkipped,
     /// The durable position is recorded nowhere but in later frames.
     DurablePositionUnrecorded,
+    /// The lock on a segment ends with its process, while a write is still in flight.
+    LockEndsEarly,
+    /// Each frame of the WAL takes a flush of its own.
+    FlushPerFrame,
 }
 
 impl DrillBug {
@@ -81,6 +91,8 @@ impl DrillBug {
         (DrillBug::TransferLost, 3, Drill::StallLeaderDisk),
         (DrillBug::DirectorySyncSkipped, 1, Drill::PowerCuts),
         (DrillBug::DurablePositionUnrecorded, 1, Drill::Traffic),
+        (DrillBug::LockEndsEarly, 1, Drill::LateWrites),
+        (DrillBug::FlushPerFrame, 3, Drill::SlowFollower),
     ];
 }
 
@@ -115,6 +127,9 @@ pub fn run_drills(
             // Small segments, so that snapshots release them.
             swarm.log.segment_bytes = 16 << 10;
             swarm.log.first_segment_bytes = 16 << 10;
+        }
+        if script.contains(&Drill::SlowFollower) {
+            swarm.make_flushes_the_limit();
         }
         let mut world = World::new(random, swarm, scenario.trace);
         match &script[..] {

@@ -8,6 +8,7 @@ mod disks;
 pub(crate) mod operator;
 mod procedures;
 mod recovery;
+mod wal;
 
 use crate::cluster::Drill;
 use crate::world::World;
@@ -43,12 +44,15 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::DamageEntries
         | Drill::ReplaceEntries
         | Drill::LoseTail
+        | Drill::SlowFollower
         | Drill::LoseDisk => voters >= 3,
         Drill::Restore
         | Drill::RestartAll
         | Drill::SnapshotAfter(_)
         | Drill::RefusedChanges
         | Drill::PowerCuts
+        | Drill::LateWrites
+        | Drill::FailedFlush
         | Drill::Traffic => true,
     }
 }
@@ -87,6 +91,9 @@ impl World {
             Drill::LoseDisk => self.lose_one_disk(),
             Drill::LoseTail => self.lose_one_tail(leader, any),
             Drill::PowerCuts => self.cut_power_repeatedly(any),
+            Drill::LateWrites => self.kill_during_writes(any),
+            Drill::FailedFlush => self.fail_flush(any),
+            Drill::SlowFollower => self.rely_on_slow_follower(leader, &followers),
             Drill::RestartAll => voters.iter().for_each(|id| self.crash(*id)),
             Drill::SnapshotAfter(bytes) => self.snapshot_after(bytes, &voters),
             Drill::Traffic => self.serve_traffic(),

@@ -114,11 +114,16 @@ impl World {
     /// Makes a running member propose an entry per step. They take no revisions, so the clients'
     /// history need not explain them.
     pub(crate) fn write_for(&mut self, member: u64, span_us: u64) {
-        for _ in 0..span_us / STEP_US {
+        self.write_every(STEP_US, member, span_us / STEP_US);
+    }
+
+    /// Likewise, `count` times at this interval.
+    pub(crate) fn write_every(&mut self, interval_us: u64, member: u64, count: u64) {
+        for _ in 0..count {
             let (name, content) = (Bytes::from_static(b"drill"), self.now_us().to_string().into());
             let request = Request::PutDocument { name, content, expected: None };
             self.submit(member, 0, request, Requester::Operator);
-            self.run_for(STEP_US);
+            self.run_for(interval_us);
         }
     }
 }

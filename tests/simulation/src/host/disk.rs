@@ -4,6 +4,8 @@
 //!   there or not, and a prefix of the unsynced changes to names has survived. Syncing a file does
 //!   not sync its name.
 //! * A process that is killed leaves its unsynced changes in the page cache.
+//!   Its WAL writes in flight may land at any later time: see `in_flight`.
+//! * The flush of a WAL write may fail.
 //! * The disk may be nearly or completely full, and any operation may take any time.
 //! * Durable data may be corrupted: see `checks::damage`.
 //!
@@ -17,6 +19,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use mainstay_engine::runtime::simulated::{Access, FileHandle, FileSystem, Metadata};
 
 use super::file::{Contents, Fates};
+use super::in_flight::InFlight;
 use crate::planted::Plant;
 use crate::random::Random;
 
@@ -64,6 +67,9 @@ struct State {
     operations_left: u64,
     space: Space,
     has_refused_space: bool,
+    in_flight: InFlight,
+    next_flush_fails: bool,
+    has_failed_flush: bool,
     is_on_executor: bool,
     counts: Counts,
 }
@@ -71,7 +77,7 @@ struct State {
 #[derive(Clone)]
 pub(crate) struct Disk(Arc<Mutex<State>>);
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -133,6 +139,9 @@ impl Disk {
             operations_left: u64::MAX,
             space: Space::Free,
             has_refused_space: false,
+            in_flight: InFlight::default(),
+            next_flush_fails: false,
+            has_failed_flush: false,
             is_on_executor: false,
             counts: Counts::default(),
         })))
@@ -160,7 +169,24 @@ impl Disk {
     fn modify(&self) -> io::Result<MutexGuard<'_, State>> {
         let mut state = lock(&self.0);
         state.use_power()?;
+        let State { in_flight, random, .. } = &mut *state;
+        in_flight.land_late_writes(random, 10);
         Ok(state)
+    }
+
+    /// Whether the flush of the next WAL write fails.
+    pub(crate) fn set_next_flush_fails(&self, fails: bool) {
+        lock(&self.0).next_flush_fails = fails;
+    }
+
+    /// Whether a flush of this process has failed.
+    pub(crate) fn has_failed_flush(&self) -> bool {
+        lock(&self.0).has_failed_flush
+    }
+
+    /// Whether writes of a killed process have yet to land.
+    pub(crate) fn has_late_writes(&self) -> bool {
+        lock(&self.0).in_flight.has_late_writes()
     }
 
     /// Lets the power fail after this many more modifications.
@@ -182,6 +208,13 @@ impl Disk {
         let state = &mut *lock(&self.0);
         (state.has_power, state.operations_left) = (true, u64::MAX);
         (state.has_refused_space, state.is_on_executor) = (false, false);
+        (state.next_flush_fails, state.has_failed_flush) = (false, false);
+        for node in state.names.values() {
+            if let Node::File(file) = node {
+                lock(file).is_locked = false;
+            }
+        }
+        state.in_flight.end_process(&mut state.random, is_power_loss);
         if !is_power_loss {
             return;
         }
@@ -230,9 +263,11 @@ impl Disk {
         let mut state = lock(&self.0);
         if let Ok(Node::File(file)) = state.node(name(path))
             && state.has_power
-            && state.random.chance(70)
         {
-            lock(&file).write(bytes, offset as usize);
+            state.in_flight.begin(&file, offset as usize, bytes);
+            if state.random.chance(70) {
+                lock(&file).write(bytes, offset as usize);
+            }
         }
     }
 
@@ -389,6 +424,10 @@ impl FileHandle for File {
             state.has_refused_space = true;
             return Err(ErrorKind::StorageFull.into());
         }
+        if state.in_flight.complete(&self.contents, offset as usize) && state.next_flush_fails {
+            (state.next_flush_fails, state.has_failed_flush) = (false, true);
+            return Err(io::Error::other("the flush has failed"));
+        }
         if self.plant == Some(Plant::TailNotWiped) && bytes.iter().all(|byte| *byte == 0) {
             return Ok(());
         }
@@ -416,8 +455,19 @@ impl FileHandle for File {
         Ok(())
     }
 
-    /// One process at a time uses a disk.
+    /// One process at a time uses a disk, so only a late write can hold a lock against it.
     fn try_lock(&self, _shared: bool) -> io::Result<bool> {
+        let state = &mut *lock(&self.disk.0);
+        if state.in_flight.holds_lock(&self.contents) && self.plant != Some(Plant::LockEndsEarly) {
+            // The caller waits.
+            state.in_flight.land_late_writes(&mut state.random, 30);
+            return Ok(false);
+        }
+        lock(&self.contents).is_locked = true;
         Ok(true)
+    }
+
+    fn unlock(&self) {
+        lock(&self.contents).is_locked = false;
     }
 }

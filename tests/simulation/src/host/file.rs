@@ -22,13 +22,15 @@ pub(crate) struct Fates {
 pub(super) struct Contents {
     pub(super) inode: u64,
     pub(super) bytes: Vec<u8>,
+    /// The running process holds a lock on it.
+    pub(super) is_locked: bool,
     durable_length: usize,
     unsynced: Vec<Unsynced>,
 }
 
 impl Contents {
     pub(super) fn durable(inode: u64, bytes: Vec<u8>) -> Contents {
-        Contents { inode, durable_length: bytes.len(), bytes, unsynced: Vec::new() }
+        Contents { inode, durable_length: bytes.len(), bytes, ..Contents::default() }
     }
 
     pub(super) fn write(&mut self, bytes: &[u8], offset: usize) {

@@ -5,6 +5,7 @@ mod clock;
 mod disk;
 mod endpoint;
 mod file;
+mod in_flight;
 mod process;
 
 pub(crate) use clock::Clock;

@@ -13,6 +13,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use mainstay_engine::effect::SharedBatch;
+use mainstay_engine::log::frame::BLOCK_BYTES;
 use mainstay_engine::log::replay::Reached;
 use mainstay_engine::message::{Message, Outcome, Response, Token};
 use mainstay_engine::peer::{Identity, JoinResponse};
@@ -40,6 +41,8 @@ pub(crate) enum Notice {
     /// Wake this after so many microseconds.
     Alarm(u64, Waker),
     Job(u64, JobKind),
+    /// The next job is a WAL write that takes this many flushes.
+    Flushes(u64),
     Started(usize, Core),
     /// A core has shut down gracefully.
     Stopped,
@@ -272,6 +275,9 @@ impl Host for Process {
 
     fn begin_write(&self, path: &Path, offset: u64, bytes: &[u8]) {
         self.disk.begin_write(path, offset, bytes);
+        let frames = bytes.chunks(BLOCK_BYTES).filter(|block| block.starts_with(b"MSLF"));
+        let is_planted = self.swarm.plant == Some(Plant::FlushPerFrame);
+        self.notify(Notice::Flushes(if is_planted { frames.count() as u64 } else { 1 }));
     }
 
     fn log_options(&self) -> LogOptions {

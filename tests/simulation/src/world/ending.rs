@@ -66,6 +66,7 @@ impl World {
             (member.paused_until_us, member.slow_disk) = (0, false);
             member.disk.set_space(Space::Free);
             member.disk.lose_power_after(u64::MAX);
+            member.disk.set_next_flush_fails(false);
             if member.has_begun {
                 self.start(id);
             }

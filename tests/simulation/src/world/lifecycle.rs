@@ -199,7 +199,9 @@ impl World {
     pub(super) fn exited(&mut self, id: u64, reason: &str) {
         self.log(|| format!("{id} exits: {reason}"));
         let member = self.member(id);
-        if member.disk.has_power() && !member.disk.has_refused_space() {
+        if member.disk.has_failed_flush() {
+            assert!(reason.contains("the flush has failed"), "member {id} exits: {reason}");
+        } else if member.disk.has_power() && !member.disk.has_refused_space() {
             let is_torn = std::mem::take(&mut member.has_torn_snapshot);
             assert!(is_torn && reason.contains("cannot install"), "member {id} exits: {reason}");
             self.faults.torn_snapshots += 1;

@@ -33,6 +33,12 @@ pub(crate) struct Member {
     pub(crate) machine: Option<Machine>,
     pub(crate) paused_until_us: u64,
     pub(crate) slow_disk: bool,
+    /// If not 0, its disk does one flush at a time, and each takes this long.
+    pub(crate) flush_us: u64,
+    /// When its disk will have done the flushes that it was given.
+    pub(crate) flushed_us: u64,
+    /// The flushes of its WAL writes so far.
+    pub(crate) flushes: u64,
     /// No disk operation completes.
     pub(crate) disk_is_stalled: bool,
     /// Its disk is an older copy.
@@ -144,6 +150,9 @@ impl World {
             machine: None,
             paused_until_us: 0,
             slow_disk: false,
+            flush_us: 0,
+            flushed_us: 0,
+            flushes: 0,
             disk_is_stalled: false,
             is_rolled_back: false,
             was_corrupted: false,

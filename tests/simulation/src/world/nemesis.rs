@@ -61,9 +61,10 @@ impl World {
         let Some(member) = leader.or_else(|| self.any_up()) else { return };
         let longest_us = if self.is_single_node() { 3_000_000 } else { 15_000_000 };
         let down_us = self.random.pick(&[1_000, 500_000, longest_us]);
-        match self.random.below(4) {
+        match self.random.below(5) {
             0 => self.members[&member].disk.lose_power_after(self.random.below(40) as u64),
             1 => self.end_and_restart(member, Ending::Exit, down_us),
+            2 => self.members[&member].disk.set_next_flush_fails(true),
             _ => self.end_and_restart(member, Ending::PowerLoss, down_us),
         }
     }

@@ -91,7 +91,17 @@ impl World {
             Notice::Job(job, kind) => {
                 let is_slow = kind == JobKind::Disk && self.members[&id].slow_disk;
                 let most_us = if is_slow { self.swarm.slow_write_us } else { self.swarm.write_us };
+                let busy_us = self.members[&id].flushed_us.saturating_sub(self.now_us());
+                if kind == JobKind::Disk && busy_us > 0 {
+                    return self.at(busy_us, Event::Job(life, job, kind));
+                }
                 self.within_us(most_us, Event::Job(life, job, kind));
+            }
+            Notice::Flushes(flushes) => {
+                let now_us = self.now_us();
+                let member = self.member(id);
+                member.flushed_us = member.flushed_us.max(now_us) + flushes * member.flush_us;
+                member.flushes += flushes;
             }
             Notice::Started(number, core) => self.machine_mut(id).cores[number] = Some(core),
             Notice::Stopped => self.core_stopped(id),
