@@ -65,6 +65,8 @@ pub(super) struct Member {
     pub(super) data: PathBuf,
     /// Where it serves Kubernetes, if it does.
     pub(super) kubernetes: Option<String>,
+    /// The `mainstay` to run instead of the one under test.
+    pub(super) binary: Option<PathBuf>,
     log: PathBuf,
     child: Option<Child>,
     paused: std::cell::Cell<bool>,
@@ -78,6 +80,7 @@ impl Member {
             addresses,
             data,
             kubernetes: None,
+            binary: None,
             log,
             child: None,
             paused,
@@ -91,7 +94,8 @@ impl Member {
         match launch.kind {
             Kind::Etcd => words.extend(["etcd".to_owned(), "--logger=zap".to_owned()]),
             Kind::Mainstay => {
-                let binary = crate::process::binary().display().to_string();
+                let binary = self.binary.as_deref().unwrap_or_else(|| crate::process::binary());
+                let binary = binary.display().to_string();
                 match self.kubernetes.as_ref().and_then(|address| address.rsplit_once(':')) {
                     None => words.extend([binary, "store".to_owned()]),
                     Some((host, port)) => words.extend([

@@ -72,6 +72,11 @@ pub struct Cluster {
 impl Cluster {
     /// Starts all members and waits until they are healthy.
     pub fn start(options: Options) -> Cluster {
+        Cluster::start_from(options, None)
+    }
+
+    /// Likewise, with another `mainstay` than the one under test.
+    pub fn start_from(options: Options, binary: Option<&Path>) -> Cluster {
         assert!((1..=MEMBERS_MAX).contains(&options.members), "a cluster of 1 to {MEMBERS_MAX}");
         let network = Network::make(options.network, options.members);
         let directory = Directory::new();
@@ -84,6 +89,7 @@ impl Cluster {
             let kubernetes = options.kubernetes.then(|| format!("127.0.0.1:{}", free_port()));
             let mut member = Member::new(number, network.addresses(number), data, log);
             member.kubernetes = kubernetes;
+            member.binary = binary.map(Path::to_owned);
             member
         });
         let mut cluster = Cluster {
@@ -167,6 +173,11 @@ impl Cluster {
         };
         let process = self.members[number].launch(&launch);
         self.network.runs(number, process);
+    }
+
+    /// Sets the `mainstay` of a member's next start; `None` for the one under test.
+    pub fn set_binary(&mut self, member: usize, binary: Option<&Path>) {
+        self.members[member].binary = binary.map(Path::to_owned);
     }
 
     /// Starts a stopped member without waiting for it.

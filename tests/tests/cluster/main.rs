@@ -5,6 +5,7 @@
 mod allocations;
 mod backup;
 mod bootstrap;
+mod damage;
 mod disks;
 mod faults;
 mod members;
@@ -15,3 +16,4 @@ mod recovery;
 mod runbook;
 mod support;
 mod trust;
+mod upgrade;
