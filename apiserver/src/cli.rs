@@ -13,6 +13,7 @@ mod bounds;
 pub(crate) mod certificates;
 mod client_access;
 mod cluster;
+pub(crate) mod corruption;
 pub(crate) mod etcd;
 mod help;
 mod io;
@@ -42,6 +43,7 @@ pub use certificates::CertificateFlags;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 pub use client_access::ClientAccessFlags;
 pub use cluster::{ClusterFlags, ClusterState};
+use corruption::CorruptionFlags;
 use etcd::{EtcdApiFlags, OfEtcd};
 pub use io::IoFlags;
 pub use kubelet::KubeletFlags;
@@ -142,8 +144,8 @@ pub(crate) struct StoreConfig {
     /// mask and the cgroup quota allow, between 1 and 8
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) cores: usize,
-    /// Comma-separated Kubernetes feature gates; see docs/features.md. etcd's feature gates have no
-    /// effect
+    /// Comma-separated Kubernetes feature gates; see docs/features.md. Of etcd's, only
+    /// InitialCorruptCheck and CompactHashCheck have an effect
     #[arg(long, value_name = "NAME=BOOL", value_delimiter = ',')]
     pub(crate) feature_gates: Vec<String>,
     /// Minimum severity to log
@@ -165,6 +167,8 @@ pub(crate) struct StoreConfig {
     pub(crate) bounds: BoundFlags,
     #[command(flatten)]
     pub(crate) cluster: ClusterFlags,
+    #[command(flatten)]
+    pub(crate) corruption: CorruptionFlags,
     #[command(flatten)]
     pub(crate) ignored: WithoutEffect<OfEtcd>,
     /// Warnings about the configuration, which are logged at startup.

@@ -3,6 +3,7 @@
 mod access;
 mod banner;
 mod cluster;
+mod corruption;
 mod credentials;
 mod kubernetes;
 mod notify;
@@ -203,6 +204,7 @@ fn run(
         banner: Arc::new(Banner::new(on_ready)),
         retention,
         backups,
+        corruption: corruption::Checks::new(flags.corruption.checks(&flags.feature_gates)),
         etcd_bounds: flags.bounds.of_etcd(),
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };

@@ -70,7 +70,6 @@ const NO_SELF: &str = "the gateway does not connect to this server as a client";
 const NO_V2: &str = "there is no v2 API";
 const OWN_PACE: &str = "the store tunes this automatically";
 const SAFE: &str = "writes are always synced; see --durability";
-const CHECKED: &str = "every entry carries a checksum, and damaged entries are repaired from peers";
 const NO_ROTATION: &str = "log files are not rotated; use logrotate with copytruncate";
 
 /// etcd flags that are accepted without effect, each with the reason.
@@ -104,10 +103,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("raft-read-timeout", Value, OWN_PACE),
     ("raft-write-timeout", Value, OWN_PACE),
     ("snapshot-catchup-entries", Value, OWN_PACE),
-    ("corrupt-check-time", Value, CHECKED),
-    ("compact-hash-check-time", Value, CHECKED),
-    ("compact-hash-check-enabled", Switch, CHECKED),
-    ("initial-corrupt-check", Switch, "checksums are verified at every start"),
     ("downgrade-check-time", Value, "downgrades are not supported"),
     ("snapshot-count", Value, OWN_PACE),
     ("max-snapshots", Value, OWN_PACE),
@@ -146,10 +141,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
 const WAS_EXPERIMENTAL: &[&str] = &[
     "backend-bbolt-freelist-type",
     "enable-v2v3",
-    "initial-corrupt-check",
-    "corrupt-check-time",
-    "compact-hash-check-enabled",
-    "compact-hash-check-time",
     "compaction-batch-limit",
     "compaction-sleep-interval",
     "peer-skip-client-san-verification",
@@ -244,7 +235,7 @@ mod tests {
         assert_eq!(flags.storage.retention(), Ok(Some(Retention::Time(Duration::from_secs(3600)))));
         assert_eq!(flags.storage.quota(), Quota::default());
         let names: Vec<_> = flags.ignored.reasons().map(|(name, _)| name).collect();
-        assert_eq!(names, ["initial-corrupt-check", "snapshot-count", "unsafe-no-fsync"]);
+        assert_eq!(names, ["snapshot-count", "unsafe-no-fsync"]);
     }
 
     #[test]

@@ -31,6 +31,8 @@ const TOPICS: [(&str, &[&str]); 14] = [
     (
         "Clustering",
         &[
+            "compact-hash",
+            "corrupt-",
             "election-",
             "force-new",
             "heartbeat-",

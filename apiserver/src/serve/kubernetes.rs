@@ -19,12 +19,13 @@ use super::banner::reachable;
 use super::ports::{self, KubePort};
 use super::{ServeError, access, credentials, outbound, requests};
 use crate::cli::ServeConfig;
+use crate::cli::corruption::is_store_gate;
 
 /// Applies the feature gates and `--runtime-config`, and starts loading the schema.
 pub(super) fn choose_api(flags: &ServeConfig) -> Result<(), ServeError> {
     let (gates, unknown) =
         Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
-    for name in unknown {
+    for name in unknown.iter().filter(|name| !is_store_gate(name)) {
         tracing::warn!("--feature-gates: {name} changes nothing here");
     }
     gates.choose();

@@ -18,7 +18,7 @@ use mainstay_net::{Bounds, Server, listener};
 use super::banner::Banner;
 use super::plan::Plan;
 use super::ports::{Endpoint, Serves};
-use super::{cluster, credentials, requests};
+use super::{cluster, corruption, credentials, requests};
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
@@ -26,6 +26,7 @@ pub(super) struct CoreConfig {
     pub(super) plan: Arc<Plan>,
     pub(super) retention: Option<Retention>,
     pub(super) backups: Option<Schedule>,
+    pub(super) corruption: corruption::Checks,
     pub(super) etcd_bounds: Bounds,
     pub(super) kubernetes_bounds: Bounds,
     pub(super) options: EtcdServerOptions,
@@ -40,6 +41,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     let mut serving = Vec::new();
     let mut bootstrapping = None;
     config.options.alarms.load(&core.store).await;
+    if !config.corruption.start(&core, &config.options.alarms, &config.banner).await {
+        return;
+    }
     if core.number == 0 {
         start_etcd_background(&core, &config);
     }

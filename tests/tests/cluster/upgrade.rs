@@ -27,7 +27,8 @@ fn formats(cluster: &Cluster) -> Vec<String> {
 
 #[test]
 fn format_4_is_written_only_after_the_last_member_is_upgraded() {
-    let Some(released) = std::env::var_os("MAINSTAY_TEST_RELEASED_BINARY").map(PathBuf::from) else {
+    let Some(released) = std::env::var_os("MAINSTAY_TEST_RELEASED_BINARY").map(PathBuf::from)
+    else {
         return mainstay_tests::skip(WHAT, "MAINSTAY_TEST_RELEASED_BINARY is not set");
     };
     let _exclusive = one_at_a_time();
