@@ -3,9 +3,11 @@
 //! `fixtures/format-1` has only a log. `fixtures/format-2` has a snapshot, a log whose start was
 //! released, and history on both sides of the compaction. `fixtures/format-3` is a cluster
 //! member's: a log that restarts after a snapshot with a membership, replaced entries and
-//! uncommitted ones. `expected.txt` is what each store held.
+//! uncommitted ones. `fixtures/format-4` is like the second, with packed segments, history files and
+//! a record of the durable position. `expected.txt` is what each store held.
 //!
-//! `write_fixtures` and `write_members_fixture` wrote them once. A new format gets a new directory.
+//! `write_fixture` and `write_members_fixture` wrote them once, each in the version that introduced
+//! the format. A new format gets a new directory.
 
 mod support;
 
@@ -122,27 +124,60 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-#[ignore = "makes new fixtures: only when there is a new format, in a directory that is not there"]
-fn write_fixtures() {
-    for (format, snapshots) in [("format-1", false), ("format-2", true)] {
-        let fixture = fixtures().join(format);
-        assert!(!fixture.exists(), "fixtures are not written twice");
-        let data = fixture.join("data");
-        fs::create_dir_all(&data).expect("a directory");
-        let path = fixture.clone();
-        with_store(&data, 2, snapshots, move |store| {
-            let fixture = path.clone();
-            async move {
-                fill(&store, &fixture.join("data"), snapshots).await;
-                let text = describe(&store).await;
-                fs::write(fixture.join("expected.txt"), text).expect("a file");
-            }
-        });
-        fs::remove_file(data.join("LOCK")).expect("the lock");
-    }
+#[ignore = "makes a fixture of the newest format, which is then moved to `fixtures`"]
+fn write_fixture() {
+    let fixture = std::env::temp_dir().join(format!("mainstay-fixture-{}", std::process::id()));
+    let data = fixture.join("data");
+    fs::create_dir_all(&data).expect("a directory");
+    let path = fixture.clone();
+    with_store(&data, 2, true, move |store| {
+        let fixture = path.clone();
+        async move {
+            fill(&store, &fixture.join("data")).await;
+            add_history_files(&store, &fixture.join("data")).await;
+            let text = describe(&store).await;
+            fs::write(fixture.join("expected.txt"), text).expect("a file");
+        }
+    });
+    fs::remove_file(data.join("LOCK")).expect("the lock");
+    println!("{}", fixture.display());
 }
 
-async fn fill(store: &Store, data: &Path, snapshots: bool) {
+/// Whether the WAL has a packed file with this extension.
+fn has_packed(data: &Path, extension: &str) -> bool {
+    let entries = fs::read_dir(data.join("member/wal")).expect("a folder");
+    entries.flatten().map(|entry| entry.path()).any(|path| {
+        path.extension().is_some_and(|found| found == extension)
+            && fs::read(&path).is_ok_and(|bytes| bytes.starts_with(b"MSTYPACK"))
+    })
+}
+
+/// Writes entries without a revision until the segments before them have left the WAL, and then
+/// some with one, which stay in packed segments.
+async fn add_history_files(store: &Store, data: &Path) {
+    let started = Instant::now();
+    while !has_packed(data, "history") {
+        assert!(started.elapsed() < Duration::from_secs(120), "no history file");
+        let (lease, _) = store.lease_grant(1000, 0).await.expect("a lease");
+        store.lease_revoke(lease).await.expect("it is revoked");
+        timer::sleep(Duration::from_millis(20)).await;
+    }
+    for number in 0..6 {
+        let put = Put {
+            key: Bytes::from_static(b"/registry/last"),
+            value: vec![number; 10].into(),
+            lease: 0,
+            previous: false,
+            ignore_value: false,
+            ignore_lease: false,
+        };
+        store.transact(Transaction::of(Operation::Put(put))).await.expect("it is done");
+    }
+    timer::sleep(Duration::from_secs(1)).await;
+    assert!(has_packed(data, "log"), "no segment is packed");
+}
+
+async fn fill(store: &Store, data: &Path) {
     store.lease_grant(1000, LEASE).await.expect("a lease");
     store.put_document(b"door", Bytes::from_static(b"content")).await.expect("a document");
     let names = |folder: &str| {
@@ -174,22 +209,18 @@ async fn fill(store: &Store, data: &Path, snapshots: bool) {
             revision = done.revision;
         }
         if round == 1 || round == 2 {
-            if snapshots {
-                let started = Instant::now();
-                while !names("snap").iter().any(|name| name.ends_with(".snap")) {
-                    assert!(started.elapsed() < Duration::from_secs(20), "no snapshot");
-                    timer::sleep(Duration::from_millis(10)).await;
-                }
-                // Wait for a running snapshot to finish.
-                timer::sleep(Duration::from_secs(1)).await;
+            let started = Instant::now();
+            while !names("snap").iter().any(|name| name.ends_with(".snap")) {
+                assert!(started.elapsed() < Duration::from_secs(20), "no snapshot");
+                timer::sleep(Duration::from_millis(10)).await;
             }
+            // Wait for a running snapshot to finish.
+            timer::sleep(Duration::from_secs(1)).await;
             store.compact(revision - 2, true).await.expect("a compaction");
         }
     }
-    if snapshots {
-        timer::sleep(Duration::from_secs(1)).await;
-        assert!(!names("wal").contains(&"0000000000000001.log".to_owned()), "{:?}", names("wal"));
-    }
+    timer::sleep(Duration::from_secs(1)).await;
+    assert!(!names("wal").contains(&"0000000000000001.log".to_owned()), "{:?}", names("wal"));
 }
 
 /// Describes a cluster member's data directory.
