@@ -243,6 +243,16 @@ impl<S: SegmentBytes> Unpacked<S> {
         self.layout.as_ref().map(|layout| &layout.footer)
     }
 
+    /// Rereads the magic, the directory and the footer of a packed file, which are cached.
+    pub(crate) fn verify_layout(&self) -> io::Result<()> {
+        if self.layout.is_none()
+            || (is_packed(&self.stored)? && Layout::read(&self.stored)?.is_some())
+        {
+            return Ok(());
+        }
+        Err(io::Error::new(io::ErrorKind::InvalidData, "the directory of its pieces is damaged"))
+    }
+
     /// Where the file stores the frame that is at `offset` of the segment.
     pub fn locate(&self, offset: u64) -> io::Result<u64> {
         let Some(layout) = &self.layout else { return Ok(offset) };

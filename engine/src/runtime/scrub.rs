@@ -170,8 +170,9 @@ impl Scrubber {
                 self.covered_segment = segment.sequence();
                 self.snapshots.needed.set(true);
             }
-            "A snapshot is taken, so that no current data is lost. Watches and reads of the \
-             revisions there fail until a compaction releases the file: compact, and take a backup"
+            "A snapshot is taken, so that no current data is lost. Until a compaction releases the \
+             file, reads of its revisions fail, and so does a start if the damage is at byte 0: \
+             compact, and take a backup"
         };
         tracing::error!(
             "scrub: {} is damaged at byte {}: {} (damaged frames: {}). {remedy}. Check the disk",

@@ -83,6 +83,14 @@ impl SegmentFile {
         }
     }
 
+    /// Rereads what a packed file has besides its frames.
+    pub(super) fn verify_layout(&self) -> io::Result<()> {
+        match &self.form {
+            Form::Plain(_) => Ok(()),
+            Form::Packed(packed) => packed.verify_layout(),
+        }
+    }
+
     /// `None` unless the file is packed.
     pub(super) fn footer(&self) -> Option<&Footer> {
         match &self.form {

@@ -287,6 +287,16 @@ fn scrubber_verifies_packed_segments_and_history_files() {
 }
 
 #[test]
+fn scrubber_rereads_the_footer_of_a_packed_segment() {
+    let (directory, log) = mostly_leases();
+    await_packing(&log);
+    let mut bytes = fs::read(directory.segment(6)).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(directory.segment(6), bytes).unwrap();
+    assert_eq!(scrub(&log.history), [6]);
+}
+
+#[test]
 fn lost_history_file_ends_the_history_with_a_warning() {
     let (directory, log) = mostly_leases();
     drop(log);

@@ -54,6 +54,12 @@ impl SealedSegment {
     ) -> Option<u64> {
         let file_of = |sequence| self.history.lock_index().files.get(&sequence).cloned();
         let (file, salt) = (file_of(self.sequence)?, self.history.salt);
+        let is_first_step = self.verifier.is_none() && self.offset == 0;
+        if is_first_step && let Err(error) = file.verify_layout() {
+            self.name = file.name();
+            findings.push(Finding { offset: 0, reason: error.to_string(), entry: None });
+            return None;
+        }
         if file.is_history() {
             self.name = file.name();
             return self.verify_history(&file, max_bytes, findings);
