@@ -160,9 +160,17 @@ pub(crate) const NODE_CONNECTIONS_MAX: u64 = 10_000;
 /// Nodes that share connections: few enough to spread the load over a server's cores.
 pub(crate) const NODES_PER_SHARED_CONNECTION: u64 = 50;
 /// Nodes being set up at once: enough to fill the server's batches, few enough for its queues.
-pub(crate) const SETUP_IN_FLIGHT: usize = 48;
-/// Nodes set up before they join the cluster.
-pub(crate) const SETUP_BATCH: u64 = 1_000;
+pub(crate) const SETUP_IN_FLIGHT: usize = 96;
+/// How long the setup's watches start from one revision: less than any server keeps its history.
+pub(crate) const JOIN_REVISION_AGE_MAX: Duration = Duration::from_secs(2);
+/// The shortest default time between compactions, within which a paged list must end.
+pub(crate) const COMPACTION_INTERVAL_MIN: Duration = Duration::from_secs(5);
+/// The window over which Kubernetes defines its SLOs.
+pub(crate) const SLO_WINDOW: Duration = Duration::from_secs(300);
+/// An event's arrival may be recorded this fraction of its latency late: a 32nd.
+pub(crate) const ARRIVAL_RESOLUTION: u32 = 32;
+/// Rows of each table of a shard's journal: five minutes of the Leases of 600,000 nodes, in 480 MB.
+pub(crate) const JOURNAL_ROWS_MAX: usize = 20_000_000;
 /// Timeout of an unmeasured request: an API server's own.
 pub(crate) const SETUP_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout of an informer's list, and of opening its watch.

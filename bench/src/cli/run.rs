@@ -9,6 +9,9 @@ pub(crate) struct RunArgs {
     /// Write the figures to this file as JSON.
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
+    /// Write the main figures to this file as JSON for Kubernetes' perfdash.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) perfdash: Option<PathBuf>,
     /// Write an HdrHistogram interval log (V2) to this file.
     #[arg(long, value_name = "FILE")]
     pub(crate) hdr_log: Option<PathBuf>,

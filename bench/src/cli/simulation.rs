@@ -2,6 +2,7 @@
 
 use super::connection::EtcdConnection;
 use super::{Given, parse_duration};
+use crate::cluster::shape::{Shape, ShapeName, ShapeOptions};
 use crate::cluster::verdict::Objectives;
 use crate::conditions::ConditionOptions;
 use crate::limits;
@@ -22,9 +23,10 @@ pub(crate) struct ClusterOptions {
     /// What happens a quarter into the measuring window.
     #[arg(long, value_enum, default_value = "steady")]
     pub(crate) scenario: Scenario,
-    /// Length of each measuring window.
-    #[arg(long, value_parser = parse_duration, default_value = "30s")]
-    pub(crate) duration: Duration,
+    /// Length of each measuring window. Results mark one that is shorter than the SLOs' five
+    /// minutes [default: 5m; with --shape light: 30s].
+    #[arg(long, value_parser = parse_duration)]
+    duration: Option<Duration>,
     /// Load before each measuring window; it is not measured.
     #[arg(long, value_parser = parse_duration, default_value = "2s")]
     pub(crate) warmup: Duration,
@@ -40,9 +42,17 @@ pub(crate) struct ClusterOptions {
     /// Write all figures to this file as JSON, for `mainstay-bench report`.
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
+    /// Write the main figures to this file as JSON for Kubernetes' perfdash.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) perfdash: Option<PathBuf>,
 
     #[command(flatten, next_help_heading = "The simulated cluster")]
-    pub(crate) shape: Shape,
+    shape: ShapeOptions,
+    /// Time between compactions (0s: none); needs --peer or --api etcd. Compaction discards the
+    /// history of all keys [default with --peer: half the window, from 5s to 150s; light: as the
+    /// server does].
+    #[arg(long, value_parser = parse_duration, value_name = "DURATION")]
+    compact_every: Option<Duration>,
     /// How kubelets and controllers authenticate.
     #[arg(long, value_enum, default_value = "auto")]
     pub(crate) identity: Identity,
@@ -115,6 +125,12 @@ pub(crate) struct RunningServer {
     /// Leave the nodes, pods and other objects on the server.
     #[arg(long)]
     pub(crate) keep_data: bool,
+    /// Set the cluster up and leave it on the server, without measuring.
+    #[arg(long, conflicts_with_all = ["find_max", "scenario", "duration", "warmup", "start_at", "json", "output", "perfdash"])]
+    pub(crate) prepare_only: bool,
+    /// Measure the cluster that --prepare-only or --keep-data has left, instead of setting one up.
+    #[arg(long, conflicts_with_all = ["find_max", "prepare_only"])]
+    pub(crate) no_prepare: bool,
     /// Simulate only this part of the nodes, for example 2/4. `mainstay-bench report` merges the
     /// parts' JSON files.
     #[arg(long, value_name = "I/N", value_parser = Shard::parse, default_value = "1/1")]
@@ -122,41 +138,6 @@ pub(crate) struct RunningServer {
     /// After the setup, wait until this Unix time, so that all shards measure together.
     #[arg(long, value_name = "SECONDS")]
     pub(crate) start_at: Option<u64>,
-}
-
-// What each node has and how often things change. An interval of 0s turns its activity off.
-#[derive(Args, Clone, Debug, Deserialize, PartialEq, Serialize)]
-pub(crate) struct Shape {
-    /// Running pods on each node. Kubernetes' own scalability tests use 30.
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(..=limits::PODS_PER_NODE_MAX))]
-    pub(crate) pods_per_node: u64,
-    /// Watches of each node's kubelet and kube-proxy. Those beyond 8 are of the ConfigMaps and
-    /// Secrets that its pods use.
-    #[arg(long, default_value_t = 18, value_parser = clap::value_parser!(u64).range(..=limits::WATCHES_PER_NODE_MAX))]
-    pub(crate) watches_per_node: u64,
-    /// Pods replaced per second for every 1,000 nodes.
-    #[arg(long, default_value_t = 2.0)]
-    pub(crate) pod_churn: f64,
-    /// Services, each with an EndpointSlice of 20 endpoints.
-    #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u64).range(..=limits::SERVICES_MAX))]
-    pub(crate) services: u64,
-    /// Time between a node's Lease renewals.
-    #[arg(long, value_parser = parse_duration, default_value = "10s")]
-    #[serde(with = "seconds", rename = "lease_interval_seconds")]
-    pub(crate) lease_interval: Duration,
-    /// Time between a node's status updates (0s: none).
-    #[arg(long, value_parser = parse_duration, default_value = "5m")]
-    #[serde(with = "seconds", rename = "status_interval_seconds")]
-    pub(crate) status_interval: Duration,
-    /// Time between EndpointSlice updates, each of which goes to every node (0s: none).
-    #[arg(long, value_parser = parse_duration, default_value = "10s")]
-    #[serde(with = "seconds", rename = "endpoint_interval_seconds")]
-    pub(crate) endpoint_interval: Duration,
-    /// Time between lists of all pods and of all nodes; a page of pods is listed ten times as often
-    /// (0s: none).
-    #[arg(long, value_parser = parse_duration, default_value = "30s")]
-    #[serde(with = "seconds", rename = "list_interval_seconds")]
-    pub(crate) list_interval: Duration,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize, ValueEnum)]
@@ -219,6 +200,10 @@ impl Shard {
         index * self.count + self.number - 1
     }
 
+    pub(crate) fn has(self, node: u64) -> bool {
+        node % self.count == self.number - 1
+    }
+
     /// How many of a cluster's nodes are this shard's.
     pub(crate) fn share(self, nodes: u64) -> u64 {
         (nodes + self.count - self.number) / self.count
@@ -226,6 +211,26 @@ impl Shard {
 }
 
 impl ClusterOptions {
+    pub(crate) fn shape(&self) -> Shape {
+        self.shape.resolve(self.api)
+    }
+
+    pub(crate) fn duration(&self) -> Duration {
+        self.duration.unwrap_or(match self.shape.name {
+            ShapeName::LoadTest => limits::SLO_WINDOW,
+            ShapeName::Light => Duration::from_secs(30),
+        })
+    }
+
+    /// The time between compactions, unless that is left to the server. An API server first
+    /// compacts two intervals after its start, so half the window puts a compaction into it.
+    pub(crate) fn compaction(&self) -> Option<Duration> {
+        let half =
+            (self.duration() / 2).clamp(limits::COMPACTION_INTERVAL_MIN, limits::SLO_WINDOW / 2);
+        let is_ours = self.shape.name == ShapeName::LoadTest && !self.peer.is_empty();
+        self.compact_every.or(is_ours.then_some(half))
+    }
+
     pub(crate) fn objectives(&self) -> Objectives {
         Objectives {
             request_seconds: self.request_slo.as_secs_f64(),
@@ -238,26 +243,50 @@ impl ClusterOptions {
     pub(crate) fn check(&self, given: &Given) -> Result<(), String> {
         const KUBERNETES: [&str; 3] = ["kubeconfig", "context", "cert_dir"];
         const ETCD: [&str; 2] = ["endpoints", "prefix"];
-        const RUNNING: [&str; 5] =
-            ["server_pids", "metrics_urls", "keep_data", "shard", "start_at"];
-        let (shape, is_etcd, starts) = (&self.shape, self.api == Api::Etcd, !self.peer.is_empty());
+        const RUNNING: [&str; 7] = [
+            "server_pids",
+            "metrics_urls",
+            "keep_data",
+            "prepare_only",
+            "no_prepare",
+            "shard",
+            "start_at",
+        ];
+        let (shape, is_etcd, starts) = (self.shape(), self.api == Api::Etcd, !self.peer.is_empty());
         let connection = EtcdConnection::FLAGS;
         let of_running = [&KUBERNETES[..], &["endpoints"], &connection, &RUNNING].concat();
         given.refuse(starts, &of_running, "with --peer, which starts its own server")?;
         given.refuse(!starts, &ConditionOptions::FLAGS, "without --peer")?;
-        let of_kubernetes = [&KUBERNETES[..], &["identity", "watches_per_node"]].concat();
+        let of_kubernetes =
+            [&KUBERNETES[..], &["identity", "watches_per_node", "token_interval"]].concat();
         given.refuse(is_etcd, &of_kubernetes, "with --api etcd")?;
         given.refuse(!is_etcd, &[&ETCD[..], &connection].concat(), "without --api etcd")?;
         let signs = matches!(self.identity, Identity::Auto | Identity::Certificates);
         given.refuse(!signs, &["cert_dir"], "with this --identity")?;
-        given.refuse(shape.pods_per_node == 0, &["pod_churn"], "with --pods-per-node 0")?;
+        given.refuse(
+            shape.pods_per_node == 0,
+            &["pod_churn", "token_interval"],
+            "with --pods-per-node 0",
+        )?;
         given.refuse(shape.services == 0, &["endpoint_interval"], "with --services 0")?;
+        given.refuse(
+            !starts && !is_etcd,
+            &["compact_every"],
+            "on a running API server, which compacts by itself",
+        )?;
         super::check_members(self.members, 1)?;
         super::check_prefix(&self.running.prefix)?;
-        let times = [self.duration, self.warmup, self.time_limit, self.request_slo, self.list_slo];
-        let intervals = [shape.status_interval, shape.endpoint_interval, shape.list_interval];
+        let times =
+            [self.duration(), self.warmup, self.time_limit, self.request_slo, self.list_slo];
+        let intervals = [
+            shape.status_interval,
+            shape.endpoint_interval,
+            shape.list_interval,
+            shape.token_interval,
+            self.compact_every.unwrap_or_default(),
+        ];
         let too_often = |period: &Duration| !period.is_zero() && *period < limits::INTERVAL_MIN;
-        let problem = if self.duration < Duration::from_secs(1) {
+        let problem = if self.duration() < Duration::from_secs(1) {
             "--duration must be at least 1s"
         } else if [self.request_slo, self.list_slo, self.watch_slo].contains(&Duration::ZERO) {
             "--request-slo, --list-slo and --watch-slo must be over 0"
@@ -278,27 +307,13 @@ impl ClusterOptions {
         } else if self.scenario == Scenario::LeaderKill && self.members < 3 {
             "--scenario leader-kill needs --members 3 or more"
         } else if shape.pods_per_node == 0
-            && given.has("watches_per_node")
-            && shape.watches_per_node > limits::FIXED_WATCHES
+            && self.shape.watches_per_node > Some(limits::FIXED_WATCHES)
         {
             "--watches-per-node over 8 needs pods: a node may watch only what its pods use"
         } else {
             return Ok(());
         };
         Err(problem.to_owned())
-    }
-}
-
-mod seconds {
-    use serde::{Deserialize, Deserializer, Serializer, de};
-    use std::time::Duration;
-
-    pub(super) fn serialize<S: Serializer>(time: &Duration, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_f64(time.as_secs_f64())
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Duration, D::Error> {
-        Duration::try_from_secs_f64(f64::deserialize(from)?).map_err(de::Error::custom)
     }
 }
 

@@ -1,5 +1,6 @@
 //! What the simulation needs from a protocol.
 
+use super::layout::{Object, Pod};
 use super::request::{Request, Watched};
 use crate::load::grpc::CallError;
 
@@ -9,8 +10,28 @@ pub(super) trait Backend: 'static {
     type Session: 'static;
     type Source: Source;
 
-    /// Creates the objects that do not depend on the number of nodes. Returns notes for the report.
-    async fn prepare(&self) -> Result<Vec<String>, CallError>;
+    /// Finds out what the server allows.
+    async fn probe(&self) -> Result<(), CallError>;
+
+    /// Notes for the report, on what the server did not allow.
+    fn notes(&self) -> Vec<String>;
+
+    /// Removes what an earlier run has left, and creates the namespaces.
+    async fn prepare(&self) -> Result<(), CallError>;
+
+    async fn create(&self, object: Object) -> Result<(), CallError>;
+
+    /// The [`Object::Marker`] of an earlier run.
+    async fn marker(&self) -> Result<Option<serde_json::Value>, CallError>;
+
+    /// Takes over the objects of an earlier run, and returns its running pods.
+    async fn adopt(&self) -> Result<Vec<Pod>, CallError>;
+
+    /// The store's newest revision.
+    async fn revision(&self) -> Result<u64, CallError>;
+
+    /// Whether the store's history still has this revision.
+    async fn retains(&self, revision: u64) -> Result<bool, CallError>;
 
     fn session(&self, node: u64) -> Result<Self::Session, String>;
 
@@ -31,13 +52,17 @@ pub(super) trait Backend: 'static {
     /// The cluster-wide watches.
     fn controller_watches(&self) -> Vec<(Self::Source, Option<Watched>)>;
 
-    /// Removes everything, including these nodes.
-    async fn clean_up(&self, nodes: impl Iterator<Item = u64> + Clone) -> Result<(), CallError>;
+    /// Removes all objects of this shard.
+    async fn clean_up(&self) -> Result<(), CallError>;
 }
 
 /// Something to list and watch.
 pub(super) trait Source: 'static {
     type Stream: Stream;
+
+    /// Watches from the newest revision, which it returns, without reading the state. If every node
+    /// listed all Services, the setup would take time in the square of the cluster's size.
+    async fn join(&self) -> Result<(u64, Self::Stream), CallError>;
 
     /// Reads the current state, no older than `at_least`. Returns its revision and, if the state
     /// was streamed, the watch that continues after it.

@@ -3,27 +3,32 @@
 use super::backend::Backend;
 use super::etcd::EtcdBackend;
 use super::kube::{KubeBackend, KubeSettings};
+use super::layout::Layout;
 use super::objects::Objects;
+use super::perfdash::perfdash;
 use super::recorder::Recorder;
-use super::result::{Aborted, ClusterReport, Measurement, SearchResult, ServerResult};
+use super::result::{Aborted, ClusterReport, Measurement, Outcome, SearchResult, ServerResult};
 use super::search::Search;
 use super::servers::{Address, FaultInjector, inject};
 use super::simulation::Simulation;
 use super::window::{WindowPlan, sleep_until};
 use super::{page, text};
 use crate::cli::connection::cost_source;
-use crate::cli::simulation::{Api, ClusterOptions, Scenario, Shape};
+use crate::cli::simulation::{Api, ClusterOptions, Scenario};
 use crate::cli::{Given, check_peer_flags, peers::PeerArgs};
 use crate::compare::command::{api_server_facts, check_peers, locate_peers, peer_facts};
 use crate::compare::comparison::PeerFacts;
 use crate::compare::facts::Facts;
+use crate::compare::peer::Peer;
 use crate::compare::subject::Subject;
 use crate::compare::testbed::Testbed;
+use crate::conditions::tuning::add_defaults;
 use crate::kube::config;
 use crate::kube::encoder::Format;
 use crate::load::runtime::block_on;
 use crate::report::output;
 use crate::result::cost::CostSource;
+use crate::result::summary::printable;
 use crate::{interrupt, limits, sys};
 use std::process::ExitCode;
 use std::rc::Rc;
@@ -32,12 +37,15 @@ use std::time::{Duration, Instant, SystemTime};
 pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, String> {
     options.check(given)?;
     check_peer_flags(&options.peer, given)?;
-    output::check_writable([&options.json, &options.output])?;
+    output::check_writable([&options.json, &options.output, &options.perfdash])?;
+    if options.running.prepare_only {
+        return prepare_only(options, given);
+    }
     let mut report = ClusterReport {
         machine: Facts::collect(&options.dir),
         api: options.api,
         scenario: options.scenario,
-        shape: shape(options),
+        shape: options.shape(),
         objectives: options.objectives(),
         shards: vec![options.running.shard.number],
         shard_count: options.running.shard.count,
@@ -57,20 +65,27 @@ pub(crate) fn run(options: &ClusterOptions, given: &Given) -> Result<ExitCode, S
         print!("{}", text::report(&report));
         output::write(&options.output, || page::page(&report, &[]))?;
         output::write_json(&options.json, &report)?;
+        output::write_json(&options.perfdash, &perfdash(&report))?;
     }
     finished?;
     let passed = report.servers.iter().all(|server| passed(server, options.scenario));
     Ok(if passed && !interrupt::requested() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// The shape as it takes effect.
-fn shape(options: &ClusterOptions) -> Shape {
-    let watches_per_node = match (options.api, options.shape.pods_per_node) {
-        (Api::Etcd, _) => 0,
-        (_, 0) => options.shape.watches_per_node.min(limits::FIXED_WATCHES),
-        _ => options.shape.watches_per_node,
-    };
-    Shape { watches_per_node, ..options.shape.clone() }
+fn prepare_only(options: &ClusterOptions, given: &Given) -> Result<ExitCode, String> {
+    let server = on_running_server(options, given)?;
+    server.notes.iter().for_each(|note| eprintln!("mainstay-bench: {}", printable(note)));
+    let Measurement { nodes, pods, setup_seconds, aborted, .. } = &server.measurements[0];
+    if let Some(aborted) = aborted {
+        return Err(aborted.reason.clone());
+    }
+    println!(
+        "{} nodes with {} pods were set up in {setup_seconds:.0} s; measure them with \
+         --no-prepare --keep-data",
+        text::count(*nodes),
+        text::count(*pods)
+    );
+    Ok(ExitCode::SUCCESS)
 }
 
 /// A fault is expected to break the SLOs; it must not cost an event or a watch.
@@ -102,8 +117,10 @@ fn on_running_server(options: &ClusterOptions, given: &Given) -> Result<ServerRe
     let costs = cost_source(&running.server_pids, &running.metrics_urls, &members)?;
     let name = members.iter().map(|member| member.authority()).collect::<Vec<_>>().join(", ");
     let peer = PeerFacts { name, version: String::new(), command: String::new() };
-    let injector = FaultInjector::new(costs.clone()).0;
-    simulate(options, peer, Address { members, target, costs }, injector)
+    let address = Address { members, target, costs };
+    search(options, peer, |size| {
+        simulate(options, size, address.clone(), FaultInjector::new(address.costs.clone()).0)
+    })
 }
 
 fn on_started_servers(
@@ -114,6 +131,7 @@ fn on_started_servers(
     let (etcd_bin, peer) = (options.etcd_bin.clone(), options.peer.clone());
     let peers = locate_peers(&PeerArgs { etcd_bin, mainstay_bin: None, peer })?;
     check_peers(&peers, options.api == Api::Kubernetes)?;
+    let peers = peers.into_iter().map(|peer| with_cluster_flags(peer, options)).collect();
     let peers = testbed.tune(peers, options.api == Api::Kubernetes)?;
     for peer in peers.into_iter().take_while(|_| !interrupt::requested()) {
         let peer = peer.with_large_quota();
@@ -122,103 +140,76 @@ fn on_started_servers(
             Api::Kubernetes => api_server_facts(&peer),
         };
         let is_kubernetes = options.api == Api::Kubernetes;
-        let mut servers = Subject::start_on(testbed, &peer, is_kubernetes, "cluster")?;
-        let (members, target) = servers.address()?;
-        let address =
-            Address { members, target, costs: CostSource::Processes(servers.processes()) };
-        let (injector, faults) = FaultInjector::new(address.costs.clone());
-        let result = std::thread::scope(|scope| {
-            let simulation = scope.spawn(|| simulate(options, facts, address, injector));
-            for fault in faults {
-                drop(fault.send(inject(&mut servers, options.scenario)));
-            }
-            simulation.join().unwrap_or_else(|_| Err("the simulation panicked".to_owned()))
-        });
+        // The heap and the backlog that one size leaves must not count against the next.
+        let on_new_server = |size| {
+            let mut servers = Subject::start_on(testbed, &peer, is_kubernetes, "cluster")?;
+            let (members, target) = servers.address()?;
+            let address =
+                Address { members, target, costs: CostSource::Processes(servers.processes()) };
+            let (injector, faults) = FaultInjector::new(address.costs.clone());
+            std::thread::scope(|scope| {
+                let simulation = scope.spawn(|| simulate(options, size, address, injector));
+                for fault in faults {
+                    drop(fault.send(inject(&mut servers, options.scenario)));
+                }
+                simulation.join().unwrap_or_else(|_| Err("the simulation panicked".to_owned()))
+            })
+        };
+        let result = search(options, facts, on_new_server);
         results.push(result.map_err(|error| format!("{}: {error}", peer.name))?);
     }
     Ok(())
 }
 
-fn simulate(
-    options: &ClusterOptions,
-    peer: PeerFacts,
-    address: Address,
-    injector: FaultInjector,
-) -> Result<ServerResult, String> {
-    let (shape, shard) = (shape(options), options.running.shard);
-    let recorder = Rc::new(Recorder::new(options.seed));
-    let objects = |format| Objects {
-        format,
-        namespace: format!("mainstay-bench-cluster-{}", shard.number),
-        references: match options.api {
-            Api::Etcd => options.shape.watches_per_node,
-            Api::Kubernetes => shape.watches_per_node,
+/// Gives an API server room for the Services, and its compaction interval, unless its flags do.
+fn with_cluster_flags(mut peer: Peer, options: &ClusterOptions) -> Peer {
+    if options.api == Api::Kubernetes {
+        if options.shape().deployment_services {
+            add_defaults(&mut peer.arguments, &["--service-cluster-ip-range=10.0.0.0/16"]);
         }
-        .saturating_sub(limits::FIXED_WATCHES),
-        seed: options.seed,
-    };
-    let Some(target) = address.target else {
-        let (prefix, objects) = (&options.running.prefix, objects(Format::Json));
-        let backend = EtcdBackend::new(&address.members, prefix, objects, &recorder);
-        return block_on(Box::pin(steps(options, peer, backend, recorder, injector)));
-    };
-    let settings = KubeSettings {
-        target,
-        members: address.members,
-        identity: options.identity,
-        // The rest is for shared connections.
-        connections_max: (sys::raise_open_file_limit() / 2).min(limits::NODE_CONNECTIONS_MAX),
-        is_first_shard: shard.is_first(),
-        timeout: limits::CONNECT_TIMEOUT,
-    };
-    let backend = KubeBackend::new(settings, &shape, objects(Format::Protobuf), &recorder)?;
-    block_on(Box::pin(steps(options, peer, backend, recorder, injector)))
+        if let Some(period) = options.compaction() {
+            let interval = format!("--etcd-compaction-interval={}ms", period.as_millis());
+            add_defaults(&mut peer.arguments, &[&interval]);
+        }
+    }
+    peer
 }
 
-/// Measures each size, and cleans up whatever happens.
-async fn steps<B: Backend>(
+/// One size to set up and measure.
+#[derive(Clone, Copy)]
+struct Size {
+    nodes: u64,
+    /// When to abandon the setup.
+    deadline: Instant,
+}
+
+/// A measurement, and notes on the server.
+type Measured = Result<(Measurement, Vec<String>), String>;
+
+/// Measures `--nodes` and, with `--find-max`, the sizes that follow from it.
+fn search(
     options: &ClusterOptions,
     peer: PeerFacts,
-    backend: B,
-    recorder: Rc<Recorder>,
-    injector: FaultInjector,
+    mut measure: impl FnMut(Size) -> Measured,
 ) -> Result<ServerResult, String> {
-    // Well past the limits, so that a violation shows its size.
-    let objectives = options.objectives();
-    let timeouts = [objectives.request_seconds * 10.0, objectives.list_seconds + 5.0];
-    let timeouts = timeouts.map(|seconds| Duration::from_secs_f64(seconds.max(10.0)));
-    let simulation =
-        Simulation::new(backend, recorder, (shape(options), options.running.shard), timeouts);
+    let deadline = Instant::now() + options.time_limit;
     let mut result =
         ServerResult { peer, notes: Vec::new(), measurements: Vec::new(), search: None };
-    let measured = Box::pin(search(options, &simulation, &injector, &mut result)).await;
-    // The data directories of started servers are removed as a whole.
-    let is_unreachable = measured.as_ref().is_err_and(|error| error.contains("cannot connect"));
-    let keep_data = options.running.keep_data || !options.peer.is_empty() || is_unreachable;
-    if !keep_data {
-        eprintln!("{}: removing the simulated cluster", result.peer.name);
-    }
-    if let Err(error) = simulation.finish(keep_data).await {
-        let note = format!("simulated objects may be left on the server: {error}");
-        eprintln!("mainstay-bench: {note}");
-        result.notes.push(note);
-    }
-    measured.map(|()| result)
-}
-
-async fn search<B: Backend>(
-    options: &ClusterOptions,
-    simulation: &Rc<Simulation<B>>,
-    injector: &FaultInjector,
-    result: &mut ServerResult,
-) -> Result<(), String> {
-    let deadline = Instant::now() + options.time_limit;
-    let prepared = Box::pin(simulation.backend.prepare()).await;
-    result.notes = prepared.map_err(|error| format!("cannot prepare: {error}"))?;
     let mut search = Search::new(options.max_nodes, options.precision.into());
     let (mut next, mut cut_short) = (Some(options.nodes), None);
     while let Some(nodes) = next.take() {
-        let measurement = Box::pin(step(options, simulation, injector, nodes, deadline)).await?;
+        let (mut measurement, mut notes) = match measure(Size { nodes, deadline }) {
+            Ok(measured) => measured,
+            Err(error) if result.measurements.is_empty() => return Err(error),
+            Err(reason) => {
+                let aborted = Some(Aborted { reason, by_server: false });
+                (Measurement { nodes, aborted, ..Measurement::default() }, Vec::new())
+            }
+        };
+        notes.retain(|note| !result.notes.contains(note));
+        result.notes.extend(notes);
+        measurement.overloaded_by_nodes = search.fails.filter(|_| options.peer.is_empty());
+        measurement.verdict = options.objectives().judge(&measurement);
         if options.find_max || options.peer.len() > 1 {
             eprintln!("{}: {}", result.peer.name, text::headline(&measurement));
         }
@@ -236,32 +227,110 @@ async fn search<B: Backend>(
             (next, cut_short) = (None, Some("--time-limit was reached".to_owned()));
         }
     }
-    let loader_limited =
-        result.smallest_failing().is_some_and(|one| one.verdict.loader_was_the_limit);
-    let lower_bound_because = cut_short.or(match search.fails {
-        None => Some("--max-nodes was reached".to_owned()),
-        Some(_) => loader_limited.then(|| "the load generator was the limit above it".to_owned()),
-    });
+    let lower_bound_because =
+        cut_short.or_else(|| why_no_limit(result.smallest_failing()).map(str::to_owned));
     result.search =
         options.find_max.then_some(SearchResult { max_nodes: search.holds, lower_bound_because });
-    Ok(())
+    Ok(result)
 }
 
-async fn step<B: Backend>(
+/// Why the smallest size that did not hold is not known to be beyond the server.
+fn why_no_limit(failing: Option<&Measurement>) -> Option<&'static str> {
+    Some(match failing {
+        None => "--max-nodes was reached",
+        Some(one) if one.outcome() == Outcome::NotMeasured => "the next size was not measured",
+        Some(one) if one.verdict.loader_was_the_limit => {
+            "the load generator was the limit above it"
+        }
+        Some(one) if one.overloaded_by_nodes.is_some() => {
+            "the next size ran on a server that a larger one had overloaded"
+        }
+        Some(_) => return None,
+    })
+}
+
+fn simulate(
+    options: &ClusterOptions,
+    size: Size,
+    address: Address,
+    injector: FaultInjector,
+) -> Measured {
+    let recorder = Rc::new(Recorder::new(options.seed));
+    let layout = Layout::new(options.shape(), options.running.shard, size.nodes);
+    let format = if address.target.is_some() { Format::Protobuf } else { Format::Json };
+    let objects = Rc::new(Objects::new(format, layout, options.seed));
+    // Well past the limits, so that a violation shows its size.
+    let objectives = options.objectives();
+    let timeouts = [objectives.request_seconds * 10.0, objectives.list_seconds + 5.0];
+    let timeouts = timeouts.map(|seconds| Duration::from_secs_f64(seconds.max(10.0)));
+    let Some(target) = address.target else {
+        let backend =
+            EtcdBackend::new(&address.members, &options.running.prefix, objects.clone(), &recorder);
+        let simulation = Simulation::new(backend, recorder, objects, timeouts);
+        return block_on(Box::pin(measure_and_clean_up(options, simulation, size, injector)));
+    };
+    let settings = KubeSettings {
+        target,
+        members: address.members,
+        identity: options.identity,
+        // The rest is for shared connections.
+        connections_max: (sys::raise_open_file_limit() / 2).min(limits::NODE_CONNECTIONS_MAX),
+    };
+    let backend = KubeBackend::new(settings, objects.clone(), &recorder)?;
+    let simulation = Simulation::new(backend, recorder, objects, timeouts);
+    block_on(Box::pin(measure_and_clean_up(options, simulation, size, injector)))
+}
+
+async fn measure_and_clean_up<B: Backend>(
+    options: &ClusterOptions,
+    simulation: Rc<Simulation<B>>,
+    size: Size,
+    injector: FaultInjector,
+) -> Measured {
+    let running = &options.running;
+    // Nothing is removed after these fail: the server may hold a cluster that took long to set up.
+    Box::pin(simulation.backend.probe())
+        .await
+        .map_err(|error| format!("cannot prepare: {error}"))?;
+    if running.no_prepare {
+        simulation.check_prepared().await?;
+    }
+    let measured = Box::pin(measure(options, &simulation, size, &injector)).await;
+    // The data directories of started servers are removed as a whole.
+    let keep_data = running.keep_data || running.prepare_only || !options.peer.is_empty();
+    if !keep_data {
+        eprintln!("removing the simulated cluster");
+    }
+    let mut notes = simulation.backend.notes();
+    if let Err(error) = simulation.finish(keep_data).await {
+        let note = format!("simulated objects may be left on the server: {error}");
+        eprintln!("mainstay-bench: {note}");
+        notes.push(note);
+    }
+    Ok((measured?, notes))
+}
+
+async fn measure<B: Backend>(
     options: &ClusterOptions,
     simulation: &Rc<Simulation<B>>,
+    size: Size,
     injector: &FaultInjector,
-    nodes: u64,
-    deadline: Instant,
 ) -> Result<Measurement, String> {
-    let (nodes, started) = (simulation.shard.share(nodes), Instant::now());
-    let setup_from_nodes = simulation.nodes.borrow().len() as u64;
-    let set_up = Box::pin(simulation.resize(nodes, deadline)).await;
+    let (layout, running) = (simulation.layout(), &options.running);
+    if !running.no_prepare {
+        let prepared = Box::pin(simulation.backend.prepare()).await;
+        prepared.map_err(|error| format!("cannot prepare: {error}"))?;
+    }
+    let started = Instant::now();
+    let set_up = Box::pin(simulation.set_up(running.no_prepare, size.deadline)).await;
     let mut measurement = Measurement {
-        nodes,
-        pods: nodes * simulation.shape.pods_per_node,
+        nodes: layout.nodes,
+        pods: layout.pods(),
         watches: simulation.watch_count(),
-        setup_from_nodes,
+        namespaces: layout.namespaces().into(),
+        deployments: layout.deployments().count() as u64,
+        services: layout.services(),
+        setup_from_nodes: if running.no_prepare { layout.nodes } else { 0 },
         setup_seconds: started.elapsed().as_secs_f64(),
         aborted: set_up.err(),
         ..Measurement::default()
@@ -271,20 +340,27 @@ async fn step<B: Backend>(
         *measurement.identities.entry(identity.to_owned()).or_default() += 1;
     }
     if measurement.aborted.is_none() {
-        measurement.aborted = wait_for_start(options.running.start_at).await.err();
+        measurement.aborted = wait_for_start(running.start_at).await.err();
     }
-    let objectives = options.objectives();
-    if measurement.aborted.is_none() {
-        let drain = match options.scenario {
-            Scenario::Steady => Duration::from_secs_f64(objectives.watch_seconds * 2.0),
-            // A watch that backs off for the longest time gets one more attempt.
-            _ => limits::BACKOFF_MAX * 2,
+    if measurement.aborted.is_none() && !running.prepare_only {
+        let watch_limit = Duration::from_secs_f64(options.objectives().watch_seconds);
+        let plan = WindowPlan {
+            warm_up: options.warmup,
+            duration: options.duration(),
+            scenario: options.scenario,
+            drain: match options.scenario {
+                Scenario::Steady => watch_limit * 2,
+                // A watch that backs off for the longest time gets one more attempt.
+                _ => limits::BACKOFF_MAX * 2,
+            },
+            linger: watch_limit,
+            compaction: options
+                .compaction()
+                .filter(|_| options.api == Api::Etcd)
+                .unwrap_or_default(),
         };
-        let (warm_up, duration, scenario) = (options.warmup, options.duration, options.scenario);
-        let plan = WindowPlan { warm_up, duration, scenario, drain };
         simulation.measure(plan, injector, &mut measurement).await?;
     }
-    measurement.verdict = objectives.judge(&measurement);
     Ok(measurement)
 }
 

@@ -3,12 +3,14 @@
 //! and controllers end at an API server's cache, so etcd does not see them.
 
 use super::backend::{Backend, Source, Stream, WatchMessage};
-use super::objects::{Objects, node_name, pod_name, service_name};
+use super::layout::{Object, Pod};
+use super::objects::{Objects, SOME_UID, node_name, pod_name, pod_named};
 use super::recorder::Recorder;
-use super::request::{List, Phase, Pod, Request, Watched};
+use super::request::{Change, List, Phase, Request, Watched};
 use crate::limits;
 use crate::load::etcd_client::{
-    EtcdClient, LEASE_REVOKE, Pages, RANGE, TXN, header_revision, number_message, prefix_end,
+    COMPACT, EtcdClient, LEASE_REVOKE, Pages, RANGE, TXN, header_revision, number_message,
+    prefix_end,
 };
 use crate::load::grpc::{CallError, Endpoint, FrameReader, Method, frame};
 use crate::load::wire::{self, Field, Fields, put_bytes, put_number, put_varint};
@@ -24,17 +26,33 @@ const EVENT_TTL_SECONDS: u64 = 3600;
 const CACHE_PAGE: u64 = 2_000;
 /// What an API server adds to these objects: defaults, a UID and managed fields.
 const SERVER_ADDED_BYTES: [(&str, usize); 3] = [("pods", 2_600), ("minions", 900), ("leases", 250)];
-const DIRECTORIES: [&str; 5] = ["pods", "minions", "leases", "endpointslices", "events"];
+/// The watched ones first, in the order of [`Watched`].
+const DIRECTORIES: [&str; 10] = [
+    "pods",
+    "minions",
+    "leases",
+    "endpointslices",
+    "deployments",
+    "replicasets",
+    "events",
+    "services",
+    "secrets",
+    "configmaps",
+];
+/// gRPC's code for a revision that has been compacted.
+const OUT_OF_RANGE: u32 = 11;
 
 pub(super) struct EtcdBackend {
     client: Rc<EtcdClient>,
     /// Ranges get their own connection, so that large pages do not delay writes in the client.
     reader: Rc<EtcdClient>,
     prefix: String,
-    objects: Objects,
+    objects: Rc<Objects>,
     /// The modification revision of each key, as an API server's cache knows it.
     revisions: RefCell<HashMap<String, u64>>,
     event_lease: Cell<u64>,
+    /// The store's revision at the previous compaction, or before the load.
+    compactable: Cell<u64>,
     recorder: Rc<Recorder>,
 }
 
@@ -42,7 +60,7 @@ impl EtcdBackend {
     pub(super) fn new(
         endpoints: &[Endpoint],
         prefix: &str,
-        objects: Objects,
+        objects: Rc<Objects>,
         recorder: &Rc<Recorder>,
     ) -> Self {
         let client = || Rc::new(EtcdClient::new(endpoints, limits::SETUP_REQUEST_TIMEOUT));
@@ -53,22 +71,49 @@ impl EtcdBackend {
             objects,
             revisions: RefCell::default(),
             event_lease: Cell::new(0),
+            compactable: Cell::new(0),
             recorder: recorder.clone(),
         }
     }
 
-    fn key(&self, directory: &str, name: &str) -> String {
-        format!("{}{directory}/{}/{name}", self.prefix, self.objects.namespace)
+    fn key(&self, directory: &str, (namespace, name): (u32, String)) -> String {
+        format!("{}{directory}/{}/{name}", self.prefix, self.objects.namespace(namespace))
+    }
+
+    /// What the keys of all this shard's namespaces begin with.
+    fn shard_prefix(&self, directory: &str) -> String {
+        format!("{}{directory}/{}", self.prefix, self.objects.namespace(0))
+    }
+
+    fn pod_location(&self, pod: Pod) -> (u32, String) {
+        (self.objects.layout.namespace_of(pod), pod_name(pod))
+    }
+
+    /// The response to a read of one key, at `revision` unless that is 0.
+    async fn get(&self, key: &str, revision: u64) -> Result<Bytes, CallError> {
+        let mut range = Vec::new();
+        put_bytes(&mut range, 1, key.as_bytes());
+        put_number(&mut range, 4, revision);
+        self.client.call(RANGE, &range).await
+    }
+
+    fn marker_key(&self) -> String {
+        self.key(Object::Marker.kind().2, Object::Marker.location())
+    }
+
+    async fn put(&self, object: Object, change: Change) -> Result<u64, CallError> {
+        let value = self.objects.object(object, change);
+        self.update(object.kind().2, object.location(), Some(value)).await
     }
 
     /// Writes or deletes a key if its revision is the known one, and retries after a conflict.
     async fn update(
         &self,
         directory: &str,
-        name: &str,
+        location: (u32, String),
         value: Option<Vec<u8>>,
     ) -> Result<u64, CallError> {
-        let (key, is_event) = (self.key(directory, name), directory == "events");
+        let (key, is_event) = (self.key(directory, location), directory == "events");
         let (mut change, mut operation, mut read) = (Vec::new(), Vec::new(), Vec::new());
         put_bytes(&mut change, 1, key.as_bytes());
         put_bytes(&mut read, 1, &change);
@@ -109,7 +154,15 @@ impl EtcdBackend {
         value.extend(
             phase.map(|phase| self.objects.pod_status(pod, phase)).unwrap_or_default().bytes(),
         );
-        self.update("pods", &pod_name(pod), Some(value)).await
+        self.update("pods", self.pod_location(pod), Some(value)).await
+    }
+
+    async fn delete_keys(&self) -> Result<(), CallError> {
+        // The marker goes first.
+        for directory in DIRECTORIES.into_iter().rev() {
+            self.client.delete_keys(&self.shard_prefix(directory), is_of_shard).await?;
+        }
+        Ok(())
     }
 
     async fn list(&self, list: List) -> Result<(), CallError> {
@@ -121,15 +174,70 @@ impl EtcdBackend {
     }
 }
 
+/// Whether the rest of a key after [`EtcdBackend::shard_prefix`] makes it that shard's.
+fn is_of_shard(rest: &[u8]) -> bool {
+    matches!(rest.first(), Some(b'/' | b'-'))
+}
+
 impl Backend for EtcdBackend {
     type Session = u64;
     type Source = EtcdSource;
 
-    async fn prepare(&self) -> Result<Vec<String>, CallError> {
-        // The keys of an earlier run that was killed, or kept its data.
-        self.clean_up(std::iter::empty()).await?;
+    async fn probe(&self) -> Result<(), CallError> {
         self.event_lease.set(self.client.grant(EVENT_TTL_SECONDS).await?);
-        Ok(Vec::new())
+        Ok(())
+    }
+
+    fn notes(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    async fn prepare(&self) -> Result<(), CallError> {
+        // The keys of an earlier run that was killed, or kept its data.
+        self.delete_keys().await
+    }
+
+    async fn create(&self, object: Object) -> Result<(), CallError> {
+        self.compactable.set(self.put(object, Change::default()).await?);
+        Ok(())
+    }
+
+    async fn marker(&self) -> Result<Option<serde_json::Value>, CallError> {
+        let response = self.get(&self.marker_key(), 0).await?;
+        let Some(pair) = wire::message(&response, 2)? else { return Ok(None) };
+        Ok(serde_json::from_slice(wire::message(pair, 5)?.unwrap_or_default()).ok())
+    }
+
+    async fn adopt(&self) -> Result<Vec<Pod>, CallError> {
+        let mut pods = Vec::new();
+        for directory in DIRECTORIES.into_iter().filter(|directory| *directory != "events") {
+            let prefix = self.shard_prefix(directory);
+            let mut pages = Pages::of_keys(&prefix);
+            while let Some(page) = pages.next(&self.reader).await? {
+                for (key, revision) in page
+                    .into_iter()
+                    .filter(|(key, _)| key.get(prefix.len()..).is_some_and(is_of_shard))
+                {
+                    let key = String::from_utf8_lossy(&key).into_owned();
+                    let pod =
+                        key.rsplit('/').next().filter(|_| directory == "pods").and_then(pod_named);
+                    pods.extend(pod.filter(|pod| self.objects.layout.contains(*pod)));
+                    self.revisions.borrow_mut().insert(key, revision);
+                }
+            }
+        }
+        Ok(pods)
+    }
+
+    async fn revision(&self) -> Result<u64, CallError> {
+        header_revision(&self.get(&self.marker_key(), 0).await?)
+    }
+
+    async fn retains(&self, revision: u64) -> Result<bool, CallError> {
+        match self.get(&self.marker_key(), revision).await {
+            Err(CallError::Status { code: OUT_OF_RANGE, .. }) => Ok(false),
+            result => result.map(|_| true),
+        }
     }
 
     fn session(&self, node: u64) -> Result<u64, String> {
@@ -141,14 +249,13 @@ impl Backend for EtcdBackend {
     }
 
     async fn send(&self, &node: &u64, request: Request) -> Result<Option<u64>, CallError> {
-        let (objects, name) = (&self.objects, node_name(node));
-        let lease = || Some(objects.lease(node, "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11"));
+        let (objects, name) = (&self.objects, (0, node_name(node)));
+        let lease = || Some(objects.lease(node, SOME_UID));
         let (directory, name, value) = match request {
-            Request::Register | Request::Deregister => {
-                let (exists, now) = (request == Request::Register, OffsetDateTime::now_utc());
-                let value = exists.then(|| objects.node(node, now.unix_timestamp()));
-                self.update("minions", &name, value).await?;
-                ("leases", name, lease().filter(|_| exists))
+            Request::Register => {
+                let value = objects.node(node, OffsetDateTime::now_utc().unix_timestamp());
+                self.update("minions", name.clone(), Some(value)).await?;
+                ("leases", name, lease())
             }
             Request::RenewLease => ("leases", name, lease()),
             Request::NodeStatus(at) => ("minions", name, Some(objects.node(node, at))),
@@ -161,21 +268,33 @@ impl Backend for EtcdBackend {
             Request::EvictPod(pod) => {
                 return self.put_pod(pod, Some(Phase::Running)).await.map(Some);
             }
-            Request::RemovePod(pod) => ("pods", pod_name(pod), None),
+            Request::RemovePod(pod) => ("pods", self.pod_location(pod), None),
             Request::Event(pod, reason) => {
-                ("events", Objects::event_name(pod, reason), Some(objects.event(pod, reason)))
+                let location = (objects.layout.namespace_of(pod), Objects::event_name(pod, reason));
+                ("events", location, Some(objects.event(pod, reason)))
             }
-            Request::UpdateSlice { service, generation } => {
-                ("endpointslices", service_name(service), Some(objects.slice(service, generation)))
+            Request::Update(object, change) => return self.put(object, change).await.map(Some),
+            // For a token, an API server reads the pod.
+            Request::GetPod(pod) | Request::Token(pod) => {
+                return self.get(&self.key("pods", self.pod_location(pod)), 0).await.map(|_| None);
             }
-            Request::GetPod(pod) => {
-                let mut range = Vec::new();
-                put_bytes(&mut range, 1, self.key("pods", &pod_name(pod)).as_bytes());
-                return self.client.call(RANGE, &range).await.map(|_| None);
+            Request::Get(object) => {
+                return self
+                    .get(&self.key(object.kind().2, object.location()), 0)
+                    .await
+                    .map(|_| None);
+            }
+            Request::Compact => {
+                let revision = self.compactable.replace(self.revision().await?);
+                return match self.client.call(COMPACT, &number_message(revision)).await {
+                    // Someone else has compacted further.
+                    Err(CallError::Status { code: OUT_OF_RANGE, .. }) => Ok(None),
+                    result => result.map(|_| None),
+                };
             }
             Request::List(list) => return self.list(list).await.map(|()| None),
         };
-        self.update(directory, &name, value).await.map(Some)
+        self.update(directory, name, value).await.map(Some)
     }
 
     fn node_watches(&self, _: &u64) -> Vec<(EtcdSource, Option<Watched>)> {
@@ -187,13 +306,21 @@ impl Backend for EtcdBackend {
             client: self.reader.clone(),
             prefix: format!("{}{directory}/", self.prefix),
         };
-        DIRECTORIES.into_iter().map(source).zip(Watched::ALL.map(Some)).collect()
+        let last = if self.objects.layout.shape.is_load_test() {
+            Watched::ReplicaSets
+        } else {
+            Watched::Slices
+        };
+        DIRECTORIES
+            .into_iter()
+            .map(source)
+            .zip(Watched::ALL.map(Some))
+            .take(last as usize + 1)
+            .collect()
     }
 
-    async fn clean_up(&self, _: impl Iterator<Item = u64> + Clone) -> Result<(), CallError> {
-        for directory in DIRECTORIES {
-            self.client.delete_keys(&self.key(directory, ""), |_| true).await?;
-        }
+    async fn clean_up(&self) -> Result<(), CallError> {
+        self.delete_keys().await?;
         if let lease @ 1.. = self.event_lease.take() {
             self.client.call(LEASE_REVOKE, &number_message(lease)).await?;
         }
@@ -208,6 +335,12 @@ pub(super) struct EtcdSource {
 
 impl Source for EtcdSource {
     type Stream = EtcdStream;
+
+    async fn join(&self) -> Result<(u64, EtcdStream), CallError> {
+        let mut page = Pages::of_prefix(&self.prefix, 1);
+        page.next(&self.client).await?;
+        Ok((page.revision, self.watch(page.revision).await?))
+    }
 
     async fn list(&self, _: u64) -> Result<(u64, Option<EtcdStream>), CallError> {
         let mut pages = Pages::of_prefix(&self.prefix, CACHE_PAGE);
@@ -249,9 +382,14 @@ impl Stream for EtcdStream {
                 return Err(CallError::Protocol("the watch was compacted or cancelled"));
             }
             for field in Fields::of(&response) {
-                if let (11, Field::Bytes(event)) = field? {
-                    let pair = wire::message(event, 2)?.unwrap_or_default();
-                    self.ready.push_back(WatchMessage::Event(wire::number(pair, 3)?));
+                if let (11, Field::Bytes(event_bytes)) = field? {
+                    let pair = wire::message(event_bytes, 2)?.unwrap_or_default();
+                    // Another shard's cleanup deletes many keys at one revision.
+                    let event = WatchMessage::Event(wire::number(pair, 3)?);
+                    let is_deletion = wire::number(event_bytes, 1)? == 1;
+                    if !is_deletion || self.ready.back() != Some(&event) {
+                        self.ready.push_back(event);
+                    }
                 }
             }
             let is_created = wire::number(&response, 3)? != 0;

@@ -2,6 +2,7 @@
 //! its revision has expired, and backs off after errors.
 
 use super::backend::{Source, Stream, WatchMessage};
+use super::journal::{Clock, Journal};
 use super::ledger::{Finding, Topic};
 use super::recorder::Recorder;
 use super::request::{Row, Watched};
@@ -47,12 +48,20 @@ impl SharedTopic {
     /// Counts the events that have not arrived as failures.
     pub(super) fn fail_undelivered(&self, recorder: &Recorder) {
         for due in self.topic.borrow().undelivered() {
-            recorder.failure(self.resource.row(), due, "not delivered by the end of the run");
+            recorder.finding(self.resource.row(), Finding::Undelivered { due }, 1);
         }
     }
 
-    fn report_to(&self, recorder: &Recorder) -> impl Fn(Finding) {
-        move |finding| recorder.finding(self.resource.row(), finding)
+    pub(super) fn open_journal(&self, clock: Clock) {
+        self.topic.borrow_mut().open_journal(Journal::new(self.resource), clock);
+    }
+
+    pub(super) fn close_journal(&self) -> Option<Journal> {
+        self.topic.borrow_mut().close_journal()
+    }
+
+    fn report_to(&self, recorder: &Recorder) -> impl Fn(Finding, u64) {
+        move |finding, count| recorder.finding(self.resource.row(), finding, count)
     }
 }
 
@@ -93,7 +102,8 @@ impl Drop for Informer {
 }
 
 impl Informer {
-    /// Starts an informer. `connected` is dropped once it watches for the first time.
+    /// Starts an informer. With `connected`, it is one of the setup and stands for an informer that
+    /// has run for long: it needs no list, and drops `connected` once it watches.
     pub(super) fn start<S: Source>(
         source: S,
         subscription: Option<Rc<Subscription>>,
@@ -129,8 +139,7 @@ impl<S: Source> State<S> {
         let mut error = None;
         loop {
             // Boxed, so that a waiting informer does not carry the state of connecting.
-            let mut stream = Box::pin(self.connect(error.take())).await;
-            let opened = Instant::now();
+            let (mut stream, opened) = Box::pin(self.connect(error.take())).await;
             error = loop {
                 match stream.next().await {
                     Ok(Some(message)) => self.receive(message),
@@ -150,8 +159,9 @@ impl<S: Source> State<S> {
         }
     }
 
-    /// Opens a watch, after a list if one is needed. `error` ended the previous watch.
-    async fn connect(&mut self, mut error: Option<CallError>) -> S::Stream {
+    /// Opens a watch, after a list if one is needed. `error` ended the previous watch. Also returns
+    /// when the watch was requested.
+    async fn connect(&mut self, mut error: Option<CallError>) -> (S::Stream, Instant) {
         let recorder = self.recorder.clone();
         let _disconnected = recorder.disconnected();
         loop {
@@ -162,10 +172,11 @@ impl<S: Source> State<S> {
                 tokio::time::sleep(backoff(self.failures, recorder.jitter())).await;
                 self.failures += 1;
             }
+            let requested = Instant::now();
             match self.open().await {
                 Ok(stream) => {
                     self.connected = None;
-                    return stream;
+                    return (stream, requested);
                 }
                 Err(failure) => error = Some(failure),
             }
@@ -173,6 +184,11 @@ impl<S: Source> State<S> {
     }
 
     async fn open(&mut self) -> Result<S::Stream, CallError> {
+        if self.connected.is_some() {
+            let (revision, stream) = within(limits::RELIST_TIMEOUT, self.source.join()).await?;
+            self.listed(revision);
+            return Ok(stream);
+        }
         if self.needs_list {
             let started = Instant::now();
             let listed = within(limits::RELIST_TIMEOUT, self.source.list(self.revision)).await;
@@ -183,11 +199,7 @@ impl<S: Source> State<S> {
                     self.revision = 0;
                 }
             })?;
-            (self.revision, self.needs_list) = (revision, false);
-            if let Some(subscription) = &self.subscription {
-                let found = subscription.shared.report_to(&self.recorder);
-                subscription.update(|topic, id| topic.list(id, revision, Instant::now(), found));
-            }
+            self.listed(revision);
             if let Some(stream) = stream {
                 return Ok(stream);
             }
@@ -197,9 +209,20 @@ impl<S: Source> State<S> {
         within(limits::RELIST_TIMEOUT, self.source.watch(self.revision)).await
     }
 
+    fn listed(&mut self, revision: u64) {
+        (self.revision, self.needs_list) = (revision, false);
+        if let Some(subscription) = &self.subscription {
+            let found = subscription.shared.report_to(&self.recorder);
+            subscription.update(|topic, id| topic.list(id, revision, Instant::now(), found));
+        }
+    }
+
     fn receive(&mut self, message: WatchMessage) {
         let (WatchMessage::Event(revision) | WatchMessage::Bookmark(revision)) = message;
         self.revision = revision;
+        if let WatchMessage::Bookmark(_) = message {
+            self.recorder.count(|counts| counts.bookmarks += 1);
+        }
         let Some(subscription) = &self.subscription else { return };
         let found = subscription.shared.report_to(&self.recorder);
         subscription.update(|topic, watcher| match message {

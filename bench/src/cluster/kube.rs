@@ -1,30 +1,30 @@
-//! The simulated cluster's requests and watches as client-go sends them to an API server.
+//! The simulated cluster's requests as client-go sends them to an API server.
 
-use super::backend::{Backend, Source, Stream, WatchMessage};
-use super::objects::{Objects, node_name, pod_name, reference, service_name};
+use super::backend::{Backend, Source};
+use super::kube_watch::{KubeSource, NO_VERSION, PODS, Scope, Sources};
+use super::layout::{Object, Pod};
+use super::objects::{self, Identified, Objects, node_name, pod_name};
 use super::recorder::Recorder;
-use super::request::{List, Pod, Request, Watched};
-use crate::cli::simulation::{Identity, Shape};
+use super::request::{Change, List, Request, Watched};
+use crate::cli::simulation::Identity;
 use crate::kube::cleanup::Housekeeper;
 use crate::kube::client::{ApiRequest, Client, PROTOBUF, tolerate};
 use crate::kube::config::Target;
-use crate::kube::events::EventStream;
 use crate::kube::nodes::Authority;
 use crate::kube::objects::{LEASES, NODES, node_status_patch};
 use crate::kube::protobuf;
 use crate::limits;
-use crate::load::grpc::{CallError, Endpoint, error_text};
+use crate::load::grpc::{CallError, Endpoint};
 use crate::load::runtime::within;
 use bytes::Bytes;
 use http::Method;
-
+use serde_json::Value;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use std::time::Duration;
 use time::OffsetDateTime;
 
-const PODS: &str = "/api/v1/pods";
+const RUNTIME_CLASSES: &str = "/apis/node.k8s.io/v1/runtimeclasses";
 const SERVICES: &str = "/api/v1/services";
 const SLICES: &str = "/apis/discovery.k8s.io/v1/endpointslices";
 const SCHEDULER: &str = "system:kube-scheduler";
@@ -32,7 +32,7 @@ const CONTROLLER_MANAGER: &str = "system:kube-controller-manager";
 const KUBE_PROXY: &str = "system:kube-proxy";
 const REPLICA_SETS: &str = "system:serviceaccount:kube-system:replicaset-controller";
 const ENDPOINT_SLICES: &str = "system:serviceaccount:kube-system:endpointslice-controller";
-const NO_VERSION: CallError = CallError::Protocol("no protobuf object with a resourceVersion");
+const DEPLOYMENTS: &str = "system:serviceaccount:kube-system:deployment-controller";
 
 /// What the backend is built from.
 pub(super) struct KubeSettings {
@@ -41,32 +41,23 @@ pub(super) struct KubeSettings {
     pub(super) identity: Identity,
     /// Nodes that may have their own connection.
     pub(super) connections_max: u64,
-    /// This shard creates the services and runs the controllers' informers.
-    pub(super) is_first_shard: bool,
-    pub(super) timeout: Duration,
 }
 
 pub(super) struct KubeBackend {
     settings: KubeSettings,
-    services: u64,
-    watches_per_node: usize,
-    objects: Objects,
+    objects: Rc<Objects>,
     housekeeper: Housekeeper,
     authority: Option<Authority>,
     impersonates: Cell<bool>,
-    sources: Rc<SourceSettings>,
+    /// The server's range of cluster IPs is used up.
+    lacks_addresses: Cell<bool>,
+    notes: RefCell<Vec<String>>,
+    sources: Rc<Sources>,
     /// The connections that groups of nodes share, by group.
     shared: RefCell<BTreeMap<u64, Rc<Client>>>,
     components: RefCell<BTreeMap<&'static str, Rc<Client>>>,
     /// Sessions with a certificate hold a clone.
     certified: Rc<()>,
-    recorder: Rc<Recorder>,
-}
-
-struct SourceSettings {
-    namespace: String,
-    /// The server streams initial events (KEP-3157).
-    streams_lists: Cell<bool>,
     recorder: Rc<Recorder>,
 }
 
@@ -82,8 +73,7 @@ pub(super) struct KubeSession {
 impl KubeBackend {
     pub(super) fn new(
         settings: KubeSettings,
-        shape: &Shape,
-        objects: Objects,
+        objects: Rc<Objects>,
         recorder: &Rc<Recorder>,
     ) -> Result<Self, String> {
         let read = || Authority::read(&settings.target.certificates);
@@ -93,16 +83,12 @@ impl KubeBackend {
             Identity::Impersonation | Identity::Shared => None,
         };
         let client = Rc::new(Client::lazy(&settings.target, &settings.members, 0, PROTOBUF));
-        let sources = SourceSettings {
-            namespace: objects.namespace.clone(),
-            streams_lists: Cell::new(true),
-            recorder: recorder.clone(),
-        };
+        let sources = Sources::new(&objects, &client, recorder);
         Ok(Self {
             housekeeper: Housekeeper { client, timeout: limits::SETUP_REQUEST_TIMEOUT },
             impersonates: Cell::new(settings.identity != Identity::Shared),
-            services: shape.services,
-            watches_per_node: shape.watches_per_node as usize,
+            lacks_addresses: Cell::new(false),
+            notes: RefCell::default(),
             sources: Rc::new(sources),
             shared: RefCell::default(),
             components: RefCell::default(),
@@ -141,22 +127,21 @@ impl KubeBackend {
         components.entry(user).or_insert_with(connect).clone()
     }
 
-    fn collection(&self, resource: &str) -> String {
-        let root =
-            if resource == "endpointslices" { "/apis/discovery.k8s.io/v1" } else { "/api/v1" };
-        format!("{root}/namespaces/{}/{resource}", self.objects.namespace)
+    /// The path of a core resource in a pod's namespace.
+    fn beside(&self, pod: Pod, resource: &str) -> String {
+        self.objects.collection(self.objects.layout.namespace_of(pod), "v1", resource)
     }
 
     fn pod_path(&self, pod: Pod, subresource: &str) -> String {
-        format!("{}/{}{subresource}", self.collection("pods"), pod_name(pod))
+        format!("{}/{}{subresource}", self.beside(pod, "pods"), pod_name(pod))
     }
 
     fn retried(&self) {
         self.recorder.count(|counts| counts.retries += 1);
     }
 
-    async fn call(&self, client: &Client, request: ApiRequest<'_>) -> Result<Bytes, CallError> {
-        client.send_retrying(&request, || self.retried()).await?.read().await
+    async fn call(&self, client: &Client, request: &ApiRequest<'_>) -> Result<Bytes, CallError> {
+        client.send_retrying(request, || self.retried()).await?.read().await
     }
 
     /// Creates an object, or reads it if an earlier attempt has created it.
@@ -167,9 +152,9 @@ impl KubeBackend {
         object: Vec<u8>,
     ) -> Result<Bytes, CallError> {
         let create = ApiRequest::protobuf(Method::POST, collection, object);
-        match tolerate(&[409], self.call(client, create).await)? {
+        match tolerate(&[409], self.call(client, &create).await)? {
             Some(created) => Ok(created),
-            None => self.call(client, ApiRequest::get(&format!("{collection}/{name}"))).await,
+            None => self.call(client, &ApiRequest::get(&format!("{collection}/{name}"))).await,
         }
     }
 
@@ -188,12 +173,12 @@ impl KubeBackend {
         let mut lease = session.lease.take();
         for _ in 0..limits::CONFLICT_RETRIES_MAX {
             if lease.is_empty() {
-                lease = self.call(client, ApiRequest::get(&path)).await?.to_vec();
+                lease = self.call(client, &ApiRequest::get(&path)).await?.to_vec();
             }
             let renewed = protobuf::with_renew_time(&lease, OffsetDateTime::now_utc());
             let update = ApiRequest::protobuf(Method::PUT, &path, renewed.ok_or(NO_VERSION)?);
             lease.clear();
-            if let Some(stored) = tolerate(&[409], self.call(client, update).await)? {
+            if let Some(stored) = tolerate(&[409], self.call(client, &update).await)? {
                 lease.extend_from_slice(&stored);
                 session.lease.replace(lease);
                 return Ok(stored);
@@ -203,23 +188,28 @@ impl KubeBackend {
         Err(CallError::Conflicts(limits::CONFLICT_RETRIES_MAX))
     }
 
-    /// The Node authorizer may learn of a binding after the kubelet does; a kubelet retries.
-    async fn get_pod(&self, session: &KubeSession, pod: Pod) -> Result<Bytes, CallError> {
-        let path = self.pod_path(pod, "");
+    /// The Node authorizer and NodeRestriction may learn of a binding after the kubelet does; a
+    /// kubelet retries.
+    async fn after_binding(
+        &self,
+        client: &Client,
+        request: &ApiRequest<'_>,
+    ) -> Result<Bytes, CallError> {
         for _ in 0..limits::RETRIES_MAX {
-            let result = self.call(&session.kubelet, ApiRequest::get(&path)).await;
-            if let Some(pod) = tolerate(&[403], result)? {
-                return Ok(pod);
+            if let Some(response) = tolerate(&[403, 404], self.call(client, request).await)? {
+                return Ok(response);
             }
             self.retried();
             tokio::time::sleep(limits::RECONNECT_PAUSE).await;
         }
-        self.call(&session.kubelet, ApiRequest::get(&path)).await
+        self.call(client, request).await
     }
 
     async fn list(&self, list: List) -> Result<(), CallError> {
         let path = match list {
-            List::PodPage => format!("{}?limit={}", self.collection("pods"), limits::LIST_PAGE),
+            List::PodPage => {
+                format!("{}?limit={}", self.objects.collection(0, "v1", "pods"), limits::LIST_PAGE)
+            }
             List::Pods => format!("{PODS}?resourceVersion=0"),
             List::Nodes => format!("{NODES}?resourceVersion=0"),
         };
@@ -243,7 +233,7 @@ impl KubeBackend {
             }
             Request::CreatePod(pod) | Request::CreateBoundPod(pod) => {
                 let body = objects.pod(pod, request == Request::CreateBoundPod(pod));
-                (self.component(REPLICA_SETS), Method::POST, self.collection("pods"), body)
+                (self.component(REPLICA_SETS), Method::POST, self.beside(pod, "pods"), body)
             }
             Request::Bind(pod) => {
                 let path = self.pod_path(pod, "/binding");
@@ -256,7 +246,7 @@ impl KubeBackend {
             Request::Event(pod, reason) => {
                 let sender =
                     if reason == "Scheduled" { self.component(SCHEDULER) } else { kubelet() };
-                (sender, Method::POST, self.collection("events"), objects.event(pod, reason))
+                (sender, Method::POST, self.beside(pod, "events"), objects.event(pod, reason))
             }
             Request::EvictPod(pod) => {
                 let sender = self.component(REPLICA_SETS);
@@ -265,46 +255,119 @@ impl KubeBackend {
             Request::RemovePod(pod) => {
                 (kubelet(), Method::DELETE, self.pod_path(pod, ""), objects.delete_options(0))
             }
-            Request::UpdateSlice { service, generation } => {
-                let path =
-                    format!("{}/{}", self.collection("endpointslices"), service_name(service));
+            Request::GetPod(pod) => (kubelet(), Method::GET, self.pod_path(pod, ""), Vec::new()),
+            Request::Token(pod) => {
+                let path = self.beside(pod, "serviceaccounts/default/token");
+                (kubelet(), Method::POST, path, objects.token_request(pod))
+            }
+            Request::Get(object) => {
+                let (collection, name) = objects.path(object);
+                (kubelet(), Method::GET, format!("{collection}/{name}"), Vec::new())
+            }
+            Request::Update(object, change) => {
+                let (controller, subresource) = match object {
+                    Object::Deployment(_) => (DEPLOYMENTS, "/status"),
+                    Object::ReplicaSet(_) => (REPLICA_SETS, "/status"),
+                    _ => (ENDPOINT_SLICES, ""),
+                };
+                let ((collection, name), body) =
+                    (objects.path(object), objects.object(object, change));
                 (
-                    self.component(ENDPOINT_SLICES),
+                    self.component(controller),
                     Method::PUT,
-                    path,
-                    objects.slice(service, generation),
+                    format!("{collection}/{name}{subresource}"),
+                    body,
                 )
             }
-            _ => unreachable!("{request:?} takes several HTTP requests"),
+            Request::Register | Request::RenewLease | Request::List(_) | Request::Compact => {
+                unreachable!("{request:?} is no single request to an API server")
+            }
         }
     }
 
     fn source(&self, client: &Rc<Client>, scope: Scope) -> KubeSource {
-        KubeSource { client: client.clone(), settings: self.sources.clone(), scope }
+        KubeSource { client: client.clone(), shared: self.sources.clone(), scope }
     }
 
-    /// Finds out what the server allows, and returns notes on what it does not.
-    async fn probe(&self) -> Result<Vec<String>, CallError> {
-        let (mut notes, admin) = (Vec::new(), &self.housekeeper.client);
-        if self.impersonates.get() {
-            let node = admin.impersonating("system:node:probe", Some("system:nodes"));
-            let path = format!("{SERVICES}?limit=1");
-            match node.fetch(ApiRequest::get(&path), self.settings.timeout).await {
-                Err(error @ CallError::Refused { .. })
-                    if self.settings.identity == Identity::Auto =>
-                {
-                    self.impersonates.set(false);
-                    notes.push(format!("components use the kubeconfig's user: {error}"));
+    /// Removes this shard's namespaces, nodes and Leases, however many an earlier run has made.
+    /// The first namespace goes last, so that the next run finds what an interruption leaves.
+    async fn remove_all(&self, namespaces: u32) -> Result<(), CallError> {
+        let (collection, name) = self.objects.path(Object::Marker);
+        tolerate(
+            &[403],
+            self.housekeeper.delete_all([format!("{collection}/{name}")].into_iter()).await,
+        )?;
+        let shard = self.objects.layout.shard;
+        let is_ours = |name: &str| objects::node_named(name).is_some_and(|node| shard.has(node));
+        for collection in [LEASES, NODES] {
+            self.housekeeper.empty(collection, is_ours).await?;
+        }
+        for number in (0..namespaces).rev() {
+            self.housekeeper.remove_namespace(&self.objects.namespace(number)).await?;
+        }
+        Ok(())
+    }
+
+    /// How many namespaces this shard has on the server.
+    async fn count_namespaces(&self) -> Result<u32, CallError> {
+        let path = |number| format!("/api/v1/namespaces/{}", self.objects.namespace(number));
+        let mut count = 0;
+        while self.housekeeper.get(&path(count)).await?.is_some() {
+            count += 1;
+        }
+        Ok(count)
+    }
+
+    /// Takes over one namespace, and adds its running pods to `running`.
+    async fn adopt_namespace(
+        &self,
+        namespace: u32,
+        running: &mut Vec<Pod>,
+    ) -> Result<(), CallError> {
+        let (objects, housekeeper) = (&self.objects, &self.housekeeper);
+        let owners = [
+            ("deployments", Object::Deployment as fn(_) -> _),
+            ("replicasets", Object::ReplicaSet),
+        ];
+        for (resource, owner) in owners {
+            let visit = |name: &str, uid: &str| {
+                if let Some(deployment) = objects::deployment_named(namespace, name) {
+                    objects.set_uid(Identified::Owner(owner(deployment)), uid);
                 }
-                result => drop(result?),
+            };
+            self.each(&objects.collection(namespace, "apps/v1", resource), "", visit).await?;
+        }
+        let (pods, mut unstarted) = (objects.collection(namespace, "v1", "pods"), Vec::new());
+        let ours =
+            |name: &str| objects::pod_named(name).filter(|pod| objects.layout.contains(*pod));
+        let adopt = |name: &str, uid: &str| {
+            if let Some(pod) = ours(name) {
+                objects.set_uid(Identified::Pod(pod), uid);
+                running.push(pod);
+            }
+        };
+        self.each(&pods, "status.phase=Running", adopt).await?;
+        let collect =
+            |name: &str, _: &str| unstarted.extend(ours(name).map(|_| format!("{pods}/{name}")));
+        self.each(&pods, "status.phase!=Running", collect).await?;
+        housekeeper.delete_all(unstarted.into_iter()).await
+    }
+
+    /// Visits the name and UID of each object that a field selector matches.
+    async fn each(
+        &self,
+        collection: &str,
+        selector: &str,
+        mut visit: impl FnMut(&str, &str),
+    ) -> Result<(), CallError> {
+        let mut token = Some(String::new());
+        while token.is_some() {
+            for item in self.housekeeper.metadata_page(collection, selector, &mut token).await? {
+                let text = |field: &str| item["metadata"][field].as_str().unwrap_or_default();
+                visit(text("name"), text("uid"));
             }
         }
-        let probe = self.source(admin, Scope::Reference(0));
-        if let Err(error) = within(limits::SERVER_PROBE_TIMEOUT, probe.list(0)).await {
-            self.sources.streams_lists.set(false);
-            notes.push(format!("informers list, then watch; a streaming list failed: {error}"));
-        }
-        Ok(notes)
+        Ok(())
     }
 }
 
@@ -312,25 +375,91 @@ impl Backend for KubeBackend {
     type Session = KubeSession;
     type Source = KubeSource;
 
-    async fn prepare(&self) -> Result<Vec<String>, CallError> {
-        let (housekeeper, namespace) = (&self.housekeeper, &self.objects.namespace);
-        if housekeeper.get(&format!("/api/v1/namespaces/{namespace}")).await?.is_some() {
-            // An earlier run was killed, or kept its data. Its pods would add to this run's.
-            housekeeper.remove_namespace(namespace).await?;
+    async fn probe(&self) -> Result<(), CallError> {
+        let admin = &self.housekeeper.client;
+        let note = |note| self.notes.borrow_mut().push(note);
+        if self.impersonates.get() {
+            let node = admin.impersonating("system:node:probe", Some("system:nodes"));
+            let path = format!("{SERVICES}?limit=1");
+            match node.fetch(ApiRequest::get(&path), limits::CONNECT_TIMEOUT).await {
+                Err(error @ CallError::Refused { .. })
+                    if self.settings.identity == Identity::Auto =>
+                {
+                    self.impersonates.set(false);
+                    note(format!("components use the kubeconfig's user: {error}"));
+                }
+                result => drop(result?),
+            }
         }
-        housekeeper.create_namespace(namespace).await?;
-        housekeeper.create_lease_namespace().await?;
-        for number in 0..self.objects.references {
-            let collection = self.collection(reference(number).0);
-            housekeeper.create(&collection, &self.objects.referenced(number)).await?;
+        let probe = self.source(admin, Scope::Reference(Object::Marker));
+        if let Err(error) = within(limits::SERVER_PROBE_TIMEOUT, probe.list(0)).await {
+            self.sources.streams_lists.set(false);
+            note(format!("informers list, then watch; a streaming list failed: {error}"));
         }
-        for service in (0..self.services).filter(|_| self.settings.is_first_shard) {
-            housekeeper.create(&self.collection("services"), &Objects::service(service)).await?;
-            let (path, slice) = (self.collection("endpointslices"), self.objects.slice(service, 0));
-            let create = ApiRequest::protobuf(Method::POST, &path, slice);
-            tolerate(&[409], housekeeper.client.fetch(create, housekeeper.timeout).await)?;
+        Ok(())
+    }
+
+    fn notes(&self) -> Vec<String> {
+        self.notes.borrow().clone()
+    }
+
+    async fn prepare(&self) -> Result<(), CallError> {
+        // An earlier run was killed, or kept its data. Its objects would add to this run's.
+        if let left @ 1.. = self.count_namespaces().await? {
+            self.remove_all(left).await?;
         }
-        self.probe().await
+        for number in 0..self.objects.layout.namespaces() {
+            self.housekeeper.create_namespace(&self.objects.namespace(number)).await?;
+        }
+        self.housekeeper.create_lease_namespace().await
+    }
+
+    async fn create(&self, object: Object) -> Result<(), CallError> {
+        let (admin, (collection, name)) = (&self.housekeeper.client, self.objects.path(object));
+        let create = |body| self.create_or_get(admin, (&collection, &name), body);
+        let is_service = object.kind().1 == "Service";
+        if !is_service || !self.lacks_addresses.get() {
+            match create(self.objects.object(object, Change::default())).await {
+                Err(CallError::Refused { message, .. })
+                    if is_service && message.contains("failed to allocate") => {}
+                created => {
+                    let created = created?;
+                    if let Object::Deployment(_) | Object::ReplicaSet(_) = object {
+                        let uid = protobuf::uid(&created).ok_or(NO_VERSION)?;
+                        self.objects.set_uid(Identified::Owner(object), uid);
+                    }
+                    return Ok(());
+                }
+            }
+        }
+        if !self.lacks_addresses.replace(true) {
+            let note =
+                "some Services are headless: the server's --service-cluster-ip-range is full";
+            self.notes.borrow_mut().push(note.to_owned());
+        }
+        create(self.objects.headless(object)).await.map(drop)
+    }
+
+    async fn marker(&self) -> Result<Option<Value>, CallError> {
+        let (collection, name) = self.objects.path(Object::Marker);
+        self.housekeeper.get(&format!("{collection}/{name}")).await
+    }
+
+    async fn adopt(&self) -> Result<Vec<Pod>, CallError> {
+        let mut running = Vec::new();
+        for namespace in 0..self.objects.layout.namespaces() {
+            self.adopt_namespace(namespace, &mut running).await?;
+        }
+        Ok(running)
+    }
+
+    async fn revision(&self) -> Result<u64, CallError> {
+        self.sources.revision(RUNTIME_CLASSES, "").await
+    }
+
+    async fn retains(&self, revision: u64) -> Result<bool, CallError> {
+        let query = format!("&resourceVersion={revision}&resourceVersionMatch=Exact");
+        Ok(tolerate(&[410], self.sources.revision(RUNTIME_CLASSES, &query).await)?.is_some())
     }
 
     fn session(&self, node: u64) -> Result<KubeSession, String> {
@@ -367,24 +496,29 @@ impl Backend for KubeBackend {
         let stored = match request {
             Request::Register => return Box::pin(self.register(session)).await.map(|()| None),
             Request::List(list) => return Box::pin(self.list(list)).await.map(|()| None),
-            Request::Deregister => {
-                let paths = [LEASES, NODES].map(|all| format!("{all}/{}", node_name(session.node)));
-                return self.housekeeper.delete_all(paths.into_iter()).await.map(|()| None);
-            }
             Request::RenewLease => self.renew_lease(session).await?,
-            Request::GetPod(pod) => self.get_pod(session, pod).await?,
             _ => {
                 let (client, method, path, body) = self.describe(session, request);
                 let sent = match method {
                     Method::PATCH => ApiRequest::patch(&path, body),
                     method => ApiRequest::protobuf(method, &path, body),
                 };
-                self.call(&client, sent).await?
+                match request {
+                    Request::GetPod(_) | Request::Get(_) | Request::Token(_) => {
+                        self.after_binding(&client, &sent).await?
+                    }
+                    _ => self.call(&client, &sent).await?,
+                }
             }
         };
+        if let Request::CreatePod(pod) | Request::CreateBoundPod(pod) = request
+            && !self.objects.layout.shape.token_interval.is_zero()
+        {
+            self.objects.set_uid(Identified::Pod(pod), protobuf::uid(&stored).ok_or(NO_VERSION)?);
+        }
         match request {
-            // The response is a Status.
-            Request::Bind(_) => Ok(None),
+            // The response is no stored object.
+            Request::Bind(_) | Request::Token(_) => Ok(None),
             _ => protobuf::resource_version(&stored).map(Some).ok_or(NO_VERSION),
         }
     }
@@ -398,11 +532,14 @@ impl Backend for KubeBackend {
             (kubelet, Scope::All(&SERVICES), None),
             (proxy, Scope::All(&SERVICES), None),
             (proxy, Scope::Node(node), Some(Watched::Nodes)),
-            (kubelet, Scope::All(&"/apis/node.k8s.io/v1/runtimeclasses"), None),
+            (kubelet, Scope::All(&RUNTIME_CLASSES), None),
             (kubelet, Scope::All(&"/apis/storage.k8s.io/v1/csidrivers"), None),
         ];
-        let references = (0..self.objects.references).map(|n| (kubelet, Scope::Reference(n), None));
-        let watches = fixed.into_iter().chain(references).take(self.watches_per_node);
+        let layout = &self.objects.layout;
+        let references = layout.watched_by(node).into_iter();
+        let references = references.map(|object| (kubelet, Scope::Reference(object), None));
+        let watches =
+            fixed.into_iter().take(layout.shape.watches_per_node as usize).chain(references);
         watches.map(|(client, scope, watched)| (self.source(client, scope), watched)).collect()
     }
 
@@ -417,106 +554,18 @@ impl Backend for KubeBackend {
             (CONTROLLER_MANAGER, &SLICES, Some(Watched::Slices)),
             (CONTROLLER_MANAGER, &SERVICES, None),
         ];
+        let of_workloads = [
+            (CONTROLLER_MANAGER, &"/apis/apps/v1/deployments", Some(Watched::Deployments)),
+            (CONTROLLER_MANAGER, &"/apis/apps/v1/replicasets", Some(Watched::ReplicaSets)),
+        ];
+        let of_workloads =
+            of_workloads.into_iter().filter(|_| self.objects.layout.shape.is_load_test());
         let source = |user, path| self.source(&self.component(user), Scope::All(path));
-        watches.into_iter().map(|(user, path, watched)| (source(user, path), watched)).collect()
+        let watches = watches.into_iter().chain(of_workloads);
+        watches.map(|(user, path, watched)| (source(user, path), watched)).collect()
     }
 
-    async fn clean_up(&self, nodes: impl Iterator<Item = u64> + Clone) -> Result<(), CallError> {
-        self.housekeeper.remove_namespace(&self.objects.namespace).await?;
-        for collection in [LEASES, NODES] {
-            let paths = nodes.clone().map(|node| format!("{collection}/{}", node_name(node)));
-            self.housekeeper.delete_all(paths).await?;
-        }
-        Ok(())
+    async fn clean_up(&self) -> Result<(), CallError> {
+        self.remove_all(self.count_namespaces().await?.max(1)).await
     }
-}
-
-/// What a watch selects. It is small, and builds its path when needed.
-#[derive(Clone, Copy)]
-enum Scope {
-    All(&'static &'static str),
-    PodsOf(u64),
-    Node(u64),
-    Reference(u64),
-}
-
-pub(super) struct KubeSource {
-    client: Rc<Client>,
-    settings: Rc<SourceSettings>,
-    scope: Scope,
-}
-
-impl KubeSource {
-    async fn get(&self, query: &str) -> Result<crate::kube::client::Response, CallError> {
-        let by = |path: &str, field: &str, value: &str| {
-            format!("{path}?fieldSelector={field}%3D{value}&{query}")
-        };
-        let path = match self.scope {
-            Scope::All(path) => format!("{path}?{query}"),
-            Scope::PodsOf(node) => by(PODS, "spec.nodeName", &node_name(node)),
-            Scope::Node(node) => by(NODES, "metadata.name", &node_name(node)),
-            Scope::Reference(number) => {
-                let (resource, name) = reference(number);
-                let path = format!("/api/v1/namespaces/{}/{resource}", self.settings.namespace);
-                by(&path, "metadata.name", &name)
-            }
-        };
-        let retried = || self.settings.recorder.count(|counts| counts.retries += 1);
-        self.client.send_retrying(&ApiRequest::get(&path), retried).await
-    }
-
-    async fn open(&self, query: &str) -> Result<KubeStream, CallError> {
-        // client-go spreads the ends of its watches over 5 to 10 minutes.
-        let seconds = (300.0 * (1.0 + self.settings.recorder.jitter())) as u64;
-        let query = format!("watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&{query}");
-        Ok(KubeStream(EventStream::new(self.get(&query).await?)))
-    }
-}
-
-impl Source for KubeSource {
-    type Stream = KubeStream;
-
-    async fn list(&self, at_least: u64) -> Result<(u64, Option<KubeStream>), CallError> {
-        if !self.settings.streams_lists.get() {
-            let list = self.get(&format!("resourceVersion={at_least}")).await?.drain().await?;
-            return Ok((protobuf::list_metadata(&list).ok_or(NO_VERSION)?.0, None));
-        }
-        let version = if at_least == 0 { String::new() } else { at_least.to_string() };
-        let query = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=";
-        let mut stream = self.open(&[query, &version].concat()).await?;
-        while let Some(event) = stream.0.next().await? {
-            if let WatchMessage::Bookmark(revision) = decode(&event)?
-                && memchr::memmem::find(&event, b"k8s.io/initial-events-end").is_some()
-            {
-                return Ok((revision, Some(stream)));
-            }
-        }
-        Err(CallError::Transport("the watch ended before its initial events did".to_owned()))
-    }
-
-    async fn watch(&self, revision: u64) -> Result<KubeStream, CallError> {
-        self.open(&format!("resourceVersion={revision}")).await
-    }
-}
-
-pub(super) struct KubeStream(EventStream);
-
-impl Stream for KubeStream {
-    async fn next(&mut self) -> Result<Option<WatchMessage>, CallError> {
-        self.0.next().await?.map(|event| decode(&event)).transpose()
-    }
-}
-
-fn decode(event: &[u8]) -> Result<WatchMessage, CallError> {
-    let (kind, object) = protobuf::watch_event(event).ok_or(NO_VERSION)?;
-    if kind == b"ERROR" {
-        let (status, message) = protobuf::status(object).ok_or(NO_VERSION)?;
-        return Err(CallError::Refused { status, message: error_text(message) });
-    }
-    let revision = protobuf::resource_version(object).ok_or(NO_VERSION)?;
-    Ok(if kind == b"BOOKMARK" {
-        WatchMessage::Bookmark(revision)
-    } else {
-        WatchMessage::Event(revision)
-    })
 }

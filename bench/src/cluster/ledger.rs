@@ -1,11 +1,12 @@
 //! Matches acknowledged writes with watch events by revision, to time the events and to find lost
 //! ones. An event may arrive before its write's response, so either side can complete a match.
 
+use super::journal::{Clock, Journal};
 use crate::limits;
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-/// What the ledger concludes. Each finding names when the write was due.
+/// What the ledger concludes, of a number of watches. Each finding names when the write was due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Finding {
     Delivered {
@@ -14,6 +15,10 @@ pub(super) enum Finding {
     },
     /// A watch went past an acknowledged write without its event.
     Lost {
+        due: Instant,
+    },
+    /// The run ended before a watch reached the write.
+    Undelivered {
         due: Instant,
     },
     /// A watch sent an event that is not newer than its previous message.
@@ -26,9 +31,28 @@ pub(super) struct Topic {
     /// When each acknowledged write was due, until every watcher is past it.
     acknowledged: BTreeMap<u64, Instant>,
     /// Arrival times of events whose write is unacknowledged or someone else's.
-    unclaimed: BTreeMap<u64, Vec<Instant>>,
+    unclaimed: BTreeMap<u64, Arrivals>,
     cursors: Vec<Cursor>,
     unused: Vec<usize>,
+    /// Kept during a window if other shards write or watch too.
+    journal: Option<Box<(Journal, Clock)>>,
+}
+
+/// When one event arrived at how many watchers. Arrivals that are close together, compared with
+/// the time since the first, count as the latest of them, so that any number takes little memory.
+#[derive(Default)]
+struct Arrivals(Vec<(Instant, u64)>);
+
+impl Arrivals {
+    fn push(&mut self, at: Instant) {
+        let since_first = self.0.first().map(|(first, _)| at - *first).unwrap_or_default();
+        match &mut self.0[..] {
+            [.., before, last] if at - before.0 <= since_first / limits::ARRIVAL_RESOLUTION => {
+                *last = (at, last.1 + 1);
+            }
+            _ => self.0.push((at, 1)),
+        }
+    }
 }
 
 /// The default belongs to a watcher that has not listed yet, or is gone.
@@ -68,13 +92,19 @@ impl Topic {
         &mut self,
         revision: u64,
         due: Instant,
-        mut found: impl FnMut(Finding),
+        mut found: impl FnMut(Finding, u64),
     ) {
         let arrivals = self.unclaimed.remove(&revision).unwrap_or_default();
         let is_past = |cursor: &&Cursor| cursor.listed < revision && revision <= cursor.position;
-        let lost = self.active().filter(is_past).count().saturating_sub(arrivals.len());
-        arrivals.into_iter().for_each(|at| found(Finding::Delivered { due, at }));
-        (0..lost).for_each(|_| found(Finding::Lost { due }));
+        let mut lost = self.active().filter(is_past).count() as u64;
+        for (at, count) in arrivals.0 {
+            found(Finding::Delivered { due, at }, count);
+            lost = lost.saturating_sub(count);
+        }
+        found(Finding::Lost { due }, lost);
+        if let Some((journal, clock)) = self.journal.as_deref_mut() {
+            journal.writes.push([revision, clock.unix_us(due)]);
+        }
         self.acknowledged.insert(revision, due);
         let slowest = self.active().map(|cursor| cursor.position).min().unwrap_or(u64::MAX);
         while let Some(oldest) = self.acknowledged.first_entry().filter(|at| *at.key() <= slowest) {
@@ -88,10 +118,13 @@ impl Topic {
         watcher: usize,
         revision: u64,
         at: Instant,
-        mut found: impl FnMut(Finding),
+        mut found: impl FnMut(Finding, u64),
     ) {
         if self.cursors[watcher].is_active {
-            self.ahead(watcher, revision).for_each(|due| found(Finding::Delivered { due, at }));
+            self.ahead(watcher, revision).for_each(|due| found(Finding::Delivered { due, at }, 1));
+            if let Some((journal, clock)) = self.journal.as_deref_mut() {
+                journal.relists.push([self.cursors[watcher].position, revision, clock.unix_us(at)]);
+            }
         }
         self.cursors[watcher] = Cursor { is_active: true, listed: revision, position: revision };
     }
@@ -100,9 +133,9 @@ impl Topic {
         &mut self,
         watcher: usize,
         revision: u64,
-        mut found: impl FnMut(Finding),
+        mut found: impl FnMut(Finding, u64),
     ) {
-        self.ahead(watcher, revision).for_each(|due| found(Finding::Lost { due }));
+        self.ahead(watcher, revision).for_each(|due| found(Finding::Lost { due }, 1));
         let position = &mut self.cursors[watcher].position;
         *position = revision.max(*position);
     }
@@ -112,22 +145,43 @@ impl Topic {
         watcher: usize,
         revision: u64,
         at: Instant,
-        mut found: impl FnMut(Finding),
+        mut found: impl FnMut(Finding, u64),
     ) {
         if revision <= self.cursors[watcher].position {
-            return found(Finding::OutOfOrder);
+            return found(Finding::OutOfOrder, 1);
         }
         self.bookmark(watcher, revision - 1, &mut found);
         self.cursors[watcher].position = revision;
         if let Some(&due) = self.acknowledged.get(&revision) {
-            return found(Finding::Delivered { due, at });
+            return found(Finding::Delivered { due, at }, 1);
         }
         self.unclaimed.entry(revision).or_default().push(at);
         while let Some(oldest) = self.unclaimed.first_entry()
-            && at.saturating_duration_since(oldest.get()[0]) > limits::UNCLAIMED_EVENT_AGE_MAX
+            && at.saturating_duration_since(oldest.get().0[0].0) > limits::UNCLAIMED_EVENT_AGE_MAX
         {
-            oldest.remove();
+            let (revision, arrivals) = oldest.remove_entry();
+            self.record_foreign(revision, &arrivals);
         }
+    }
+
+    fn record_foreign(&mut self, revision: u64, arrivals: &Arrivals) {
+        let Some((journal, clock)) = self.journal.as_deref_mut() else { return };
+        for &(at, count) in &arrivals.0 {
+            journal.arrivals.push([revision, clock.unix_us(at), count]);
+        }
+    }
+
+    pub(super) fn open_journal(&mut self, journal: Journal, clock: Clock) {
+        self.journal = Some(Box::new((journal, clock)));
+    }
+
+    pub(super) fn close_journal(&mut self) -> Option<Journal> {
+        for (revision, arrivals) in std::mem::take(&mut self.unclaimed) {
+            self.record_foreign(revision, &arrivals);
+        }
+        let (mut journal, _) = *self.journal.take()?;
+        self.active().for_each(|cursor| journal.positions.push([cursor.position]));
+        Some(journal)
     }
 
     /// When each write was due that a watcher still waits for, once per watcher.
@@ -146,23 +200,31 @@ impl Topic {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::request::Watched;
+    use std::time::Duration;
 
     /// Plays a history on two watchers that listed at revision 1: `w5` acknowledges a write, and
     /// `e5`, `b5` and `l5` are an event, a bookmark and a list of the first watcher. The second
     /// receives nothing. Returns the first one's delivered, lost, reordered and pending counts.
-    fn play(history: &str) -> [usize; 4] {
-        let (mut topic, now, mut counts) = (Topic::default(), Instant::now(), [0; 4]);
-        let mut count = |finding| match finding {
-            Finding::Delivered { .. } => counts[0] += 1,
-            Finding::Lost { .. } => counts[1] += 1,
-            Finding::OutOfOrder => counts[2] += 1,
+    /// With `is_sharded`, the writes are another shard's, and the counts come from the journals.
+    fn play(history: &str, is_sharded: bool) -> [u64; 4] {
+        let (clock, mut counts) = (Clock::now(), [0; 4]);
+        let (mut topic, mut other, now) = (Topic::default(), Topic::default(), clock.instant);
+        let mut count = |finding, times| match finding {
+            Finding::Delivered { .. } => counts[0] += times,
+            Finding::Lost { .. } => counts[1] += times,
+            Finding::OutOfOrder => counts[2] += times,
+            Finding::Undelivered { .. } => counts[3] += times,
         };
         let (first, second) = (topic.subscribe(), topic.subscribe());
         topic.list(first, 1, now, &mut count);
         topic.list(second, 1, now, &mut count);
+        topic.open_journal(Journal::new(Watched::Slices), clock);
+        other.open_journal(Journal::new(Watched::Slices), clock);
         for step in history.split(' ') {
             let revision = step[1..].parse().unwrap();
             match &step[..1] {
+                "w" if is_sharded => other.acknowledge(revision, now, &mut count),
                 "w" => topic.acknowledge(revision, now, &mut count),
                 "e" => topic.event(first, revision, now, &mut count),
                 "b" => topic.bookmark(first, revision, &mut count),
@@ -170,7 +232,8 @@ mod tests {
             }
         }
         topic.unsubscribe(second);
-        counts[3] = topic.undelivered().count();
+        topic.undelivered().for_each(|due| count(Finding::Undelivered { due }, 1));
+        topic.close_journal().unwrap().check(&other.close_journal().unwrap(), clock, count);
         counts
     }
 
@@ -187,9 +250,23 @@ mod tests {
             ("w2 e2 e2", [1, 0, 1, 0]),
             ("w2 w3 e2", [1, 0, 0, 1]),
             ("w2 w3 l3 w4 e4", [3, 0, 0, 0]),
-            ("l3 w2", [0, 0, 0, 0]),
         ] {
-            assert_eq!(play(history), expected, "{history}");
+            assert_eq!(play(history, false), expected, "{history}");
+            assert_eq!(play(history, true), expected, "{history}, written by another shard");
+        }
+        assert_eq!(play("l3 w2", false), [0; 4]);
+    }
+
+    #[test]
+    fn arrivals_take_little_memory_and_are_never_moved_earlier() {
+        let (mut arrivals, start) = (Arrivals::default(), Instant::now());
+        (0..100_000).for_each(|number| arrivals.push(start + Duration::from_micros(number)));
+        assert!(arrivals.0.len() < 400, "{}", arrivals.0.len());
+        let mut earlier = 0;
+        for (at, count) in arrivals.0 {
+            let micros = (at - start).as_micros() as u64;
+            assert!(micros == earlier + count - 1 && count <= micros / 32 + 1);
+            earlier += count;
         }
     }
 
@@ -197,12 +274,12 @@ mod tests {
     fn memory_does_not_grow_with_the_history() {
         let (mut topic, start) = (Topic::default(), Instant::now());
         let watcher = topic.subscribe();
-        topic.list(watcher, 1, start, drop);
+        topic.list(watcher, 1, start, |_, _| ());
         for revision in 2..1000 {
             let now = start + limits::UNCLAIMED_EVENT_AGE_MAX * revision as u32;
-            topic.event(watcher, revision, now, drop);
+            topic.event(watcher, revision, now, |_, _| ());
             if revision % 2 == 0 {
-                topic.acknowledge(revision, now, drop);
+                topic.acknowledge(revision, now, |_, _| ());
             }
         }
         assert!(topic.acknowledged.len() + topic.unclaimed.len() <= 2);

@@ -1,42 +1,104 @@
 //! The objects of a simulated cluster. Each follows from its number, and no two are alike.
 
-use super::request::{Phase, Pod};
+use super::layout::{Deployment, Layout, Object, Pod};
+use super::request::{Change, Phase};
 use crate::kube::encoder::{Encoder, Format, encode};
 use crate::kube::objects::{self as common, CONDITIONS, LEASE_NAMESPACE};
 use crate::load::random::Random;
-use serde_json::{Value, json};
+use serde_json::json;
+use std::cell::RefCell;
+use std::collections::HashMap;
 use time::OffsetDateTime;
 
-/// Endpoints in each EndpointSlice.
+/// Endpoints of each Service of `--services`.
 const ENDPOINTS: u64 = 20;
 /// The taint that keeps a live cluster's pods off simulated nodes.
 const TAINT: &str = "mainstay-bench/simulated";
+/// The UID of an owner whose own is unknown, because no API server gave it one.
+pub(super) const SOME_UID: &str = "5b1c0f4e-8d0a-4a57-9f3e-2f6f0b7d9a11";
+const NODE_PREFIX: &str = "mainstay-bench-node-";
 const CONTAINERS: [&str; 2] = ["server", "sidecar"];
+const VOLUMES: [&str; 2] = ["config", "secret"];
+/// The lifetime of the token that the ServiceAccount admission plugin mounts.
+const TOKEN_SECONDS: u64 = 3607;
 
 /// Builds the objects of one run.
 pub(super) struct Objects {
     pub(super) format: Format,
-    pub(super) namespace: String,
-    /// ConfigMaps and Secrets that every pod uses, and so every kubelet watches.
-    pub(super) references: u64,
+    pub(super) layout: Layout,
     pub(super) seed: u64,
+    /// The UIDs that the server gave to pods and to their owners.
+    uids: RefCell<HashMap<Identified, Box<str>>>,
+}
+
+/// Something whose UID appears in other objects.
+#[derive(Clone, Copy, Hash, PartialEq, Eq)]
+pub(super) enum Identified {
+    Pod(Pod),
+    Owner(Object),
 }
 
 pub(super) fn node_name(node: u64) -> String {
-    format!("mainstay-bench-node-{node:07}")
+    format!("{NODE_PREFIX}{node:07}")
+}
+
+pub(super) fn node_named(name: &str) -> Option<u64> {
+    name.strip_prefix(NODE_PREFIX)?.parse().ok().filter(|node| node_name(*node) == name)
 }
 
 pub(super) fn pod_name(pod: Pod) -> String {
     format!("bench-pod-{}-{:x}", pod.node, pod.serial)
 }
 
-pub(super) fn service_name(service: u64) -> String {
-    format!("bench-service-{service}")
+pub(super) fn pod_named(name: &str) -> Option<Pod> {
+    let (node, serial) = name.strip_prefix("bench-pod-")?.split_once('-')?;
+    Some(Pod { node: node.parse().ok()?, serial: u64::from_str_radix(serial, 16).ok()? })
 }
 
-/// The resource and name of a pod's `number`-th reference.
-pub(super) fn reference(number: u64) -> (&'static str, String) {
-    (if number % 3 == 2 { "secrets" } else { "configmaps" }, format!("bench-config-{number}"))
+/// The name of a Deployment, and of everything that belongs to it.
+fn application(deployment: Deployment) -> String {
+    format!("bench-app-{}", deployment.number)
+}
+
+pub(super) fn deployment_named(namespace: u32, name: &str) -> Option<Deployment> {
+    Some(Deployment { namespace, number: name.strip_prefix("bench-app-")?.parse().ok()? })
+}
+
+impl Object {
+    /// Its API version, kind and resource.
+    pub(super) fn kind(self) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Self::Secret(_) => ("v1", "Secret", "secrets"),
+            Self::Shared { number, .. } if number % 3 == 2 => ("v1", "Secret", "secrets"),
+            Self::Marker | Self::RootCa(_) | Self::Shared { .. } | Self::ConfigMap(_) => {
+                ("v1", "ConfigMap", "configmaps")
+            }
+            Self::Deployment(_) => ("apps/v1", "Deployment", "deployments"),
+            Self::ReplicaSet(_) => ("apps/v1", "ReplicaSet", "replicasets"),
+            Self::Service(_) | Self::FixedService(_) => ("v1", "Service", "services"),
+            Self::Slice(..) | Self::FixedSlice(_) => {
+                ("discovery.k8s.io/v1", "EndpointSlice", "endpointslices")
+            }
+        }
+    }
+
+    /// The number of its namespace, and its name.
+    pub(super) fn location(self) -> (u32, String) {
+        match self {
+            Self::Marker => (0, "bench-prepared".to_owned()),
+            Self::RootCa(namespace) => (namespace, "kube-root-ca.crt".to_owned()),
+            Self::Shared { namespace, number } => (namespace, format!("bench-config-{number}")),
+            Self::ConfigMap(of)
+            | Self::Secret(of)
+            | Self::Deployment(of)
+            | Self::ReplicaSet(of)
+            | Self::Service(of) => (of.namespace, application(of)),
+            Self::Slice(of, part) => (of.namespace, format!("{}-{part}", application(of))),
+            Self::FixedService(number) | Self::FixedSlice(number) => {
+                (0, format!("bench-service-{number}"))
+            }
+        }
+    }
 }
 
 /// An address in 198.18.0.0/15, which is reserved for benchmarks.
@@ -53,13 +115,85 @@ fn now() -> i64 {
 }
 
 impl Objects {
+    pub(super) fn new(format: Format, layout: Layout, seed: u64) -> Self {
+        Self { format, layout, seed, uids: RefCell::default() }
+    }
+
+    pub(super) fn namespace(&self, number: u32) -> String {
+        match number {
+            0 => format!("mainstay-bench-cluster-{}", self.layout.shard.number),
+            _ => format!("{}-{number}", self.namespace(0)),
+        }
+    }
+
+    /// The path of a resource's collection in a namespace.
+    pub(super) fn collection(&self, namespace: u32, api_version: &str, resource: &str) -> String {
+        let root = if api_version.contains('/') { "apis" } else { "api" };
+        format!("/{root}/{api_version}/namespaces/{}/{resource}", self.namespace(namespace))
+    }
+
+    /// The path of an object's collection, and its name.
+    pub(super) fn path(&self, object: Object) -> (String, String) {
+        let ((api_version, _, resource), (namespace, name)) = (object.kind(), object.location());
+        (self.collection(namespace, api_version, resource), name)
+    }
+
+    pub(super) fn namespace_of(&self, pod: Pod) -> String {
+        self.namespace(self.layout.namespace_of(pod))
+    }
+
+    pub(super) fn set_uid(&self, of: Identified, uid: &str) {
+        self.uids.borrow_mut().insert(of, uid.into());
+    }
+
+    pub(super) fn forget(&self, pod: Pod) {
+        self.uids.borrow_mut().remove(&Identified::Pod(pod));
+    }
+
+    fn uid(&self, of: Identified) -> Box<str> {
+        self.uids.borrow().get(&of).cloned().unwrap_or_else(|| SOME_UID.into())
+    }
+
+    /// Everything that decides which objects the setup creates, in words.
+    pub(super) fn setup(&self) -> String {
+        let Layout { shape, shard, nodes, .. } = &self.layout;
+        format!(
+            "{nodes} nodes as shard {}/{}, {} pods, {} Deployments, {} Services, {}",
+            shard.number,
+            shard.count,
+            self.layout.pods(),
+            self.layout.deployments().count(),
+            self.layout.services(),
+            match shape.watches_follow_pods {
+                true => "watches that follow the pods".to_owned(),
+                false => format!("{} shared ConfigMaps and Secrets", shape.shared_references),
+            }
+        )
+    }
+
     fn random(&self, first: u64, second: u64) -> Random {
         Random::new(Random::new(self.seed ^ first << 32).bits() ^ second)
     }
 
-    fn metadata(&self, object: &mut Encoder, name: &str, more: impl FnOnce(&mut Encoder)) {
+    fn metadata(
+        &self,
+        object: &mut Encoder,
+        (namespace, name): (u32, &str),
+        more: impl FnOnce(&mut Encoder),
+    ) {
         object.message((1, "metadata"), |metadata| {
-            more(metadata.text((1, "name"), name).text((3, "namespace"), &self.namespace));
+            more(
+                metadata.text((1, "name"), name).text((3, "namespace"), &self.namespace(namespace)),
+            );
+        });
+    }
+
+    /// The garbage collector follows the reference. It names no controller, so none acts on it.
+    fn owned_by(&self, metadata: &mut Encoder, owner: Object) {
+        metadata.messages((13, "ownerReferences"), [owner], |reference, owner| {
+            let ((version, kind, _), uid) = (owner.kind(), self.uid(Identified::Owner(owner)));
+            reference.text((1, "kind"), kind).text((3, "name"), &owner.location().1);
+            reference.text((4, "uid"), &uid).text((5, "apiVersion"), version);
         });
     }
 
@@ -108,27 +242,53 @@ impl Objects {
     /// A pod of two containers. Once it runs, its JSON has 5 to 8 KB.
     pub(super) fn pod(&self, pod: Pod, is_bound: bool) -> Vec<u8> {
         let mut random = self.random(pod.node, pod.serial);
+        let (namespace, deployment) =
+            (self.layout.namespace_of(pod), self.layout.deployment_of(pod));
         encode(self.format, ("v1", "Pod"), |object| {
-            self.metadata(object, &pod_name(pod), |metadata| {
-                let app = format!("app-{}", random.below(100));
+            self.metadata(object, (namespace, &pod_name(pod)), |metadata| {
+                let app =
+                    deployment.map_or_else(|| format!("app-{}", random.below(100)), application);
                 metadata.map((11, "labels"), &[("app", &app), ("tier", "web")]);
                 metadata.map((12, "annotations"), &[("checksum/config", &hex(&mut random, 2))]);
+                if let Some(deployment) = deployment {
+                    self.owned_by(metadata, Object::ReplicaSet(deployment));
+                }
             });
             object.message((2, "spec"), |spec| {
-                spec.messages((2, "containers"), CONTAINERS, |container, name| {
-                    let image = format!("registry.example/{name}:{}", hex(&mut random, 1));
-                    container.text((1, "name"), name).text((2, "image"), &image);
-                    if name == CONTAINERS[0] {
-                        self.main_container(container, &mut random);
-                    }
-                });
+                self.pod_spec(spec, deployment, &mut random);
                 if is_bound {
                     spec.text((10, "nodeName"), &node_name(pod.node));
                 }
-                // No real scheduler takes it.
-                spec.text((19, "schedulerName"), "mainstay-bench");
             });
         })
+    }
+
+    fn pod_spec(&self, spec: &mut Encoder, deployment: Option<Deployment>, random: &mut Random) {
+        if let Some(name) = deployment.map(application) {
+            spec.messages((1, "volumes"), VOLUMES, |volume, kind| {
+                volume.text((1, "name"), kind).inline(2, |source| match kind {
+                    "secret" => {
+                        _ = source
+                            .message((6, "secret"), |to| _ = to.text((1, "secretName"), &name))
+                    }
+                    _ => _ = source.message((19, "configMap"), |to| local_reference(to, &name)),
+                });
+            });
+        }
+        spec.messages((2, "containers"), CONTAINERS, |container, name| {
+            let image = format!("registry.example/{name}:{}", hex(random, 1));
+            container.text((1, "name"), name).text((2, "image"), &image);
+            if name == CONTAINERS[0] {
+                self.main_container(container, random);
+            }
+            if name == CONTAINERS[0] && deployment.is_some() {
+                container.messages((9, "volumeMounts"), VOLUMES, |mount, kind| {
+                    mount.text((1, "name"), kind).text((3, "mountPath"), &format!("/var/{kind}"));
+                });
+            }
+        });
+        // No real scheduler takes it.
+        spec.text((19, "schedulerName"), "mainstay-bench");
     }
 
     fn main_container(&self, container: &mut Encoder, random: &mut Random) {
@@ -150,11 +310,10 @@ impl Objects {
                 });
             });
         });
-        container.messages((19, "envFrom"), (0..self.references).map(reference), |from, source| {
-            let field = if source.0 == "secrets" { (3, "secretRef") } else { (2, "configMapRef") };
-            from.message(field, |reference| {
-                reference.inline(1, |local| _ = local.text((1, "name"), &source.1));
-            });
+        container.messages((19, "envFrom"), self.layout.shared(0), |from, source| {
+            let is_secret = source.kind().1 == "Secret";
+            let field = if is_secret { (3, "secretRef") } else { (2, "configMapRef") };
+            from.message(field, |reference| local_reference(reference, &source.location().1));
         });
     }
 
@@ -181,7 +340,7 @@ impl Objects {
             })
         });
         let status = json!({
-            "phase": name, "hostIP": address(pod.node), "podIP": address(random.bits()),
+            "phase": name, "hostIP": address(pod.node), "podIP": self.pod_address(pod),
             "conditions": conditions, "containerStatuses": containers,
         });
         format!(r#"{{"status":{status}}}"#)
@@ -189,7 +348,7 @@ impl Objects {
 
     pub(super) fn binding(&self, pod: Pod) -> Vec<u8> {
         encode(self.format, ("v1", "Binding"), |object| {
-            self.metadata(object, &pod_name(pod), |_| {});
+            self.metadata(object, (self.layout.namespace_of(pod), &pod_name(pod)), |_| {});
             object.message((2, "target"), |target| {
                 target.text((1, "kind"), "Node").text((3, "name"), &node_name(pod.node));
             });
@@ -203,9 +362,13 @@ impl Objects {
     pub(super) fn event(&self, pod: Pod, reason: &str) -> Vec<u8> {
         let (name, node, now) = (pod_name(pod), node_name(pod.node), now());
         encode(self.format, ("v1", "Event"), |object| {
-            self.metadata(object, &Self::event_name(pod, reason), |_| {});
+            self.metadata(
+                object,
+                (self.layout.namespace_of(pod), &Self::event_name(pod, reason)),
+                |_| {},
+            );
             object.message((2, "involvedObject"), |involved| {
-                involved.text((1, "kind"), "Pod").text((2, "namespace"), &self.namespace);
+                involved.text((1, "kind"), "Pod").text((2, "namespace"), &self.namespace_of(pod));
                 involved.text((3, "name"), &name).text((5, "apiVersion"), "v1");
             });
             object.text((3, "reason"), reason);
@@ -218,51 +381,159 @@ impl Objects {
         })
     }
 
-    /// A service's EndpointSlice. Each generation replaces one endpoint.
-    pub(super) fn slice(&self, service: u64, generation: u64) -> Vec<u8> {
-        let name = service_name(service);
-        encode(self.format, ("discovery.k8s.io/v1", "EndpointSlice"), |object| {
-            self.metadata(object, &name, |metadata| {
-                metadata.map((11, "labels"), &[("kubernetes.io/service-name", &name)]);
-            });
-            let numbers = generation..generation + ENDPOINTS;
-            object.messages((2, "endpoints"), numbers, |endpoint, number| {
-                endpoint.texts((1, "addresses"), &[&address(service << 8 ^ number)]);
-                endpoint.message((2, "conditions"), |state| _ = state.flag((1, "ready"), true));
-                endpoint.message((4, "targetRef"), |target| {
-                    let pod = pod_name(Pod { node: number, serial: service });
-                    target.text((1, "kind"), "Pod").text((3, "name"), &pod);
-                });
-                endpoint.text((6, "nodeName"), &node_name(number));
-            });
-            object.messages((3, "ports"), [8080], |port, number| {
-                port.text((1, "name"), "http").number((3, "port"), number);
-            });
-            object.text((4, "addressType"), "IPv4");
-        })
-    }
-
     pub(super) fn delete_options(&self, grace_seconds: u64) -> Vec<u8> {
         encode(self.format, ("v1", "DeleteOptions"), |options| {
             options.number((1, "gracePeriodSeconds"), grace_seconds);
         })
     }
 
-    /// A service without a selector, so that no controller manages its EndpointSlice.
-    pub(super) fn service(service: u64) -> Value {
-        let spec = json!({"ports": [{"name": "http", "port": 80}]});
-        let metadata = json!({"name": service_name(service)});
-        json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": spec})
+    /// A kubelet's request for a token that is bound to a pod.
+    pub(super) fn token_request(&self, pod: Pod) -> Vec<u8> {
+        encode(self.format, ("authentication.k8s.io/v1", "TokenRequest"), |object| {
+            object.message((2, "spec"), |spec| {
+                spec.message((3, "boundObjectRef"), |bound| {
+                    bound.text((1, "kind"), "Pod").text((2, "apiVersion"), "v1");
+                    bound.text((3, "name"), &pod_name(pod));
+                    bound.text((4, "uid"), &self.uid(Identified::Pod(pod)));
+                });
+                spec.number((4, "expirationSeconds"), TOKEN_SECONDS);
+            });
+        })
     }
 
-    /// The ConfigMap or Secret of a reference.
-    pub(super) fn referenced(&self, number: u64) -> Value {
-        let (resource, name) = reference(number);
-        let kind = if resource == "secrets" { "Secret" } else { "ConfigMap" };
-        // Hexadecimal digits are also valid base64.
-        let data = json!({"SETTING": hex(&mut self.random(number, 0), 8)});
-        json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, "data": data})
+    /// An object of the setup, as it is after `change`.
+    pub(super) fn object(&self, object: Object, change: Change) -> Vec<u8> {
+        let ((version, kind, _), (namespace, name)) = (object.kind(), object.location());
+        encode(self.format, (version, kind), |out| {
+            self.metadata(out, (namespace, &name), |metadata| {
+                let service = match object {
+                    Object::ReplicaSet(of) => {
+                        return self.owned_by(metadata, Object::Deployment(of));
+                    }
+                    Object::Slice(of, _) => application(of),
+                    Object::FixedSlice(_) => name.clone(),
+                    _ => return,
+                };
+                metadata.map((11, "labels"), &[("kubernetes.io/service-name", &service)]);
+                metadata.map(
+                    (12, "annotations"),
+                    &[("mainstay-bench/change", &change.serial.to_string())],
+                );
+            });
+            match object {
+                Object::Deployment(of) | Object::ReplicaSet(of) => {
+                    self.workload(out, object, of, change)
+                }
+                Object::Service(_) | Object::FixedService(_) => service(out, false),
+                Object::Slice(of, part) => {
+                    let running = self.layout.endpoints(of, part).map(|pod| (pod, false));
+                    self.endpoints(out, running.chain(change.leaving));
+                }
+                Object::FixedSlice(number) => {
+                    // Each change replaces one endpoint.
+                    let nodes = change.serial..change.serial + ENDPOINTS;
+                    self.endpoints(
+                        out,
+                        nodes.map(|node| (Pod { node, serial: number.into() }, false)),
+                    );
+                }
+                Object::Marker => _ = out.map((2, "data"), &[("setup", &self.setup())]),
+                _ => self.configuration(out, object),
+            }
+        })
     }
+
+    /// A Service without a cluster IP.
+    pub(super) fn headless(&self, object: Object) -> Vec<u8> {
+        let (namespace, name) = object.location();
+        encode(self.format, ("v1", "Service"), |out| {
+            self.metadata(out, (namespace, &name), |_| {});
+            service(out, true);
+        })
+    }
+
+    /// The contents of a ConfigMap or Secret.
+    fn configuration(&self, out: &mut Encoder, object: Object) {
+        let (namespace, name) = object.location();
+        let mut random = self
+            .random(namespace.into(), name.bytes().fold(0, |sum, byte| sum << 4 ^ u64::from(byte)));
+        // A certificate has about 1 KB. Hexadecimal digits are also valid base64.
+        let (key, words) =
+            if let Object::RootCa(_) = object { ("ca.crt", 68) } else { ("SETTING", 8) };
+        out.map((2, "data"), &[(key, &hex(&mut random, words))]);
+        if !self.layout.is_mutable(object) {
+            out.flag((if object.kind().1 == "Secret" { 5 } else { 4 }, "immutable"), true);
+        }
+    }
+
+    /// The spec and status of a Deployment or ReplicaSet. The spec asks for no replicas and selects
+    /// none of the pods, so that a live cluster's controllers neither add nor remove any.
+    fn workload(&self, out: &mut Encoder, object: Object, of: Deployment, change: Change) {
+        let (is_set, name) = (object == Object::ReplicaSet(of), application(of));
+        let labels = [("app", name.as_str()), ("mainstay-bench/template", object.kind().2)];
+        out.message((2, "spec"), |spec| {
+            spec.number((1, "replicas"), 0);
+            spec.message((2, "selector"), |selector| _ = selector.map((1, "matchLabels"), &labels));
+            spec.message((3, "template"), |template| {
+                template
+                    .message((1, "metadata"), |metadata| _ = metadata.map((11, "labels"), &labels));
+                let mut random = self.random(of.namespace.into(), of.number.into());
+                template.message((2, "spec"), |spec| self.pod_spec(spec, Some(of), &mut random));
+            });
+            if !is_set {
+                spec.flag((7, "paused"), true);
+            }
+        });
+        let replicas = self.layout.replicas(of) + u64::from(change.leaving.is_some());
+        let [all, ready, available] = if is_set { [1, 4, 5] } else { [2, 7, 4] };
+        out.message((3, "status"), |status| {
+            status.number((all, "replicas"), replicas).number((ready, "readyReplicas"), replicas);
+            status.number((available, "availableReplicas"), replicas);
+            status.messages((6, "conditions"), [change.serial], |condition, serial| {
+                condition.text((1, "type"), "Progressing").text((2, "status"), "True");
+                condition.text((5, "message"), &format!("change {serial}"));
+            });
+        });
+    }
+
+    /// The contents of an EndpointSlice: its pods, and whether each is terminating.
+    fn endpoints(&self, out: &mut Encoder, pods: impl Iterator<Item = (Pod, bool)>) {
+        out.messages((2, "endpoints"), pods, |endpoint, (pod, is_terminating)| {
+            endpoint.texts((1, "addresses"), &[&self.pod_address(pod)]);
+            endpoint.message((2, "conditions"), |state| {
+                state.flag((1, "ready"), !is_terminating).flag((2, "serving"), true);
+                state.flag((3, "terminating"), is_terminating);
+            });
+            endpoint.message((4, "targetRef"), |target| {
+                target.text((1, "kind"), "Pod").text((3, "name"), &pod_name(pod));
+            });
+            endpoint.text((6, "nodeName"), &node_name(pod.node));
+        });
+        out.messages((3, "ports"), [8080], |port, number| {
+            port.text((1, "name"), "http").number((3, "port"), number);
+        });
+        out.text((4, "addressType"), "IPv4");
+    }
+
+    fn pod_address(&self, pod: Pod) -> String {
+        address(self.random(pod.node, pod.serial).bits())
+    }
+}
+
+/// The spec of a Service. It has no selector, so that no controller manages its EndpointSlices.
+fn service(out: &mut Encoder, is_headless: bool) {
+    out.message((2, "spec"), |spec| {
+        spec.messages((1, "ports"), [80], |port, number| {
+            port.text((1, "name"), "http").number((3, "port"), number);
+        });
+        if is_headless {
+            spec.text((3, "clusterIP"), "None");
+        }
+    });
+}
+
+fn local_reference(reference: &mut Encoder, name: &str) {
+    reference.inline(1, |local| _ = local.text((1, "name"), name));
 }
 
 fn node_status(status: &mut Encoder, node: u64, heartbeat: i64, random: &mut Random) {
@@ -291,18 +562,49 @@ fn node_status(status: &mut Encoder, node: u64, heartbeat: i64, random: &mut Ran
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::simulation::Shard;
+    use crate::cluster::shape::Shape;
+    use serde_json::Value;
+
+    fn objects() -> Objects {
+        let layout = Layout::new(Shape::of(""), Shard { number: 1, count: 1 }, 10);
+        Objects::new(Format::Json, layout, 1)
+    }
+
+    fn parse(bytes: Vec<u8>) -> Value {
+        serde_json::from_slice(&bytes).unwrap()
+    }
 
     #[test]
     fn objects_are_valid_json_and_pods_differ() {
-        let namespace = "n".to_owned();
-        let objects = Objects { format: Format::Json, namespace, references: 9, seed: 1 };
-        let parse = |bytes: Vec<u8>| serde_json::from_slice::<Value>(&bytes).unwrap();
+        let objects = objects();
         let [one, other] = [1, 2].map(|serial| Pod { node: 7, serial });
         assert_ne!(parse(objects.pod(one, true))["spec"], parse(objects.pod(other, true))["spec"]);
         assert_eq!(parse(objects.pod(one, true))["spec"]["nodeName"], node_name(7));
+        assert_eq!((pod_named(&pod_name(one)), node_named(&node_name(7))), (Some(one), Some(7)));
         assert_eq!(parse(objects.node(7, 0))["spec"]["taints"][0]["key"], TAINT);
-        assert_ne!(parse(objects.slice(1, 1)), parse(objects.slice(1, 2)));
         assert_eq!(parse(objects.event(one, "Started"))["reason"], "Started");
         assert_eq!(parse(objects.lease(7, "u"))["metadata"]["ownerReferences"][0]["uid"], "u");
+        for object in objects.layout.objects().flatten() {
+            let parsed = parse(objects.object(object, Change::default()));
+            assert_eq!(parsed["metadata"]["name"], object.location().1);
+        }
+    }
+
+    #[test]
+    fn a_slice_lists_the_new_pod_and_the_terminating_one() {
+        let objects = objects();
+        let mut pods = (0..30).map(|slot| objects.layout.running(3, slot));
+        let (old, slice) = pods.find_map(|pod| Some((pod, objects.layout.slice_of(pod)?))).unwrap();
+        let new = Pod::new(3, old.slot(), 1);
+        objects.layout.set_running(new);
+        let written =
+            parse(objects.object(slice, Change { serial: 1, leaving: Some((old, true)) }));
+        let is_ready = |pod| {
+            let mut endpoints = written["endpoints"].as_array().unwrap().iter();
+            let found = endpoints.find(|one| one["targetRef"]["name"] == pod_name(pod));
+            found.unwrap()["conditions"]["ready"] == true
+        };
+        assert_eq!((is_ready(new), is_ready(old)), (true, false));
     }
 }

@@ -1,6 +1,6 @@
 //! The page of cluster simulations.
 
-use super::result::{Class, ClusterReport, Measurement, ServerResult};
+use super::result::{Class, ClusterReport, Measurement, Outcome, ServerResult};
 use super::text::{self, count};
 use super::verdict::{Objectives, p99_us};
 use crate::cli::simulation::Scenario;
@@ -61,6 +61,9 @@ fn answers(out: &mut String, report: &ClusterReport) {
     for (number, server) in report.servers.iter().enumerate() {
         let is_bound = is_lower_bound(server);
         let (figure, class) = match (max_nodes(server), server.largest_holding()) {
+            _ if server.measurements.iter().all(|one| one.outcome() == Outcome::NotMeasured) => {
+                ("Not measured".to_owned(), "")
+            }
             (Some(nodes), _) => {
                 (format!("{}{} nodes", if is_bound { "≥ " } else { "" }, count(nodes)), "")
             }
@@ -79,7 +82,10 @@ fn answers(out: &mut String, report: &ClusterReport) {
             escape(&text::answer(server)),
         );
         if let Some(first) = text::first_to_give_way(server) {
-            let _ = write!(out, "<p><b>What gives way first:</b> {}.</p>", escape(&first));
+            let is_missed =
+                server.smallest_failing().map(Measurement::outcome) == Some(Outcome::Missed);
+            let lead = if is_missed { "<b>What gives way first:</b> " } else { "" };
+            let _ = write!(out, "<p>{lead}{}.</p>", escape(&first));
         }
         out.push_str("</div>");
     }
@@ -110,8 +116,9 @@ fn sorted(server: &ServerResult) -> Vec<&Measurement> {
 fn sizes(out: &mut String, report: &ClusterReport) {
     let plot = |y: Axis, read: &dyn Fn(&Measurement) -> Option<f64>| {
         let series = report.servers.iter().enumerate().map(|(colour, server)| {
-            let points =
-                sorted(server).into_iter().filter_map(|one| Some((one.nodes as f64, read(one)?)));
+            let measured =
+                sorted(server).into_iter().filter(|one| one.outcome() != Outcome::NotMeasured);
+            let points = measured.filter_map(|one| Some((one.nodes as f64, read(one)?)));
             Series::new(&server.peer.name, colour, points.collect()).with_dots()
         });
         Plot::new(Axis::count("nodes").logarithmic(), y, series.collect())
@@ -157,7 +164,11 @@ fn sizes(out: &mut String, report: &ClusterReport) {
         vec![
             Cell::plain(&server.peer.name),
             Cell::plain(count(one.nodes)),
-            Cell::bad_if(!one.verdict.holds, if one.verdict.holds { "held" } else { "missed" }),
+            match one.outcome() {
+                Outcome::Held => Cell::plain("held"),
+                Outcome::Missed => Cell::bad_if(true, "missed"),
+                Outcome::NotMeasured => Cell::plain("not measured"),
+            },
             Cell::plain(format!("{:.0} s", one.setup_seconds)),
             p99(Class::Write),
             p99(Class::List),

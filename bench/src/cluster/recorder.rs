@@ -111,27 +111,38 @@ impl Recorder {
 
     pub(super) fn outcome<T>(&self, row: Row, due: Instant, result: &Result<T, CallError>) {
         match result {
-            Ok(_) => self.with(|window| window.success(row, due, Instant::now())),
+            Ok(_) => self.with(|window| window.success(row, due, Instant::now(), 1)),
             Err(error) => self.failure(row, due, &error.to_string()),
         }
     }
 
     pub(super) fn failure(&self, row: Row, due: Instant, kind: &str) {
+        self.failures(row, due, kind, 1);
+    }
+
+    fn failures(&self, row: Row, due: Instant, kind: &str, count: u64) {
         self.with(|window| {
             if window.span.contains(&due) {
-                window.rows.entry(row).or_default().failure(kind);
-                window.interval(row, due).into_iter().for_each(|interval| interval.failed += 1);
+                window.rows.entry(row).or_default().failures(kind, count);
+                window.interval(row, due).into_iter().for_each(|interval| interval.failed += count);
             }
         });
     }
 
-    pub(super) fn finding(&self, row: Row, finding: Finding) {
+    /// Records a finding about `count` watches.
+    pub(super) fn finding(&self, row: Row, finding: Finding, count: u64) {
         match finding {
-            Finding::Delivered { due, at } => self.with(|window| window.success(row, due, at)),
-            Finding::OutOfOrder => self.count(|counts| counts.events_out_of_order += 1),
+            _ if count == 0 => {}
+            Finding::Delivered { due, at } => {
+                self.with(|window| window.success(row, due, at, count))
+            }
+            Finding::OutOfOrder => self.count(|counts| counts.events_out_of_order += count),
             Finding::Lost { due } => {
-                self.count(|counts| counts.events_lost += 1);
-                self.failure(row, due, "the watch skipped the event");
+                self.count(|counts| counts.events_lost += count);
+                self.failures(row, due, "the watch skipped the event", count);
+            }
+            Finding::Undelivered { due } => {
+                self.failures(row, due, "not delivered by the end of the run", count);
             }
         }
     }
@@ -166,17 +177,18 @@ impl Window {
         }
     }
 
-    fn success(&mut self, row: Row, due: Instant, at: Instant) {
+    fn success(&mut self, row: Row, due: Instant, at: Instant, count: u64) {
         if !self.span.contains(&due) {
             return;
         }
         let latency = at.saturating_duration_since(due);
-        self.rows.entry(row).or_default().success(latency);
+        let nanoseconds = (latency.as_nanos() as u64).max(1);
+        self.rows.entry(row).or_default().latencies.saturating_record_n(nanoseconds, count);
         if let Some(interval) = self.interval(row, due) {
-            let recorded = interval.latencies.record(latency.as_micros() as u64);
+            let recorded = interval.latencies.record_n(latency.as_micros() as u64, count as u32);
             recorded.expect("the histogram grows");
         }
-        self.interval(row, at).into_iter().for_each(|interval| interval.completed += 1);
+        self.interval(row, at).into_iter().for_each(|interval| interval.completed += count);
     }
 
     pub(super) fn length(&self) -> Duration {

@@ -1,13 +1,8 @@
 //! The requests of a simulated cluster, independent of the protocol that carries them.
 
+use super::layout::{Object, Pod};
 use super::result::Class;
-
-/// A pod. Its name and contents follow from these numbers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Pod {
-    pub(super) node: u64,
-    pub(super) serial: u64,
-}
+use serde::{Deserialize, Serialize};
 
 /// The statuses that a kubelet reports during a pod's life.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,13 +22,20 @@ pub(super) enum List {
     Nodes,
 }
 
+/// What makes an update differ from the stored object.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Change {
+    /// No two updates have the same, because a server skips a write that changes nothing.
+    pub(super) serial: u64,
+    /// A pod that has been replaced and still exists, and whether it is terminating.
+    pub(super) leaving: Option<(Pod, bool)>,
+}
+
 /// A request. Those about a node are sent with that node's session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Request {
     /// Creates the Node and its Lease.
     Register,
-    /// Deletes the Node and its Lease.
-    Deregister,
     RenewLease,
     /// A status heartbeat with this Unix time.
     NodeStatus(i64),
@@ -49,21 +51,27 @@ pub(super) enum Request {
     EvictPod(Pod),
     /// The kubelet completes the deletion.
     RemovePod(Pod),
-    /// Replaces an endpoint in this service's EndpointSlice.
-    UpdateSlice {
-        service: u64,
-        generation: u64,
-    },
+    /// The kubelet requests the pod's service account token.
+    Token(Pod),
+    /// The kubelet reads a ConfigMap or Secret that a pod mounts.
+    Get(Object),
+    /// A controller writes an EndpointSlice, or the status of a ReplicaSet or Deployment.
+    Update(Object, Change),
+    /// The API server compacts the history before its previous compaction.
+    Compact,
     List(List),
 }
 
 /// The resources whose watch events are checked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub(super) enum Watched {
     Pods,
     Nodes,
     Leases,
     Slices,
+    Deployments,
+    ReplicaSets,
 }
 
 /// A row of the results: Kubernetes states its SLOs per verb and resource.
@@ -72,11 +80,21 @@ pub(super) type Row = (&'static str, Class);
 /// From a pod's creation being due until its `Running` status is acknowledged.
 pub(super) const POD_STARTUP: Row = ("pod startup", Class::Startup);
 
+pub(super) const TOKEN: Row = ("create serviceaccounts/token", Class::Write);
+
 impl Watched {
-    pub(super) const ALL: [Self; 4] = [Self::Pods, Self::Nodes, Self::Leases, Self::Slices];
+    pub(super) const ALL: [Self; 6] =
+        [Self::Pods, Self::Nodes, Self::Leases, Self::Slices, Self::Deployments, Self::ReplicaSets];
 
     pub(super) fn row(self) -> Row {
-        let names = ["watch pods", "watch nodes", "watch leases", "watch endpointslices"];
+        let names = [
+            "watch pods",
+            "watch nodes",
+            "watch leases",
+            "watch endpointslices",
+            "watch deployments",
+            "watch replicasets",
+        ];
         (names[self as usize], Class::Watch)
     }
 }
@@ -86,7 +104,6 @@ impl Request {
         let write = |name| (name, Class::Write);
         match self {
             Self::Register => write("create nodes"),
-            Self::Deregister => write("delete nodes"),
             Self::RenewLease => write("update leases"),
             Self::NodeStatus(_) => write("patch nodes/status"),
             Self::CreatePod(_) | Self::CreateBoundPod(_) => write("create pods"),
@@ -94,7 +111,14 @@ impl Request {
             Self::PodStatus(..) => write("patch pods/status"),
             Self::Event(..) => write("create events"),
             Self::EvictPod(_) | Self::RemovePod(_) => write("delete pods"),
-            Self::UpdateSlice { .. } => write("update endpointslices"),
+            Self::Token(_) => TOKEN,
+            Self::Update(Object::Deployment(_), _) => write("update deployments/status"),
+            Self::Update(Object::ReplicaSet(_), _) => write("update replicasets/status"),
+            Self::Update(..) => write("update endpointslices"),
+            Self::Get(Object::Secret(_)) => ("get secrets", Class::Read),
+            Self::Get(_) => ("get configmaps", Class::Read),
+            // Like a list, it may take long.
+            Self::Compact => ("compact", Class::List),
             Self::GetPod(_) => ("get pods", Class::Read),
             Self::List(List::PodPage) => ("list pods, one page", Class::List),
             Self::List(List::Pods) => ("list pods", Class::List),
@@ -111,7 +135,9 @@ impl Request {
             Self::Bind(_) | Self::PodStatus(..) | Self::EvictPod(_) | Self::RemovePod(_) => {
                 Some((Watched::Pods, true))
             }
-            Self::UpdateSlice { .. } => Some((Watched::Slices, false)),
+            Self::Update(Object::Deployment(_), _) => Some((Watched::Deployments, false)),
+            Self::Update(Object::ReplicaSet(_), _) => Some((Watched::ReplicaSets, false)),
+            Self::Update(..) => Some((Watched::Slices, false)),
             _ => None,
         }
     }

@@ -1,16 +1,21 @@
 //! The results of cluster simulations, as they are written to JSON and read back by `report`.
 
+use super::journal::{Clock, Journal};
+use super::recorder::Recorder;
+use super::shape::Shape;
 use super::verdict::{Objectives, Verdict};
-use crate::cli::simulation::{Api, Scenario, Shape};
+use crate::cli::simulation::{Api, Scenario};
 use crate::compare::comparison::PeerFacts;
 use crate::compare::facts::Facts;
 use crate::conditions::Record;
+use crate::limits;
 use crate::result::cost::Costs;
 use crate::result::figures::Latencies;
 use crate::result::histogram::SavedHistogram;
 use crate::result::saved::TimePoint;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 /// Everything that one `mainstay-bench cluster` command measured.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -82,6 +87,8 @@ pub(crate) struct Counts {
     /// Requests repeated after `Retry-After`, a conflict, or a node authorizer that lagged.
     pub(crate) retries: u64,
     pub(crate) watches_resumed: u64,
+    #[serde(default)]
+    pub(crate) bookmarks: u64,
     /// Failed attempts to list or watch, and watches that ended with an error.
     pub(crate) watch_errors: u64,
     /// Watches that were not open when the run ended.
@@ -102,11 +109,20 @@ pub(crate) struct Measurement {
     pub(crate) nodes: u64,
     pub(crate) pods: u64,
     pub(crate) watches: u64,
+    #[serde(default)]
+    pub(crate) namespaces: u64,
+    #[serde(default)]
+    pub(crate) deployments: u64,
+    #[serde(default)]
+    pub(crate) services: u64,
     /// The number of nodes by how they authenticate.
     pub(crate) identities: BTreeMap<String, u64>,
     /// The size that setup started from, and how long it took.
     pub(crate) setup_from_nodes: u64,
     pub(crate) setup_seconds: f64,
+    /// A larger size that had missed the SLOs on the same running server before.
+    #[serde(default)]
+    pub(crate) overloaded_by_nodes: Option<u64>,
     /// Why this size could not be set up, or the run not be completed.
     pub(crate) aborted: Option<Aborted>,
     pub(crate) began_unix_seconds: f64,
@@ -116,10 +132,25 @@ pub(crate) struct Measurement {
     pub(crate) write_timeline: Vec<TimePoint>,
     pub(crate) watch_timeline: Vec<TimePoint>,
     pub(crate) fault: Option<Fault>,
+    /// Whether the store compacted its history during the window, if that is known.
+    #[serde(default)]
+    pub(crate) compacted: Option<bool>,
     pub(crate) costs: Costs,
     /// How late the load generator started its operations.
     pub(crate) loader_lag_p99_us: f64,
     pub(crate) verdict: Verdict,
+    /// Present in the result of one shard.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) journals: Vec<Journal>,
+}
+
+/// What a measurement says about its size.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Outcome {
+    Held,
+    Missed,
+    NotMeasured,
 }
 
 /// Why a measurement is incomplete.
@@ -161,6 +192,23 @@ fn smallest_failing(measurements: &[Measurement]) -> Option<&Measurement> {
 }
 
 impl Measurement {
+    pub(crate) fn outcome(&self) -> Outcome {
+        self.outcome_if(self.verdict.holds)
+    }
+
+    pub(super) fn outcome_if(&self, holds: bool) -> Outcome {
+        match holds {
+            _ if self.aborted.is_some() || self.rows.is_empty() => Outcome::NotMeasured,
+            true => Outcome::Held,
+            false => Outcome::Missed,
+        }
+    }
+
+    /// Whether it has a window, and that is shorter than the one in the SLOs' definition.
+    pub(crate) fn has_short_window(&self) -> bool {
+        self.window_seconds > 0.0 && self.window_seconds < limits::SLO_WINDOW.as_secs_f64()
+    }
+
     /// The latencies of all rows of a class.
     pub(crate) fn histogram(&self, class: Class) -> SavedHistogram {
         let mut all = SavedHistogram::default();
@@ -179,11 +227,52 @@ impl Measurement {
         self.nodes += other.nodes;
         self.pods += other.pods;
         self.watches += other.watches;
+        self.namespaces += other.namespaces;
+        self.deployments += other.deployments;
+        self.services += other.services;
+        self.setup_from_nodes += other.setup_from_nodes;
         for (identity, nodes) in &other.identities {
             *self.identities.entry(identity.clone()).or_default() += nodes;
         }
         self.setup_seconds = self.setup_seconds.max(other.setup_seconds);
         self.aborted = self.aborted.take().or_else(|| other.aborted.clone());
+        self.add_observations(other);
+        if let Some((fault, other)) = self.fault.as_mut().zip(other.fault.as_ref()) {
+            let both = fault.recovered_seconds.zip(other.recovered_seconds);
+            fault.recovered_seconds = both.map(|(one, other)| one.max(other));
+        }
+        self.loader_lag_p99_us = self.loader_lag_p99_us.max(other.loader_lag_p99_us);
+        let requests = self.requests();
+        self.costs.merge(&other.costs, requests as f64 / self.window_seconds);
+    }
+
+    /// What became of this shard's writes at the watches of the `others`.
+    fn deliveries<'a>(&self, others: impl Iterator<Item = &'a Self>) -> Self {
+        let recorder = Recorder::new(0);
+        // The clock starts before the window, so that the warm-up's writes stay outside.
+        let (lead, began_us) =
+            (Duration::from_secs(1), (self.began_unix_seconds * 1e6).round() as u64);
+        let clock = Clock {
+            instant: Instant::now(),
+            unix_us: began_us.saturating_sub(lead.as_micros() as u64),
+        };
+        let length = Duration::try_from_secs_f64(self.window_seconds).unwrap_or_default();
+        recorder
+            .open(clock.instant + lead..clock.instant + lead + length.min(limits::DURATION_MAX));
+        for watcher in others.flat_map(|other| &other.journals) {
+            for writer in self.journals.iter().filter(|own| own.resource == watcher.resource) {
+                let row = writer.resource.row();
+                watcher
+                    .check(writer, clock, |finding, count| recorder.finding(row, finding, count));
+            }
+        }
+        let window = recorder.close();
+        let [_, watch_timeline] = window.timelines();
+        Self { rows: window.rows(), counts: window.counts, watch_timeline, ..Self::default() }
+    }
+
+    /// Adds the rows, counts and timelines of the same window.
+    fn add_observations(&mut self, other: &Self) {
         for row in &other.rows {
             let Some(own) = self.rows.iter_mut().find(|own| own.name == row.name) else {
                 self.rows.push(row.clone());
@@ -201,17 +290,12 @@ impl Measurement {
         counts.events_out_of_order += more.events_out_of_order;
         counts.retries += more.retries;
         counts.watches_resumed += more.watches_resumed;
+        counts.bookmarks += more.bookmarks;
         counts.watch_errors += more.watch_errors;
         counts.watches_down += more.watches_down;
         TimePoint::merge_all(&mut self.write_timeline, &other.write_timeline);
         TimePoint::merge_all(&mut self.watch_timeline, &other.watch_timeline);
-        if let Some((fault, other)) = self.fault.as_mut().zip(other.fault.as_ref()) {
-            let both = fault.recovered_seconds.zip(other.recovered_seconds);
-            fault.recovered_seconds = both.map(|(one, other)| one.max(other));
-        }
-        self.loader_lag_p99_us = self.loader_lag_p99_us.max(other.loader_lag_p99_us);
-        let requests = self.requests();
-        self.costs.merge(&other.costs, requests as f64 / self.window_seconds);
+        self.rows.sort_by_key(|row| row.class);
     }
 }
 
@@ -222,7 +306,7 @@ impl ClusterReport {
             == (&other.shape, other.api, other.scenario, other.objectives)
     }
 
-    /// Combines the shards of one run, and judges the whole again.
+    /// Combines the shards of one run, checks the deliveries between them, and judges the whole.
     pub(crate) fn merge(mut shards: Vec<Self>) -> Result<Self, String> {
         shards.sort_by_key(|shard| shard.shards.clone());
         let numbers: Vec<u64> = shards.iter().flat_map(|shard| shard.shards.clone()).collect();
@@ -235,22 +319,39 @@ impl ClusterReport {
             ));
         }
         merged.shards = numbers;
+        let mut parts = vec![std::mem::take(merged.only_measurement()?)];
         for mut shard in shards {
             if !shard.is_comparable(&merged) || shard.shard_count != merged.shard_count {
                 return Err("the shards ran with different options".to_owned());
             }
-            let (all, one) = (merged.only_measurement()?, shard.only_measurement()?);
-            let apart = (all.began_unix_seconds - one.began_unix_seconds).abs();
-            if apart > (all.window_seconds / 10.0).max(1.0) {
+            let (first, one) = (&parts[0], std::mem::take(shard.only_measurement()?));
+            let apart = (first.began_unix_seconds - one.began_unix_seconds).abs();
+            let both_ran = first.aborted.is_none() && one.aborted.is_none();
+            if both_ran && apart > (first.window_seconds / 10.0).max(1.0) {
                 return Err(format!(
                     "the shards' windows began {apart:.0} s apart, so the server never had their \
                      whole load; give all shards the same --start-at"
                 ));
             }
-            all.merge(one);
+            parts.push(one);
         }
         let objectives = merged.objectives;
         let all = merged.only_measurement()?;
+        *all = Measurement { journals: Vec::new(), ..parts[0].clone() };
+        parts[1..].iter().for_each(|part| all.merge(part));
+        let has_journals = |part: &Measurement| {
+            !part.journals.is_empty() && part.journals.iter().all(Journal::is_complete)
+        };
+        if all.aborted.is_none() && !parts.iter().all(has_journals) {
+            let reason = "the deliveries between shards cannot be checked: a shard's file is of an older version, or its window had too many events; shorten --duration";
+            all.aborted = Some(Aborted { reason: reason.to_owned(), by_server: false });
+        }
+        if all.aborted.is_none() {
+            for (index, part) in parts.iter().enumerate() {
+                let others = parts[..index].iter().chain(&parts[index + 1..]);
+                all.add_observations(&part.deliveries(others));
+            }
+        }
         all.verdict = objectives.judge(all);
         Ok(merged)
     }

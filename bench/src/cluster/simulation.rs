@@ -1,52 +1,62 @@
-//! The simulated cluster: its nodes, how it grows and shrinks, and what each component does.
+//! The simulated cluster: its nodes, and what each component does.
 
 use super::backend::Backend;
-use super::informer::{Informer, SharedTopic, Subscription};
+use super::informer::{Informer, SharedTopic};
+use super::layout::{Layout, Object, Pod};
+use super::objects::Objects;
 use super::recorder::Recorder;
-use super::request::{POD_STARTUP, Phase, Pod, Request, Watched};
-use super::result::{Aborted, Class};
-use crate::cli::simulation::{Shape, Shard};
+use super::request::{Change, POD_STARTUP, Phase, Request, Watched};
+use super::result::Class;
 use crate::load::grpc::CallError;
-use crate::load::runtime::{concurrently, within};
-use crate::{interrupt, limits, proc};
+use crate::load::runtime::within;
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::{Duration, Instant, SystemTime};
-use tokio::sync::mpsc;
 
 /// One shard of a simulated cluster.
 pub(super) struct Simulation<B: Backend> {
     pub(super) backend: B,
     pub(super) recorder: Rc<Recorder>,
-    pub(super) shape: Shape,
-    pub(super) shard: Shard,
+    pub(super) objects: Rc<Objects>,
     /// The timeout of requests for one object, and of lists.
     timeouts: [Duration; 2],
     pub(super) nodes: RefCell<Vec<Rc<Node<B>>>>,
-    /// The most nodes that it has tried to create.
-    attempted: Cell<u64>,
-    controllers: RefCell<Vec<Informer>>,
+    pub(super) controllers: RefCell<Vec<Informer>>,
     /// The cluster-wide topics, indexed by [`Watched`].
-    topics: [Rc<SharedTopic>; 4],
-    /// Numbers pods and EndpointSlice generations.
+    pub(super) topics: [Rc<SharedTopic>; Watched::ALL.len()],
+    /// Numbers pods and updates.
     serial: Cell<u64>,
     /// The measuring window has ended: pod replacements only finish what they must.
     pub(super) is_draining: Cell<bool>,
 }
 
 pub(super) struct Node<B: Backend> {
-    number: u64,
+    pub(super) number: u64,
     pub(super) session: B::Session,
-    /// Oldest first.
-    pods: RefCell<VecDeque<Pod>>,
+    /// Counts its replacements and its token renewals, which take the slots in turn.
+    turns: [Cell<u64>; 2],
     /// The Unix time of its last status heartbeat.
     heartbeat: Cell<i64>,
     /// Held while a pod is replaced, so that a newer event on this node is that pod's binding.
     replacing: tokio::sync::Mutex<()>,
     /// Its own pods and its own Node, indexed by [`Watched`].
-    topics: [Rc<SharedTopic>; 2],
-    informers: RefCell<Vec<Informer>>,
+    pub(super) topics: [Rc<SharedTopic>; 2],
+    pub(super) informers: RefCell<Vec<Informer>>,
+}
+
+impl<B: Backend> Node<B> {
+    /// `random`, from 0 to 1, chooses the slots that are taken first.
+    pub(super) fn new(number: u64, session: B::Session, random: f64) -> Self {
+        Self {
+            number,
+            session,
+            turns: [1e6, 1e9].map(|scale| Cell::new((random * scale) as u64)),
+            heartbeat: Cell::new(0),
+            replacing: tokio::sync::Mutex::new(()),
+            topics: [Watched::Pods, Watched::Nodes].map(SharedTopic::new),
+            informers: RefCell::default(),
+        }
+    }
 }
 
 fn unix_seconds() -> u64 {
@@ -57,17 +67,15 @@ impl<B: Backend> Simulation<B> {
     pub(super) fn new(
         backend: B,
         recorder: Rc<Recorder>,
-        (shape, shard): (Shape, Shard),
+        objects: Rc<Objects>,
         timeouts: [Duration; 2],
     ) -> Rc<Self> {
         Rc::new(Self {
             backend,
             recorder,
-            shape,
-            shard,
+            objects,
             timeouts,
             nodes: RefCell::default(),
-            attempted: Cell::new(0),
             controllers: RefCell::default(),
             topics: Watched::ALL.map(SharedTopic::new),
             serial: Cell::new(0),
@@ -75,119 +83,28 @@ impl<B: Backend> Simulation<B> {
         })
     }
 
+    pub(super) fn layout(&self) -> &Layout {
+        &self.objects.layout
+    }
+
     pub(super) fn next_serial(&self) -> u64 {
         self.serial.set(self.serial.get() + 1);
         self.serial.get()
     }
 
-    /// Adds or removes nodes until this shard has `count`, and starts the controllers' informers.
-    /// No other requests are sent meanwhile.
-    pub(super) async fn resize(
-        self: &Rc<Self>,
-        count: u64,
-        deadline: Instant,
-    ) -> Result<(), Aborted> {
-        self.controllers.take();
-        let resized = async {
-            let surplus = self.nodes.borrow().len().saturating_sub(count as usize);
-            let removals = (0..surplus).filter_map(|_| self.nodes.borrow_mut().pop());
-            concurrently(limits::SETUP_IN_FLIGHT, removals.map(|node| self.clone().remove(node)))
-                .await?;
-            // In batches, so that a failure leaves the nodes without gaps.
-            let have = self.nodes.borrow().len() as u64;
-            for first in (have..count).step_by(limits::SETUP_BATCH as usize) {
-                let indexes = first..count.min(first + limits::SETUP_BATCH);
-                self.attempted.set(self.attempted.get().max(indexes.end));
-                let additions = indexes.map(|index| self.clone().add(self.shard.node(index)));
-                let mut added = concurrently(limits::SETUP_IN_FLIGHT, additions).await?;
-                added.sort_by_key(|node| node.number);
-                self.nodes.borrow_mut().extend(added);
-            }
-            let watches = self.backend.controller_watches();
-            let watches = watches.into_iter().filter(|_| self.shard.is_first()).collect();
-            self.controllers
-                .replace(self.connect(watches, |watched| &self.topics[watched as usize]).await?);
-            Ok(())
-        };
-        let (result, by_server) = tokio::select! {
-            result = Box::pin(resized) => (result, true),
-            reason = must_stop(deadline) => (Err(reason), false),
-        };
-        result.map_err(|reason: String| {
-            let reason = format!("setup ended at {} nodes: {reason}", self.nodes.borrow().len());
-            Aborted { reason, by_server }
-        })
+    /// Continues well after an earlier run that `used` a serial: its Events may have later ones.
+    pub(super) fn skip_serials(&self, used: u64) {
+        self.serial.set(self.serial.get().max(used + (1 << 24)));
     }
 
-    async fn add(self: Rc<Self>, number: u64) -> Result<Rc<Node<B>>, String> {
-        let node = Node::<B> {
-            number,
-            session: self.backend.session(number)?,
-            // The same names each time, so that a repeated setup finds its pods.
-            pods: RefCell::new(
-                (0..self.shape.pods_per_node)
-                    .map(|slot| Pod { node: number, serial: slot << 40 })
-                    .collect(),
-            ),
-            heartbeat: Cell::new(0),
-            replacing: tokio::sync::Mutex::new(()),
-            topics: [Watched::Pods, Watched::Nodes].map(SharedTopic::new),
-            informers: RefCell::default(),
-        };
-        self.set_up(&node, Request::Register, &[]).await?;
-        let pods = node.pods.borrow().clone();
-        for pod in pods {
-            self.set_up(&node, Request::CreateBoundPod(pod), &[409]).await?;
-            self.set_up(&node, Request::PodStatus(pod, Phase::Running), &[]).await?;
-        }
-        let topic =
-            |watched| node.topics.get(watched as usize).unwrap_or(&self.topics[watched as usize]);
-        let informers = self.connect(self.backend.node_watches(&node.session), topic).await?;
-        node.informers.replace(informers);
-        Ok(Rc::new(node))
+    pub(super) fn is_running(&self, pod: Pod) -> bool {
+        self.layout().running(pod.node, pod.slot()) == pod
     }
 
-    async fn remove(self: Rc<Self>, node: Rc<Node<B>>) -> Result<(), String> {
-        node.informers.take();
-        for pod in node.pods.take() {
-            self.set_up(&node, Request::RemovePod(pod), &[403, 404]).await?;
-        }
-        self.set_up(&node, Request::Deregister, &[]).await
-    }
-
-    /// Sends an unmeasured request. Statuses in `tolerated` are no error.
-    async fn set_up(
-        &self,
-        node: &Node<B>,
-        request: Request,
-        tolerated: &[u16],
-    ) -> Result<(), String> {
-        let sent = Box::pin(self.backend.send(&node.session, request));
-        let result = within(limits::SETUP_REQUEST_TIMEOUT, sent).await;
-        let result = crate::kube::client::tolerate(tolerated, result);
-        result.map(drop).map_err(|error| format!("{}: {error}", request.row().0))
-    }
-
-    /// Starts informers and waits until all of them watch.
-    async fn connect<'a>(
-        &self,
-        watches: Vec<(B::Source, Option<Watched>)>,
-        topic: impl Fn(Watched) -> &'a Rc<SharedTopic>,
-    ) -> Result<Vec<Informer>, String> {
-        let (connecting, mut all_connected) = mpsc::channel(1);
-        let start = |(source, watched): (_, Option<Watched>)| {
-            let subscription = watched.map(|watched| Subscription::to(topic(watched)));
-            Informer::start(source, subscription, &self.recorder, Some(connecting.clone()))
-        };
-        let informers = watches.into_iter().map(start).collect();
-        drop(connecting);
-        match tokio::time::timeout(limits::RELIST_TIMEOUT, all_connected.recv()).await {
-            Ok(_) => Ok(informers),
-            Err(_) => {
-                let error = self.recorder.last_watch_error.take().unwrap_or(CallError::Timeout);
-                Err(format!("a watch could not be opened: {error}"))
-            }
-        }
+    /// The pod whose turn it is.
+    fn take_turn(&self, node: &Node<B>, turns: &Cell<u64>) -> Pod {
+        let slot = turns.replace(turns.get() + 1) % self.layout().shape.pods_per_node;
+        self.layout().running(node.number, slot)
     }
 
     /// Makes every informer start over with a list, as after the loss of a watch cache.
@@ -245,27 +162,54 @@ impl<B: Backend> Simulation<B> {
         Request::NodeStatus(node.heartbeat.get())
     }
 
-    /// A rolling replacement: starts a new pod on the node, then stops its oldest.
+    /// Renews the token of one of the node's pods.
+    pub(super) async fn renew_token(&self, node: &Node<B>, due: Instant) {
+        let pod = self.take_turn(node, &node.turns[1]);
+        let request = Request::Token(pod);
+        let result = within(self.timeouts[0], self.backend.send(&node.session, request)).await;
+        // A server is right to refuse the token of a pod that has been replaced meanwhile.
+        if self.is_running(pod)
+            || !matches!(result, Err(CallError::Refused { status: 403 | 404 | 409, .. }))
+        {
+            self.recorder.outcome(request.row(), due, &result);
+        }
+    }
+
+    /// A rolling replacement: starts a new pod on the node, then stops the old one of its slot.
     pub(super) async fn replace_pod(&self, node: &Node<B>, due: Instant) {
         let _one_at_a_time = node.replacing.lock().await;
-        let pod = Pod { node: node.number, serial: self.next_serial() };
+        let (layout, old) = (self.layout(), self.take_turn(node, &node.turns[0]));
+        let pod = Pod::new(node.number, old.slot(), self.next_serial());
         if Box::pin(self.start_pod(node, pod, due)).await.is_err() {
             // If it exists, it is deleted with its namespace.
             return;
         }
-        node.pods.borrow_mut().push_back(pod);
-        let old = node.pods.borrow_mut().pop_front().expect("one was just added");
-        for request in [
-            Request::EvictPod(old),
-            Request::Event(old, "Killing"),
-            Request::PodStatus(old, Phase::Stopped),
-            Request::RemovePod(old),
-        ] {
-            if self.is_draining.get() && request != Request::RemovePod(old) {
-                continue;
+        layout.set_running(pod);
+        let update = |object: Option<Object>, leaving| {
+            Some(Request::Update(object?, Change { serial: self.next_serial(), leaving }))
+        };
+        let slice = layout.slice_of(pod).filter(|_| layout.shape.slices_follow_pods);
+        let set = layout.deployment_of(pod).map(Object::ReplicaSet);
+        let deployment = layout.deployment_of(pod).map(Object::Deployment);
+        let requests = [
+            update(slice, Some((old, false))),
+            update(set, Some((old, false))),
+            update(deployment, Some((old, false))),
+            Some(Request::EvictPod(old)),
+            update(slice, Some((old, true))),
+            update(set, None),
+            update(deployment, None),
+            Some(Request::Event(old, "Killing")),
+            Some(Request::PodStatus(old, Phase::Stopped)),
+            update(slice, None),
+            Some(Request::RemovePod(old)),
+        ];
+        for request in requests.into_iter().flatten() {
+            if !self.is_draining.get() || request == Request::RemovePod(old) {
+                drop(Box::pin(self.send(node, request, Instant::now())).await);
             }
-            drop(Box::pin(self.send(node, request, Instant::now())).await);
         }
+        self.objects.forget(old);
     }
 
     async fn start_pod(&self, node: &Node<B>, pod: Pod, due: Instant) -> Result<(), CallError> {
@@ -296,6 +240,14 @@ impl<B: Backend> Simulation<B> {
                 self.expect_events(node, Request::Bind(pod), revision, bind_due);
             }
             send(Request::PodStatus(pod, Phase::Creating), Instant::now()).await?;
+            // It mounts the volumes.
+            if let Some(deployment) = self.layout().deployment_of(pod) {
+                send(Request::Get(Object::ConfigMap(deployment)), Instant::now()).await?;
+                send(Request::Get(Object::Secret(deployment)), Instant::now()).await?;
+            }
+            if !self.layout().shape.token_interval.is_zero() {
+                send(Request::Token(pod), Instant::now()).await?;
+            }
             send(Request::PodStatus(pod, Phase::Running), Instant::now()).await.map(drop)
         };
         let recorded = async {
@@ -313,23 +265,6 @@ impl<B: Backend> Simulation<B> {
         if keep_data {
             return Ok(());
         }
-        let nodes = (0..self.attempted.get()).map(|index| self.shard.node(index));
-        Box::pin(self.backend.clean_up(nodes)).await
-    }
-}
-
-/// Completes when a setup must be abandoned, with the reason.
-async fn must_stop(deadline: Instant) -> String {
-    loop {
-        if interrupt::requested() {
-            return "stopped by a signal".to_owned();
-        }
-        if Instant::now() > deadline {
-            return "--time-limit was reached".to_owned();
-        }
-        if proc::available_memory().is_some_and(|bytes| bytes < limits::MEMORY_RESERVE_BYTES) {
-            return "this machine's memory was exhausted".to_owned();
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        Box::pin(self.backend.clean_up()).await
     }
 }

@@ -1,6 +1,7 @@
 //! The results of cluster simulations in words, for the terminal and for the page.
 
-use super::result::{Class, ClusterReport, Measurement, RowResult, ServerResult};
+use super::result::{Class, ClusterReport, Measurement, Outcome, RowResult, ServerResult};
+use super::shape::{Shape, ShapeName};
 use super::verdict::{Objectives, p99_us};
 use crate::cli::simulation::{Api, Scenario};
 use crate::compare::comparison::Unit;
@@ -15,18 +16,38 @@ pub(super) fn count(value: u64) -> String {
     grouped(value as f64, 0)
 }
 
+/// Follows every statement about the SLOs that rests on a short window.
+fn window_mark(measurement: &Measurement) -> String {
+    match measurement.has_short_window() {
+        true => format!(" in a short window of {:.0} s", measurement.window_seconds),
+        false => String::new(),
+    }
+}
+
+pub(super) fn shape_name(shape: &Shape) -> &'static str {
+    match shape.name {
+        ShapeName::LoadTest => "load-test",
+        ShapeName::Light => "light",
+    }
+}
+
 /// One line about a measurement.
 pub(super) fn headline(measurement: &Measurement) -> String {
-    let nodes = count(measurement.nodes);
+    let (nodes, mark) = (count(measurement.nodes), window_mark(measurement));
     match (&measurement.aborted, measurement.verdict.violations.first()) {
         (Some(aborted), _) => {
             format!("{nodes} nodes were not measured in full: {}", aborted.reason)
         }
-        (None, None) => format!("{nodes} nodes hold the SLOs"),
-        (None, Some(worst)) if measurement.verdict.loader_was_the_limit => {
-            format!("{nodes} nodes miss the SLOs, but the load generator was the limit: {worst}")
+        (None, None) => format!("{nodes} nodes hold the SLOs{mark}"),
+        (None, Some(reason)) if measurement.outcome() == Outcome::NotMeasured => {
+            format!("{nodes} nodes were not measured: {reason}")
         }
-        (None, Some(worst)) => format!("{nodes} nodes miss the SLOs: {worst}"),
+        (None, Some(worst)) if measurement.verdict.loader_was_the_limit => {
+            format!(
+                "{nodes} nodes miss the SLOs{mark}, but the load generator was the limit: {worst}"
+            )
+        }
+        (None, Some(worst)) => format!("{nodes} nodes miss the SLOs{mark}: {worst}"),
     }
 }
 
@@ -35,12 +56,13 @@ pub(super) fn answer(server: &ServerResult) -> String {
     let Some(search) = &server.search else {
         return server.measurements.iter().map(headline).collect::<Vec<_>>().join("; ");
     };
+    let mark = decisive(server).next().map(window_mark).unwrap_or_default();
     match (search.max_nodes, &search.lower_bound_because) {
-        (0, None) => "no size held the SLOs".to_owned(),
-        (0, Some(reason)) => format!("no size was found to hold the SLOs ({reason})"),
-        (nodes, None) => format!("carries {} nodes within the SLOs", count(nodes)),
+        (0, None) => format!("no size held the SLOs{mark}"),
+        (0, Some(reason)) => format!("no size was found to hold the SLOs{mark} ({reason})"),
+        (nodes, None) => format!("carries {} nodes within the SLOs{mark}", count(nodes)),
         (nodes, Some(reason)) => {
-            format!("carries at least {} nodes within the SLOs ({reason})", count(nodes))
+            format!("carries at least {} nodes within the SLOs{mark} ({reason})", count(nodes))
         }
     }
 }
@@ -48,7 +70,10 @@ pub(super) fn answer(server: &ServerResult) -> String {
 /// What fails at the smallest size that a search found too large.
 pub(super) fn first_to_give_way(server: &ServerResult) -> Option<String> {
     let failing = server.smallest_failing().filter(|_| server.search.is_some())?;
-    let Some(cost) = failing.costs.server.as_ref() else { return Some(headline(failing)) };
+    let is_missed = failing.outcome() == Outcome::Missed;
+    let Some(cost) = failing.costs.server.as_ref().filter(|_| is_missed) else {
+        return Some(headline(failing));
+    };
     Some(format!(
         "{}. The server used {:.2} cores and {}, the load generator {:.2} cores",
         headline(failing),
@@ -66,20 +91,33 @@ pub(super) fn description(report: &ClusterReport) -> String {
         false => Some(format!("{what} every {} s", period.as_secs_f64())),
     };
     let parts = [
-        Some(format!("Per node: {} pods", shape.pods_per_node)),
-        (report.api == Api::Kubernetes).then(|| format!("{} watches", shape.watches_per_node)),
+        Some(format!("Shape {}. Per node: {} pods", shape_name(shape), shape.pods_per_node)),
+        (report.api == Api::Kubernetes).then(|| {
+            let more =
+                if shape.watches_follow_pods { " and those of its pods' volumes" } else { "" };
+            format!("{} watches{more}", shape.watches_per_node)
+        }),
         every("a Lease renewal", shape.lease_interval),
         every("a status update", shape.status_interval),
+        every("a token for each pod", shape.token_interval),
     ];
     let whole = [
         (shape.pods_per_node > 0)
             .then(|| format!("{} pods replaced per second per 1,000 nodes", shape.pod_churn)),
-        Some(format!("{} services", shape.services)),
+        shape.deployment_services.then(|| {
+            let slices = if shape.slices_follow_pods {
+                ", whose EndpointSlices follow the pods"
+            } else {
+                ""
+            };
+            format!("a service for every other Deployment{slices}")
+        }),
+        (shape.services > 0).then(|| format!("{} services without pods", shape.services)),
         every("an EndpointSlice update", shape.endpoint_interval).filter(|_| shape.services > 0),
         every("lists of all pods and nodes", shape.list_interval),
     ];
     let join =
-        |parts: [Option<String>; 4]| parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
+        |parts: [Option<String>; 5]| parts.into_iter().flatten().collect::<Vec<_>>().join(", ");
     let mut text = format!("{}. Cluster-wide: {}.", join(parts), join(whole));
     let Objectives { request_seconds, list_seconds, watch_seconds } = report.objectives;
     let _ = write!(
@@ -128,8 +166,23 @@ pub(super) fn facts(measurement: &Measurement, scenario: Scenario) -> Vec<(&'sta
         identities.map(|(how, nodes)| format!("{} {how}", count(*nodes))).collect();
     let (pods, watches) = (count(measurement.pods), count(measurement.watches));
     let from = count(measurement.setup_from_nodes);
+    // Results of older versions do not count them.
+    let objects = [
+        (measurement.namespaces, "namespace"),
+        (measurement.deployments, "Deployment"),
+        (measurement.services, "Service"),
+    ];
+    let objects = objects.into_iter().filter(|(number, _)| *number > 0);
+    let objects: String = objects
+        .map(|(number, what)| {
+            format!("{} {what}{}, ", count(number), if number == 1 { "" } else { "s" })
+        })
+        .collect();
     let mut facts = vec![
-        ("cluster", format!("{pods} pods, {watches} watches; nodes: {}", identities.join(", "))),
+        (
+            "cluster",
+            format!("{objects}{pods} pods, {watches} watches; nodes: {}", identities.join(", ")),
+        ),
         ("setup", format!("{:.1} s, from {from} nodes", measurement.setup_seconds)),
     ];
     if measurement.window_seconds <= 0.0 {
@@ -143,14 +196,18 @@ pub(super) fn facts(measurement: &Measurement, scenario: Scenario) -> Vec<(&'sta
     facts.push((
         "watches",
         format!(
-            "{} events lost, {} out of order; {} resumed, {} errors, {} not open at the end",
+            "{} events lost, {} out of order; {} bookmarks, {} resumed, {} errors, {} not open at the end",
             count(counts.events_lost),
             count(counts.events_out_of_order),
+            count(counts.bookmarks),
             count(counts.watches_resumed),
             count(counts.watch_errors),
             count(counts.watches_down)
         ),
     ));
+    if measurement.compacted == Some(true) {
+        facts.push(("history", "compacted during the window".to_owned()));
+    }
     if let Some(fault) = &measurement.fault {
         let recovery = match fault.recovered_seconds {
             Some(at) => format!("all watches were open again {:.1} s later", at - fault.at_seconds),
@@ -211,7 +268,7 @@ pub(crate) fn report(report: &ClusterReport) -> String {
     let mut lines = vec![description(report)];
     lines.extend(report.conditions.iter().flat_map(|record| record.lines()));
     let table_line = |name: &str, cells: &[String]| {
-        cells.iter().fold(format!("  {name:<24}"), |line, cell| format!("{line}{cell:>11}"))
+        cells.iter().fold(format!("  {name:<28}"), |line, cell| format!("{line}{cell:>11}"))
     };
     for server in &report.servers {
         for measurement in decisive(server) {
@@ -224,7 +281,8 @@ pub(crate) fn report(report: &ClusterReport) -> String {
             }
             for row in &measurement.rows {
                 let (cells, holds) = cells(row, &report.objectives);
-                lines.push(table_line(&row.name, &cells) + if holds { "" } else { "  MISSED" });
+                let is_missed = !holds && measurement.outcome() == Outcome::Missed;
+                lines.push(table_line(&row.name, &cells) + if is_missed { "  MISSED" } else { "" });
             }
             let warnings =
                 measurement.verdict.warnings.iter().map(|text| ("warning", text.clone()));

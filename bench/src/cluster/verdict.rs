@@ -1,7 +1,7 @@
 //! Judges a measurement by Kubernetes' scalability SLOs: a limit on the 99th percentile of each
 //! verb and resource. A failed request counts as slower than any limit.
 
-use super::result::{Class, Measurement, RowResult};
+use super::result::{Class, Measurement, Outcome, RowResult};
 use crate::limits;
 use crate::result::summary::{grouped, microseconds};
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,12 @@ pub(crate) struct Objectives {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct Verdict {
     pub(crate) holds: bool,
+    /// Tells a size that missed the SLOs from one that was not measured.
+    #[serde(default)]
+    pub(crate) outcome: Option<Outcome>,
+    /// The window was shorter than the five minutes of the SLOs' definition.
+    #[serde(default)]
+    pub(crate) short_window: bool,
     /// The worst first.
     pub(crate) violations: Vec<String>,
     /// The load generator could not keep its schedule, so a violation may not be the server's.
@@ -74,7 +80,10 @@ impl Objectives {
                 microseconds(lag_us)
             ));
         }
-        Verdict { holds: violations.is_empty(), violations, loader_was_the_limit, warnings }
+        warnings.extend(caveats(measurement));
+        let (holds, short_window) = (violations.is_empty(), measurement.has_short_window());
+        let outcome = Some(measurement.outcome_if(holds));
+        Verdict { holds, outcome, short_window, violations, loader_was_the_limit, warnings }
     }
 
     fn violation(&self, row: &RowResult) -> String {
@@ -91,6 +100,26 @@ impl Objectives {
             commonest.map_or("", |(kind, _)| kind)
         )
     }
+}
+
+/// The ways in which a measurement is not the one that the SLOs define.
+fn caveats(measurement: &Measurement) -> impl Iterator<Item = String> {
+    let seconds = measurement.window_seconds;
+    let warnings = [
+        measurement.has_short_window().then(|| {
+            format!("short window: {seconds:.0} s, where the SLOs are defined over 5 minutes")
+        }),
+        (measurement.compacted == Some(false))
+            .then(|| "no compaction was seen in the window".to_owned()),
+        measurement.overloaded_by_nodes.map(|nodes| {
+            let nodes = grouped(nodes as f64, 0);
+            format!("{nodes} nodes had overloaded this server before; --peer starts a new one for each size")
+        }),
+        (!measurement.journals.is_empty()).then(|| {
+            "this shard has checked only the events of its own writes; `report` merges the shards and checks the rest".to_owned()
+        }),
+    ];
+    warnings.into_iter().flatten()
 }
 
 /// The 99th percentile of everything that was due; infinite if more than 1 % failed.

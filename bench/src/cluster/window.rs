@@ -2,17 +2,21 @@
 //! everything that was due.
 
 use super::backend::Backend;
-use super::request::{List, Request};
+use super::journal::Clock;
+use super::layout::Object;
+use super::request::{Change, List, POD_STARTUP, Request, Row, TOKEN};
 use super::result::{Aborted, Fault, Measurement};
 use super::servers::FaultInjector;
-use super::simulation::Simulation;
+use super::simulation::{Node, Simulation};
 use crate::cli::simulation::Scenario;
+use crate::load::grpc::CallError;
 use crate::load::pacer::{Pacer, Schedule};
+use crate::load::runtime::within;
 use crate::result::cost::CostMeter;
 use crate::result::figures::Latencies;
 use crate::{interrupt, limits};
 use std::rc::Rc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 const POLL: Duration = Duration::from_millis(50);
@@ -25,6 +29,10 @@ pub(super) struct WindowPlan {
     pub(super) scenario: Scenario,
     /// How long events may take to arrive after the last request has ended.
     pub(super) drain: Duration,
+    /// How long after the window a shard waits for the events of other shards' writes.
+    pub(super) linger: Duration,
+    /// Time between the compactions that the simulation itself requests; zero for none.
+    pub(super) compaction: Duration,
 }
 
 /// Something that the cluster does at a constant rate.
@@ -34,7 +42,27 @@ enum Activity {
     NodeStatuses,
     PodReplacements,
     SliceUpdates,
+    TokenRenewals,
+    Compactions,
     Lists(List),
+}
+
+/// What an activity does on one node when it is due.
+#[derive(Clone, Copy)]
+enum Operation {
+    Send(Request),
+    ReplacePod,
+    RenewToken,
+}
+
+impl Operation {
+    fn row(self) -> Row {
+        match self {
+            Self::Send(request) => request.row(),
+            Self::ReplacePod => POD_STARTUP,
+            Self::RenewToken => TOKEN,
+        }
+    }
 }
 
 impl<B: Backend> Simulation<B> {
@@ -49,8 +77,10 @@ impl<B: Backend> Simulation<B> {
         let (begin, end) = (start + plan.warm_up, start + plan.warm_up + plan.duration);
         self.is_draining.set(false);
         self.recorder.open(begin..end);
+        let (is_sharded, clock) = (self.layout().shard.count > 1, Clock::now());
+        self.topics.iter().filter(|_| is_sharded).for_each(|topic| topic.open_journal(clock));
         let mut activities = JoinSet::new();
-        for (activity, rate) in self.activities() {
+        for (activity, rate) in self.activities(plan.compaction) {
             // The first operation of a rare activity falls into the window, not into the warm-up.
             let period = Duration::from_secs_f64(1.0 / rate);
             let first = begin + period.min(plan.duration).mul_f64(activity.phase());
@@ -61,8 +91,11 @@ impl<B: Backend> Simulation<B> {
             activities.spawn_local(self.clone().perform(activity, pacer, end));
         }
         sleep_until(begin).await;
-        measurement.began_unix_seconds =
-            SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs_f64();
+        measurement.began_unix_seconds = clock.unix_us(begin) as f64 / 1e6;
+        let mut oldest = JoinSet::new();
+        if self.layout().shape.is_load_test() && self.layout().shard.is_first() {
+            oldest.spawn_local(self.clone().oldest_revision());
+        }
         let mut meter = CostMeter::begin(servers.cost_source());
         let mut fault_at = None;
         if plan.scenario != Scenario::Steady && sleep_until(begin + plan.duration / 4).await {
@@ -87,7 +120,18 @@ impl<B: Backend> Simulation<B> {
                 joined => joined.expect("an activity does not panic")?,
             }
         }
+        if let Some(joined) = oldest.try_join_next()
+            && let Ok(oldest) = joined.expect("a search of revisions does not panic")
+        {
+            let retained = within(limits::SERVER_PROBE_TIMEOUT, self.backend.retains(oldest)).await;
+            measurement.compacted = retained.ok().map(|is_retained| !is_retained);
+        }
+        if is_sharded {
+            sleep_until(end + plan.linger).await;
+        }
         self.await_events(plan.drain).await;
+        measurement.journals =
+            self.topics.iter().filter_map(|topic| topic.close_journal()).collect();
 
         let window = self.recorder.close();
         measurement.window_seconds = window.length().as_secs_f64();
@@ -108,14 +152,27 @@ impl<B: Backend> Simulation<B> {
         Ok(())
     }
 
+    /// The oldest revision in the store's history. If it is gone later, the store has compacted.
+    async fn oldest_revision(self: Rc<Self>) -> Result<u64, CallError> {
+        let (mut low, mut high) = (1, self.backend.revision().await?);
+        while low < high {
+            let middle = low.midpoint(high);
+            match self.backend.retains(middle).await? {
+                true => high = middle,
+                false => low = middle + 1,
+            }
+        }
+        Ok(high)
+    }
+
     /// Each activity with its rate per second. The first shard also does the cluster-wide ones.
-    fn activities(&self) -> Vec<(Activity, f64)> {
-        let (shape, nodes) = (&self.shape, self.nodes.borrow().len() as f64);
+    fn activities(&self, compaction: Duration) -> Vec<(Activity, f64)> {
+        let (shape, nodes) = (&self.layout().shape, self.nodes.borrow().len() as f64);
         let every = |period: Duration, times: f64| match period.is_zero() {
             true => 0.0,
             false => times / period.as_secs_f64(),
         };
-        let once = if self.shard.is_first() { 1.0 } else { 0.0 };
+        let once = if self.layout().shard.is_first() { 1.0 } else { 0.0 };
         let churn = if shape.pods_per_node == 0 { 0.0 } else { shape.pod_churn * nodes / 1000.0 };
         let slices = every(shape.endpoint_interval, once * shape.services.min(1) as f64);
         let all = [
@@ -123,11 +180,29 @@ impl<B: Backend> Simulation<B> {
             (Activity::NodeStatuses, every(shape.status_interval, nodes)),
             (Activity::PodReplacements, churn),
             (Activity::SliceUpdates, slices),
+            (Activity::TokenRenewals, every(shape.token_interval, self.layout().pods() as f64)),
+            (Activity::Compactions, every(compaction, once)),
             (Activity::Lists(List::PodPage), every(shape.list_interval, once * 10.0)),
             (Activity::Lists(List::Pods), every(shape.list_interval, once)),
             (Activity::Lists(List::Nodes), every(shape.list_interval, once)),
         ];
         all.into_iter().filter(|(_, rate)| *rate > 0.0).collect()
+    }
+
+    fn operation(&self, activity: Activity, node: &Node<B>) -> Operation {
+        Operation::Send(match activity {
+            Activity::PodReplacements => return Operation::ReplacePod,
+            Activity::TokenRenewals => return Operation::RenewToken,
+            Activity::Leases => Request::RenewLease,
+            Activity::NodeStatuses => Self::node_status(node),
+            Activity::Lists(list) => Request::List(list),
+            Activity::Compactions => Request::Compact,
+            Activity::SliceUpdates => {
+                let serial = self.next_serial();
+                let slice = Object::FixedSlice((serial % self.layout().shape.services) as u32);
+                Request::Update(slice, Change { serial, leaving: None })
+            }
+        })
     }
 
     /// Starts an operation in each slot, whether or not earlier ones have ended, and waits for all.
@@ -147,35 +222,20 @@ impl<B: Backend> Simulation<B> {
                 }
                 turn = (turn + 1) % self.nodes.borrow().len();
                 let (simulation, node) = (self.clone(), self.nodes.borrow()[turn].clone());
-                let request = match activity {
-                    Activity::Leases => Request::RenewLease,
-                    Activity::NodeStatuses => Self::node_status(&node),
-                    Activity::Lists(list) => Request::List(list),
-                    Activity::SliceUpdates => {
-                        let generation = self.next_serial();
-                        Request::UpdateSlice {
-                            service: generation % self.shape.services,
-                            generation,
-                        }
-                    }
-                    Activity::PodReplacements
-                        if running.len() < limits::OPERATIONS_IN_FLIGHT_MAX =>
-                    {
-                        running
-                            .spawn_local(async move { simulation.replace_pod(&node, due).await });
-                        continue;
-                    }
-                    Activity::PodReplacements => {
-                        self.recorder.failure(super::request::POD_STARTUP, due, TOO_MANY);
-                        continue;
-                    }
-                };
+                let operation = self.operation(activity, &node);
                 if running.len() >= limits::OPERATIONS_IN_FLIGHT_MAX {
-                    self.recorder.failure(request.row(), due, TOO_MANY);
+                    self.recorder.failure(operation.row(), due, TOO_MANY);
                     continue;
                 }
-                running
-                    .spawn_local(async move { drop(simulation.send(&node, request, due).await) });
+                running.spawn_local(async move {
+                    match operation {
+                        Operation::Send(request) => {
+                            drop(simulation.send(&node, request, due).await)
+                        }
+                        Operation::ReplacePod => Box::pin(simulation.replace_pod(&node, due)).await,
+                        Operation::RenewToken => Box::pin(simulation.renew_token(&node, due)).await,
+                    }
+                });
             }
         };
         tokio::select! {
@@ -212,6 +272,8 @@ impl Activity {
             Self::Lists(List::Nodes) => 0.7,
             Self::Lists(List::PodPage) => 0.11,
             Self::SliceUpdates => 0.5,
+            Self::Compactions => 0.9,
+            Self::TokenRenewals => 0.61,
             Self::NodeStatuses => 0.37,
             Self::PodReplacements => 0.23,
             Self::Leases => 0.0,

@@ -27,7 +27,7 @@ use crate::{interrupt, limits};
 const OVERHEAD: Duration = Duration::from_secs(2);
 
 /// Load options that the caller sets itself, or that concern a running server.
-const RESERVED: [&str; 17] = [
+const RESERVED: [&str; 18] = [
     "endpoints",
     "kubeconfig",
     "context",
@@ -38,6 +38,7 @@ const RESERVED: [&str; 17] = [
     "total",
     "warmup",
     "json",
+    "perfdash",
     "hdr_log",
     "percentiles",
     "page",

@@ -116,21 +116,42 @@ impl Housekeeper {
         collection: &str,
         selected: impl Fn(&str) -> bool,
     ) -> Result<(), CallError> {
-        let mut token = String::new();
-        loop {
-            let path = format!("{collection}?limit={}&continue={token}", limits::CLEANUP_PAGE);
-            let accept = Some(HeaderValue::from_static(METADATA_LIST));
-            let request = ApiRequest { accept, ..ApiRequest::get(&path) };
-            let page = self.client.fetch_json(request, self.timeout).await?;
-            let items = page["items"].as_array().into_iter().flatten();
-            let names = items.filter_map(|item| item["metadata"]["name"].as_str());
+        let mut token = Some(String::new());
+        while token.is_some() {
+            let items = self.metadata_page(collection, "", &mut token).await?;
+            let names = items.iter().filter_map(|item| item["metadata"]["name"].as_str());
             let names = names.filter(|name| selected(name));
             self.delete_all(names.map(|name| format!("{collection}/{name}"))).await?;
-            token = objects::query_value(page["metadata"]["continue"].as_str().unwrap_or_default());
-            if token.is_empty() {
-                return Ok(());
-            }
         }
+        Ok(())
+    }
+
+    /// A page of the metadata of the objects that a field selector matches. `token` is empty for the
+    /// first page, and becomes `None` after the last.
+    pub(crate) async fn metadata_page(
+        &self,
+        collection: &str,
+        selector: &str,
+        token: &mut Option<String>,
+    ) -> Result<Vec<Value>, CallError> {
+        let [selector, from] =
+            [selector, &token.take().unwrap_or_default()].map(objects::query_value);
+        let path = format!(
+            "{collection}?limit={}&fieldSelector={selector}&continue={from}",
+            limits::CLEANUP_PAGE
+        );
+        let accept = Some(HeaderValue::from_static(METADATA_LIST));
+        let request = ApiRequest { accept, ..ApiRequest::get(&path) };
+        let mut page = self.client.fetch_json(request, self.timeout).await?;
+        *token = page["metadata"]["continue"]
+            .as_str()
+            .filter(|next| !next.is_empty())
+            .map(str::to_owned);
+        Ok(page
+            .get_mut("items")
+            .and_then(Value::as_array_mut)
+            .map(std::mem::take)
+            .unwrap_or_default())
     }
 
     /// Removes the benchmark's objects from a namespace, and the namespace if the benchmark made

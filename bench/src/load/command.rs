@@ -12,6 +12,7 @@ use crate::result::cost::CostSource;
 use crate::result::figures::Parameters;
 use crate::result::hdr_log::HdrLog;
 use crate::result::percentiles::distribution;
+use crate::result::perfdash;
 use crate::result::saved::{Collector, RunResult};
 use crate::result::summary::{grouped, summary_with};
 use crate::{interrupt, proc};
@@ -25,7 +26,13 @@ use std::time::{Duration, SystemTime};
 /// Runs jobs that differ only in their rate.
 pub(crate) fn run_jobs(jobs: &[Job], options: &RunArgs) -> Result<ExitCode, String> {
     let costs = cost_source(&options.server_pids, &options.metrics_urls, &jobs[0].plan.endpoints)?;
-    output::check_writable([&options.json, &options.hdr_log, &options.percentiles, &options.page])?;
+    output::check_writable([
+        &options.json,
+        &options.hdr_log,
+        &options.percentiles,
+        &options.page,
+        &options.perfdash,
+    ])?;
     let measured = jobs.iter().take_while(|_| !interrupt::requested());
     let results = measured.map(|job| run_job(job, options, costs.clone()));
     let outcome = results.collect::<Result<Vec<_>, _>>().and_then(|results| {
@@ -74,6 +81,7 @@ fn write_results(results: &[RunResult], options: &RunArgs) -> Result<(), String>
         results.iter().map(|result| result.saved().or_labelled(&name(result))).collect();
     print!("{}", report::rates::text(&runs));
     output::write(&options.page, || report::page::page(&runs, &[]))?;
+    output::write_json(&options.perfdash, &perfdash::of_runs(&runs))?;
     match results {
         [only] => output::write_json(&options.json, only),
         _ => output::write_json(&options.json, &serde_json::json!({"runs": results})),

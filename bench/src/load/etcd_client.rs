@@ -16,7 +16,7 @@ pub(crate) const RANGE: &str = "/etcdserverpb.KV/Range";
 pub(crate) const TXN: &str = "/etcdserverpb.KV/Txn";
 pub(crate) const LEASE_GRANT: &str = "/etcdserverpb.Lease/LeaseGrant";
 pub(crate) const LEASE_REVOKE: &str = "/etcdserverpb.Lease/LeaseRevoke";
-const COMPACT: &str = "/etcdserverpb.KV/Compact";
+pub(crate) const COMPACT: &str = "/etcdserverpb.KV/Compact";
 const STATUS: &str = "/etcdserverpb.Maintenance/Status";
 const AUTHENTICATE: &str = "/etcdserverpb.Auth/Authenticate";
 
@@ -46,11 +46,16 @@ impl Pages {
         Self { next, end: prefix_end(prefix), limit, keys_only: false, revision: 0 }
     }
 
-    /// The keys of the next page, or `None` at the end.
+    /// The same without the values, and at no fixed revision.
+    pub(crate) fn of_keys(prefix: &str) -> Self {
+        Self { keys_only: true, ..Self::of_prefix(prefix, limits::CLEANUP_PAGE) }
+    }
+
+    /// The keys of the next page with their modification revisions, or `None` at the end.
     pub(crate) async fn next(
         &mut self,
         client: &EtcdClient,
-    ) -> Result<Option<Vec<Vec<u8>>>, CallError> {
+    ) -> Result<Option<Vec<(Vec<u8>, u64)>>, CallError> {
         let Some(start) = self.next.take() else { return Ok(None) };
         let mut request = Vec::new();
         put_bytes(&mut request, 1, &start);
@@ -66,11 +71,14 @@ impl Pages {
         let mut keys = Vec::new();
         for field in Fields::of(&response) {
             if let (2, Field::Bytes(pair)) = field? {
-                keys.push(wire::message(pair, 1)?.unwrap_or_default().to_vec());
+                keys.push((
+                    wire::message(pair, 1)?.unwrap_or_default().to_vec(),
+                    wire::number(pair, 3)?,
+                ));
             }
         }
         if wire::number(&response, 3)? != 0 {
-            self.next = keys.last().map(|last| [last.as_slice(), &[0]].concat());
+            self.next = keys.last().map(|(last, _)| [last.as_slice(), &[0]].concat());
         }
         Ok(Some(keys))
     }
@@ -145,12 +153,12 @@ impl EtcdClient {
         prefix: &str,
         is_ours: impl Fn(&[u8]) -> bool,
     ) -> Result<(), CallError> {
-        let mut pages = Pages { keys_only: true, ..Pages::of_prefix(prefix, limits::CLEANUP_PAGE) };
+        let mut pages = Pages::of_keys(prefix);
         while let Some(mut keys) = pages.next(self).await? {
-            keys.retain(|key| key.strip_prefix(prefix.as_bytes()).is_some_and(&is_ours));
+            keys.retain(|(key, _)| key.strip_prefix(prefix.as_bytes()).is_some_and(&is_ours));
             let deletions = keys.chunks(limits::TXN_OPERATIONS).map(|keys| {
                 let mut request = Vec::new();
-                for key in keys {
+                for (key, _) in keys {
                     let (mut delete, mut operation) = (Vec::new(), Vec::new());
                     put_bytes(&mut delete, 1, key);
                     put_bytes(&mut operation, 3, &delete);

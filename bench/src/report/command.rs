@@ -4,6 +4,7 @@ use super::files::{self, Saved};
 use super::thresholds::Thresholds;
 use super::{output, page};
 use crate::cluster;
+use crate::result::perfdash;
 use crate::result::summary::printable;
 use clap::Args;
 use std::path::PathBuf;
@@ -27,6 +28,9 @@ pub(crate) struct ReportOptions {
     /// Write the combined results to this file as JSON.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
+    /// Write the main figures to this file as JSON for Kubernetes' perfdash.
+    #[arg(long, value_name = "FILE")]
+    perfdash: Option<PathBuf>,
     #[command(flatten, next_help_heading = "Thresholds (exit code 3 if one is missed)")]
     thresholds: Thresholds,
 }
@@ -43,6 +47,7 @@ pub(crate) fn run(options: &ReportOptions) -> Result<ExitCode, String> {
             print!("{}", cluster::text::report(&report));
             output::write(&options.output, || cluster::page::page(&report, &violations))?;
             output::write_json(&options.json, &report)?;
+            output::write_json(&options.perfdash, &cluster::perfdash::perfdash(&report))?;
             violations
         }
         Saved::Runs(runs) => {
@@ -51,6 +56,7 @@ pub(crate) fn run(options: &ReportOptions) -> Result<ExitCode, String> {
             print!("{}", page::text(&runs));
             output::write(&options.output, || page::page(&runs, &violations))?;
             output::write_json(&options.json, &serde_json::json!({"runs": runs}))?;
+            output::write_json(&options.perfdash, &perfdash::of_runs(&runs))?;
             violations
         }
     };

@@ -1,5 +1,5 @@
 //! The results of a run: as data (`figures`, `curve`), for a terminal (`summary`), and in
-//! HdrHistogram's formats (`hdr_log`, `percentiles`).
+//! HdrHistogram's formats (`hdr_log`, `percentiles`) and perfdash's (`perfdash`).
 
 pub(crate) mod cost;
 pub mod curve;
@@ -7,6 +7,7 @@ pub mod figures;
 pub mod hdr_log;
 pub(crate) mod histogram;
 pub mod percentiles;
+pub(crate) mod perfdash;
 pub(crate) mod saved;
 pub mod summary;
 pub(crate) mod warnings;

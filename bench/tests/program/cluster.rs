@@ -1,10 +1,16 @@
 //! `mainstay-bench cluster --api etcd` against a real etcd.
 
 use crate::{bench_in, etcd, has, read_json, scratch};
+use serde_json::Value;
 
 /// Short windows with enough activity in them, and limits that a busy machine holds.
 pub(crate) const SMALL: &str = "cluster --api etcd --duration 2s --warmup 0s --lease-interval 500ms \
     --pod-churn 200 --endpoint-interval 1s --request-slo 20s --watch-slo 20s";
+
+fn completed(run: &Value, name: &str) -> u64 {
+    let row = run["rows"].as_array().unwrap().iter().find(|row| row["name"] == name);
+    row.map_or(0, |row| row["completed"].as_u64().unwrap())
+}
 
 #[test]
 fn the_search_reports_a_lower_bound_or_the_first_violation() {
@@ -21,8 +27,92 @@ fn the_search_reports_a_lower_bound_or_the_first_violation() {
     bench_in(&files, 3, "report search.json --min-nodes 9");
 
     let impossible = SMALL.replace("--request-slo 20s", "--request-slo 1us");
-    let printed = bench_in(&files, 1, &format!("{impossible} --peer one=etcd:etcd --nodes 4"));
+    let search = "--peer one=etcd:etcd --find-max --nodes 4 --json down.json";
+    let printed = bench_in(&files, 1, &format!("{impossible} {search}"));
     assert!(printed.contains(", limit 1"), "{printed}");
+    // Each size has a new server, whose history begins with that size's setup.
+    let second = &read_json(&files.path().join("down.json"))["servers"][0]["measurements"][1];
+    assert_eq!((&second["nodes"], &second["setup_from_nodes"]), (&1.into(), &0.into()), "{second}");
+    assert!(second["overloaded_by_nodes"].is_null(), "{second}");
+}
+
+#[test]
+fn a_search_on_a_running_server_names_the_size_that_overloaded_it() {
+    let Some(server) = etcd("test-running") else { return };
+    let (files, address) =
+        (scratch("test-running-files"), server.endpoint().authority().to_owned());
+    let impossible = SMALL.replace("--request-slo 20s", "--request-slo 1us");
+    let printed =
+        bench_in(&files, 1, &format!("{impossible} --endpoints {address} --find-max --nodes 4"));
+    assert!(printed.contains("4 nodes had overloaded this server before"), "{printed}");
+    server.stop();
+}
+
+#[test]
+fn a_size_that_was_not_measured_is_not_shown_as_missed() {
+    if !has("etcd") {
+        return;
+    }
+    let files = scratch("test-unmeasured");
+    let outputs = "--json run.json --output run.html --perfdash dash.json";
+    let printed =
+        bench_in(&files, 1, &format!("{SMALL} --peer one=etcd:etcd --time-limit 0s {outputs}"));
+    let page = std::fs::read_to_string(files.path().join("run.html")).unwrap();
+    for output in [printed, page] {
+        assert!(output.contains("not measured") && !output.contains("miss"), "{output}");
+    }
+    let run = &read_json(&files.path().join("run.json"))["servers"][0]["measurements"][0];
+    assert_eq!(run["verdict"]["outcome"], "not-measured");
+    assert_eq!(read_json(&files.path().join("dash.json"))["dataItems"], serde_json::json!([]));
+}
+
+#[test]
+fn every_output_marks_a_short_window() {
+    if !has("etcd") {
+        return;
+    }
+    let files = scratch("test-short");
+    let outputs = "--json run.json --output run.html --perfdash dash.json";
+    let printed = bench_in(
+        &files,
+        0,
+        &format!("{SMALL} --peer one=etcd:etcd --nodes 2 --shape light {outputs}"),
+    );
+    let page = std::fs::read_to_string(files.path().join("run.html")).unwrap();
+    for output in [printed, page] {
+        assert!(output.contains("2 nodes hold the SLOs in a short window of 2 s"), "{output}");
+    }
+    let run = &read_json(&files.path().join("run.json"))["servers"][0]["measurements"][0];
+    assert_eq!(run["verdict"]["short_window"], true);
+    let dash = read_json(&files.path().join("dash.json"));
+    let items = dash["dataItems"].as_array().unwrap();
+    assert!(items.iter().all(|item| item["labels"]["Window"] == "2s (short)"), "{dash}");
+    let is_lease =
+        |item: &&Value| item["labels"]["Verb"] == "PUT" && item["labels"]["Resource"] == "leases";
+    let item = items.iter().filter(is_lease).find(|item| item["unit"] == "ms").unwrap();
+    let row =
+        run["rows"].as_array().unwrap().iter().find(|row| row["name"] == "update leases").unwrap();
+    let p99_us = item["data"]["Perc99"].as_f64().unwrap() * 1e3;
+    assert!((p99_us - row["latency"]["p99_us"].as_f64().unwrap()).abs() < 0.01, "{item} {row}");
+    assert_eq!(item["labels"]["Count"], row["completed"].to_string());
+}
+
+#[test]
+fn a_cluster_is_set_up_once_and_measured_twice() {
+    let Some(server) = etcd("test-reuse") else { return };
+    let (files, address) = (scratch("test-reuse-files"), server.endpoint().authority().to_owned());
+    let measure = |code, flags: &str| {
+        bench_in(&files, code, &format!("{SMALL} --endpoints {address} --no-prepare {flags}"))
+    };
+    let prepare = "cluster --api etcd --nodes 4 --endpoint-interval 1s --prepare-only";
+    bench_in(&files, 0, &format!("{prepare} --endpoints {address}"));
+    assert!(measure(1, "--nodes 5").contains("the server has a cluster of \"4 nodes"));
+    measure(0, "--nodes 4 --keep-data");
+    measure(0, "--nodes 4 --json run.json");
+    let run = &read_json(&files.path().join("run.json"))["servers"][0]["measurements"][0];
+    assert!(run["setup_from_nodes"] == 4 && completed(run, "pod startup") > 0, "{run}");
+    assert!(measure(1, "--nodes 4").contains("the server has no complete cluster"));
+    server.stop();
 }
 
 #[test]
@@ -42,15 +132,23 @@ fn no_event_is_lost_when_the_leader_is_killed() {
 fn shards_add_up_to_one_cluster() {
     let Some(server) = etcd("test-shards") else { return };
     let (files, address) = (scratch("test-shards-files"), server.endpoint().authority().to_owned());
-    let start = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 6;
+    let start = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() + 8;
     let shard = |number: u64| {
         let flags = format!("--nodes 5 --shard {number}/2 --start-at {start} --json {number}.json");
-        bench_in(&files, 0, &format!("{SMALL} --endpoints {address} {flags}"))
+        // A shard waits this long for the other's events.
+        let small = SMALL.replace("--watch-slo 20s", "--watch-slo 8s");
+        bench_in(&files, 0, &format!("{small} --endpoints {address} {flags}"))
     };
     std::thread::scope(|scope| drop([1, 2].map(|number| scope.spawn(move || shard(number)))));
     bench_in(&files, 0, "report 1.json 2.json --json all.json");
     let run = &read_json(&files.path().join("all.json"))["servers"][0]["measurements"][0];
     assert_eq!(run["nodes"], 5, "{run}");
     assert_eq!(run["counts"]["events_lost"], 0);
+    // Only the first shard watches Leases, and both write them.
+    assert_eq!(
+        (completed(run, "update leases"), completed(run, "watch leases")),
+        (20, 20),
+        "{run}"
+    );
     server.stop();
 }

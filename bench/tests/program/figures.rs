@@ -51,6 +51,21 @@ const fn after(milliseconds: u64) -> Reply {
 }
 
 #[test]
+fn perfdash_has_the_same_figures_in_milliseconds() {
+    let files = scratch("test-perfdash");
+    let run = Outputs::of(&files, |_| after(5), 0, "--clients 2 --total 20 --perfdash direct.json");
+    bench_in(&files, 0, "report run.json --perfdash reported.json");
+    for name in ["direct.json", "reported.json"] {
+        let dash = read_json(&files.path().join(name));
+        let item = &dash["dataItems"][0];
+        assert!(dash["version"] == "v1" && item["unit"] == "ms", "{dash}");
+        assert_eq!(item["labels"]["Count"], "20");
+        let p99_us = item["data"]["Perc99"].as_f64().unwrap() * 1e3;
+        assert!((p99_us - run.number("/latency/p99_us")).abs() < 0.01, "{dash}");
+    }
+}
+
+#[test]
 fn known_latencies_and_costs_are_reported() {
     let behaviour = |number| after(if number % 20 == 0 { 600 } else { 30 });
     let run = Outputs::of(&scratch("test-known"), behaviour, 0, "--clients 8 --total 400");

@@ -5,5 +5,6 @@ mod fairness;
 mod load;
 mod monitoring;
 mod network;
+mod simulated_cluster;
 mod startup;
 mod stop;

@@ -1,0 +1,207 @@
+//! The lists and watches of the simulated cluster's informers, as client-go sends them.
+
+use super::backend::{Source, Stream, WatchMessage};
+use super::layout::Object;
+use super::objects::{Objects, node_name};
+use super::recorder::Recorder;
+use crate::kube::client::{ApiRequest, Client, Response};
+use crate::kube::events::EventStream;
+use crate::kube::protobuf;
+use crate::limits;
+use crate::load::grpc::{CallError, error_text};
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
+use std::rc::Rc;
+use std::time::Instant;
+use tokio::sync::Mutex;
+
+pub(super) const NO_VERSION: CallError =
+    CallError::Protocol("no protobuf object with a resourceVersion");
+pub(super) const PODS: &str = "/api/v1/pods";
+pub(super) const NODES: &str = crate::kube::objects::NODES;
+/// client-go ends a watch after one to two times this many seconds.
+const WATCH_SECONDS: f64 = 300.0;
+/// The same for a kubelet's watches of ConfigMaps and Secrets.
+const REFERENCE_WATCH_SECONDS: f64 = 1800.0;
+
+/// What all informers share.
+pub(super) struct Sources {
+    objects: Rc<Objects>,
+    admin: Rc<Client>,
+    recorder: Rc<Recorder>,
+    /// The server streams initial events (KEP-3157).
+    pub(super) streams_lists: Cell<bool>,
+    /// By collection.
+    recent: RefCell<HashMap<&'static str, Rc<Mutex<RecentRevision>>>>,
+}
+
+/// A collection's revision, and when it was read.
+type RecentRevision = Option<(u64, Instant)>;
+
+impl Sources {
+    pub(super) fn new(objects: &Rc<Objects>, admin: &Rc<Client>, recorder: &Rc<Recorder>) -> Self {
+        Self {
+            objects: objects.clone(),
+            admin: admin.clone(),
+            recorder: recorder.clone(),
+            streams_lists: Cell::new(true),
+            recent: RefCell::default(),
+        }
+    }
+
+    /// The revision of a list of one object. `query` is empty or begins with `&`.
+    pub(super) async fn revision(&self, collection: &str, query: &str) -> Result<u64, CallError> {
+        let path = format!("{collection}?limit=1{query}");
+        let list = self.admin.fetch(ApiRequest::get(&path), limits::SETUP_REQUEST_TIMEOUT).await?;
+        Ok(protobuf::list_metadata(&list).ok_or(NO_VERSION)?.0)
+    }
+
+    async fn recent_revision(&self, collection: &'static str) -> Result<u64, CallError> {
+        let recent = self.recent.borrow_mut().entry(collection).or_default().clone();
+        let mut recent = recent.lock().await;
+        if let Some((revision, at)) = *recent
+            && at.elapsed() < limits::JOIN_REVISION_AGE_MAX
+        {
+            return Ok(revision);
+        }
+        Ok(recent.insert((self.revision(collection, "").await?, Instant::now())).0)
+    }
+}
+
+/// What a watch selects. It is small, and builds its path when needed.
+#[derive(Clone, Copy)]
+pub(super) enum Scope {
+    All(&'static &'static str),
+    PodsOf(u64),
+    Node(u64),
+    Reference(Object),
+}
+
+pub(super) struct KubeSource {
+    pub(super) client: Rc<Client>,
+    pub(super) shared: Rc<Sources>,
+    pub(super) scope: Scope,
+}
+
+impl KubeSource {
+    fn collection(&self) -> &'static str {
+        match self.scope {
+            Scope::All(path) => path,
+            Scope::PodsOf(_) => PODS,
+            Scope::Node(_) => NODES,
+            Scope::Reference(object) if object.kind().1 == "Secret" => "/api/v1/secrets",
+            Scope::Reference(_) => "/api/v1/configmaps",
+        }
+    }
+
+    fn path(&self, query: &str) -> String {
+        let by = |path: &str, field: &str, value: &str| {
+            format!("{path}?fieldSelector={field}%3D{value}&{query}")
+        };
+        match self.scope {
+            Scope::All(path) => format!("{path}?{query}"),
+            Scope::PodsOf(node) => by(PODS, "spec.nodeName", &node_name(node)),
+            Scope::Node(node) => by(NODES, "metadata.name", &node_name(node)),
+            Scope::Reference(object) => {
+                let (collection, name) = self.shared.objects.path(object);
+                by(&collection, "metadata.name", &name)
+            }
+        }
+    }
+
+    async fn get(&self, query: &str) -> Result<Response, CallError> {
+        let retried = || self.shared.recorder.count(|counts| counts.retries += 1);
+        self.client.send_retrying(&ApiRequest::get(&self.path(query)), retried).await
+    }
+
+    /// Opens a watch. One that `has_run` ends when a watch that is found running would.
+    async fn open(&self, query: &str, has_run: bool) -> Result<KubeStream, CallError> {
+        let (recorder, is_full) =
+            (&self.shared.recorder, self.shared.objects.layout.shape.is_load_test());
+        let shortest = match self.scope {
+            Scope::Reference(_) if is_full => REFERENCE_WATCH_SECONDS,
+            _ => WATCH_SECONDS,
+        };
+        let seconds = match has_run && is_full {
+            true => remaining_seconds(shortest, [recorder.jitter(), recorder.jitter()]),
+            false => (shortest * (1.0 + recorder.jitter())) as u64,
+        };
+        let query = format!("watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&{query}");
+        Ok(KubeStream(EventStream::new(self.get(&query).await?)))
+    }
+}
+
+/// The time that is left of a watch in a cluster that has run for long, from two random numbers of
+/// 0 to 1. Long watches are more likely to be running, in proportion to their length. Watches that
+/// start with these times end at the steady rate from the first second.
+fn remaining_seconds(shortest: f64, [length, part]: [f64; 2]) -> u64 {
+    ((shortest * (1.0 + 3.0 * length).sqrt() * part).ceil() as u64).max(1)
+}
+
+impl Source for KubeSource {
+    type Stream = KubeStream;
+
+    async fn join(&self) -> Result<(u64, KubeStream), CallError> {
+        let revision = self.shared.recent_revision(self.collection()).await?;
+        Ok((revision, self.open(&format!("resourceVersion={revision}"), true).await?))
+    }
+
+    async fn list(&self, at_least: u64) -> Result<(u64, Option<KubeStream>), CallError> {
+        if !self.shared.streams_lists.get() {
+            let list = self.get(&format!("resourceVersion={at_least}")).await?.drain().await?;
+            return Ok((protobuf::list_metadata(&list).ok_or(NO_VERSION)?.0, None));
+        }
+        let version = if at_least == 0 { String::new() } else { at_least.to_string() };
+        let query = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=";
+        let mut stream = self.open(&[query, &version].concat(), false).await?;
+        while let Some(event) = stream.0.next().await? {
+            if let WatchMessage::Bookmark(revision) = decode(&event)?
+                && memchr::memmem::find(&event, b"k8s.io/initial-events-end").is_some()
+            {
+                return Ok((revision, Some(stream)));
+            }
+        }
+        Err(CallError::Transport("the watch ended before its initial events did".to_owned()))
+    }
+
+    async fn watch(&self, revision: u64) -> Result<KubeStream, CallError> {
+        self.open(&format!("resourceVersion={revision}"), false).await
+    }
+}
+
+pub(super) struct KubeStream(EventStream);
+
+impl Stream for KubeStream {
+    async fn next(&mut self) -> Result<Option<WatchMessage>, CallError> {
+        self.0.next().await?.map(|event| decode(&event)).transpose()
+    }
+}
+
+fn decode(event: &[u8]) -> Result<WatchMessage, CallError> {
+    let (kind, object) = protobuf::watch_event(event).ok_or(NO_VERSION)?;
+    if kind == b"ERROR" {
+        let (status, message) = protobuf::status(object).ok_or(NO_VERSION)?;
+        return Err(CallError::Refused { status, message: error_text(message) });
+    }
+    let revision = protobuf::resource_version(object).ok_or(NO_VERSION)?;
+    Ok(if kind == b"BOOKMARK" {
+        WatchMessage::Bookmark(revision)
+    } else {
+        WatchMessage::Event(revision)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn watches_end_at_the_steady_rate_until_their_successors_do() {
+        let (recorder, mut ends) = (Recorder::new(1), [0; 601]);
+        for _ in 0..450_000 {
+            ends[remaining_seconds(300.0, [recorder.jitter(), recorder.jitter()]) as usize] += 1;
+        }
+        // A watch lasts 450 s on average.
+        assert!(ends[1..=300].iter().all(|count| (850..1150).contains(count)), "{ends:?}");
+    }
+}

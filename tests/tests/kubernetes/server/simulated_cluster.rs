@@ -1,0 +1,87 @@
+//! `mainstay-bench cluster` in its default shape, judged by the counts in its results.
+
+use std::path::Path;
+use std::process::Command;
+
+use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
+use serde_json::Value;
+
+/// Limits that a busy machine holds. A shard waits for `--watch-slo` after its window.
+const WINDOW: &str = "--duration=3s --warmup=0s --request-slo=20s --watch-slo=8s";
+
+/// Runs the benchmark in `directory`, against the server whose data is there.
+fn bench(directory: &Path, arguments: &str) -> String {
+    let output = Command::new(mainstay_bench())
+        .args(arguments.split_whitespace())
+        .current_dir(directory)
+        .env("KUBECONFIG", directory.join("admin.kubeconfig"))
+        .output()
+        .expect("mainstay-bench runs");
+    let printed = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    assert!(output.status.success() && !printed.contains("may be left"), "{arguments}: {printed}");
+    printed
+}
+
+fn measurement(directory: &Path) -> Value {
+    let json = std::fs::read(directory.join("result.json")).expect("a result was written");
+    let mut result: Value = serde_json::from_slice(&json).expect("the result is JSON");
+    result["servers"][0]["measurements"][0].take()
+}
+
+fn completed(measurement: &Value, name: &str) -> u64 {
+    let mut rows = measurement["rows"].as_array().into_iter().flatten();
+    rows.find(|row| row["name"] == name).and_then(|row| row["completed"].as_u64()).unwrap_or(0)
+}
+
+#[test]
+fn a_kept_cluster_has_tokens_slices_and_compaction_in_each_measurement() {
+    let directory = Directory::new();
+    // Too few addresses for the Services.
+    let flags = [
+        "--bind-address=127.0.0.1",
+        "--service-cluster-ip-range=10.0.0.0/29",
+        "--etcd-compaction-interval=1s",
+    ];
+    let _server = Mainstay::serve(directory.path(), &flags);
+    let printed = bench(directory.path(), "cluster --nodes=4 --prepare-only");
+    assert!(printed.contains("120 pods") && printed.contains("headless"), "{printed}");
+    for keep in ["--keep-data", ""] {
+        let load = "--nodes=4 --pod-churn=2000 --token-interval=20s --json=result.json";
+        bench(directory.path(), &format!("cluster {WINDOW} {load} --no-prepare {keep}"));
+        let run = measurement(directory.path());
+        let count = |name| completed(&run, name);
+        assert!(run["deployments"] == 19 && run["services"] == 10, "{run}");
+        // 18 are renewals, which need the UIDs of the kept pods; a replacement may overtake one.
+        assert!(count("create serviceaccounts/token") >= 14, "{run}");
+        assert!(count("update endpointslices") > 0, "{run}");
+        // Each goes to every node and to the controller manager.
+        assert_eq!(count("watch endpointslices"), 5 * count("update endpointslices"), "{run}");
+        assert_eq!(count("watch deployments"), count("update deployments/status"), "{run}");
+        assert_ne!(run["compacted"], false, "{run}");
+    }
+}
+
+#[test]
+fn merged_shards_check_every_delivery() {
+    let directory = Directory::new();
+    let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
+    let (path, cluster) = (directory.path(), "cluster --nodes=4 --pods-per-node=5");
+    for shard in 1..=2 {
+        bench(path, &format!("{cluster} --shard={shard}/2 --prepare-only"));
+    }
+    let start = std::time::UNIX_EPOCH.elapsed().expect("the clock is set").as_secs() + 8;
+    let load =
+        format!("{WINDOW} --pod-churn=1000 --lease-interval=1s --no-prepare --start-at={start}");
+    std::thread::scope(|scope| {
+        for shard in 1..=2 {
+            let arguments = format!("{cluster} {load} --shard={shard}/2 --json={shard}.json");
+            scope.spawn(move || bench(path, &arguments));
+        }
+    });
+    bench(path, "report 1.json 2.json --json=result.json");
+    let run = measurement(path);
+    let count = |name| completed(&run, name);
+    assert!(count("update endpointslices") > 0 && run["verdict"]["holds"] == true, "{run}");
+    assert_eq!(count("watch endpointslices"), 5 * count("update endpointslices"), "{run}");
+    assert_eq!((count("update leases"), count("watch leases")), (12, 12), "{run}");
+}
