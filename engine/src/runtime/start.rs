@@ -205,7 +205,7 @@ pub(super) fn replay(
     damaged.extend(cut_off.iter().map(|file| file.kept().index));
     let snapshots = SnapshotSetup {
         folder,
-        format: format.clone(),
+        format: upkeep.format.clone(),
         pace: tuning.snapshots,
         kept,
         damaged,

@@ -151,7 +151,7 @@ impl Work {
         let shared = Arc::clone(&self.shared);
         match command {
             Command::Prepare { sequence, capacity } => match self.prepare(sequence, capacity) {
-                Ok(segment) => shared.change(|state| state.add_prepared(segment)),
+                Ok(segment) => shared.add_prepared(segment),
                 Err(failure) => shared.change(|state| state.prepare_failed(failure)),
             },
             Command::IndexKeys { sequence } => self.history.write_keys(sequence),
