@@ -7,9 +7,12 @@ use std::sync::{Arc, Weak};
 use mainstay_raft::{Damage, EntriesWanted, EntryKind, Install, SnapshotWanted};
 
 use super::core::CoreState;
-use super::disk::{EntriesRead, HistoryError, Outgoing, SnapshotFile, SnapshotFolder};
-use super::timer::monotonic_ms;
+use super::disk::{
+    EntriesRead, HistoryError, HistoryReader, Outgoing, SnapshotFile, SnapshotFolder,
+};
+use super::timer::{monotonic_ms, sleep};
 use super::{blocking, spawn_local};
+use crate::limits::DISK_READ_TIMEOUT;
 use crate::replica::Replica;
 
 /// This member's snapshots and the state of transfers.
@@ -84,7 +87,15 @@ pub(super) async fn serve(core: Rc<CoreState>, snapshots: Rc<SnapshotSet>, folde
 }
 
 async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted) {
-    let read = core.history.entries(wanted).await;
+    let read = loop {
+        let read = move |history: &HistoryReader| history.entries_blocking(wanted);
+        match core.history.run_within(DISK_READ_TIMEOUT, read).await {
+            Ok(read) => break read,
+            // Any other answer would make Raft send a snapshot from the same disk.
+            Err(error) => tracing::warn!("entry {}: {error}. It is read again", wanted.from),
+        }
+        sleep(DISK_READ_TIMEOUT).await;
+    };
     core.drive(|replica, out| {
         let now_ms = monotonic_ms();
         match read {
@@ -129,7 +140,10 @@ async fn send_part(
     let resumes =
         wanted.snapshot.as_ref().is_some_and(|known| (known.index, known.fingerprint) == name);
     let offset = if resumes { wanted.offset } else { 0 };
-    let read = blocking(move || outgoing.read(offset, wanted.max_bytes)).await;
+    // Raft asks again after each election timeout, so these must not pile up on a stalled disk.
+    let read = move |_: &HistoryReader| outgoing.read(offset, wanted.max_bytes);
+    let read = core.history.run_within(DISK_READ_TIMEOUT, read).await;
+    let read = read.unwrap_or_else(|error| Err(std::io::Error::other(error)));
     core.drive(|replica, out| match read {
         Ok((data, done)) => {
             replica.snapshot_part(wanted.to, name, offset, data, done, monotonic_ms(), out);

@@ -231,7 +231,7 @@ impl HistoryReader {
 
     /// Runs `read` on the blocking pool, and waits for at most `patience`. A job that has not
     /// started by then is skipped. While the disk holds up many, no more are queued.
-    pub(super) async fn run_within<T: Send + 'static>(
+    pub(in crate::runtime) async fn run_within<T: Send + 'static>(
         &self,
         patience: Duration,
         read: impl FnOnce(&HistoryReader) -> T + Send + 'static,
