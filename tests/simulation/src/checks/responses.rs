@@ -217,6 +217,13 @@ impl World {
         }
     }
 
+    /// Whether a fault may have kept a read from the member's disk waiting for many seconds.
+    pub(crate) fn may_have_missed_disk_deadline(&self, member: u64) -> bool {
+        let faults = &self.faults;
+        let has_lost_time = faults.clock_jumps + faults.pauses + faults.full_disks > 0;
+        has_lost_time || self.members[&member].disk_is_stalled
+    }
+
     fn check_error(&mut self, member: u64, sent: &PendingRequest, error: &StoreError) {
         let request = &sent.request;
         self.ledger.timeouts += usize::from(*error == StoreError::TimedOut);
@@ -242,7 +249,13 @@ impl World {
             StoreError::Stopped => self.ledger.stopping_us.is_some_and(|at_us| at_us >= sent.at_us),
             StoreError::HistoryUnreadable(_) => self.members.values().any(|one| one.was_corrupted),
             // A read of old versions has a deadline for the disk.
-            StoreError::TimedOut if matches!(request, Request::Range(_)) => true,
+            StoreError::TimedOut if self.is_single_node() => {
+                let reads = matches!(
+                    request,
+                    Request::Range(_) | Request::Transact(_) | Request::HashKv { .. }
+                );
+                reads && self.may_have_missed_disk_deadline(member)
+            }
             StoreError::NoLeader
             | StoreError::NotLeader
             | StoreError::LeaderChanged

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 
 use mainstay_engine::request::{WatchBatch, WatchRequest};
+use mainstay_engine::runtime::disk::HistoryError;
 use mainstay_engine::{Record, Revision, StoreError};
 
 use super::translate;
@@ -172,6 +173,10 @@ impl World {
     }
 
     fn fail_watch(&mut self, number: usize, member: u64, error: &StoreError) {
+        let timed_out = StoreError::HistoryUnreadable(HistoryError::TimedOut.to_string());
+        if *error == timed_out && self.may_have_missed_disk_deadline(member) {
+            return self.unsubscribe(number);
+        }
         let watcher = &mut self.watchers[number];
         match *error {
             StoreError::Compacted { compacted, .. } => {
