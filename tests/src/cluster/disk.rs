@@ -14,7 +14,7 @@ pub struct SmallDisk {
     _directory: Directory,
 }
 
-struct Mount(PathBuf);
+pub(super) struct Mount(pub(super) PathBuf);
 
 impl SmallDisk {
     /// Mounts a tmpfs of this size.
@@ -92,7 +92,7 @@ impl Drop for Frozen<'_> {
     }
 }
 
-fn run(command: &mut Command) -> Result<(), String> {
+pub(super) fn run(command: &mut Command) -> Result<(), String> {
     let output = command.output().map_err(|error| format!("{command:?} does not run: {error}"))?;
     match output.status.success() {
         true => Ok(()),

@@ -1,8 +1,9 @@
 //! Clusters of real Mainstay or etcd processes on one machine, for black-box tests. `member` is one
-//! process, `network` and `namespaces` partition members, `disk` is a disk that can be filled, and
-//! `scenario` has what these tests share.
+//! process, `network` and `namespaces` partition members, `disk` is a disk that can be filled,
+//! `faulty_disk` one that is slow or broken, and `scenario` has what these tests share.
 
 mod disk;
+mod faulty_disk;
 mod member;
 mod namespaces;
 mod network;
@@ -12,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 pub use disk::{Frozen, SmallDisk};
+pub use faulty_disk::{FaultyDisk, Held};
 use mainstay_proto::cluster::{MemberAddRequest, MemberAddResponse};
 use mainstay_proto::maintenance::{HashKvRequest, HashKvResponse, StatusRequest, StatusResponse};
 pub use member::Kind;

@@ -8,6 +8,7 @@ mod bootstrap;
 mod damage;
 mod disks;
 mod faults;
+mod group_commit;
 mod members;
 mod operation;
 mod peer_tls;

@@ -7,6 +7,7 @@ mod data_directory;
 mod dense_history;
 mod durability;
 mod etcd_migration;
+mod faulty_disk;
 mod io_backends;
 mod migration_sources;
 mod relaxed_durability;
