@@ -172,10 +172,12 @@ impl SnapshotManager {
 
     /// Takes a snapshot and verifies it.
     async fn take(&mut self) -> Result<(), Ended> {
+        let folder = self.folder.clone();
+        let was_clustered = self.thread.run(move |_| folder.has_members()).await;
         let header = self.core.drive(|replica, _| replica.snapshot_header());
         let Some(header) = header else { return Ok(()) };
         let hard_state = self.wal().hard_state();
-        let membership = self.membership(header.index);
+        let membership = self.membership(header.index, was_clustered);
         let header = Header {
             cluster_id: membership.as_ref().map_or(0, |_| self.folder.cluster_id()),
             raft_term: hard_state.term,
@@ -212,14 +214,14 @@ impl SnapshotManager {
     }
 
     /// The membership at `index`, if this is or was a cluster member.
-    fn membership(&self, index: u64) -> Option<Membership> {
+    fn membership(&self, index: u64, was_clustered: bool) -> Option<Membership> {
         let in_force = self.core.drive(|replica, _| {
             let member = replica.member()?;
             let node = member.sequencer().node();
             Some((member.is_clustered(), node.membership_at(index)?.clone()))
         });
         let (is_clustered, membership) = in_force?;
-        let of_cluster = is_clustered || self.folder.has_members();
+        let of_cluster = is_clustered || was_clustered;
         // A joining member does not know the membership before its own addition.
         let is_known = self.folder.cluster_id() != 0 && !membership.is_empty();
         (of_cluster && is_known).then_some(membership)
@@ -497,11 +499,13 @@ impl SnapshotManager {
     }
 
     /// Restarts the WAL after the snapshot's start, with the entries that came with it.
-    async fn restart_log(&self, incoming: Incoming, file: &SnapshotFile) -> io::Result<()> {
+    async fn restart_log(&self, incoming: Incoming, file: &Arc<SnapshotFile>) -> io::Result<()> {
         let header = file.layout().header;
         let begins_with =
             Reached { index: header.index, term: header.term, revision: header.revision };
-        let membership = file.layout().membership(file).map_err(io::Error::other)?;
+        let file = Arc::clone(file);
+        let membership = blocking(move || file.layout().membership(&*file)).await;
+        let membership = membership.map_err(io::Error::other)?;
         let membership = membership.ok_or_else(|| io::Error::other("nobody is a member"))?;
         self.wal().restart(begins_with, membership).await.map_err(io::Error::other)?;
         let mut incoming = Some(incoming.entries());

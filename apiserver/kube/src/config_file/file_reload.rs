@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::{blocking, timer};
 
 /// How often a file is reread. It is small and in the page cache.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -19,8 +19,9 @@ pub async fn run(
 ) {
     let mut known = std::fs::read(path).ok();
     while timer::timeout(CHECK_INTERVAL, shutdown.requested()).await.is_none() {
+        let file = path.to_owned();
         // A file that is being replaced may be missing briefly.
-        let Ok(content) = std::fs::read(path) else { continue };
+        let Ok(content) = blocking(move || std::fs::read(file)).await else { continue };
         if known.as_ref() == Some(&content) {
             continue;
         }

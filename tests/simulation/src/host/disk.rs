@@ -9,7 +9,7 @@
 //! * The disk may be nearly or completely full, and any operation may take any time.
 //! * Durable data may be corrupted: see `checks::damage`.
 //!
-//! No modification may come from an executor, which a stalled disk would block.
+//! No operation may come from an executor, which a stalled disk would block.
 
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
@@ -119,9 +119,14 @@ impl State {
         if !self.has_power {
             return Err(io::Error::other("the power is off"));
         }
-        assert!(!self.is_on_executor, "an executor waits for the disk");
+        self.assert_may_block();
         self.operations_left -= 1;
         Ok(())
+    }
+
+    #[track_caller]
+    fn assert_may_block(&self) {
+        assert!(!self.is_on_executor, "an executor waits for the disk");
     }
 }
 
@@ -172,6 +177,13 @@ impl Disk {
         let State { in_flight, random, .. } = &mut *state;
         in_flight.land_late_writes(random, 10);
         Ok(state)
+    }
+
+    #[track_caller]
+    fn read(&self) -> MutexGuard<'_, State> {
+        let state = lock(&self.0);
+        state.assert_may_block();
+        state
     }
 
     /// Whether the flush of the next WAL write fails.
@@ -293,7 +305,7 @@ impl Disk {
 
 impl FileSystem for Disk {
     fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn FileHandle>> {
-        let mut state = if access.create { self.modify()? } else { lock(&self.0) };
+        let mut state = if access.create { self.modify()? } else { self.read() };
         let inode = state.next_inode;
         let contents = match state.node(name(path)) {
             Ok(Node::File(contents)) => contents,
@@ -307,15 +319,16 @@ impl FileSystem for Disk {
         };
         state.next_inode += 1;
         if access.truncate {
-            *lock(&contents) = Contents::durable(inode, Vec::new());
+            lock(&contents).replace(inode);
         }
+        lock(&contents).open_handles += 1;
         let suffix = |plant| if plant == Plant::PackedNotSynced { ".packed.tmp" } else { ".log" };
         let plant = state.plant.filter(|&plant| name(path).ends_with(suffix(plant)));
         Ok(Box::new(File { disk: self.clone(), contents, access, plant }))
     }
 
     fn metadata(&self, path: &Path) -> io::Result<Metadata> {
-        Ok(match lock(&self.0).node(name(path))? {
+        Ok(match self.read().node(name(path))? {
             Node::Directory => Metadata { length: 0, is_directory: true, inode: 0 },
             Node::File(file) => {
                 let file = lock(&file);
@@ -325,7 +338,7 @@ impl FileSystem for Disk {
     }
 
     fn list(&self, directory: &Path) -> io::Result<Vec<PathBuf>> {
-        let (state, directory) = (lock(&self.0), name(directory));
+        let (state, directory) = (self.read(), name(directory));
         state.node(directory)?;
         Ok(state.names.keys().filter(|name| parent(name) == directory).map(PathBuf::from).collect())
     }
@@ -379,7 +392,7 @@ impl FileSystem for Disk {
     }
 
     fn free_bytes(&self, _directory: &Path) -> io::Result<u64> {
-        let mut state = lock(&self.0);
+        let mut state = self.read();
         state.has_refused_space |= state.space != Space::Free;
         Ok(if state.space == Space::Free { u64::MAX } else { 0 })
     }
@@ -399,6 +412,19 @@ impl std::fmt::Debug for File {
     }
 }
 
+impl Drop for File {
+    /// Closing a deleted file frees its blocks.
+    fn drop(&mut self) {
+        let (state, mut contents) = (lock(&self.disk.0), lock(&self.contents));
+        contents.open_handles -= 1;
+        if contents.open_handles == 0 && state.is_on_executor && !std::thread::panicking() {
+            let is_own =
+                |node: &Node| matches!(node, Node::File(file) if Arc::ptr_eq(file, &self.contents));
+            assert!(state.names.values().any(is_own), "an executor closes a deleted file");
+        }
+    }
+}
+
 impl FileHandle for File {
     fn length(&self) -> io::Result<u64> {
         Ok(lock(&self.contents).bytes.len() as u64)
@@ -412,7 +438,7 @@ impl FileHandle for File {
 
     fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()> {
         let range = offset as usize..offset as usize + buffer.len();
-        let contents = lock(&self.contents);
+        let (_state, contents) = (self.disk.read(), lock(&self.contents));
         buffer.copy_from_slice(contents.bytes.get(range).ok_or(ErrorKind::UnexpectedEof)?);
         Ok(())
     }
@@ -457,7 +483,7 @@ impl FileHandle for File {
 
     /// One process at a time uses a disk, so only a late write can hold a lock against it.
     fn try_lock(&self, _shared: bool) -> io::Result<bool> {
-        let state = &mut *lock(&self.disk.0);
+        let state = &mut *self.disk.read();
         if state.in_flight.holds_lock(&self.contents) && self.plant != Some(Plant::LockEndsEarly) {
             // The caller waits.
             state.in_flight.land_late_writes(&mut state.random, 30);

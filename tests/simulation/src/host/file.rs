@@ -24,6 +24,7 @@ pub(super) struct Contents {
     pub(super) bytes: Vec<u8>,
     /// The running process holds a lock on it.
     pub(super) is_locked: bool,
+    pub(super) open_handles: usize,
     durable_length: usize,
     unsynced: Vec<Unsynced>,
 }
@@ -31,6 +32,11 @@ pub(super) struct Contents {
 impl Contents {
     pub(super) fn durable(inode: u64, bytes: Vec<u8>) -> Contents {
         Contents { inode, durable_length: bytes.len(), bytes, ..Contents::default() }
+    }
+
+    /// Makes it a new, empty file.
+    pub(super) fn replace(&mut self, inode: u64) {
+        *self = Contents { inode, open_handles: self.open_handles, ..Contents::default() };
     }
 
     pub(super) fn write(&mut self, bytes: &[u8], offset: usize) {

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::PathBuf;
 
+use super::deletable::DeletableFile;
 use crate::record::{Record, Revision};
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::fs::{self, Access, File};
@@ -17,9 +18,9 @@ pub struct SnapshotFile {
     path: PathBuf,
     length: u64,
     /// Buffered, for single-key lookups.
-    file: File,
+    file: DeletableFile,
     /// Direct I/O, for sequential reads.
-    direct: Option<File>,
+    direct: Option<DeletableFile>,
     layout: Layout,
 }
 
@@ -76,6 +77,7 @@ impl SnapshotFile {
         let direct = direct.transpose().map_err(unreadable)?;
         let unread = Unread { path: &path, length, file: &file };
         let layout = Layout::read(&unread, owner, index)?;
+        let (file, direct) = (file.into(), direct.map(DeletableFile::from));
         Ok(SnapshotFile { path, length, file, direct, layout })
     }
 

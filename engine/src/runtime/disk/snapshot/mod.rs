@@ -2,6 +2,7 @@
 //! up keys, and `load` loads one into memory. `outgoing` sends one to a peer, `partial` receives
 //! one and `incoming` installs it.
 
+mod deletable;
 mod draft;
 mod file;
 mod folder;

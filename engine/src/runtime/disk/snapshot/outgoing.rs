@@ -6,6 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use mainstay_raft::EntriesWanted;
 
+use super::deletable::DeletableFile;
 use super::file::SnapshotFile;
 use super::folder::SnapshotFolder;
 use crate::runtime::disk::fs::{self, Access, File};
@@ -23,7 +24,7 @@ pub struct Outgoing {
     snapshot: Arc<SnapshotFile>,
     prologue: Prologue,
     /// The entries, in an unlinked file.
-    entries: File,
+    entries: DeletableFile,
 }
 
 impl Outgoing {
@@ -52,7 +53,7 @@ impl Outgoing {
             }
         }
         let prologue = Prologue { file_bytes: snapshot.length(), entries_bytes };
-        Ok(Outgoing { snapshot, prologue, entries })
+        Ok(Outgoing { snapshot, prologue, entries: entries.into() })
     }
 
     /// The snapshot's last index and its fingerprint.
