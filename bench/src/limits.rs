@@ -136,6 +136,12 @@ pub(crate) const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const LOAD_FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// The largest result file that `report` reads.
 pub(crate) const RESULT_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+/// `kube` generators on one server at a time.
+pub(crate) const GENERATORS_MAX: u32 = 256;
+/// The period at which a `kube` generator renews the claim on its namespace.
+pub(crate) const CLAIM_RENEWAL: Duration = Duration::from_secs(15);
+/// When the claim of a killed generator expires: late enough to outlast an overloaded server.
+pub(crate) const CLAIM_LIFETIME: Duration = Duration::from_secs(180);
 /// Keys or names listed at once for deletion.
 pub(crate) const CLEANUP_PAGE: u64 = 2_000;
 /// Deletions in flight: enough to share syncs, and below one connection's stream limit.

@@ -10,7 +10,7 @@ use crate::cli::{self, kube::KubeArgs, start::StartArgs};
 use crate::compare::peer::{Peer, PeerKind};
 use crate::compare::statistics::Spread;
 use crate::kube::api_server::ApiServer;
-use crate::kube::objects::{self, OWN_LEASES};
+use crate::kube::objects;
 use crate::load::run::{self, Observer};
 use crate::proc;
 
@@ -37,13 +37,13 @@ pub(crate) fn execute(options: &StartArgs) -> Result<ExitCode, String> {
     }
     let mut api_server = fresh()?;
     fill(&api_server, options.leases)?;
+    let leases = objects::leases_in(objects::NAMESPACE);
     // The two kinds take turns, so that drift of the machine affects them equally.
     let mut kinds = [(libc::SIGKILL, "kill", Vec::new()), (libc::SIGTERM, "stop", Vec::new())];
     for _ in (0..options.rounds).progress() {
         for (signal, _, starts) in &mut kinds {
             api_server = api_server.restart(&peer, *signal)?;
-            api_server
-                .check(&format!("{OWN_LEASES}/{}", objects::node_name(options.leases - 1)))?;
+            api_server.check(&format!("{leases}/{}", objects::node_name(options.leases - 1)))?;
             starts.push(Start::of(&api_server)?);
         }
     }

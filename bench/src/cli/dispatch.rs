@@ -77,7 +77,7 @@ pub fn run() -> Result<ExitCode, String> {
     match command {
         Command::Cluster(args) => crate::cluster::command::run(&args, &given),
         Command::Load(args) => {
-            crate::load::command::run_jobs(&args.connected(&given)?, args.run_args())
+            crate::load::command::run_jobs(args.connected(&given)?, args.run_args())
         }
         Command::Compare(args) => {
             check_peer_flags(&args.peers.peer, &given)?;

@@ -5,6 +5,7 @@ use super::run::RunArgs;
 use super::{Given, parse_duration};
 use crate::kube::mix::Mix;
 use crate::kube::resource_load::ResourceLoad;
+use crate::kube::scope::Scope;
 use crate::limits;
 use crate::load::job::{Driver, Job};
 use crate::load::run::{End, Kind, Plan};
@@ -82,8 +83,8 @@ impl KubeArgs {
         let mut job = match ResourceLoad::find(&self.mix)? {
             None => Job::of(&self.plan()?),
             Some(load) => {
-                let plan = self.plan_of(load.as_mix())?;
-                Job { driver: Driver::Resources(Arc::new(load)), ..Job::of(&plan) }
+                let plan = self.plan_of(load.mix.clone())?;
+                Job { driver: Driver::Kube(Arc::new(load), Scope::default()), ..Job::of(&plan) }
             }
         };
         let as_nodes = matches!(job.plan.kind, Kind::Kube(mix) if mix.as_nodes);

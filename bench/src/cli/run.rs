@@ -25,8 +25,12 @@ pub(crate) struct RunArgs {
     #[arg(long)]
     pub(crate) allow_errors: bool,
     /// Run once at each of these offered rates, to find where latency turns up.
-    #[arg(long, value_delimiter = ',', conflicts_with_all = ["rate", "hdr_log", "percentiles"])]
+    #[arg(long, value_delimiter = ',', conflicts_with_all = ["rate", "hdr_log", "percentiles", "start_at"])]
     pub(crate) rates: Vec<f64>,
+    /// After the preparation, wait until this Unix time, so that several load generators measure
+    /// together. The warm-up begins then.
+    #[arg(long, value_name = "SECONDS")]
+    pub(crate) start_at: Option<u64>,
     /// Write a page with tables and charts to this file.
     #[arg(long = "output", value_name = "FILE")]
     pub(crate) page: Option<PathBuf>,

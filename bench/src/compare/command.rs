@@ -27,7 +27,7 @@ use crate::{interrupt, limits};
 const OVERHEAD: Duration = Duration::from_secs(2);
 
 /// Load options that the caller sets itself, or that concern a running server.
-const RESERVED: [&str; 18] = [
+const RESERVED: [&str; 19] = [
     "endpoints",
     "kubeconfig",
     "context",
@@ -46,6 +46,7 @@ const RESERVED: [&str; 18] = [
     "quiet",
     "allow_errors",
     "keep_data",
+    "start_at",
 ];
 
 /// Runs the command.

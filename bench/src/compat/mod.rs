@@ -1,6 +1,7 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
 pub(crate) mod cli;
+pub(crate) mod kube_objects;
 pub(crate) mod pages;
 
 pub(crate) mod catchup_measure {
@@ -45,6 +46,29 @@ pub(crate) mod failover_prober {
 
 pub(crate) mod kube {
     #[doc(hidden)]
+    pub mod clients {
+        use crate::kube::mix::Mix;
+        use crate::kube::resource_load::{ResourceLoad, generator};
+        use crate::kube::scope::Scope;
+        use crate::load::run::Event;
+        use crate::load::worker::{Shared, Start};
+        use std::sync::Arc;
+        use std::sync::mpsc::Sender;
+        use tokio::sync::{Barrier, oneshot};
+
+        pub async fn run(
+            number: usize,
+            shared: &Arc<Shared>,
+            mix: &'static Mix,
+            start: oneshot::Receiver<Start>,
+            events: &Sender<Event>,
+        ) -> Result<(), String> {
+            let (load, scope) = (Arc::new(ResourceLoad::of_mix(mix)), Scope::default());
+            generator::run(number, shared, (&load, &scope), &Barrier::new(1), start, events).await
+        }
+    }
+
+    #[doc(hidden)]
     pub mod command {
         pub use crate::compat::kube_command::run;
     }
@@ -78,6 +102,17 @@ pub(crate) mod result_figures {
     #[doc(hidden)]
     #[deprecated(note = "renamed or moved")]
     pub use crate::result::figures::Parameters as Asked;
+}
+
+impl crate::kube::watchers::Watch {
+    #[doc(hidden)]
+    pub async fn config_maps(
+        client: &crate::kube::client::Client,
+        timeout: std::time::Duration,
+    ) -> Result<Self, crate::load::grpc::CallError> {
+        let (collection, accept) = (kube_objects::CONFIG_MAPS, crate::kube::client::JSON);
+        Self::from_now(client, collection, "", accept, timeout).await
+    }
 }
 
 impl crate::failover::prober::Prober {
@@ -183,6 +218,6 @@ pub(crate) mod load_command {
         server: &[u32],
     ) -> Result<ExitCode, String> {
         let args = RunArgs { server_pids: server.to_vec(), ..options.into() };
-        crate::load::command::run_jobs(&[Job::of(plan)], &args)
+        crate::load::command::run_jobs(vec![Job::of(plan)], &args)
     }
 }

@@ -5,8 +5,7 @@
 
 use super::client::{ApiRequest, Client, JSON, tolerate};
 use super::discovery;
-use super::mix::Mix;
-use super::objects::{self, LEASES, NODES};
+use super::objects;
 use crate::limits;
 use crate::load::grpc::CallError;
 use crate::load::run::Plan;
@@ -21,6 +20,8 @@ pub(crate) const OWNER_LABEL: (&str, &str) = ("app.kubernetes.io/managed-by", "m
 /// The prefix of all object names in a load's namespace.
 pub(crate) const NAME_PREFIX: &str = "bench-";
 
+/// Without a policy, Jobs and ReplicationControllers would wait for a garbage collector.
+const DELETE_OPTIONS: &str = r#"{"gracePeriodSeconds":0,"propagationPolicy":"Background"}"#;
 const METADATA_LIST: &str =
     "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
@@ -29,19 +30,6 @@ const METADATA_LIST: &str =
 pub(crate) struct Housekeeper {
     pub(crate) client: Rc<Client>,
     pub(crate) timeout: Duration,
-}
-
-/// Removes what a built-in mix wrote.
-pub(crate) async fn after_mix(plan: &Plan, mix: &Mix) -> Result<(), CallError> {
-    let housekeeper = Housekeeper::of(plan)?;
-    let names = || (0..plan.key_space).map(objects::node_name);
-    if mix.as_nodes {
-        housekeeper.delete_all(names().map(|name| format!("{LEASES}/{name}"))).await?;
-    }
-    if mix.needs_nodes() {
-        housekeeper.delete_all(names().map(|name| format!("{NODES}/{name}"))).await?;
-    }
-    housekeeper.remove_namespace(objects::NAMESPACE).await
 }
 
 /// Whether the benchmark created this object.
@@ -103,7 +91,7 @@ impl Housekeeper {
         let deletions = paths.map(|path| {
             let Self { client, timeout } = self.clone();
             async move {
-                let request = ApiRequest::json(Method::DELETE, &path, objects::DELETE_NOW);
+                let request = ApiRequest::json(Method::DELETE, &path, DELETE_OPTIONS);
                 tolerate(&[404], client.fetch(request, timeout).await).map(drop)
             }
         });
@@ -158,26 +146,38 @@ impl Housekeeper {
     /// it. It does the namespace controller's work, because a bare kube-apiserver has none and
     /// because the next run must not find the namespace terminating.
     pub(crate) async fn remove_namespace(&self, name: &str) -> Result<(), CallError> {
+        self.remove_namespace_if_ours(name).await.map(drop)
+    }
+
+    /// Like [`Housekeeper::remove_namespace`]. Returns whether the namespace was deleted.
+    pub(crate) async fn remove_namespace_if_ours(&self, name: &str) -> Result<bool, CallError> {
         let path = format!("/api/v1/namespaces/{name}");
-        let ours = self.get(&path).await?.is_some_and(|namespace| is_ours(&namespace));
+        let ours = self.get(&path).await?.filter(is_ours);
         // First the bulk, so that the namespace controller does not delete the same objects.
         let mut complete = self.empty_namespace(name, NAME_PREFIX).await?;
-        if !ours {
-            return Ok(());
-        }
-        self.delete_all([path.clone()].into_iter()).await?;
+        let Some(ours) = ours else { return Ok(false) };
+        // Once it is gone, another run may create a namespace of the same name.
+        let uid = &ours["metadata"]["uid"];
+        let delete = async || {
+            let options = json!({"preconditions": {"uid": uid}}).to_string();
+            let request = ApiRequest::json(Method::DELETE, &path, options);
+            tolerate(&[404, 409], self.client.fetch(request, self.timeout).await)
+        };
+        delete().await?;
         complete &= self.empty_namespace(name, "").await?;
         // Otherwise an API is unavailable, and the namespace controller has to finish the work.
         for _ in (0..limits::CONFLICT_RETRIES_MAX).filter(|_| complete) {
-            let Some(mut namespace) = self.get(&path).await? else { break };
+            let namespace = self.get(&path).await?.filter(|found| found["metadata"]["uid"] == *uid);
+            let Some(mut namespace) = namespace else { break };
             namespace["spec"]["finalizers"] = json!([]);
             let finalize = format!("{path}/finalize");
             let request = ApiRequest::json(Method::PUT, &finalize, namespace.to_string());
             if tolerate(&[404, 409], self.client.fetch(request, self.timeout).await)?.is_some() {
-                return self.delete_all([path].into_iter()).await;
+                delete().await?;
+                break;
             }
         }
-        Ok(())
+        Ok(true)
     }
 
     /// Returns whether every API could be reached.

@@ -21,6 +21,10 @@ pub const PROTOBUF: HeaderValue = HeaderValue::from_static("application/vnd.kube
 /// A strategic merge patch.
 pub const STRATEGIC_MERGE: HeaderValue =
     HeaderValue::from_static("application/strategic-merge-patch+json");
+/// A JSON merge patch.
+pub(crate) const MERGE: HeaderValue = HeaderValue::from_static("application/merge-patch+json");
+/// A server-side apply.
+pub(crate) const APPLY: HeaderValue = HeaderValue::from_static("application/apply-patch+yaml");
 
 pub(super) const IMPERSONATE_USER: HeaderName = HeaderName::from_static("impersonate-user");
 pub(super) const IMPERSONATE_GROUP: HeaderName = HeaderName::from_static("impersonate-group");

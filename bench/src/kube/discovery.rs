@@ -9,7 +9,7 @@ use std::time::Duration;
 pub(crate) struct Resource {
     /// `/api/v1` or `/apis/GROUP/VERSION`.
     root: String,
-    plural: String,
+    pub(crate) plural: String,
     pub(crate) kind: String,
     pub(crate) namespaced: bool,
     /// It can be listed and deleted.
@@ -21,8 +21,13 @@ impl Resource {
     pub(crate) fn collection(&self, namespace: &str) -> String {
         match self.namespaced {
             true => format!("{}/namespaces/{namespace}/{}", self.root, self.plural),
-            false => format!("{}/{}", self.root, self.plural),
+            false => self.everywhere(),
         }
+    }
+
+    /// The path of its collection in all namespaces.
+    pub(crate) fn everywhere(&self) -> String {
+        format!("{}/{}", self.root, self.plural)
     }
 }
 

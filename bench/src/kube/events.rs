@@ -1,8 +1,9 @@
 //! Splits the body of a watch into events.
 
 use super::client::Response;
+use super::protobuf;
 use crate::limits;
-use crate::load::grpc::CallError;
+use crate::load::grpc::{CallError, error_text};
 use bytes::{Buf, Bytes};
 
 /// How the events of a watch are delimited.
@@ -24,6 +25,29 @@ impl EventStream {
     pub(crate) fn new(response: Response) -> Self {
         let framing = if response.is_protobuf { Framing::LengthPrefixed } else { Framing::Lines };
         Self { response, splitter: Splitter { framing, chunk: Bytes::new(), partial: Vec::new() } }
+    }
+
+    /// The type of one of its events. An `ERROR` event is an error with the server's message.
+    pub(crate) fn checked_type<'a>(&self, event: &'a [u8]) -> Result<&'a [u8], CallError> {
+        const MALFORMED: CallError = CallError::Protocol("a watch event is malformed");
+        let refused = |status, message| CallError::Refused { status, message: error_text(message) };
+        if self.response.is_protobuf {
+            let (kind, object) = protobuf::watch_event(event).ok_or(MALFORMED)?;
+            if kind != b"ERROR" {
+                return Ok(kind);
+            }
+            let (status, message) = protobuf::status(object).ok_or(MALFORMED)?;
+            return Err(refused(status, message));
+        }
+        let rest = event.strip_prefix(br#"{"type":""#).ok_or(MALFORMED)?;
+        let kind = &rest[..memchr::memchr(b'"', rest).ok_or(MALFORMED)?];
+        if kind != b"ERROR" {
+            return Ok(kind);
+        }
+        let event: serde_json::Value = serde_json::from_slice(event).map_err(|_| MALFORMED)?;
+        let status = event["object"]["code"].as_u64().and_then(|code| code.try_into().ok());
+        let message = event["object"]["message"].as_str().unwrap_or_default();
+        Err(refused(status.unwrap_or(500), message.as_bytes()))
     }
 
     /// The next event without its delimiter, or `None` when the server ended the watch.

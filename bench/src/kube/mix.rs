@@ -157,7 +157,7 @@ impl Mix {
         "list-protobuf",
     ];
 
-    fn of(name: &str, actions: &[(Action, u32)]) -> Self {
+    pub(super) fn of(name: &str, actions: &[(Action, u32)]) -> Self {
         let actions = actions.iter().copied().collect();
         Self {
             name: name.to_owned(),
@@ -179,11 +179,7 @@ impl Mix {
                 path.display()
             )
         };
-        let length = std::fs::metadata(path).map_err(|error| failed(&error))?.len();
-        if length > FILE_BYTES_MAX {
-            return Err(failed(&format!("it has more than {FILE_BYTES_MAX} bytes")));
-        }
-        let text = std::fs::read_to_string(path).map_err(|error| failed(&error))?;
+        let text = super::yaml::read_text(path, FILE_BYTES_MAX).map_err(|error| failed(&error))?;
         let mix: Self = serde_json::from_str(&text).map_err(|error| failed(&error))?;
         mix.check().map_err(|error| failed(&error))?;
         Ok(mix)
@@ -221,16 +217,6 @@ impl Mix {
     #[must_use]
     pub fn total(&self) -> u64 {
         self.actions.values().map(|weight| u64::from(*weight)).sum()
-    }
-
-    /// Whether it needs Node objects.
-    pub(crate) fn needs_nodes(&self) -> bool {
-        self.has(&[Action::NodeStatus]) || self.watches_per_node > 0
-    }
-
-    /// The collection of its Leases. NodeRestriction lets nodes write them in one namespace only.
-    pub(crate) fn leases(&self) -> &'static str {
-        if self.as_nodes { super::objects::LEASES } else { super::objects::OWN_LEASES }
     }
 
     /// Whether any of these actions is part of it.

@@ -1,9 +1,11 @@
 //! Watches beside the load: those that every kubelet holds, and watchers that measure how long an
 //! event takes.
 
-use super::client::{ApiRequest, Client, JSON};
+use super::client::{ApiRequest, Client};
 use super::events::EventStream;
-use super::objects::{self, CONFIG_MAPS};
+use super::scope::Scope;
+use super::session::Session;
+use super::{claim, objects};
 use crate::load::grpc::CallError;
 use crate::load::runtime::within;
 use crate::load::worker::Context;
@@ -12,11 +14,18 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
+/// The text before the timestamp in the events of the built-in mixes.
+pub(super) const STAMP_MARKER: &str = r#""stamp":""#;
+
 /// The path of watch number `slot` of a node: its pods, itself, what every kubelet watches, then
 /// ConfigMaps by name, as for those that its pods use.
 #[must_use]
 pub fn path(node: u64, slot: usize) -> String {
-    let name = objects::node_name(node);
+    node_watch_path(&Scope::default(), node, slot)
+}
+
+pub(super) fn node_watch_path(scope: &Scope, node: u64, slot: usize) -> String {
+    let (name, namespace) = (scope.node_name(node), &scope.namespace);
     let watch = "watch=true&allowWatchBookmarks=true";
     match slot {
         0 => format!("/api/v1/pods?{watch}&fieldSelector=spec.nodeName%3D{name}"),
@@ -24,7 +33,9 @@ pub fn path(node: u64, slot: usize) -> String {
         2 => format!("/api/v1/services?{watch}"),
         3 => format!("/apis/node.k8s.io/v1/runtimeclasses?{watch}"),
         4 => format!("/apis/storage.k8s.io/v1/csidrivers?{watch}"),
-        slot => format!("{CONFIG_MAPS}?{watch}&fieldSelector=metadata.name%3Dof-pod-{slot}"),
+        slot => format!(
+            "/api/v1/namespaces/{namespace}/configmaps?{watch}&fieldSelector=metadata.name%3Dof-pod-{slot}"
+        ),
     }
 }
 
@@ -52,17 +63,8 @@ impl Watch {
         timeout: Duration,
     ) -> Result<Self, CallError> {
         let request = ApiRequest { accept, ..ApiRequest::get(path) };
-        let response = within(timeout, client.send_retrying(&request, || ())).await?;
-        let events = EventStream::new(response);
-        Ok(Self { events, stamp_marker: b"\"stamp\":\"", received: Rc::default() })
-    }
-
-    /// Opens a watch of all ConfigMaps, from now on.
-    ///
-    /// # Errors
-    /// As [`Watch::open`].
-    pub async fn config_maps(client: &Client, timeout: Duration) -> Result<Self, CallError> {
-        Self::from_now(client, CONFIG_MAPS, "", JSON, timeout).await
+        let events = within(timeout, Session::retrying(client, &|| ()).watch(&request)).await?;
+        Ok(Self { events, stamp_marker: STAMP_MARKER.as_bytes(), received: Rc::default() })
     }
 
     /// Opens a watch of a collection that skips the existing objects.
@@ -116,6 +118,9 @@ impl Watch {
                     event.get(at + self.stamp_marker.len()..)?.get(..objects::STAMP_DIGITS)?;
                 std::str::from_utf8(digits).ok()?.parse().ok()
             });
+            if stamp.is_none() && memchr::memmem::find(&event, claim::NAME.as_bytes()).is_some() {
+                continue; // the generator's own Lease, among those of the load
+            }
             self.received.set(self.received.get() + 1);
             context.recorder().with(|metrics| match stamp {
                 Some(stamp) => {

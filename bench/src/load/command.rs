@@ -24,7 +24,7 @@ use std::process::ExitCode;
 use std::time::{Duration, SystemTime};
 
 /// Runs jobs that differ only in their rate.
-pub(crate) fn run_jobs(jobs: &[Job], options: &RunArgs) -> Result<ExitCode, String> {
+pub(crate) fn run_jobs(mut jobs: Vec<Job>, options: &RunArgs) -> Result<ExitCode, String> {
     let costs = cost_source(&options.server_pids, &options.metrics_urls, &jobs[0].plan.endpoints)?;
     output::check_writable([
         &options.json,
@@ -33,6 +33,8 @@ pub(crate) fn run_jobs(jobs: &[Job], options: &RunArgs) -> Result<ExitCode, Stri
         &options.page,
         &options.perfdash,
     ])?;
+    jobs[0].start_at = options.start_at;
+    let _claim = Job::claim_scope(&mut jobs)?;
     let measured = jobs.iter().take_while(|_| !interrupt::requested());
     let results = measured.map(|job| run_job(job, options, costs.clone()));
     let outcome = results.collect::<Result<Vec<_>, _>>().and_then(|results| {
@@ -43,10 +45,7 @@ pub(crate) fn run_jobs(jobs: &[Job], options: &RunArgs) -> Result<ExitCode, Stri
         Ok(results.iter().all(is_sound) && !interrupt::requested())
     });
     let is_unreachable = outcome.as_ref().is_err_and(|error| error.contains("cannot connect"));
-    if !options.keep_data
-        && !is_unreachable
-        && let Err(error) = jobs[0].clean_up()
-    {
+    if !is_unreachable && let Err(error) = jobs[0].clean_up(options.keep_data) {
         eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
     }
     Ok(if outcome? { ExitCode::SUCCESS } else { ExitCode::FAILURE })

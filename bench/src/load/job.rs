@@ -5,8 +5,9 @@ use super::mixed::EtcdMix;
 use super::run::{Kind, Plan};
 use super::runtime::block_on;
 use super::worker::key_shape;
-use crate::kube::cleanup;
+use crate::kube::claim::Claim;
 use crate::kube::resource_load::ResourceLoad;
+use crate::kube::scope::Scope;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,10 +15,10 @@ use std::time::Duration;
 /// What sends the requests of a plan.
 #[derive(Clone, Debug)]
 pub(crate) enum Driver {
-    /// The workload or mix that the plan's kind names.
+    /// The etcd workload that the plan's kind names.
     BuiltIn,
     EtcdMix(EtcdMix),
-    Resources(Arc<ResourceLoad>),
+    Kube(Arc<ResourceLoad>, Scope),
 }
 
 /// Everything that defines one run.
@@ -29,12 +30,30 @@ pub(crate) struct Job {
     pub(crate) name: &'static str,
     /// The period of compactions beside the load.
     pub(crate) compact_every: Option<Duration>,
+    /// The Unix time at which the load begins, after its preparation.
+    pub(crate) start_at: Option<u64>,
 }
 
 impl Job {
     pub(crate) fn of(plan: &Plan) -> Self {
         let name = plan.kind.name();
-        Self { plan: plan.clone(), driver: Driver::BuiltIn, name, compact_every: None }
+        let driver = match plan.kind {
+            Kind::Kube(mix) => Driver::Kube(Arc::new(ResourceLoad::of_mix(mix)), Scope::default()),
+            _ => Driver::BuiltIn,
+        };
+        Self { plan: plan.clone(), driver, name, compact_every: None, start_at: None }
+    }
+
+    /// Gives `jobs` on an API server a scope that no other generator uses while the claim is held.
+    pub(crate) fn claim_scope(jobs: &mut [Self]) -> Result<Option<Claim>, String> {
+        let Driver::Kube(load, _) = &jobs[0].driver else { return Ok(None) };
+        let claim = Claim::acquire(&jobs[0].plan, &load.setup_names())?;
+        for job in jobs {
+            if let Driver::Kube(_, scope) = &mut job.driver {
+                scope.clone_from(&claim.scope);
+            }
+        }
+        Ok(Some(claim))
     }
 
     /// A warning if the job reads keys that it did not prepare, and some are missing.
@@ -60,15 +79,15 @@ impl Job {
         })
     }
 
-    /// Removes what the job wrote. Keys of an earlier run (`--no-prepare`) are kept.
-    pub(crate) fn clean_up(&self) -> Result<(), String> {
+    /// Removes what the job wrote, unless `keep_data`. Keys of an earlier run (`--no-prepare`) are kept.
+    pub(crate) fn clean_up(&self, keep_data: bool) -> Result<(), String> {
         let plan = &self.plan;
         let work = async {
-            match (&self.driver, plan.kind) {
-                (Driver::Resources(load), _) => load.clean_up(plan).await,
-                (_, Kind::Kube(mix)) => cleanup::after_mix(plan, mix).await,
-                (Driver::EtcdMix(mix), _) if !mix.uses_keys() => Ok(()),
-                _ if !plan.prepare => Ok(()),
+            match &self.driver {
+                Driver::Kube(load, scope) if keep_data => load.keep_data(plan, scope).await,
+                Driver::Kube(load, scope) => load.clean_up(plan, scope).await,
+                Driver::EtcdMix(mix) if !mix.uses_keys() => Ok(()),
+                _ if keep_data || !plan.prepare => Ok(()),
                 _ => {
                     let shape = key_shape(plan);
                     let client = Rc::new(EtcdClient::new(&plan.endpoints, plan.request_timeout));

@@ -188,7 +188,7 @@ pub fn run(plan: &Plan, observer: &mut dyn Observer) -> Result<Finished, RunErro
 /// Like [`run`]. When it returns, no thread sends any more requests.
 pub(crate) fn run_job(job: &Job, observer: &mut dyn Observer) -> Result<Finished, RunError> {
     let (team, mut threads) = (Arc::new(Team::new(job)), Vec::new());
-    let window = run_threads(&job.plan, &team, &mut threads, observer);
+    let window = run_threads(job, &team, &mut threads, observer);
     team.cancel();
     let panics = threads.into_iter().filter_map(|thread| thread.join().err()).count();
     match window? {
@@ -198,11 +198,12 @@ pub(crate) fn run_job(job: &Job, observer: &mut dyn Observer) -> Result<Finished
 }
 
 fn run_threads<'a>(
-    plan: &'a Plan,
+    job: &'a Job,
     team: &Arc<Team>,
     threads: &mut Vec<std::thread::JoinHandle<()>>,
     observer: &mut dyn Observer,
 ) -> Result<Window<'a>, RunError> {
+    let plan = &job.plan;
     let shared = Arc::new(Shared {
         plan: plan.clone(),
         stop: AtomicBool::new(false),
@@ -228,6 +229,7 @@ fn run_threads<'a>(
     }
     drop(events_in);
     wait_ready(&events, plan.threads)?;
+    job.start_at.map(wait_until).transpose().map_err(RunError::Prepare)?;
 
     // A little ahead, so that all threads begin together.
     let start = Instant::now() + Duration::from_millis(2);
@@ -243,6 +245,23 @@ fn run_threads<'a>(
         Some(error) => Err(RunError::Prepare(error)),
         None => Ok(window),
     }
+}
+
+fn wait_until(unix_seconds: u64) -> Result<(), String> {
+    let left = || {
+        let now = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        Duration::from_secs(unix_seconds).checked_sub(now)
+    };
+    if left().ok_or("--start-at had passed when the preparation ended")? > limits::DURATION_MAX {
+        return Err("--start-at is more than 30 days away; it takes seconds since 1970".to_owned());
+    }
+    while let Some(left) = left() {
+        if interrupt::requested() {
+            return Err("stopped while waiting for --start-at".to_owned());
+        }
+        std::thread::sleep(left.min(Duration::from_millis(100)));
+    }
+    Ok(())
 }
 
 fn wait_ready(events: &Receiver<Event>, threads: usize) -> Result<(), RunError> {

@@ -24,7 +24,7 @@ use super::workload::{
     KeyChoice, Outcome, Puts, Ranges, Revisions, Updates, Workload, stamped_value,
 };
 use super::{mixed, watch, wire};
-use crate::kube;
+use crate::kube::resource_load::generator;
 use crate::limits;
 
 /// What all threads of a run share.
@@ -122,13 +122,8 @@ async fn work(
     start: oneshot::Receiver<Start>,
     events: &Sender<Event>,
 ) -> Result<(), String> {
-    let prepared = &team.prepared;
-    if let Driver::Resources(load) = &team.driver {
-        return kube::resource_load::clients::run(number, shared, load, prepared, start, events)
-            .await;
-    }
-    if let Kind::Kube(mix) = shared.plan.kind {
-        return kube::clients::run_in_team(number, shared, mix, prepared, start, events).await;
+    if let Driver::Kube(load, scope) = &team.driver {
+        return generator::run(number, shared, (load, scope), &team.prepared, start, events).await;
     }
     let channels = connect(number, &shared.plan).await.map_err(|error| error.to_string())?;
     if let Kind::Watch { .. } = shared.plan.kind {

@@ -1,31 +1,19 @@
-//! The YAML description of a load, and the built-in ones.
+//! Reads and validates a load file.
 
-use super::template::Template;
+use super::built_in::EVERYDAY;
+use super::load::{
+    Accept, Naming, ObjectSet, Operation, Pick, Request, ResourceLoad, Retained, Verb, Watched,
+};
+use super::template::{DUE_MARKER, Part, Template, Values};
 use crate::kube::cleanup::OWNER_LABEL;
 use crate::kube::mix::Mix;
+use crate::kube::scope::Scope;
 use crate::limits;
+use crate::load::random::Random;
+use http::HeaderValue;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-
-const POD: &str = include_str!("built_in/pod.yaml");
-
-/// The everyday requests of controllers, GitOps tools and people. Each load is the concatenation
-/// of its parts.
-pub(crate) const EVERYDAY: [(&str, [&str; 2]); 12] = [
-    ("pod-create", [POD, "requests: [{verb: create}]"]),
-    ("pod-status", [POD, include_str!("built_in/pod-status.yaml")]),
-    ("apply-deployment", [include_str!("built_in/apply-deployment.yaml"), ""]),
-    ("apply-custom", [include_str!("built_in/apply-custom.yaml"), ""]),
-    ("pods-by-label", [POD, "requests: [{verb: list, labelSelector: 'app=app-{{group}}'}]"]),
-    ("pods-table", [POD, "requests: [{verb: list, accept: table}]"]),
-    ("pods-metadata", [POD, "requests: [{verb: list, accept: metadata}]"]),
-    ("pods-protobuf", [POD, "requests: [{verb: list, accept: protobuf}]"]),
-    ("pods-json", [POD, "requests: [{verb: list}]"]),
-    ("pod-watch", [POD, include_str!("built_in/pod-watch.yaml")]),
-    ("pod-events", [POD, include_str!("built_in/pod-events.yaml")]),
-    ("lease-rebuilt", [include_str!("built_in/lease-rebuilt.yaml"), ""]),
-];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -33,6 +21,8 @@ struct LoadFile {
     name: Option<String>,
     #[serde(default)]
     setup: Vec<Value>,
+    #[serde(default)]
+    naming: Naming,
     object: Value,
     status: Option<Value>,
     requests: Vec<RequestEntry>,
@@ -42,41 +32,30 @@ struct LoadFile {
     watch_accept: Option<Accept>,
 }
 
-#[derive(Deserialize)]
+#[derive(Clone, Deserialize)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 struct RequestEntry {
     verb: Verb,
+    name: Option<String>,
     weight: Option<u32>,
+    pick: Option<Pick>,
+    #[serde(default)]
+    then: Vec<RequestEntry>,
     accept: Option<Accept>,
+    #[serde(default)]
+    gzip: bool,
     subresource: Option<String>,
+    body: Option<Value>,
+    set: Option<BTreeMap<String, String>>,
     patch: Option<Value>,
     patch_type: Option<PatchType>,
+    #[serde(default)]
+    all_namespaces: bool,
     label_selector: Option<String>,
     field_selector: Option<String>,
     limit: Option<u64>,
     resource_version: Option<String>,
-}
-
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum Verb {
-    Create,
-    Get,
-    List,
-    Update,
-    Patch,
-    Apply,
-    Delete,
-}
-
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "lowercase")]
-pub(super) enum Accept {
-    #[default]
-    Json,
-    Protobuf,
-    Table,
-    Metadata,
+    expect: Option<String>,
 }
 
 #[derive(Clone, Copy, Default, Deserialize)]
@@ -88,171 +67,156 @@ enum PatchType {
     Json,
 }
 
-/// One kind of request of a load.
-#[derive(Debug)]
-pub(super) struct Request {
-    pub(super) verb: Verb,
-    pub(super) weight: u32,
-    pub(super) accept: Accept,
-    /// `/status`, for example, or empty.
-    pub(super) subresource: String,
-    /// The patch, or the object.
-    pub(super) body: Template,
-    pub(super) content_type: &'static str,
-    /// The query parameters of a list.
-    pub(super) query: Vec<(&'static str, Template)>,
-}
-
-/// A validated load.
-#[derive(Debug)]
-pub(crate) struct ResourceLoad {
-    name: String,
-    /// Objects that the load depends on, such as a CustomResourceDefinition.
-    pub(super) setup: Vec<Value>,
-    pub(super) api_version: String,
-    pub(super) kind: String,
-    pub(super) object: Template,
-    /// A merge patch of each object's status, applied once after its creation.
-    pub(super) status: Option<Template>,
-    pub(super) requests: Vec<Request>,
-    pub(super) watchers: usize,
-    /// The field selector of one more watch for each group of objects.
-    pub(super) group_watch: Option<Template>,
-    pub(super) watch_accept: Accept,
-}
-
-impl Verb {
-    pub(super) fn name(self) -> &'static str {
-        ["create", "get", "list", "update", "patch", "apply", "delete"][self as usize]
-    }
-}
-
-impl Accept {
-    pub(super) fn media_type(self) -> &'static str {
-        match self {
-            Self::Json => "application/json",
-            Self::Protobuf => "application/vnd.kubernetes.protobuf",
-            Self::Table => "application/json;as=Table;g=meta.k8s.io;v=v1",
-            Self::Metadata => {
-                "application/vnd.kubernetes.protobuf;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
-            }
-        }
-    }
-}
-
 impl ResourceLoad {
-    /// The built-in load of this name, or the one in this `.yaml` or `.yml` file. `None` if `name`
+    /// The everyday load of this name, or the one in this `.yaml` or `.yml` file. `None` if `name`
     /// is neither.
     pub(crate) fn find(name: &str) -> Result<Option<Self>, String> {
         if let Some((_, parts)) = EVERYDAY.iter().find(|(known, _)| *known == name) {
             return Self::parse(&format!("kube-{name}"), &parts.concat()).map(Some);
         }
-        let Some(stem) = name.strip_suffix(".yaml").or(name.strip_suffix(".yml")) else {
+        let is_yaml = |end: &str| ["yaml", "yml"].iter().any(|yaml| end.eq_ignore_ascii_case(yaml));
+        let Some((stem, _)) = name.rsplit_once('.').filter(|(_, end)| is_yaml(end)) else {
             return Ok(None);
         };
-        let read = || {
-            if std::fs::metadata(name)?.len() > limits::LOAD_FILE_BYTES_MAX {
-                let limit = limits::LOAD_FILE_BYTES_MAX;
-                return Err(std::io::Error::other(format!("it has more than {limit} bytes")));
-            }
-            std::fs::read_to_string(name)
-        };
-        let text = read().map_err(|error| format!("cannot read {name}: {error}"))?;
+        let text = crate::kube::yaml::read_text(name.as_ref(), limits::LOAD_FILE_BYTES_MAX)
+            .map_err(|error| format!("cannot read {name}: {error}"))?;
         let stem = stem.rsplit('/').next().unwrap_or(stem);
         Self::parse(stem, &text).map(Some).map_err(|error| format!("{name}: {error}"))
     }
 
-    fn parse(default_name: &str, text: &str) -> Result<Self, String> {
-        let file: LoadFile = crate::kube::yaml::from_str(text)?;
-        let (mut object, mut setup) = (file.object, file.setup);
-        let (api_version, kind) = type_of(&object).map_err(|error| format!("object: {error}"))?;
-        if !object["metadata"]["name"].is_null() || !object["metadata"]["namespace"].is_null() {
-            return Err("object: leave out metadata.name and metadata.namespace".to_owned());
-        }
-        object["metadata"]["name"] = json!("{{name}}");
-        for prerequisite in &mut setup {
+    pub(super) fn parse(default_name: &str, text: &str) -> Result<Self, String> {
+        let mut file: LoadFile = crate::kube::yaml::from_str(text)?;
+        let (object, (api_version, kind)) =
+            object_template(file.object).map_err(|error| format!("object: {error}"))?;
+        for prerequisite in &mut file.setup {
             type_of(prerequisite).map_err(|error| format!("setup: {error}"))?;
             if !prerequisite["metadata"]["name"].is_string() {
                 return Err("setup: metadata.name is missing".to_owned());
             }
             prerequisite["metadata"]["labels"][OWNER_LABEL.0] = json!(OWNER_LABEL.1);
         }
-        let object = Template::parse(&object.to_string())?;
-        let requests = file.requests.into_iter().map(|entry| {
+        let operations = file.requests.into_iter().map(|entry| {
             let verb = entry.verb.name();
-            entry.validate(&object).map_err(|error| format!("{verb}: {error}"))
+            entry.operation(&object).map_err(|error| format!("{verb}: {error}"))
         });
-        let load = Self {
-            name: file.name.unwrap_or_else(|| default_name.to_owned()),
-            requests: requests.collect::<Result<_, _>>()?,
-            status: file.status.map(|status| json!({"status": status})).map(parse).transpose()?,
-            watchers: file.watchers,
-            group_watch: file.group_watch.as_deref().map(Template::parse).transpose()?,
-            watch_accept: file.watch_accept.unwrap_or_default(),
-            setup,
+        let operations: Vec<_> = operations.collect::<Result<_, _>>()?;
+        let requests = || operations.iter().flat_map(|operation| &operation.requests);
+        let retained = if requests().any(|request| request.member.is_some()) {
+            Retained::Object
+        } else if requests().any(|request| request.body.has(&Part::ResourceVersion)) {
+            Retained::Version
+        } else {
+            Retained::Nothing
+        };
+        let set = ObjectSet {
+            status: file.status.map(|status| template(&json!({"status": status}))).transpose()?,
+            is_applied: requests().any(|request| request.verb == Verb::Apply),
+            naming: file.naming,
             api_version,
             kind,
             object,
+            retained,
         };
-        if load.watchers == 0 && file.watch_accept.is_some() {
+        if file.watchers == 0 && file.watch_accept.is_some() {
             return Err("watchAccept has no effect without watchers".to_owned());
         }
+        let watched = Watched {
+            set: 0,
+            accept: file.watch_accept.unwrap_or_default(),
+            group_selector: file.group_watch.as_deref().map(Template::parse).transpose()?,
+            stamp_marker: DUE_MARKER,
+        };
+        let name = file.name.as_deref().unwrap_or(default_name);
+        let mix = Mix { watchers: file.watchers, ..Mix::of(name, &[]) };
+        let load = Self { mix, setup: file.setup, sets: vec![set], operations, watched };
         load.validate().map(|()| load)
     }
 
     fn validate(&self) -> Result<(), String> {
-        let is_timed = |request: &Request| match request.verb {
-            Verb::Get | Verb::List => true,
-            Verb::Delete => false,
-            _ => request.body.has_due(),
-        };
-        let watchers_can_time = self.requests.iter().all(is_timed)
-            && self.requests.iter().any(|request| !matches!(request.verb, Verb::Get | Verb::List));
+        let (set, watchers, watched) = (&self.sets[0], self.mix.watchers, &self.watched);
+        let requests = || self.operations.iter().flat_map(|operation| &operation.requests);
+        let writes = || requests().filter(|request| request.verb.writes());
+        let is_timed =
+            |request: &Request| request.verb != Verb::Delete && request.body.has(&Part::Due);
         let needs_json = |request: &Request| {
-            self.tracks_versions() && request.verb != Verb::List && request.accept != Accept::Json
+            !request.verb.reads_collection()
+                && (request.gzip || request.accept.is_some_and(|accept| accept != Accept::Json))
         };
-        let creates = self.requests.iter().any(|request| request.verb == Verb::Create);
-        let problem = if self.requests.is_empty() {
+        let writes_any = |operation: &Operation| {
+            operation.pick == Pick::Any
+                && !operation.creates()
+                && operation.requests[0].verb.writes()
+        };
+        let retains = set.retained != Retained::Nothing;
+        let creates = self.operations.iter().any(Operation::creates);
+        let needs_objects = |operation: &Operation| {
+            !operation.creates() && !operation.requests[0].verb.reads_collection()
+        };
+        let problem = if self.operations.is_empty() {
             "requests is empty"
-        } else if self.watchers > limits::WATCHERS_MAX {
+        } else if watchers > limits::WATCHERS_MAX {
             "watchers is over the limit"
-        } else if self.watchers > 0 && !watchers_can_time {
+        } else if watchers > 0 && !(writes().all(is_timed) && writes().next().is_some()) {
             "with watchers, there must be writes, each with {{due}} in its body, and no delete"
-        } else if self.group_watch.is_some() && (self.watchers == 0 || creates) {
+        } else if watched.group_selector.is_some() && (watchers == 0 || creates) {
             "groupWatch needs watchers, and no create"
-        } else if self.group_watch.as_ref().is_some_and(|selector| !selector.has_group()) {
+        } else if watched.group_selector.as_ref().is_some_and(|text| !text.has(&Part::Group)) {
             "groupWatch must contain {{group}}"
-        } else if !matches!(self.watch_accept, Accept::Json | Accept::Protobuf) {
+        } else if !matches!(watched.accept, Accept::Json | Accept::Protobuf) {
             "watchAccept must be json or protobuf"
-        } else if self.requests.iter().any(needs_json) {
-            "with {{resourceVersion}}, requests for one object must accept json"
+        } else if retains && requests().any(needs_json) {
+            "with {{resourceVersion}} or set, requests for one object must accept json"
+        } else if retains && self.operations.iter().any(writes_any) {
+            "with {{resourceVersion}} or set, a write cannot have pick: any"
+        } else if set.naming == Naming::Serial
+            && (set.status.is_some() || self.operations.iter().any(needs_objects))
+        {
+            "with naming: serial no objects exist beforehand, so create them, and leave out status"
         } else {
             return Ok(());
         };
         Err(problem.to_owned())
     }
-
-    /// Whether clients need the resource version of each of their objects.
-    pub(super) fn tracks_versions(&self) -> bool {
-        self.requests.iter().any(|request| request.body.has_resource_version())
-    }
-
-    /// A mix that stands for this load in a plan.
-    pub(crate) fn as_mix(&self) -> Mix {
-        Mix {
-            name: self.name.clone(),
-            actions: BTreeMap::new(),
-            watches_per_node: 0,
-            watchers: self.watchers,
-            lease_watchers: 0,
-            protobuf: false,
-            as_nodes: false,
-        }
-    }
 }
 
-fn parse(value: Value) -> Result<Template, String> {
-    Template::parse(&value.to_string())
+/// A string is JSON text, which keeps its order of keys and may have placeholders outside strings.
+fn template(value: &Value) -> Result<Template, String> {
+    let Value::String(text) = value else { return Template::parse(&value.to_string()) };
+    let (mut in_string, mut escaped) = (false, false);
+    let mut compact = text.clone();
+    compact.retain(|letter| {
+        in_string ^= letter == '"' && !escaped;
+        escaped = in_string && letter == '\\' && !escaped;
+        in_string || !letter.is_ascii_whitespace()
+    });
+    let template = Template::parse(&compact)?;
+    sample(&template).map(|_| template)
+}
+
+/// The rendered template, with `{{name}}` and `{{namespace}}` left as they are.
+fn sample(template: &Template) -> Result<Value, String> {
+    let scope = Scope::default();
+    let values = Values { name: "{{name}}", namespace: "{{namespace}}", ..Values::of(&scope, 0) };
+    serde_json::from_str(&template.render(&values, &mut Random::new(0)))
+        .map_err(|error| format!("the text is not JSON: {error}"))
+}
+
+/// The template of a load's objects, and their API version and kind.
+fn object_template(mut object: Value) -> Result<(Template, (String, String)), String> {
+    if !object.is_string() {
+        type_of(&object)?;
+        if !object["metadata"]["name"].is_null() || !object["metadata"]["namespace"].is_null() {
+            return Err("leave out metadata.name and metadata.namespace".to_owned());
+        }
+        object["metadata"]["name"] = json!("{{name}}");
+    }
+    let template = template(&object)?;
+    let sample = sample(&template)?;
+    let (name, namespace) = (&sample["metadata"]["name"], &sample["metadata"]["namespace"]);
+    if name != "{{name}}" || !(namespace.is_null() || namespace == "{{namespace}}") {
+        return Err("metadata.name must be {{name}}, and metadata.namespace {{namespace}}".into());
+    }
+    Ok((template, type_of(&sample)?))
 }
 
 /// The API version and kind of an object whose metadata and labels, if present, are maps.
@@ -266,7 +230,63 @@ pub(super) fn type_of(object: &Value) -> Result<(String, String), String> {
 }
 
 impl RequestEntry {
-    fn validate(self, object: &Template) -> Result<Request, String> {
+    fn operation(mut self, object: &Template) -> Result<Operation, String> {
+        let (weight, pick) =
+            (self.weight.take().unwrap_or(1), self.pick.take().unwrap_or_default());
+        let mut entries = std::mem::take(&mut self.then);
+        if weight == 0 {
+            return Err("weight must be at least 1".to_owned());
+        }
+        if self.verb != Verb::Create && !entries.is_empty() {
+            return Err("then applies only to create".to_owned());
+        }
+        if self.verb == Verb::Create && self.subresource.is_some() {
+            return Err("a create with a subresource belongs under then".to_owned());
+        }
+        // Prepared objects must stay, so a delete first creates an object.
+        let create = (self.verb == Verb::Delete).then(|| Self {
+            verb: Verb::Create,
+            name: None,
+            accept: None,
+            ..self.clone()
+        });
+        entries.splice(0..0, create.into_iter().chain([self]));
+        let requests = entries.into_iter().map(|entry| entry.request(object));
+        Ok(Operation { set: 0, weight, pick, requests: requests.collect::<Result<_, _>>()? })
+    }
+
+    /// Refuses the keys that have no effect on the verb.
+    fn check_keys(&self) -> Result<(), &'static str> {
+        let verb = self.verb;
+        let is_subresource_create = verb == Verb::Create && self.subresource.is_some();
+        let sets_one = |set: &BTreeMap<_, _>| verb == Verb::Update && set.len() == 1;
+        Err(if self.weight.is_some() || self.pick.is_some() || !self.then.is_empty() {
+            "a request under then takes no weight, pick or then"
+        } else if (verb == Verb::Patch) != self.patch.is_some()
+            || (verb != Verb::Patch && self.patch_type.is_some())
+        {
+            "the verb patch, and no other, takes patch and patchType"
+        } else if self.subresource.is_some() && (verb.reads_collection() || verb == Verb::Delete) {
+            "subresource applies only to get, update, patch, apply and create"
+        } else if is_subresource_create != self.body.is_some() {
+            "a create with a subresource, and no other request, takes body"
+        } else if self.set.as_ref().is_some_and(|set| !sets_one(set)) {
+            "set applies only to update, and takes one member"
+        } else if verb != Verb::List
+            && (self.accept == Some(Accept::Metadata) || self.gzip || self.expect.is_some())
+        {
+            "accept: metadata, gzip and expect apply only to list"
+        } else if self.gzip && self.expect.is_some() {
+            "expect cannot search a compressed list"
+        } else if self.all_namespaces && !verb.reads_collection() {
+            "allNamespaces applies only to list and stream"
+        } else {
+            return Ok(());
+        })
+    }
+
+    fn request(self, object: &Template) -> Result<Request, String> {
+        self.check_keys()?;
         let verb = self.verb;
         let query = [
             ("labelSelector", self.label_selector),
@@ -277,37 +297,37 @@ impl RequestEntry {
         let query = query.into_iter().filter_map(|(name, value)| Some((name, value?)));
         let query = query.map(|(name, value)| Ok((name, Template::parse(&value)?)));
         let query: Vec<_> = query.collect::<Result<_, String>>()?;
-        if let Some((name, _)) = query.first().filter(|_| verb != Verb::List) {
+        let applies =
+            |name: &str| verb == Verb::List || (verb == Verb::Stream && name.ends_with("Selector"));
+        if let Some((name, _)) = query.iter().find(|(name, _)| !applies(name)) {
             return Err(format!("{name} applies only to list"));
         }
-        if (verb == Verb::Patch) != self.patch.is_some()
-            || (verb != Verb::Patch && self.patch_type.is_some())
-        {
-            return Err("the verb patch, and no other, takes patch and patchType".to_owned());
-        }
-        if self.subresource.is_some() && matches!(verb, Verb::Create | Verb::List | Verb::Delete) {
-            return Err("subresource applies only to get, update, patch and apply".to_owned());
-        }
-        if self.accept == Some(Accept::Metadata) && verb != Verb::List {
-            return Err("accept: metadata applies only to list".to_owned());
-        }
-        if self.weight == Some(0) {
-            return Err("weight must be at least 1".to_owned());
-        }
+        let (member, text) = self.set.and_then(|mut set| set.pop_first()).unzip();
         Ok(Request {
+            // Leaked once per load on the command line.
+            name: self.name.map_or(verb.name(), |name| name.leak()),
             verb,
-            weight: self.weight.unwrap_or(1),
-            accept: self.accept.unwrap_or_default(),
+            accept: self.accept,
+            gzip: self.gzip,
             subresource: self.subresource.map(|name| format!("/{name}")).unwrap_or_default(),
-            body: self.patch.map_or_else(|| Ok(object.clone()), parse)?,
-            content_type: match (verb, self.patch_type.unwrap_or_default()) {
-                (Verb::Apply, _) => "application/apply-patch+yaml",
-                (Verb::Patch, PatchType::Merge) => "application/merge-patch+json",
-                (Verb::Patch, PatchType::Strategic) => "application/strategic-merge-patch+json",
-                (Verb::Patch, PatchType::Json) => "application/json-patch+json",
-                _ => "application/json",
+            body: match (text, self.patch.or(self.body)) {
+                (Some(text), _) => Template::parse(&text)?,
+                (None, Some(body)) => template(&body)?,
+                (None, None) => object.clone(),
             },
+            member,
+            content_type: HeaderValue::from_static(
+                match (verb, self.patch_type.unwrap_or_default()) {
+                    (Verb::Apply, _) => "application/apply-patch+yaml",
+                    (Verb::Patch, PatchType::Merge) => "application/merge-patch+json",
+                    (Verb::Patch, PatchType::Strategic) => "application/strategic-merge-patch+json",
+                    (Verb::Patch, PatchType::Json) => "application/json-patch+json",
+                    _ => "application/json",
+                },
+            ),
             query,
+            all_namespaces: self.all_namespaces,
+            expected: self.expect.as_deref().map(Template::parse).transpose()?,
         })
     }
 }
@@ -315,14 +335,6 @@ impl RequestEntry {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn built_in_loads_are_valid() {
-        for (name, _) in EVERYDAY {
-            assert_eq!(ResourceLoad::find(name).unwrap().unwrap().name, format!("kube-{name}"));
-        }
-        assert!(ResourceLoad::find("lease").unwrap().is_none());
-    }
 
     #[test]
     fn every_key_takes_effect_or_is_refused() {
@@ -335,7 +347,15 @@ mod tests {
             ("requests: [{verb: get, weight: many}]", "requests[0].weight: invalid type"),
             ("requests: []\nrequests: []", "already set"),
             ("requests: [{verb: patch}]", "takes patch"),
+            ("requests: [{verb: patch, patch: '{\"a\":'}]", "not JSON"),
             ("requests: [{verb: get, weight: 0}]", "at least 1"),
+            ("requests: [{verb: get, then: [{verb: delete}]}]", "then applies only to create"),
+            ("requests: [{verb: create, then: [{verb: get, weight: 2}]}]", "takes no weight"),
+            ("requests: [{verb: create, then: [{verb: create, subresource: a}]}]", "takes body"),
+            ("requests: [{verb: get, set: {a: b}}]", "set applies only to update"),
+            ("requests: [{verb: update, set: {a: b}, pick: any}]", "pick: any"),
+            ("requests: [{verb: get, gzip: true}]", "only to list"),
+            ("requests: [{verb: get}]\nnaming: serial", "no objects exist"),
             ("requests: [{verb: update}]\nwatchers: 2", "{{due}}"),
             ("requests: [{verb: get}]\ngroupWatch: a=b", "groupWatch needs watchers"),
             ("requests: [{verb: get}]\nwatchAccept: json", "no effect"),
@@ -345,5 +365,15 @@ mod tests {
             let error = ResourceLoad::parse("x", &[object, text].concat()).unwrap_err();
             assert!(error.contains(expected), "{text}: {error}");
         }
+    }
+
+    #[test]
+    fn json_text_keeps_its_strings_and_cannot_name_other_objects() {
+        let text = template(&json!(r#"{"b": "x \" \\", "a": {{number}} }"#)).unwrap();
+        let scope = Scope::default();
+        let rendered = text.render(&Values::of(&scope, 7), &mut Random::new(0));
+        assert_eq!(rendered, r#"{"b":"x \" \\","a":7}"#);
+        let other = json!(r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "real"}}"#);
+        assert!(object_template(other).unwrap_err().contains("must be {{name}}"));
     }
 }

@@ -1,8 +1,16 @@
-//! Loads on any resource, described by a small YAML file: `file` reads it, `template` fills in its
-//! objects, and `clients` sends its requests.
+//! The generator of `mainstay-bench kube`. Every load is a YAML file, or a mix of built-in ones.
+//!
+//! `file` reads a file into a [`ResourceLoad`] (`load`), `built_in` holds ours, and `template`
+//! fills in objects. `setup` creates and removes what a load needs, `generator` runs one thread, and
+//! `worker` is one client.
 
-pub(crate) mod clients;
+mod built_in;
 mod file;
+pub(crate) mod generator;
+mod load;
+mod setup;
 mod template;
+mod worker;
 
-pub(crate) use file::{EVERYDAY, ResourceLoad};
+pub(crate) use built_in::EVERYDAY;
+pub(crate) use load::ResourceLoad;
