@@ -17,6 +17,7 @@ pub mod kube;
 pub mod limits;
 pub mod load;
 pub mod proc;
+mod replay;
 mod report;
 pub mod result;
 mod scaling;

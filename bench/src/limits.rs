@@ -142,6 +142,42 @@ pub(crate) const GENERATORS_MAX: u32 = 256;
 pub(crate) const CLAIM_RENEWAL: Duration = Duration::from_secs(15);
 /// When the claim of a killed generator expires: late enough to outlast an overloaded server.
 pub(crate) const CLAIM_LIFETIME: Duration = Duration::from_secs(180);
+/// The factors of `replay --speed`.
+pub(crate) const REPLAY_SPEEDS: std::ops::RangeInclusive<f64> = 0.001..=1_000_000.0;
+/// The longest line of an audit log. One with the response to a large list can be this long.
+pub(crate) const AUDIT_LINE_BYTES_MAX: u64 = 256 * 1024 * 1024;
+/// How far an audit log's time may go back before the rest counts as another log. Concurrent
+/// requests differ by milliseconds.
+pub(crate) const AUDIT_DISORDER_MAX: Duration = Duration::from_secs(5);
+/// Requests that a replay sorts by their arrival: a second or more of a large cluster.
+pub(crate) const REPLAY_SORTED_MAX: usize = 4096;
+/// Requests that it then reads ahead, to learn the names that the server generated.
+pub(crate) const REPLAY_AHEAD_MAX: usize = 4096;
+/// The bodies and paths in each of these two windows.
+pub(crate) const REPLAY_WINDOW_BYTES_MAX: usize = 8 * 1024 * 1024;
+/// Creates whose `generateName` is compared with one new name.
+pub(crate) const REPLAY_NAME_CANDIDATES_MAX: usize = 64;
+/// The filter of objects that a log has named. It mistakes one in a hundred at three million.
+pub(crate) const REPLAY_FILTER_BYTES: usize = 4 * 1024 * 1024;
+/// Pods whose node a replay knows, and objects that it knows to be updated: the 150,000 pods of
+/// Kubernetes' largest cluster, and some more.
+pub(crate) const REPLAY_TRACKED_MAX: usize = 200_000;
+/// Objects that a replay holds for updates: the Leases of 20,000 nodes.
+pub(crate) const REPLAY_STORED_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// API versions of one log; each costs a discovery request.
+pub(crate) const REPLAY_API_VERSIONS_MAX: usize = 1000;
+/// Pairs of verb and resource with figures of their own; each has a histogram.
+pub(crate) const REPLAY_ROWS_MAX: usize = 300;
+/// Requests of a replay in flight, without open watches: below kube-apiserver's default of 600.
+pub(crate) const REPLAY_IN_FLIGHT_MAX: usize = 512;
+/// Connections that the users of a replay share, until the server's stream limit needs more.
+pub(crate) const REPLAY_CONNECTIONS: usize = 16;
+/// Further attempts of one request: one for a missing object, and one for a node's rights.
+pub(crate) const REPLAY_REPAIRS_MAX: usize = 2;
+/// The age of the resource version from which a replayed watch starts.
+pub(crate) const REPLAY_VERSION_AGE_MAX: Duration = Duration::from_secs(1);
+/// Namespaces being removed at once. Each has deletions in flight.
+pub(crate) const CLEANUP_NAMESPACES_IN_FLIGHT: usize = 4;
 /// Keys or names listed at once for deletion.
 pub(crate) const CLEANUP_PAGE: u64 = 2_000;
 /// Deletions in flight: enough to share syncs, and below one connection's stream limit.

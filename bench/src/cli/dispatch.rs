@@ -6,6 +6,7 @@ use super::data::DataArgs;
 use super::failover::FailoverArgs;
 use super::floor::FloorArgs;
 use super::loads::LoadArgs;
+use super::replay::ReplayArgs;
 use super::simulation::ClusterOptions;
 use super::start::StartArgs;
 use super::{Given, check_peer_flags};
@@ -23,6 +24,8 @@ enum Command {
     Cluster(Box<ClusterOptions>),
     #[command(flatten)]
     Load(LoadArgs),
+    /// Send the requests of a Kubernetes audit log to an API server, and measure it.
+    Replay(Box<ReplayArgs>),
     /// Start each server in turn, put the same load on it, and write a comparison report.
     Compare(Box<CompareArgs>),
     /// Measure memory, disk use and restart time of filled servers, and memory under constant
@@ -79,6 +82,7 @@ pub fn run() -> Result<ExitCode, String> {
         Command::Load(args) => {
             crate::load::command::run_jobs(args.connected(&given)?, args.run_args())
         }
+        Command::Replay(args) => crate::replay::command::execute(&args),
         Command::Compare(args) => {
             check_peer_flags(&args.peers.peer, &given)?;
             crate::compare::command::execute(&args)

@@ -70,6 +70,9 @@ pub(crate) struct EtcdArgs {
     /// which each should have been sent.
     #[arg(long)]
     pub(crate) rate: Option<f64>,
+    /// Run once at each of these offered rates, to find where latency turns up.
+    #[arg(long, value_delimiter = ',', conflicts_with_all = ["rate", "hdr_log", "percentiles", "start_at"])]
+    pub(crate) rates: Vec<f64>,
     /// Length of values in bytes (lease-flood writes Lease objects of about 500 bytes).
     #[arg(long, default_value_t = 512)]
     pub(crate) value_size: usize,

@@ -56,6 +56,9 @@ pub(crate) struct KubeArgs {
     /// which each should have been sent.
     #[arg(long)]
     pub(crate) rate: Option<f64>,
+    /// Run once at each of these offered rates, to find where latency turns up.
+    #[arg(long, value_delimiter = ',', conflicts_with_all = ["rate", "hdr_log", "percentiles", "start_at"])]
+    pub(crate) rates: Vec<f64>,
     /// Number of objects of each kind (nodes, Leases, pods, ConfigMaps).
     #[arg(long, default_value_t = 1_000)]
     pub(crate) objects: u64,

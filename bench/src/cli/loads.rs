@@ -40,7 +40,11 @@ impl LoadArgs {
             Self::Kube(args) => args.job(given)?,
         };
         let mut jobs = Vec::new();
-        for rate in &self.run_args().rates {
+        let rates = match self {
+            Self::Etcd(args) => &args.rates,
+            Self::Kube(args) => &args.rates,
+        };
+        for rate in rates {
             super::check_times(Some(*rate), job.plan.interval, job.plan.request_timeout)?;
             jobs.push(job.clone());
             jobs.iter_mut().last().into_iter().for_each(|job| job.plan.rate = Some(*rate));

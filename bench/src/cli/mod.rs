@@ -12,6 +12,7 @@ mod given;
 pub(crate) mod kube;
 pub(crate) mod loads;
 pub(crate) mod peers;
+pub(crate) mod replay;
 pub(crate) mod run;
 pub(crate) mod simulation;
 pub(crate) mod start;

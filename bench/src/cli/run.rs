@@ -3,7 +3,7 @@
 use clap::Args;
 use std::path::PathBuf;
 
-// The options of both `etcd` and `kube`.
+// The options of `etcd`, `kube` and `replay`.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct RunArgs {
     /// Write the figures to this file as JSON.
@@ -24,9 +24,6 @@ pub(crate) struct RunArgs {
     /// Exit with 0 even when requests failed.
     #[arg(long)]
     pub(crate) allow_errors: bool,
-    /// Run once at each of these offered rates, to find where latency turns up.
-    #[arg(long, value_delimiter = ',', conflicts_with_all = ["rate", "hdr_log", "percentiles", "start_at"])]
-    pub(crate) rates: Vec<f64>,
     /// After the preparation, wait until this Unix time, so that several load generators measure
     /// together. The warm-up begins then.
     #[arg(long, value_name = "SECONDS")]

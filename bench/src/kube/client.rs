@@ -73,8 +73,8 @@ impl<'a> ApiRequest<'a> {
 pub struct Client {
     link: Rc<Link>,
     accept: HeaderValue,
-    /// The impersonated user, and possibly its group.
-    impersonated: Option<(HeaderValue, Option<HeaderValue>)>,
+    /// The impersonated user, and its groups.
+    impersonated: Option<(HeaderValue, Vec<HeaderValue>)>,
 }
 
 /// A response whose body has not been read.
@@ -114,7 +114,12 @@ impl Client {
     /// A client on the same connections that impersonates `user`.
     pub(crate) fn impersonating(&self, user: &str, group: Option<&'static str>) -> Self {
         let user = HeaderValue::from_str(user).expect("the benchmark's user names are ASCII");
-        let impersonated = Some((user, group.map(HeaderValue::from_static)));
+        self.acting_as(user, group.map(HeaderValue::from_static).into_iter().collect())
+    }
+
+    /// Like [`Client::impersonating`], for any user and groups.
+    pub(crate) fn acting_as(&self, user: HeaderValue, groups: Vec<HeaderValue>) -> Self {
+        let impersonated = Some((user, groups));
         Self { link: self.link.clone(), accept: self.accept.clone(), impersonated }
     }
 
@@ -247,10 +252,12 @@ impl Client {
             headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
         }
         endpoint.add_headers(headers);
-        if let Some((user, group)) = &self.impersonated {
+        if let Some((user, groups)) = &self.impersonated {
             headers.insert(IMPERSONATE_USER, user.clone());
             headers.remove(IMPERSONATE_GROUP);
-            headers.extend(group.clone().map(|group| (IMPERSONATE_GROUP, group)));
+            for group in groups {
+                headers.append(IMPERSONATE_GROUP, group.clone());
+            }
         }
         Ok(head)
     }

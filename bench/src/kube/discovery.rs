@@ -17,6 +17,12 @@ pub(crate) struct Resource {
 }
 
 impl Resource {
+    #[cfg(test)]
+    pub(crate) fn example(api_version: &str, plural: &str, namespaced: bool) -> Self {
+        let (plural, kind) = (plural.to_owned(), plural.to_uppercase());
+        Self { root: root(api_version), plural, kind, namespaced, deletable: true }
+    }
+
     /// The path of its collection, in `namespace` if it is namespaced.
     pub(crate) fn collection(&self, namespace: &str) -> String {
         match self.namespaced {
@@ -31,13 +37,18 @@ impl Resource {
     }
 }
 
+/// The path of an API version.
+pub(crate) fn root(api_version: &str) -> String {
+    format!("/{}/{api_version}", if api_version.contains('/') { "apis" } else { "api" })
+}
+
 /// The resources of one API version, without subresources.
 pub(crate) async fn resources(
     client: &Client,
     api_version: &str,
     timeout: Duration,
 ) -> Result<Vec<Resource>, CallError> {
-    let root = format!("/{}/{api_version}", if api_version.contains('/') { "apis" } else { "api" });
+    let root = root(api_version);
     let document = client.fetch_json(ApiRequest::get(&root), timeout).await?;
     let resource = |entry: &serde_json::Value| {
         let has = |verb| entry["verbs"].as_array().into_iter().flatten().any(|known| known == verb);

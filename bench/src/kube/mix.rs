@@ -157,7 +157,7 @@ impl Mix {
         "list-protobuf",
     ];
 
-    pub(super) fn of(name: &str, actions: &[(Action, u32)]) -> Self {
+    pub(crate) fn of(name: &str, actions: &[(Action, u32)]) -> Self {
         let actions = actions.iter().copied().collect();
         Self {
             name: name.to_owned(),

@@ -39,6 +39,18 @@ pub(super) fn node_watch_path(scope: &Scope, node: u64, slot: usize) -> String {
     }
 }
 
+/// The current resource version of a collection.
+pub(crate) async fn current_version(
+    client: &Client,
+    collection: &str,
+    timeout: Duration,
+) -> Result<String, CallError> {
+    let list =
+        client.fetch_json(ApiRequest::get(&format!("{collection}?limit=1")), timeout).await?;
+    let version = list["metadata"]["resourceVersion"].as_str().map(str::to_owned);
+    version.ok_or(CallError::Protocol("a list without a resourceVersion"))
+}
+
 /// A watch that is open.
 pub struct Watch {
     events: EventStream,
@@ -75,10 +87,7 @@ impl Watch {
         accept: HeaderValue,
         timeout: Duration,
     ) -> Result<Self, CallError> {
-        let first = format!("{collection}?limit=1");
-        let list = client.fetch_json(ApiRequest::get(&first), timeout).await?;
-        let revision = list["metadata"]["resourceVersion"].as_str();
-        let revision = revision.ok_or(CallError::Protocol("a list without a resourceVersion"))?;
+        let revision = current_version(client, collection, timeout).await?;
         let mut path = format!("{collection}?watch=true&resourceVersion={revision}");
         if !field_selector.is_empty() {
             path += &format!("&fieldSelector={}", objects::query_value(field_selector));

@@ -26,38 +26,56 @@ use std::time::{Duration, SystemTime};
 /// Runs jobs that differ only in their rate.
 pub(crate) fn run_jobs(mut jobs: Vec<Job>, options: &RunArgs) -> Result<ExitCode, String> {
     let costs = cost_source(&options.server_pids, &options.metrics_urls, &jobs[0].plan.endpoints)?;
+    check_outputs(options)?;
+    jobs[0].start_at = options.start_at;
+    let _claim = Job::claim_scope(&mut jobs)?;
+    let measured = jobs.iter().take_while(|_| !interrupt::requested());
+    let results = measured
+        .map(|job| run_job(job, options, costs.clone(), Vec::from_iter(job.missing_keys())));
+    let outcome = results.collect::<Result<Vec<_>, _>>().and_then(|results| {
+        write_results(&results, options)?;
+        Ok(exit_code(&results, options))
+    });
+    let is_unreachable = outcome.as_ref().is_err_and(|error| error.contains("cannot connect"));
+    if !is_unreachable && let Err(error) = jobs[0].clean_up(options.keep_data) {
+        eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
+    }
+    outcome
+}
+
+/// Fails before a run if an output file cannot be written.
+pub(crate) fn check_outputs(options: &RunArgs) -> Result<(), String> {
     output::check_writable([
         &options.json,
         &options.hdr_log,
         &options.percentiles,
         &options.page,
         &options.perfdash,
-    ])?;
-    jobs[0].start_at = options.start_at;
-    let _claim = Job::claim_scope(&mut jobs)?;
-    let measured = jobs.iter().take_while(|_| !interrupt::requested());
-    let results = measured.map(|job| run_job(job, options, costs.clone()));
-    let outcome = results.collect::<Result<Vec<_>, _>>().and_then(|results| {
-        write_results(&results, options)?;
-        let is_sound = |RunResult { figures, .. }: &RunResult| {
-            (figures.error_count() == 0 || options.allow_errors) && figures.operations > 0
-        };
-        Ok(results.iter().all(is_sound) && !interrupt::requested())
-    });
-    let is_unreachable = outcome.as_ref().is_err_and(|error| error.contains("cannot connect"));
-    if !is_unreachable && let Err(error) = jobs[0].clean_up(options.keep_data) {
-        eprintln!("mainstay-bench: the load's data may be left on the server: {error}");
-    }
-    Ok(if outcome? { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    ])
 }
 
-fn run_job(job: &Job, options: &RunArgs, costs: CostSource) -> Result<RunResult, String> {
+pub(crate) fn exit_code(results: &[RunResult], options: &RunArgs) -> ExitCode {
+    let is_sound = |RunResult { figures, .. }: &RunResult| {
+        (figures.error_count() == 0 || options.allow_errors) && figures.operations > 0
+    };
+    match results.iter().all(is_sound) && !interrupt::requested() {
+        true => ExitCode::SUCCESS,
+        false => ExitCode::FAILURE,
+    }
+}
+
+/// Runs one job and prints its summary, with `warnings` besides its own.
+pub(crate) fn run_job(
+    job: &Job,
+    options: &RunArgs,
+    costs: CostSource,
+    warnings: Vec<String>,
+) -> Result<RunResult, String> {
     let create = |path: &Path| match File::create(path) {
         Ok(file) => Ok(HdrLog::new(BufWriter::new(file))),
         Err(error) => Err(format!("cannot write {}: {error}", path.display())),
     };
     let log = options.hdr_log.as_deref().map(create).transpose()?;
-    let missing_keys = job.missing_keys();
     let (plan, collector) = (&job.plan, Collector::new(costs));
     let mut observer = RunObserver { job, bar: bar(plan, options.quiet), log, collector };
     let finished = run::run_job(job, &mut observer).map_err(|error| error.to_string())?;
@@ -65,7 +83,7 @@ fn run_job(job: &Job, options: &RunArgs, costs: CostSource) -> Result<RunResult,
     let label = options.label.as_deref().unwrap_or_default();
     let mut result = observer.collector.finish(job, &finished, label);
     result.details.machine = Some(Facts::collect(Path::new(".")));
-    result.details.warnings.extend(missing_keys);
+    result.details.warnings.extend(warnings);
     print!("{}", summary_with(&result.figures, &result.details.costs, &result.details.warnings));
     if let Some((mut log, path)) = observer.log.zip(options.hdr_log.as_ref()) {
         log.finish().map_err(|error| format!("{}: {error}", path.display()))?;
@@ -74,7 +92,7 @@ fn run_job(job: &Job, options: &RunArgs, costs: CostSource) -> Result<RunResult,
     Ok(result)
 }
 
-fn write_results(results: &[RunResult], options: &RunArgs) -> Result<(), String> {
+pub(crate) fn write_results(results: &[RunResult], options: &RunArgs) -> Result<(), String> {
     let name = |result: &RunResult| result.figures.asked.endpoints.join(", ");
     let runs: Vec<_> =
         results.iter().map(|result| result.saved().or_labelled(&name(result))).collect();

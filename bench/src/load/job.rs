@@ -4,10 +4,11 @@ use super::etcd_client::EtcdClient;
 use super::mixed::EtcdMix;
 use super::run::{Kind, Plan};
 use super::runtime::block_on;
-use super::worker::key_shape;
+use super::worker::{Context, key_shape};
 use crate::kube::claim::Claim;
 use crate::kube::resource_load::ResourceLoad;
 use crate::kube::scope::Scope;
+use std::pin::Pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,6 +20,16 @@ pub(crate) enum Driver {
     BuiltIn,
     EtcdMix(EtcdMix),
     Kube(Arc<ResourceLoad>, Scope),
+    /// A load that prepares and removes its own data.
+    Custom(Arc<dyn ThreadLoad>),
+}
+
+/// The work of each thread of a run, from its start to its end.
+pub(crate) trait ThreadLoad: std::fmt::Debug + Send + Sync {
+    fn run(
+        self: Arc<Self>,
+        context: Rc<Context>,
+    ) -> Pin<Box<dyn Future<Output = Result<(), String>>>>;
 }
 
 /// Everything that defines one run.

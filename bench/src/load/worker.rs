@@ -125,6 +125,11 @@ async fn work(
     if let Driver::Kube(load, scope) = &team.driver {
         return generator::run(number, shared, (load, scope), &team.prepared, start, events).await;
     }
+    if let Driver::Custom(load) = &team.driver {
+        drop(events.send(Event::Ready));
+        let Ok(start) = start.await else { return Ok(()) }; // another thread failed
+        return load.clone().run(Context::new(number, shared, start)?).await;
+    }
     let channels = connect(number, &shared.plan).await.map_err(|error| error.to_string())?;
     if let Kind::Watch { .. } = shared.plan.kind {
         return watch::run(number, shared, &channels, start, events).await;

@@ -179,7 +179,9 @@ impl Worker {
         for request in &operation.requests {
             // Later requests are due when their predecessor has completed.
             let due = intended.take().unwrap_or_else(Instant::now);
-            subject.values.due = due.saturating_duration_since(context.start()).as_nanos() as u64;
+            // Prepared objects have 0, and a write that changes nothing would cause no event.
+            let passed = due.saturating_duration_since(context.start());
+            subject.values.due = (passed.as_nanos() as u64).max(1);
             let timeout = self.shared.plan.request_timeout;
             within(timeout, self.send(context, request, &subject, retained)).await?;
             let causes_event = request.verb.writes() && operation.set == self.load.watched.set;

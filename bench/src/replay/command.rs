@@ -1,0 +1,160 @@
+//! The `mainstay-bench replay` command.
+
+use super::log::LogFile;
+use super::names::Names;
+use super::origins::Origins;
+use super::player::Replay;
+use super::setup;
+use super::survey::Survey;
+use super::translate::Translator;
+use crate::cli::connection::cost_source;
+use crate::cli::replay::{Identity, ReplayArgs};
+use crate::cli::run::RunArgs;
+use crate::kube::cleanup::Housekeeper;
+use crate::kube::config;
+use crate::kube::mix::Mix;
+use crate::limits;
+use crate::load::command::{check_outputs, exit_code, run_job, write_results};
+use crate::load::job::{Driver, Job};
+use crate::load::run::{End, Kind, Plan};
+use crate::load::runtime::block_on;
+use crate::report::output;
+use crate::result::cost::CostSource;
+use crate::result::summary::grouped;
+use serde_json::json;
+use std::process::ExitCode;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+/// Runs the command.
+pub(crate) fn execute(args: &ReplayArgs) -> Result<ExitCode, String> {
+    if args.request_timeout.is_zero() || args.duration.is_some_and(|duration| duration.is_zero()) {
+        return Err("--request-timeout and --duration must be over 0".to_owned());
+    }
+    check_outputs(&args.run)?;
+    let log = LogFile::open(&args.log)?;
+    let end = args
+        .duration
+        .map_or(Duration::MAX, |time| time.min(limits::DURATION_MAX).mul_f64(args.speed));
+    let survey = Survey::of(Origins::of(&log, end)?)?;
+    if survey.requests == 0 {
+        let advice = "the audit policy must log the stage ResponseComplete";
+        return Err(format!("{} has no completed request; {advice}", log.name));
+    }
+    let length = survey.length.div_f64(args.speed);
+    if length > limits::DURATION_MAX {
+        let advice = "check its timestamps, or give --duration or a higher --speed";
+        return Err(format!("{} would take more than 30 days; {advice}", log.name));
+    }
+    let plan = plan(args, length)?;
+    let costs = cost_source(&args.run.server_pids, &args.run.metrics_urls, &plan.endpoints)?;
+    let catalog = with_server(&plan, async |server| {
+        setup::catalog(server, &survey, &args.allow_writes).await
+    })?;
+    let (names, impersonates) = (Names::random(), args.identity == Identity::Impersonation);
+    if !args.run.quiet || args.run.keep_data {
+        eprintln!(
+            "replaying {} requests in {:.1} s; namespaces and nodes begin with {}",
+            grouped(survey.requests as f64, 0),
+            length.as_secs_f64(),
+            names.prefix
+        );
+    }
+    let translator = Translator { names, catalog, survey, impersonates, speed: args.speed };
+    let (tally, stored) = (Mutex::default(), Mutex::default());
+    let replay = Arc::new(Replay { log, end, translator, tally, stored });
+    let outcome = prepare(&plan, &replay).and_then(|requests| {
+        let rate = (requests.max(1) as f64 / length.as_secs_f64()).min(limits::RATE_MAX);
+        let plan = Plan { end: End::Total(requests), rate: Some(rate), ..plan.clone() };
+        measure(args, &plan, &replay, costs)
+    });
+    clean_up(&plan, &replay.translator, args.run.keep_data);
+    outcome
+}
+
+/// Runs unmeasured work with the kubeconfig's user.
+fn with_server<T>(
+    plan: &Plan,
+    work: impl AsyncFnOnce(&Housekeeper) -> Result<T, String>,
+) -> Result<T, String> {
+    let server = Housekeeper::of(plan).map_err(|error| error.to_string())?;
+    block_on(Box::pin(work(&server)))
+}
+
+/// Describes the replay as a run, so that it has the results of any other load. Its length and rate
+/// are known after the preparation.
+fn plan(args: &ReplayArgs, length: Duration) -> Result<Plan, String> {
+    let target = config::read_context(&args.kubeconfig, args.context.as_deref())?;
+    Ok(Plan {
+        endpoints: vec![target.at(&target.endpoint)],
+        target: Some(target),
+        kind: Kind::Kube(Box::leak(Box::new(Mix::of("replay", &[])))),
+        clients: limits::REPLAY_IN_FLIGHT_MAX,
+        connections: limits::REPLAY_CONNECTIONS,
+        threads: 1,
+        end: End::Total(0),
+        warm_up: Duration::ZERO,
+        rate: None,
+        value_size_bytes: 0,
+        key_space: 0,
+        prefix: String::new(),
+        seed: 0,
+        request_timeout: args.request_timeout,
+        interval: (length / limits::TIMELINE_POINTS_MAX).max(Duration::from_secs(1)),
+        prepare: false,
+    })
+}
+
+fn prepare(plan: &Plan, replay: &Arc<Replay>) -> Result<u64, String> {
+    let Translator { names, catalog, impersonates, .. } = &replay.translator;
+    with_server(plan, async |server| {
+        if *impersonates {
+            setup::grant_rights(server, names, catalog).await.map_err(|error| {
+                format!(
+                    "cannot act as the users of the log: {error}; use an administrator's \
+                     kubeconfig, or --identity shared"
+                )
+            })?;
+        }
+        replay.prepare(server).await
+    })
+}
+
+fn measure(
+    args: &ReplayArgs,
+    plan: &Plan,
+    replay: &Arc<Replay>,
+    costs: CostSource,
+) -> Result<ExitCode, String> {
+    let job = Job {
+        driver: Driver::Custom(replay.clone()),
+        start_at: args.run.start_at,
+        ..Job::of(plan)
+    };
+    let survey = &replay.translator.survey;
+    let results = [run_job(&job, &args.run, costs, survey.warnings.clone())?];
+    let tally = replay.tally();
+    print!("{}", tally.text());
+    write_results(&results, &RunArgs { json: None, ..args.run.clone() })?;
+    let mut json = json!(results[0]);
+    json["replay"] = json!(*tally);
+    json["replay"]["requests"] = json!(survey.requests);
+    json["replay"]["speed"] = json!(args.speed);
+    json["replay"]["log_seconds"] = json!(survey.length.as_secs_f64());
+    json["replay"]["name_prefix"] = json!(replay.translator.names.prefix);
+    output::write_json(&args.run.json, &json)?;
+    Ok(exit_code(&results, &args.run))
+}
+
+fn clean_up(plan: &Plan, Translator { names, impersonates, .. }: &Translator, keep_data: bool) {
+    let cleaned = with_server(plan, async |server| {
+        let revoked =
+            if *impersonates { setup::revoke_rights(server, names).await } else { Ok(()) };
+        let removed = if keep_data { Ok(()) } else { setup::remove_objects(server, names).await };
+        revoked.and(removed).map_err(|error| error.to_string())
+    });
+    if let Err(error) = cleaned {
+        let prefix = &names.prefix;
+        eprintln!("mainstay-bench: objects named {prefix}* may be left on the server: {error}");
+    }
+}
