@@ -1,5 +1,6 @@
 //! Real clients and the other programs of a cluster.
 
+mod audit_replay;
 mod kube_crate;
 mod kubectl;
 mod programs;

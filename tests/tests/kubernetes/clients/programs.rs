@@ -32,20 +32,26 @@ const EXPECTED_ERRORS: [(&str, &str); 8] = [
 ];
 
 /// A program that runs until it is dropped.
-struct Program {
+pub(super) struct Program {
     child: Child,
     log: PathBuf,
 }
 
 impl Program {
-    fn start(folder: &Path, name: &str, directory: &Path, flags: &[String]) -> Program {
+    /// Starts a client of the server whose data is in `directory`.
+    pub(super) fn start(folder: &Path, name: &str, directory: &Path, flags: &[String]) -> Program {
+        let client = [
+            format!("--kubeconfig={}", directory.join("admin.kubeconfig").display()),
+            "--kube-api-content-type=application/vnd.kubernetes.protobuf".to_owned(),
+            "--secure-port=0".to_owned(),
+        ];
+        Program::spawn(folder, name, directory, &[&client, flags].concat())
+    }
+
+    pub(super) fn spawn(folder: &Path, name: &str, directory: &Path, flags: &[String]) -> Program {
         let log = directory.join(format!("{name}.log"));
         let output = File::create(&log).expect("a file");
-        let kubeconfig = directory.join("admin.kubeconfig");
         let child = Command::new(folder.join(name))
-            .arg(format!("--kubeconfig={}", kubeconfig.display()))
-            .arg("--kube-api-content-type=application/vnd.kubernetes.protobuf")
-            .arg("--secure-port=0")
             .args(flags)
             .stdin(Stdio::null())
             .stdout(output.try_clone().expect("a file"))
@@ -53,6 +59,15 @@ impl Program {
             .spawn()
             .unwrap_or_else(|error| panic!("{name} in {}: {error}", folder.display()));
         Program { child, log }
+    }
+
+    /// Polls until the condition holds, and shows the program's log if it does not.
+    pub(super) fn wait_until(&self, condition: impl Fn() -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        while !condition() {
+            assert!(Instant::now() < deadline, "{:?}", std::fs::read_to_string(&self.log));
+            thread::sleep(Duration::from_millis(200));
+        }
     }
 
     /// The unexpected error lines in the program's log.
@@ -76,13 +91,13 @@ impl Drop for Program {
 }
 
 /// A simulated node that reports every pod as running, or as succeeded if a Job owns it.
-struct Node {
+pub(super) struct Node {
     stopping: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Node {
-    fn join(api: &Api) -> Node {
+    pub(super) fn join(api: &Api) -> Node {
         let capacity = json!({"cpu": "8", "memory": "16Gi", "pods": "110"});
         let made = api.post("/api/v1/nodes", &json!({"metadata": {"name": "pretended"}}));
         assert_eq!(made.status, 201, "{}", made.message());
@@ -149,11 +164,11 @@ impl Drop for Node {
     }
 }
 
-const CORE: &str = "/api/v1/namespaces/work";
-const APPS: &str = "/apis/apps/v1/namespaces/work";
+pub(super) const CORE: &str = "/api/v1/namespaces/work";
+pub(super) const APPS: &str = "/apis/apps/v1/namespaces/work";
 
 /// One object for each controller, with the path to create it at.
-fn objects() -> Vec<(String, Value)> {
+pub(super) fn objects() -> Vec<(String, Value)> {
     let pod = |app: &str, policy: &str| {
         json!({"metadata": {"labels": {"app": app}}, "spec": {"restartPolicy": policy, "containers": [
             {"name": "c", "image": "i:1", "resources": {"requests": {"cpu": "10m"}}},
@@ -251,7 +266,7 @@ fn expected_state() -> Vec<(String, &'static str, Value)> {
 }
 
 /// Polls `path` until the condition holds.
-fn until(api: &Api, path: &str, what: &str, condition: impl Fn(u16, &Value) -> bool) {
+pub(super) fn until(api: &Api, path: &str, what: &str, condition: impl Fn(u16, &Value) -> bool) {
     let deadline = Instant::now() + TIMEOUT;
     loop {
         let reply = api.get(path);

@@ -3,6 +3,7 @@
 mod configuration_files;
 mod fairness;
 mod load;
+mod load_generators;
 mod monitoring;
 mod network;
 mod simulated_cluster;
