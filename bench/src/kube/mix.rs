@@ -180,9 +180,9 @@ impl Mix {
             )
         };
         let text = super::yaml::read_text(path, FILE_BYTES_MAX).map_err(|error| failed(&error))?;
-        let mix: Self = serde_json::from_str(&text).map_err(|error| failed(&error))?;
-        mix.check().map_err(|error| failed(&error))?;
-        Ok(mix)
+        let mix = serde_json::from_str(&text).map_err(|error| error.to_string());
+        let checked = mix.and_then(|mix: Self| mix.check().map(|()| mix));
+        checked.map_err(|error| format!("{}: {error}", path.display()))
     }
 
     fn check(&self) -> Result<(), String> {
