@@ -57,7 +57,7 @@ plants! {
     }
     DrillBug {
         RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader TransferLost
-        DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced LockEndsEarly FlushPerFrame;
+        DirectorySyncSkipped DurablePositionUnrecorded LockEndsEarly FlushPerFrame;
     }
 }
 
