@@ -43,6 +43,11 @@ pub(crate) struct ChunkMut(Chunk);
 /// One reference to an immutable chunk.
 pub(crate) struct Chunk(NonNull<Header>);
 
+// SAFETY: like an `Arc` of bytes: the counts are atomic, and only the one `ChunkMut` writes data.
+unsafe impl Send for Chunk {}
+// SAFETY: as for `Send`.
+unsafe impl Sync for Chunk {}
+
 impl ChunkMut {
     /// Maps a zeroed chunk, of which about `bytes` will be used; `None` if the kernel refuses.
     pub(crate) fn new(bytes: usize) -> Option<ChunkMut> {
