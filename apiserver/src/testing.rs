@@ -4,16 +4,13 @@ use std::ffi::OsString;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{OnceLock, mpsc};
+use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 
 use mainstay_engine::runtime::signal::Shutdown;
 
 use crate::cli::{self, ServeConfig};
 use crate::serve::{self, ServeError, Started};
-
-/// The settings that are global to a process, as the first server had them.
-static GLOBAL_SETTINGS: OnceLock<(Vec<String>, Vec<String>, bool)> = OnceLock::new();
 
 /// The etcd and Kubernetes APIs on free loopback ports, with data in a temporary directory.
 ///
@@ -47,8 +44,7 @@ impl TestServer {
     /// Starts a server with additional flags of `mainstay serve`. `ETCD_*` variables are not read.
     ///
     /// # Errors
-    /// A flag is invalid, the server cannot start, or `--feature-gates`, `--runtime-config` or
-    /// `--allow-privileged` differs from that of an earlier server in this process.
+    /// A flag is invalid, or the server cannot start.
     pub fn with_flags(
         flags: impl IntoIterator<Item = impl Into<OsString>>,
     ) -> Result<TestServer, ServeError> {
@@ -104,19 +100,8 @@ fn parse(
         "--data-dir",
     ];
     let arguments = defaults.into_iter().map(OsString::from).chain([data_dir.into()]).chain(flags);
-    let flags = cli::parse_serve(&arguments.collect::<Vec<_>>())
-        .map_err(|error| ServeError::Flag(error.to_string()))?;
-    let settings = (
-        flags.store.feature_gates.clone(),
-        flags.api.runtime_config.clone(),
-        flags.api.allow_privileged,
-    );
-    if *GLOBAL_SETTINGS.get_or_init(|| settings.clone()) != settings {
-        let message = "--feature-gates, --runtime-config and --allow-privileged must be the same for \
-                       all servers in one process";
-        return Err(ServeError::Flag(message.to_owned()));
-    }
-    Ok(flags)
+    cli::parse_serve(&arguments.collect::<Vec<_>>())
+        .map_err(|error| ServeError::Flag(error.to_string()))
 }
 
 impl Drop for TestServer {

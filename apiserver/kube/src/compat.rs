@@ -1,5 +1,8 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+use mainstay_machinery::gates::Gates;
+use mainstay_machinery::status::ApiError;
+
 pub use crate::filters::{chain, cors, deadline};
 pub use crate::handlers::{health, non_resource as documents};
 pub use crate::registry::subresources::scale;
@@ -355,5 +358,26 @@ pub mod allocate {
             let _left_to_the_repair =
                 commit(registry, entry, Some(new), old.clone().as_mut(), false).await;
         }
+    }
+}
+
+/// Parses an apply patch without checking its types.
+#[deprecated(note = "use `codec::yaml::parse_patch`")]
+pub fn decode_patch_yaml(body: &[u8]) -> Result<mainstay_json::Value, ApiError> {
+    let parsed = mainstay_machinery::codec::yaml::parse_untyped(body);
+    parsed.map_err(|error| ApiError::bad_request(error.to_string()))
+}
+
+pub fn cbor_patch_as_json(
+    content_type: &str,
+    body: &[u8],
+) -> Result<Option<bytes::Bytes>, ApiError> {
+    encoding::json_of_cbor_patch(content_type, body, Gates::default().unless_chosen())
+}
+
+impl encoding::BodyFormat {
+    #[doc(hidden)]
+    pub fn of_content_type(content_type: &str) -> Result<encoding::BodyFormat, ApiError> {
+        Self::read(content_type, Gates::default().unless_chosen())
     }
 }

@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use mainstay_machinery::schema::RuntimeConfig;
+use mainstay_resources::Features;
+
 use super::allocator::PortRange;
 use crate::filters::cors::CorsPolicy;
 use crate::limits::WATCH_SECONDS_MAX;
@@ -51,4 +54,12 @@ impl ServingOptions {
         const PARTS: u64 = 1 << 32;
         self.connect_anew > 0.0 && (random.below(PARTS) as f64) < self.connect_anew * PARTS as f64
     }
+}
+
+/// Which resources and features a server has.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default)]
+pub struct ApiOptions {
+    pub features: Features,
+    pub runtime_config: RuntimeConfig,
 }

@@ -1,12 +1,8 @@
 //! What the handler chain knows about one request.
 
-use super::audit::AuditContext;
-use super::fairness::Turn;
-use super::random::Random;
-use super::registry::context::Warnings;
-use super::response::AUDIT_ID;
 use http::HeaderValue;
 use http::request::Parts;
+use mainstay_machinery::gates::Gates;
 use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::request::path::RequestInfo;
@@ -14,6 +10,12 @@ use mainstay_machinery::request::query::Query;
 use mainstay_machinery::request::{negotiation, path};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
+
+use super::audit::AuditContext;
+use super::fairness::Turn;
+use super::random::Random;
+use super::registry::context::Warnings;
+use super::response::AUDIT_ID;
 
 /// A request's head, parsed path and query, and the state that the chain collects for it.
 pub struct RequestContext {
@@ -31,7 +33,15 @@ pub struct RequestContext {
 }
 
 impl RequestContext {
-    pub(crate) fn read(head: Parts, connection: &ConnectionInfo) -> RequestContext {
+    pub(crate) fn read(
+        mut head: Parts,
+        connection: &ConnectionInfo,
+        gates: Gates,
+    ) -> RequestContext {
+        // The default needs no allocation.
+        if gates != Gates::default().unless_chosen() {
+            head.extensions.insert(gates);
+        }
         let query = Query::parse(head.uri.query().unwrap_or(""));
         let watch = query.boolean("watch").unwrap_or(false);
         let fields = query.get("fieldSelector").and_then(|text| FieldSelector::parse(text).ok());
@@ -47,6 +57,12 @@ impl RequestContext {
             // A prime spreads adjacent ports apart.
             phase: 7919 * connection.peer_address.map_or(0, |peer| u64::from(peer.port())),
         }
+    }
+
+    /// The feature gates of the server that received the request.
+    pub(crate) fn gates(&self) -> Gates {
+        let own = self.head.extensions.get().copied();
+        own.unwrap_or_else(|| Gates::default().unless_chosen())
     }
 
     pub(crate) fn audit_id(&self, random: &Random) -> HeaderValue {
@@ -67,13 +83,14 @@ impl RequestContext {
 
     /// Negotiates the response's representation.
     pub fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
-        let mut representation = negotiation::negotiate(self.accept(), offer)?;
+        let mut representation = negotiation::representation(self.accept(), offer, self.gates())?;
         representation.pretty = self.wants_pretty();
         Ok(representation)
     }
 
     pub(crate) fn error_representation(&self) -> Representation {
-        let chosen = negotiation::negotiate(self.accept(), Offer::Resource).unwrap_or_default();
+        let chosen = negotiation::representation(self.accept(), Offer::Resource, self.gates())
+            .unwrap_or_default();
         Representation {
             encoding: chosen.encoding,
             pretty: self.wants_pretty(),

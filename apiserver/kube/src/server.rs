@@ -24,7 +24,7 @@ use super::controllers::leader_election::Lead;
 use super::discovery::Discovery;
 use super::discovery::openapi::CustomOpenApi;
 use super::fairness::{self, Fairness};
-use super::options::{RegistryOptions, ServingOptions};
+use super::options::{ApiOptions, RegistryOptions, ServingOptions};
 use super::proxy::{KubeletOptions, Kubelets};
 use super::registry::catalog::Catalog;
 use super::registry::index::Indexes;
@@ -89,6 +89,7 @@ pub struct Kube {
     /// The aggregated API servers, cached by their table's generation.
     remotes: RefCell<(u64, Remotes)>,
     pub options: KubeOptions,
+    pub(crate) api: ApiOptions,
     /// The embedded store, or `None` with an external etcd.
     pub store: Option<Store>,
     /// Leader election among the servers that share an external etcd.
@@ -124,11 +125,23 @@ impl Kube {
         shutdown: Shutdown,
         options: KubeOptions,
     ) -> Rc<Kube> {
+        Kube::with_api(storage, store, shutdown, options, ApiOptions::default())
+    }
+
+    /// Like [`on`](Kube::on), with other resources and features than the default ones.
+    #[doc(hidden)]
+    pub fn with_api(
+        storage: Rc<dyn Storage>,
+        store: Option<Store>,
+        shutdown: Shutdown,
+        options: KubeOptions,
+        api: ApiOptions,
+    ) -> Rc<Kube> {
         let schema = Schema::builtin();
         let SharedCaches { forms, feeds, indexes } = SharedCaches::of(&options.bootstrapped);
         let registry = Rc::new_cyclic(|registry| Registry {
             storage: encrypted(storage, &options, schema),
-            catalog: Catalog::new(schema),
+            catalog: Catalog::with_options(schema, &api),
             random: Random::default(),
             service_addresses: options.service_addresses,
             choices: options.choices,
@@ -147,7 +160,7 @@ impl Kube {
         });
         registry.extensions.routes_to_endpoints.set(options.aggregation.to_endpoints);
         let address = options.advertise_address.to_string();
-        let documents = Rc::new(Discovery::new(schema.resources(), &address));
+        let documents = Rc::new(Discovery::new(&api.runtime_config.resources(schema), &address));
         let discovery =
             RefCell::new(Discovered { generation: (0, 0), documents, custom: Rc::default() });
         let kubelets = Kubelets::new(options.kubelets.clone());
@@ -159,6 +172,7 @@ impl Kube {
             authentication: Authentication::new(options.authentication.clone()),
             remotes: RefCell::default(),
             options,
+            api,
             store,
             lead: Lead::default(),
             deregistration: RefCell::default(),

@@ -1,5 +1,51 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+use std::sync::OnceLock;
+
+use crate::gates::{Gate, Gates};
+use crate::request::negotiation::{self, Offer, Representation};
+use crate::schema::{RuntimeConfig, Schema};
+use crate::status::ApiError;
+
+/// What the released setters chose for the whole process. A server takes its own from its flags.
+static GATES: OnceLock<Gates> = OnceLock::new();
+pub(crate) static RUNTIME_CONFIG: OnceLock<RuntimeConfig> = OnceLock::new();
+
+impl Gates {
+    /// Sets the gates of every server that this process starts. Later calls have no effect.
+    #[doc(hidden)]
+    pub fn choose(self) {
+        let _set_already = GATES.set(self);
+    }
+
+    /// These gates, unless [`choose`](Gates::choose) has set others.
+    #[doc(hidden)]
+    pub fn unless_chosen(self) -> Gates {
+        GATES.get().copied().unwrap_or(self)
+    }
+}
+
+/// Whether [`Gates::choose`] has turned a feature on.
+pub fn is_on(gate: Gate) -> bool {
+    Gates::default().unless_chosen().is_on(gate)
+}
+
+pub fn bodies() -> Vec<&'static str> {
+    negotiation::body_types(Gates::default().unless_chosen())
+}
+
+pub fn negotiate(accept: &str, offer: Offer) -> Result<Representation, ApiError> {
+    negotiation::representation(accept, offer, Gates::default().unless_chosen())
+}
+
+impl Schema {
+    /// Applies overrides to [`Schema::builtin`]. Only a call before its first use has an effect.
+    #[doc(hidden)]
+    pub fn choose(choice: RuntimeConfig) {
+        let _set_already = RUNTIME_CONFIG.set(choice);
+    }
+}
+
 impl crate::schema::TypeDef {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `position`")]

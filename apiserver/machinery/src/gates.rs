@@ -1,7 +1,8 @@
 //! `--feature-gates`: the features that are off by default and can be enabled. All other gates keep
 //! kube-apiserver's defaults.
 
-use std::sync::OnceLock;
+#[doc(hidden)]
+pub use crate::compat::is_on;
 
 /// Declares the features, each by its name.
 macro_rules! gates {
@@ -31,9 +32,6 @@ gates! {
 
 const _: () = assert!(ALL.len() <= u32::BITS as usize, "one bit for each feature");
 
-/// The gates of this process, set at startup.
-static ENABLED: OnceLock<Gates> = OnceLock::new();
-
 /// Which features are on, a bit for each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Gates(u32);
@@ -62,15 +60,10 @@ impl Gates {
         Ok((gates, unknown))
     }
 
-    /// Sets the gates of this process before it serves. Later calls have no effect.
-    pub fn choose(self) {
-        let _set_already = ENABLED.set(self);
+    /// Whether a feature is on.
+    pub fn is_on(self, gate: Gate) -> bool {
+        self.0 & bit(gate) != 0
     }
-}
-
-/// Whether a feature is on.
-pub fn is_on(gate: Gate) -> bool {
-    ENABLED.get().is_some_and(|gates| gates.0 & bit(gate) != 0)
 }
 
 #[cfg(test)]

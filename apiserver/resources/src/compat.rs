@@ -1,5 +1,27 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::Features;
+
+static PRIVILEGED_IS_REFUSED: AtomicBool = AtomicBool::new(false);
+
+/// Forbids privileged containers in every server that this process starts.
+pub fn refuse_privileged() {
+    PRIVILEGED_IS_REFUSED.store(true, Ordering::Relaxed);
+}
+
+impl Features {
+    /// These features, but for what the released setters chose for the whole process.
+    pub fn unless_chosen(self) -> Features {
+        let is_refused = PRIVILEGED_IS_REFUSED.load(Ordering::Relaxed);
+        Features {
+            gates: self.gates.unless_chosen(),
+            allow_privileged: self.allow_privileged && !is_refused,
+        }
+    }
+}
+
 impl crate::Strategy {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `has_heartbeats`")]

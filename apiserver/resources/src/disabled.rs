@@ -2,8 +2,10 @@
 
 use mainstay_json::Value;
 use mainstay_machinery::gates::Gate;
+use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::{gates, object};
+
+use crate::Features;
 
 /// The gates of fields in a pod spec, and the paths of those fields. `*` stands for each element of a list.
 const POD_FIELDS: [(Gate, &[&[&str]]); 4] = [
@@ -66,9 +68,10 @@ pub(super) fn drop_from_updated(new: &mut Object, old: &Object, path: &[&str]) {
         .iter()
         .try_fold(old, |owner, name| object::map(owner, name))
         .and_then(|owner| owner.get("spec"));
+    let gates = Features::of_caller().gates;
     for (gate, fields) in POD_FIELDS {
         let uses = |spec: &Value| fields.iter().any(|field| is_set(spec, field));
-        if !gates::is_on(gate) && uses(spec) && !stored.is_some_and(uses) {
+        if !gates.is_on(gate) && uses(spec) && !stored.is_some_and(uses) {
             fields.iter().for_each(|field| remove(spec, field));
         }
     }

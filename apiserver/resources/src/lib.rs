@@ -12,6 +12,7 @@ pub mod convert;
 mod core;
 mod disabled;
 pub mod expressions;
+mod features;
 pub mod fields;
 pub mod flow_control_defaults;
 mod images;
@@ -36,6 +37,8 @@ pub mod warnings;
 
 use mainstay_machinery::schema::Resource;
 
+#[doc(hidden)]
+pub use self::features::Features;
 pub use self::qos::quality_of_service;
 pub use self::selector::{selector_matches, selector_text};
 pub use self::storage::stamp_phase;

@@ -8,9 +8,9 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::gates::Gate;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
-use mainstay_machinery::{gates, names, object};
+use mainstay_machinery::{names, object};
 
-use super::{Strategy, autoscalers, disabled};
+use super::{Features, Strategy, autoscalers, disabled};
 
 pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
     let base = Strategy::default();
@@ -137,7 +137,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
 
 /// Drops the fields of coordinated leader election unless its gate is on.
 fn drop_election(lease: &mut Object, old: &Object) {
-    if !gates::is_on(Gate::CoordinatedLeaderElection) {
+    if !Features::of_caller().gates.is_on(Gate::CoordinatedLeaderElection) {
         disabled::drop_unused(lease, old, &["strategy", "preferredHolder"]);
     }
 }

@@ -6,14 +6,14 @@ use std::thread;
 
 use mainstay_kube::controllers::names::{Controller, Selected};
 use mainstay_kube::controllers::{ControllerOptions, names};
-use mainstay_kube::options::RegistryOptions;
+use mainstay_kube::options::{ApiOptions, RegistryOptions};
 use mainstay_kube::{KubeOptions, admission, authn};
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::schema::{RuntimeConfig, Schema};
 use mainstay_net::listener::ConnectionLimiter;
 use mainstay_net::pki::Pki;
+use mainstay_resources::Features;
 use mainstay_resources::address_range::ServiceRanges;
-use mainstay_resources::validation::security::refuse_privileged;
 
 use super::banner::reachable;
 use super::ports::{self, KubePort};
@@ -21,17 +21,21 @@ use super::{ServeError, access, credentials, outbound, requests};
 use crate::cli::ServeConfig;
 use crate::cli::corruption::is_store_gate;
 
-/// Applies the feature gates and `--runtime-config`, and starts loading the schema.
-pub(super) fn choose_api(flags: &ServeConfig) -> Result<(), ServeError> {
+/// The resources and features that the flags choose, and the feature gates that have no effect.
+fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<String>), ServeError> {
     let (gates, unknown) =
         Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
-    for name in unknown.iter().filter(|name| !is_store_gate(name)) {
+    let features = Features { gates, allow_privileged: flags.api.allow_privileged };
+    let runtime_config =
+        RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?;
+    Ok((ApiOptions { features: features.unless_chosen(), runtime_config }, unknown))
+}
+
+/// Checks the feature gates and `--runtime-config`, and starts loading the schema.
+pub(super) fn choose_api(flags: &ServeConfig) -> Result<(), ServeError> {
+    for name in api_options(flags)?.1.iter().filter(|name| !is_store_gate(name)) {
         tracing::warn!("--feature-gates: {name} changes nothing here");
     }
-    gates.choose();
-    Schema::choose(
-        RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?,
-    );
     // Loads concurrently with log recovery. An earlier user blocks until it is done.
     let reading = thread::Builder::new().name("schema".to_owned());
     let _detached = reading.spawn(|| {
@@ -48,9 +52,6 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
     };
     for (name, reason) in flags.ignored.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
-    }
-    if !flags.api.allow_privileged {
-        refuse_privileged();
     }
     outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
     let external_address = match &flags.serving.external_hostname {
@@ -88,7 +89,8 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         encryption: requests::encryption(&flags.encryption)?,
     };
     let gate = ConnectionLimiter::new(flags.store.bounds.max_connections);
-    Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options })
+    let (api, _) = api_options(flags)?;
+    Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options, api })
 }
 
 fn controllers(

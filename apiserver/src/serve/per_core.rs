@@ -11,6 +11,7 @@ use mainstay_etcd::auto_compaction::Retention;
 use mainstay_etcd::backup::Schedule;
 use mainstay_etcd::{EtcdServer, EtcdServerOptions, auto_compaction, metrics};
 use mainstay_kube::Kube;
+use mainstay_kube::storage::embedded::Embedded;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::tls::Acceptor;
 use mainstay_net::{Bounds, Server, listener};
@@ -80,7 +81,10 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     if let Some(port) = made.kubernetes {
         let position = Endpoint::new(ListenAddress::Tcp(port.address), 0);
         let Some(listener) = listen(&core.shutdown, &config.banner, &position) else { return };
-        let kube = Kube::new(core.store.clone(), core.shutdown.clone(), port.options);
+        let (storage, store) =
+            (std::rc::Rc::new(Embedded::new(core.store.clone())), core.store.clone());
+        let kube =
+            Kube::with_api(storage, Some(store), core.shutdown.clone(), port.options, port.api);
         mainstay_kube::metrics::set_store_page(metrics::render);
         if config.options.election.is_some() {
             kube.registry.admission.charges.expect_others();

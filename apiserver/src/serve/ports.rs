@@ -8,6 +8,7 @@ use http::{Request, Response, StatusCode};
 use mainstay_engine::runtime::net::{self, Listener, UnixSocket};
 use mainstay_etcd::access::{AccessPolicy, Exposure, host_of};
 use mainstay_kube::KubeOptions;
+use mainstay_kube::options::ApiOptions;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
@@ -25,6 +26,7 @@ pub(super) struct KubePort {
     pub(super) gate: Arc<ConnectionLimiter>,
     pub(super) tls: Acceptor,
     pub(super) options: KubeOptions,
+    pub(super) api: ApiOptions,
 }
 
 /// One etcd API listener.

@@ -202,7 +202,8 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     let position = Endpoint::new(ListenAddress::Tcp(config.port.address), 0);
     let Some(listener) = listen(shutdown, &config.banner, &position) else { return };
     let Some(storage) = all_storage(&post, &config).await else { return };
-    let kube = Kube::on(storage, None, shutdown.clone(), config.port.options);
+    let kube =
+        Kube::with_api(storage, None, shutdown.clone(), config.port.options, config.port.api);
     kube.registry.admission.charges.expect_others();
     kube.start_informers(post.number == 0);
     if post.number == 0 {

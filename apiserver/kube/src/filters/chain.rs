@@ -64,7 +64,7 @@ where
     B::Error: Into<BoxError>,
 {
     let (head, body) = request.into_parts();
-    let call = Rc::new(RequestContext::read(head, &connection));
+    let call = Rc::new(RequestContext::read(head, &connection, kube.registry.catalog.gates));
     let audit_id = call.audit_id(&kube.registry.random);
     let begun_us = timer::monotonic_us();
     let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";

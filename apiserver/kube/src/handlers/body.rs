@@ -97,6 +97,6 @@ impl ResourceRequest<'_> {
     }
 
     pub(super) fn body_format(&self) -> Result<BodyFormat, ApiError> {
-        BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))
+        BodyFormat::read(self.call.header(http::header::CONTENT_TYPE), self.call.gates())
     }
 }

@@ -10,7 +10,6 @@ use crate::admission;
 use crate::admission::Deletion;
 use crate::registry::delete::{Deleted, success_status};
 use crate::registry::list::ListReader;
-use crate::response::encoding::BodyFormat;
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, encoding, lists};
 
@@ -61,7 +60,7 @@ impl ResourceRequest<'_> {
             return DeleteOptions::from_query(&self.call.query);
         }
         self.call.trail.sent(body);
-        let format = BodyFormat::of_content_type(self.call.header(http::header::CONTENT_TYPE))?;
+        let format = self.body_format()?;
         let value = encoding::decode_delete_options(body, format)?;
         DeleteOptions::from_body(&value)
     }

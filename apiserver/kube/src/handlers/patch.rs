@@ -13,7 +13,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn patch(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         self.call.trail.sent(body);
         let content_type = self.call.header(http::header::CONTENT_TYPE);
-        let applied = encoding::cbor_patch_as_json(content_type, body)?;
+        let applied = encoding::json_of_cbor_patch(content_type, body, self.call.gates())?;
         let (kind, body) = match (&applied, PatchKind::of_content_type(content_type)) {
             (Some(json), _) => (PatchKind::Apply, json),
             (None, Some(kind)) => (kind, body),

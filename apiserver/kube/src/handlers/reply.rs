@@ -62,7 +62,7 @@ impl ResourceRequest<'_> {
         let accept = self.call.accept().replace("as=Table", "as=");
         Ok(Representation {
             pretty: requested.pretty,
-            ..negotiation::negotiate(&accept, Offer::Resource)?
+            ..negotiation::representation(&accept, Offer::Resource, self.call.gates())?
         })
     }
 

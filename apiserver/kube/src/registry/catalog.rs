@@ -10,6 +10,7 @@ use hashbrown::HashTable;
 use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::EncodingTemplates;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
+use mainstay_machinery::gates::Gates;
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
@@ -17,13 +18,14 @@ use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::value::Splice;
 use mainstay_machinery::{codec, object};
 use mainstay_resources as resources;
-use mainstay_resources::Strategy;
+use mainstay_resources::{Features, Strategy};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::heartbeat::HeartbeatFields;
 use crate::crd;
 use crate::crd::conversion::Conversion;
 use crate::crd::{CustomType, Row};
+use crate::options::ApiOptions;
 use crate::storage::keys;
 
 /// One served resource of one version.
@@ -41,6 +43,8 @@ pub struct Entry {
     pub stencils: Option<Box<RefCell<EncodingTemplates>>>,
     /// The custom resource's definition. `None` for built-in resources.
     pub custom: Option<CustomType>,
+    /// What the hooks of `strategy` are called with.
+    pub(crate) features: Features,
 }
 
 impl Entry {
@@ -60,11 +64,12 @@ impl Entry {
             pulse: None,
             stencils: None,
             custom: None,
+            features: Features::default(),
         }
     }
 
-    fn of_builtin(schema: &Schema, resource: Arc<Resource>) -> Entry {
-        let entry = Entry::new(resource);
+    fn of_builtin(schema: &Schema, resource: Arc<Resource>, features: Features) -> Entry {
+        let entry = Entry { features, ..Entry::new(resource) };
         let pulse = HeartbeatFields::of(schema, entry.resource.type_id, entry.strategy.renewed);
         let stencils = || Box::new(RefCell::new(EncodingTemplates::new(entry.resource.type_id)));
         Entry { stencils: pulse.is_some().then(stencils), pulse: pulse.map(Box::new), ..entry }
@@ -279,6 +284,7 @@ impl Entry {
             strategy: self.strategy.clone(),
             splice: self.splice.clone(),
             custom: self.custom.clone(),
+            features: self.features,
             ..Entry::new(self.resource.clone())
         }
     }
@@ -334,6 +340,7 @@ pub fn group_version(group: &str, version: &str) -> String {
 /// All served resources.
 pub struct Catalog {
     pub schema: &'static Schema,
+    pub(crate) gates: Gates,
     scale: Rc<Entry>,
     entries: ByPlural,
     /// In discovery's order.
@@ -387,14 +394,21 @@ struct Definition {
 
 impl Catalog {
     pub fn new(schema: &'static Schema) -> Catalog {
-        let served = schema.resources().iter().filter(|resource| resource.served);
-        let ordered: Vec<Rc<Entry>> =
-            served.map(|resource| Rc::new(Entry::of_builtin(schema, resource.clone()))).collect();
+        Catalog::with_options(schema, &ApiOptions::default())
+    }
+
+    pub(crate) fn with_options(schema: &'static Schema, api: &ApiOptions) -> Catalog {
+        let rows = api.runtime_config.resources(schema);
+        let served = rows.into_iter().filter(|resource| resource.served);
+        let ordered: Vec<Rc<Entry>> = served
+            .map(|resource| Rc::new(Entry::of_builtin(schema, resource, api.features)))
+            .collect();
         let mut entries = ByPlural::default();
         ordered.iter().for_each(|entry| entries.add(entry));
         let (custom, generation) = (RefCell::default(), Cell::new(0));
         Catalog {
             schema,
+            gates: api.features.gates,
             scale: Rc::new(Entry::of_scale(schema)),
             entries,
             ordered,

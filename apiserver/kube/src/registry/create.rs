@@ -86,7 +86,7 @@ impl Registry {
         if entry.strategy.generation && !entry.strategy.generation_begins_unset {
             object::metadata_mut(&mut object).insert("generation", 1.into());
         }
-        (entry.strategy.prepare_create)(&mut object);
+        entry.features.apply_to(|| (entry.strategy.prepare_create)(&mut object));
         super::lifecycle::of(entry).prepare_create(&mut object, context);
         // kube-apiserver applies defaults again when it decodes what it stored.
         (entry.strategy.defaults)(&mut object);
@@ -161,8 +161,10 @@ impl Registry {
 fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<FieldError> {
     let entry = &target.entry;
     let mut errors = super::new_object::validate_new(object, entry);
-    errors.extend((entry.strategy.validate)(object));
-    errors.extend((entry.strategy.validate_new)(object));
+    entry.features.apply_to(|| {
+        errors.extend((entry.strategy.validate)(object));
+        errors.extend((entry.strategy.validate_new)(object));
+    });
     errors.extend(entry.custom.iter().flat_map(|custom| custom.validate(object, None)));
     errors
 }

@@ -161,7 +161,7 @@ impl Registry {
         if is_counted_first {
             set_generation(target, &mut new, old);
         }
-        match target.subresource.as_str() {
+        entry.features.apply_to(|| match target.subresource.as_str() {
             "status" => {
                 (entry.strategy.prepare_status_update)(&mut new, old);
                 super::lifecycle::of(entry).prepare_status_update(&mut new, old, context.now);
@@ -172,7 +172,7 @@ impl Registry {
                 (entry.strategy.prepare_subresource)(name, &mut new, old);
             }
             _ => (entry.strategy.prepare_update)(&mut new, old),
-        }
+        });
         if !is_counted_first {
             set_generation(target, &mut new, old);
         }
@@ -195,7 +195,7 @@ impl Registry {
             errors.extend(of_change);
             errors.extend(super::new_object::validate_new(new, entry));
         }
-        match target.subresource.as_str() {
+        entry.features.apply_to(|| match target.subresource.as_str() {
             "approval" => errors.extend(resources::certificates::check_approval(new, old)),
             "status" => {
                 errors.extend((entry.strategy.validate_status_update)(new, old));
@@ -223,7 +223,7 @@ impl Registry {
                     errors.extend(custom.validate(new, Some(old)));
                 }
             }
-        }
+        });
         errors
     }
 }

@@ -7,15 +7,18 @@ use mainstay_json::Value;
 use mainstay_json::node::Node;
 use mainstay_json::parser::glance_at_text;
 use mainstay_machinery::codec::{TypeMeta, protobuf};
-use mainstay_machinery::gates::Gate;
+use mainstay_machinery::gates::{Gate, Gates};
 use mainstay_machinery::object::{Object, into_object};
-use mainstay_machinery::request::negotiation::{CBOR, Encoding, bodies};
+use mainstay_machinery::request::negotiation::{CBOR, Encoding, body_types};
 use mainstay_machinery::schema::{GroupVersionKind, Schema, TypeId};
 use mainstay_machinery::status::ApiError;
-use mainstay_machinery::{codec, gates, value};
+use mainstay_machinery::{codec, value};
 use memchr::memmem::Finder;
 
 use super::shape::inner_annotations;
+#[doc(hidden)]
+#[allow(deprecated)]
+pub use crate::compat::{cbor_patch_as_json, decode_patch_yaml};
 use crate::registry::catalog::Entry;
 
 /// The format that a body's `Content-Type` declares.
@@ -29,13 +32,13 @@ pub enum BodyFormat {
 
 impl BodyFormat {
     /// The format of a `Content-Type`; absent means JSON.
-    pub fn of_content_type(content_type: &str) -> Result<BodyFormat, ApiError> {
+    pub(crate) fn read(content_type: &str, gates: Gates) -> Result<BodyFormat, ApiError> {
         match content_type.split(';').next().unwrap_or("").trim() {
             "" | "application/json" => Ok(BodyFormat::Json),
             "application/yaml" => Ok(BodyFormat::Yaml),
             "application/vnd.kubernetes.protobuf" => Ok(BodyFormat::Protobuf),
-            CBOR if gates::is_on(Gate::CBORServingAndStorage) => Ok(BodyFormat::Cbor),
-            _ => Err(ApiError::unsupported_media_type(&bodies())),
+            CBOR if gates.is_on(Gate::CBORServingAndStorage) => Ok(BodyFormat::Cbor),
+            _ => Err(ApiError::unsupported_media_type(&body_types(gates))),
         }
     }
 }
@@ -57,23 +60,24 @@ pub fn decode_value(body: &[u8], format: BodyFormat) -> Result<Value, ApiError> 
         BodyFormat::Json => mainstay_json::parser::parse(body).map(Node::into_value),
         BodyFormat::Yaml => codec::yaml::parse(body).map(|document| document.node.into_value()),
         BodyFormat::Cbor => codec::cbor::parse(body).map(Node::into_value),
-        BodyFormat::Protobuf => return Err(ApiError::unsupported_media_type(&bodies())),
+        BodyFormat::Protobuf => {
+            return Err(ApiError::unsupported_media_type(&body_types(
+                Gates::default().unless_chosen(),
+            )));
+        }
     };
     read.map_err(|error| ApiError::bad_request(error.to_string()))
 }
 
-/// Parses an apply patch without checking its types.
-#[doc(hidden)]
-#[deprecated(note = "use `codec::yaml::parse_patch`")]
-pub fn decode_patch_yaml(body: &[u8]) -> Result<Value, ApiError> {
-    codec::yaml::parse_untyped(body).map_err(|error| ApiError::bad_request(error.to_string()))
-}
-
 /// Converts a CBOR apply patch to JSON. Returns `None` for any other patch type.
-pub fn cbor_patch_as_json(content_type: &str, body: &[u8]) -> Result<Option<Bytes>, ApiError> {
+pub(crate) fn json_of_cbor_patch(
+    content_type: &str,
+    body: &[u8],
+    gates: Gates,
+) -> Result<Option<Bytes>, ApiError> {
     const APPLY: &str = "application/apply-patch+cbor";
     let is_it = content_type.split(';').next().is_some_and(|kind| kind.trim() == APPLY);
-    if !is_it || !gates::is_on(Gate::CBORServingAndStorage) {
+    if !is_it || !gates.is_on(Gate::CBORServingAndStorage) {
         return Ok(None);
     }
     let patch = decode_value(body, BodyFormat::Cbor)?;

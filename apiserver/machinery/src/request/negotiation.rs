@@ -1,7 +1,8 @@
 //! Content negotiation: the `Accept` header, with kube-apiserver's parameters.
 
-use crate::gates;
-use crate::gates::Gate;
+#[doc(hidden)]
+pub use crate::compat::{bodies, negotiate};
+use crate::gates::{Gate, Gates};
 use crate::status::ApiError;
 
 /// What an object is converted to before it is encoded.
@@ -95,17 +96,17 @@ pub const CBOR: &str = "application/cbor";
 const CBOR_SEQUENCE: &str = "application/cbor-seq";
 
 /// The media types accepted in request bodies.
-pub fn bodies() -> Vec<&'static str> {
-    offered(Offer::Resource)
+pub fn body_types(gates: Gates) -> Vec<&'static str> {
+    offered(Offer::Resource, gates)
 }
 
 /// The available media types, in the order in which errors list them.
-fn offered(offer: Offer) -> Vec<&'static str> {
+fn offered(offer: Offer, gates: Gates) -> Vec<&'static str> {
     let mut types = match offer {
         Offer::Watch => WATCH.to_vec(),
         Offer::Resource | Offer::Custom | Offer::Document => RESOURCE.to_vec(),
     };
-    if has_cbor(offer) {
+    if has_cbor(offer, gates) {
         types.insert(RESOURCE.len(), CBOR);
         if offer == Offer::Watch {
             types.push(CBOR_SEQUENCE);
@@ -114,8 +115,8 @@ fn offered(offer: Offer) -> Vec<&'static str> {
     types
 }
 
-fn has_cbor(offer: Offer) -> bool {
-    offer != Offer::Document && gates::is_on(Gate::CBORServingAndStorage)
+fn has_cbor(offer: Offer, gates: Gates) -> bool {
+    offer != Offer::Document && gates.is_on(Gate::CBORServingAndStorage)
 }
 
 /// One `type/subtype;name=value` of an Accept header.
@@ -137,7 +138,11 @@ impl MediaRange<'_> {
 }
 
 /// Picks the first available representation in `accept`.
-pub fn negotiate(accept: &str, offer: Offer) -> Result<Representation, ApiError> {
+pub fn representation(
+    accept: &str,
+    offer: Offer,
+    gates: Gates,
+) -> Result<Representation, ApiError> {
     // Fast path for the headers that client-go sends.
     match accept {
         "application/json" | "application/json, */*" => Ok(Representation::default()),
@@ -148,26 +153,27 @@ pub fn negotiate(accept: &str, offer: Offer) -> Result<Representation, ApiError>
         {
             Ok(Representation { encoding: Encoding::Protobuf, ..Representation::default() })
         }
-        _ => negotiate_any(accept, offer),
+        _ => negotiate_any(accept, offer, gates),
     }
 }
 
-fn negotiate_any(accept: &str, offer: Offer) -> Result<Representation, ApiError> {
+fn negotiate_any(accept: &str, offer: Offer, gates: Gates) -> Result<Representation, ApiError> {
     if accept.trim().is_empty() {
         return Ok(Representation::default());
     }
     let ranges = accept.split(',').filter_map(MediaRange::parse);
     if !accept.contains("q=") {
-        return choose(ranges, offer);
+        return choose(ranges, offer, gates);
     }
     let mut ranges: Vec<MediaRange<'_>> = ranges.collect();
     ranges.sort_by(|left, right| right.quality.total_cmp(&left.quality));
-    choose(ranges, offer)
+    choose(ranges, offer, gates)
 }
 
 fn choose<'a>(
     ranges: impl IntoIterator<Item = MediaRange<'a>>,
     offer: Offer,
+    gates: Gates,
 ) -> Result<Representation, ApiError> {
     let mut refused_shape = false;
     for range in ranges {
@@ -175,8 +181,8 @@ fn choose<'a>(
             "application/json" | "*/*" => Encoding::Json,
             "application/yaml" if offer != Offer::Watch => Encoding::Yaml,
             "application/vnd.kubernetes.protobuf" => Encoding::Protobuf,
-            CBOR if has_cbor(offer) => Encoding::Cbor,
-            CBOR_SEQUENCE if has_cbor(offer) && offer == Offer::Watch => Encoding::Cbor,
+            CBOR if has_cbor(offer, gates) => Encoding::Cbor,
+            CBOR_SEQUENCE if has_cbor(offer, gates) && offer == Offer::Watch => Encoding::Cbor,
             _ => continue,
         };
         match shape(&range, offer) {
@@ -193,11 +199,13 @@ fn choose<'a>(
         }
     }
     if refused_shape || offer == Offer::Custom {
-        let message =
-            format!("only the following media types are accepted: {}", bodies().join(", "));
+        let message = format!(
+            "only the following media types are accepted: {}",
+            body_types(gates).join(", ")
+        );
         return Err(ApiError::new(http::StatusCode::NOT_ACCEPTABLE, "NotAcceptable", message));
     }
-    Err(ApiError::not_acceptable(&offered(offer)))
+    Err(ApiError::not_acceptable(&offered(offer, gates)))
 }
 
 /// The conversion that a media range requests; `None` if it is unknown.

@@ -268,8 +268,6 @@ impl Resource {
 const TYPES: &str = include_str!("table.txt");
 const EXTRA_TYPES: &str = include_str!("extra.txt");
 const RESOURCES: &str = include_str!("resources.txt");
-/// This process's `--runtime-config`, set at startup.
-static CHOICE: OnceLock<RuntimeConfig> = OnceLock::new();
 
 impl Schema {
     /// Sets the defaults that server-side apply assumes for omitted keys of list items.
@@ -288,8 +286,8 @@ impl Schema {
         BUILTIN.get_or_init(|| {
             let schema = Schema::parse(&[TYPES, EXTRA_TYPES], RESOURCES)
                 .expect("the embedded table is tested to be readable");
-            match CHOICE.get() {
-                Some(choice) => choice.apply(schema),
+            match crate::compat::RUNTIME_CONFIG.get() {
+                Some(config) => config.apply(&schema),
                 None => schema,
             }
         })
@@ -298,12 +296,6 @@ impl Schema {
     /// Whether this is the table of the built-in types.
     pub(crate) fn is_builtin(&self) -> bool {
         std::ptr::eq(self, Schema::builtin())
-    }
-
-    /// Sets this process's `--runtime-config`. Only a call before the first use of the table has an
-    /// effect.
-    pub fn choose(choice: RuntimeConfig) {
-        let _set_already = CHOICE.set(choice);
     }
 
     /// Parses a table. `text.rs` and `resources.txt` describe the syntax. The first line of each

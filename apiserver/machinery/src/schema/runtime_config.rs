@@ -54,14 +54,24 @@ impl RuntimeConfig {
         keys.iter().find_map(|key| self.0.get(*key).copied()).unwrap_or(by_default)
     }
 
-    /// Applies the overrides to a schema.
-    pub(super) fn apply(&self, schema: Schema) -> Schema {
+    /// The resources of a schema, marked as served or not according to the overrides.
+    #[doc(hidden)]
+    pub fn resources(&self, schema: &Schema) -> Vec<Arc<Resource>> {
         let rows = schema.resources.iter().map(|row| {
             let is_known = row.served || row.on_request;
             let served = is_known && self.serves(row, row.served);
-            Arc::new(Resource { served, ..Resource::clone(row) })
+            match served == row.served {
+                true => row.clone(),
+                false => Arc::new(Resource { served, ..Resource::clone(row) }),
+            }
         });
-        Schema::new(schema.types.clone(), rows.collect())
+        rows.collect()
+    }
+
+    /// A copy of a schema with the overrides applied.
+    #[doc(hidden)]
+    pub fn apply(&self, schema: &Schema) -> Schema {
+        Schema::new(schema.types.clone(), self.resources(schema))
     }
 }
 
@@ -73,7 +83,7 @@ mod tests {
     fn served(flag: &str) -> Vec<String> {
         let entries: Vec<String> = flag.split(',').map(str::to_owned).collect();
         let schema = Schema::parse(&[TYPES, EXTRA_TYPES], RESOURCES).unwrap();
-        let schema = RuntimeConfig::parse(&entries).unwrap().apply(schema);
+        let schema = RuntimeConfig::parse(&entries).unwrap().apply(&schema);
         let rows = schema.resources().iter().filter(|row| row.served);
         rows.map(|row| format!("{}/{}/{}", row.group, row.version, row.plural)).collect()
     }

@@ -1,10 +1,12 @@
 //! Validation of security contexts.
 
 use std::collections::HashSet;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::field_ref::{Errors, FieldRef};
 use super::{common, windows};
+use crate::Features;
+#[doc(hidden)]
+pub use crate::compat::refuse_privileged;
 
 const MAX_ID: i64 = i32::MAX as i64;
 const PROFILES: [&str; 3] = ["Localhost", "RuntimeDefault", "Unconfined"];
@@ -13,14 +15,6 @@ const MAX_SYSCTL_BYTES: usize = 253;
 const SYSCTL_PATTERN: &str =
     "^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$";
 
-/// Set by `--allow-privileged=false`.
-static PRIVILEGED_IS_REFUSED: AtomicBool = AtomicBool::new(false);
-
-/// Forbids privileged containers. Call it before the server starts.
-pub fn refuse_privileged() {
-    PRIVILEGED_IS_REFUSED.store(true, Ordering::Relaxed);
-}
-
 fn id(field: &FieldRef<'_>, errors: &mut Errors) {
     common::within(field, 0, MAX_ID, errors);
 }
@@ -28,7 +22,7 @@ fn id(field: &FieldRef<'_>, errors: &mut Errors) {
 /// Validates the `securityContext` of a container.
 pub fn container(field: &FieldRef<'_>, host_users: bool, errors: &mut Errors) {
     let privileged = field.child("privileged");
-    if privileged.is_true() && PRIVILEGED_IS_REFUSED.load(Ordering::Relaxed) {
+    if privileged.is_true() && !Features::of_caller().allow_privileged {
         errors.push(privileged.forbidden("disallowed by cluster policy"));
     }
     id(&field.child("runAsUser"), errors);

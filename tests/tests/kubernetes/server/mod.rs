@@ -2,6 +2,7 @@
 
 mod configuration_files;
 mod fairness;
+mod in_process;
 mod load;
 mod load_generators;
 mod monitoring;

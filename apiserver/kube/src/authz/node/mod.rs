@@ -5,7 +5,7 @@ pub(crate) mod volumes;
 
 use std::sync::LazyLock;
 
-use mainstay_machinery::gates::{self, Gate};
+use mainstay_machinery::gates::{Gate, Gates};
 use mainstay_machinery::request::field_selector::FieldSelector;
 pub(crate) use relations::Related;
 
@@ -49,7 +49,7 @@ pub async fn authorize(
     if node.is_empty() {
         return Err(format!("unknown node for user {NODE_PREFIX:?}"));
     }
-    match precheck(node, request) {
+    match precheck(node, request, registry.catalog.gates) {
         Precheck::Allow => Ok(()),
         Precheck::Refuse(reason) => Err(reason),
         Precheck::FixedRules => fixed_rules(request),
@@ -64,7 +64,7 @@ pub async fn authorize(
     }
 }
 
-fn precheck(node: &str, request: &Attributes<'_>) -> Precheck {
+fn precheck(node: &str, request: &Attributes<'_>, gates: Gates) -> Precheck {
     match (request.group, request.resource) {
         ("", "secrets" | "configmaps") => read(request),
         ("", "persistentvolumeclaims") if request.subresource == "status" => match request.verb {
@@ -109,10 +109,9 @@ fn precheck(node: &str, request: &Attributes<'_>) -> Precheck {
             }
         }
         ("resource.k8s.io", "resourceslices") => slices(node, request),
-        ("certificates.k8s.io", "podcertificaterequests") => pod_certificates(node, request),
+        ("certificates.k8s.io", "podcertificaterequests") => pod_certificates(node, request, gates),
         ("certificates.k8s.io", "clustertrustbundles")
-            if gates::is_on(Gate::ClusterTrustBundleProjection)
-                && READS.contains(&request.verb) =>
+            if gates.is_on(Gate::ClusterTrustBundleProjection) && READS.contains(&request.verb) =>
         {
             Precheck::Allow
         }
@@ -199,9 +198,9 @@ fn selects_node(fields: &str, node: &str) -> bool {
     fields.exact("spec.nodeName") == Some(node)
 }
 
-fn pod_certificates(node: &str, request: &Attributes<'_>) -> Precheck {
+fn pod_certificates(node: &str, request: &Attributes<'_>, gates: Gates) -> Precheck {
     match request.verb {
-        _ if !gates::is_on(Gate::PodCertificateRequest) => refuse(""),
+        _ if !gates.is_on(Gate::PodCertificateRequest) => refuse(""),
         _ if !request.subresource.is_empty() => {
             refuse("nodes may not access the status subresource of PodCertificateRequests")
         }
@@ -269,7 +268,7 @@ mod tests {
             (Attributes { verb: "list", ..of("", "pods") }, Precheck::Related),
             (of("apps", "deployments"), Precheck::FixedRules),
         ] {
-            assert_eq!(precheck("a", &request), expected, "{request:?}");
+            assert_eq!(precheck("a", &request, Gates::default()), expected, "{request:?}");
         }
     }
 }

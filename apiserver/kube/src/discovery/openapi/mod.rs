@@ -11,20 +11,21 @@ mod schemas;
 mod tests;
 mod v2;
 
-use mainstay_engine::runtime::blocking;
 use std::collections::BTreeMap;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 use bytes::Bytes;
-pub use custom::CustomOpenApi;
-pub use gnostic::CONTENT_TYPES as SWAGGER_PROTOBUF_TYPES;
-pub(crate) use gnostic::v3 as protobuf;
+use mainstay_engine::runtime::blocking;
 use mainstay_json::{Map, Value, json};
-use mainstay_machinery::schema::{Resource, Schema};
-pub use v2::Form;
+use mainstay_machinery::schema::{Resource, RuntimeConfig, Schema};
 
 use super::version::KUBERNETES_VERSION;
 use super::{Document, Group, Version, groups};
+
+pub use custom::CustomOpenApi;
+pub use gnostic::CONTENT_TYPES as SWAGGER_PROTOBUF_TYPES;
+pub(crate) use gnostic::v3 as protobuf;
+pub use v2::Form;
 
 /// The documents of the built-in types. Each is made at its first use.
 #[derive(Debug)]
@@ -76,8 +77,21 @@ const META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1";
 impl OpenApi {
     /// The documents of this program's own table, shared by all cores.
     pub fn builtin() -> &'static OpenApi {
-        static BUILTIN: LazyLock<OpenApi> = LazyLock::new(|| OpenApi::new(Schema::builtin()));
-        &BUILTIN
+        OpenApi::of(&RuntimeConfig::default())
+    }
+
+    /// The documents of the built-in resources that `config` serves. They depend on nothing else, so
+    /// all servers with that configuration share them until the process ends.
+    pub(crate) fn of(config: &RuntimeConfig) -> &'static OpenApi {
+        static ALL: Mutex<Vec<(RuntimeConfig, &'static OpenApi)>> = Mutex::new(Vec::new());
+        let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, known)) = all.iter().find(|(other, _)| other == config) {
+            return known;
+        }
+        let schema = Box::leak(Box::new(config.apply(Schema::builtin())));
+        let documents = Box::leak(Box::new(OpenApi::new(schema)));
+        all.push((config.clone(), documents));
+        documents
     }
 
     /// The documents of the served resources of a table.

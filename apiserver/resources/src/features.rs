@@ -1,0 +1,56 @@
+//! The settings of a server that change how objects are prepared and validated.
+
+use std::cell::Cell;
+
+use mainstay_machinery::gates::Gates;
+
+/// `--feature-gates` and `--allow-privileged`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Features {
+    pub gates: Gates,
+    pub allow_privileged: bool,
+}
+
+thread_local! {
+    /// Set only while [`Features::apply_to`] runs.
+    static OF_CALLER: Cell<Option<Features>> = const { Cell::new(None) };
+}
+
+impl Default for Features {
+    fn default() -> Features {
+        Features { gates: Gates::default(), allow_privileged: true }.unless_chosen()
+    }
+}
+
+impl Features {
+    /// Calls hooks of a [`Strategy`](crate::Strategy) with these features. The hooks are function
+    /// pointers, whose released signatures have no parameter for them.
+    pub fn apply_to<T>(self, hooks: impl FnOnce() -> T) -> T {
+        struct Restore(Option<Features>);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                OF_CALLER.set(self.0);
+            }
+        }
+        let _also_after_a_panic = Restore(OF_CALLER.replace(Some(self)));
+        hooks()
+    }
+
+    /// The features that the running hook was called with.
+    pub(crate) fn of_caller() -> Features {
+        OF_CALLER.get().unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn features_end_with_their_call() {
+        let strict = Features { allow_privileged: false, ..Features::default() };
+        assert_eq!(strict.apply_to(Features::of_caller), strict);
+        assert!(std::panic::catch_unwind(|| strict.apply_to(|| panic!("in a hook"))).is_err());
+        assert_eq!(Features::of_caller(), Features::default());
+    }
+}
