@@ -269,7 +269,7 @@ impl crate::registry::index::Indexes {
         entry: &std::rc::Rc<crate::registry::catalog::Entry>,
         node: &str,
     ) -> Result<Option<crate::storage::Page>, crate::storage::StorageError> {
-        self.on_node(entry, "", node).await
+        self.on_node(entry, "", node, crate::registry::index::Freshness::Linearizable).await
     }
 }
 

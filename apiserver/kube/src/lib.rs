@@ -23,6 +23,7 @@ pub mod filters;
 pub mod handlers;
 pub mod informer;
 mod limits;
+mod lister;
 pub mod metrics;
 pub mod options;
 mod pod_references;

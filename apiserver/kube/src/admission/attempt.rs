@@ -6,13 +6,42 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, Named};
 
+use super::Settings;
+use crate::authn::User;
+use crate::authz::{Attributes, Decision};
+use crate::lister::Lister;
+use crate::random::Random;
+use crate::registry::Target;
 use crate::registry::context::WriteContext;
-use crate::registry::{Registry, Target, storage_error};
+use crate::storage::LocalFuture;
+
+/// What plugins need from the server besides its objects.
+pub(super) trait Server {
+    fn random(&self) -> &Random;
+
+    fn client(&self) -> &mainstay_net::client::Client;
+
+    fn authorize<'a>(
+        &'a self,
+        user: &'a User,
+        attributes: &'a Attributes<'a>,
+    ) -> LocalFuture<'a, Decision>;
+
+    /// Creates an object as a request would.
+    fn provision<'a>(
+        &'a self,
+        target: &'a Target,
+        object: Object,
+        context: &'a WriteContext,
+    ) -> LocalFuture<'a, Result<(), ApiError>>;
+}
 
 /// What a plugin needs besides the new object.
 #[derive(Clone, Copy)]
 pub(super) struct WriteRequest<'a> {
-    pub(super) registry: &'a Registry,
+    pub(super) lister: &'a dyn Lister,
+    pub(super) server: &'a dyn Server,
+    pub(super) settings: &'a Settings,
     pub(super) target: &'a Target,
     /// The stored object; `None` for a create.
     pub(super) old: Option<&'a Object>,
@@ -34,50 +63,16 @@ impl WriteRequest<'_> {
         forbidden(self.target, object, reason)
     }
 
-    /// Reads an object of a built-in resource.
-    pub(super) async fn find(
-        &self,
-        group: &str,
-        plural: &str,
-        namespace: &str,
-        name: &str,
-    ) -> Result<Option<Object>, ApiError> {
-        let catalog = &self.registry.catalog;
-        let Some(entry) = catalog.entry(group, "v1", plural) else { return Ok(None) };
-        let target = Target {
-            entry: entry.clone(),
-            namespace: namespace.into(),
-            name: name.into(),
-            subresource: "".into(),
-        };
-        Ok(self.registry.find(&target).await?.map(|(object, _)| object))
-    }
-
-    /// Like [`find`](Self::find), but a missing object is an error.
+    /// An object of a built-in resource, which must exist.
     pub(super) async fn load(
         &self,
         group: &str,
         plural: &str,
         namespace: &str,
         name: &str,
-    ) -> Result<Object, ApiError> {
-        let found = self.find(group, plural, namespace, name).await?;
+    ) -> Result<Rc<Object>, ApiError> {
+        let found = self.lister.find(group, plural, namespace, name).await?;
         found.ok_or_else(|| ApiError::not_found(Named { group, kind: plural }, name))
-    }
-
-    /// Lists a cluster-scoped built-in resource. Only for resources with few objects.
-    pub(super) async fn list(
-        &self,
-        group: &str,
-        plural: &str,
-    ) -> Result<Vec<Rc<Object>>, ApiError> {
-        let catalog = &self.registry.catalog;
-        let Some(entry) = catalog.entry(group, "v1", plural) else { return Ok(Vec::new()) };
-        let directory = entry.directory("");
-        let directory = directory.as_bytes();
-        let storage = &self.registry.storage;
-        let page = storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
-        page.items.iter().map(|stored| self.registry.decode_cached(entry, stored)).collect()
     }
 }
 

@@ -13,7 +13,6 @@ use mainstay_net::pki::signing;
 use super::attempt::WriteRequest;
 use crate::authn::{MASTERS_GROUP, User};
 use crate::authz::Attributes;
-use crate::authz::authorizers::decide;
 
 const GROUP: &str = "certificates.k8s.io";
 const REQUESTS: &str = "certificatesigningrequests";
@@ -44,7 +43,7 @@ async fn is_authorized(attempt: WriteRequest<'_>, verb: &str, signer: &str) -> b
     for name in [signer, &format!("{domain}/*")] {
         let attributes =
             Attributes { verb, group: GROUP, resource: "signers", name, ..Attributes::default() };
-        if decide(attempt.registry, &attempt.context.user, &attributes).await.is_allowed() {
+        if attempt.server.authorize(&attempt.context.user, &attributes).await.is_allowed() {
             return true;
         }
     }

@@ -26,7 +26,7 @@ pub(super) async fn of_claim(
     if attempt.is_resource("", "persistentvolumeclaims")
         && !has_class(claim, "storageClassName", CLAIM_ANNOTATION)
     {
-        let classes = attempt.list("storage.k8s.io", "storageclasses").await?;
+        let classes = attempt.lister.list("storage.k8s.io", "storageclasses", "").await?;
         set_class(claim, "storageClassName", default_of(&classes, &STORAGE));
     }
     Ok(())
@@ -39,7 +39,7 @@ pub(super) async fn of_ingress(
     if attempt.is_resource("networking.k8s.io", "ingresses")
         && !has_class(ingress, "ingressClassName", INGRESS_ANNOTATION)
     {
-        let classes = attempt.list("networking.k8s.io", "ingressclasses").await?;
+        let classes = attempt.lister.list("networking.k8s.io", "ingressclasses", "").await?;
         set_class(ingress, "ingressClassName", default_of(&classes, &INGRESS));
     }
     Ok(())

@@ -4,12 +4,55 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::{ApiError, FieldError};
 
+use super::attempt::{Server, WriteRequest};
 use super::quota::charges::Charge;
 use crate::authn::User;
-use crate::authz::{self, Attributes};
+use crate::authz;
+use crate::authz::{Attributes, Decision};
+use crate::random::Random;
 use crate::registry::context::WriteContext;
 use crate::registry::hooks::{Admission, Deletion};
 use crate::registry::{Registry, Target};
+use crate::storage::LocalFuture;
+
+impl<'a> WriteRequest<'a> {
+    pub(super) fn new(
+        registry: &'a Registry,
+        target: &'a Target,
+        old: Option<&'a Object>,
+        context: &'a WriteContext,
+    ) -> WriteRequest<'a> {
+        let (lister, settings) = (registry.lister(), &*registry.admission);
+        WriteRequest { lister, server: registry, settings, target, old, context }
+    }
+}
+
+impl Server for Registry {
+    fn random(&self) -> &Random {
+        &self.random
+    }
+
+    fn client(&self) -> &mainstay_net::client::Client {
+        &self.client
+    }
+
+    fn authorize<'a>(
+        &'a self,
+        user: &'a User,
+        attributes: &'a Attributes<'a>,
+    ) -> LocalFuture<'a, Decision> {
+        Box::pin(authz::authorizers::decide(self, user, attributes))
+    }
+
+    fn provision<'a>(
+        &'a self,
+        target: &'a Target,
+        object: Object,
+        context: &'a WriteContext,
+    ) -> LocalFuture<'a, Result<(), ApiError>> {
+        Box::pin(async move { self.create(target, object, context).await.map(drop) })
+    }
+}
 
 impl Admission for Registry {
     type Reservation = Vec<Charge>;

@@ -1,7 +1,5 @@
 //! The LimitRanger plugin: default, minimum and maximum resources in a namespace.
 
-use std::rc::Rc;
-
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -11,18 +9,19 @@ use mainstay_resources::validation::field_ref::FieldRef;
 
 use super::attempt::WriteRequest;
 use super::requests::{Amounts, of_containers, read};
-use crate::registry::{Registry, Target, storage_error};
+use crate::lister::Lister;
+use crate::registry::Target;
 
 const ANNOTATION: &str = "kubernetes.io/limit-ranger";
 const CONTAINERS: [&str; 2] = ["containers", "initContainers"];
 
 /// Sets the default requests and limits of a pod.
 pub(super) async fn set_pod_defaults(
-    registry: &Registry,
+    lister: &dyn Lister,
     target: &Target,
     pod: &mut Object,
 ) -> Result<(), ApiError> {
-    let ranges = ranges(registry, &target.namespace).await?;
+    let ranges = lister.list("", "limitranges", &target.namespace).await?;
     ranges.iter().for_each(|range| set_defaults(pod, range));
     Ok(())
 }
@@ -34,7 +33,7 @@ pub(super) async fn check(attempt: WriteRequest<'_>, object: &Object) -> Result<
         () if is_sized(attempt) => problems_of_pod,
         () => return Ok(()),
     };
-    for range in ranges(attempt.registry, &attempt.target.namespace).await? {
+    for range in attempt.lister.list("", "limitranges", &attempt.target.namespace).await? {
         refuse(attempt, object, problems_of(object, &range))?;
     }
     Ok(())
@@ -98,16 +97,6 @@ fn refuse(
         many => format!("[{}]", many.join(", ")),
     };
     Err(attempt.forbidden(object, &reason))
-}
-
-async fn ranges(registry: &Registry, namespace: &str) -> Result<Vec<Rc<Object>>, ApiError> {
-    let Some(entry) = registry.catalog.entry("", "v1", "limitranges") else {
-        return Ok(Vec::new());
-    };
-    let directory = entry.directory(namespace);
-    let directory = directory.as_bytes();
-    let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
-    page.items.iter().map(|stored| registry.decode_cached(entry, stored)).collect()
 }
 
 fn limits(range: &Object) -> Vec<FieldRef<'_>> {

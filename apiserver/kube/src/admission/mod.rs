@@ -82,7 +82,7 @@ async fn mutate_create(
     if resources::certificates::are_of(&target.entry.resource) {
         certificates::create(object, &context.user);
     }
-    order::change(WriteRequest { registry, target, old: None, context }, object).await
+    order::change(WriteRequest::new(registry, target, None, context), object).await
 }
 
 /// The validating phase of a create. The caller holds the returned quota charges until the object
@@ -93,7 +93,7 @@ pub async fn check_create(
     object: &Object,
     context: &WriteContext,
 ) -> Result<Vec<Charge>, ApiError> {
-    order::check(WriteRequest { registry, target, old: None, context }, object).await?;
+    order::check(WriteRequest::new(registry, target, None, context), object).await?;
     dynamic::check(registry, target, object, None, context).await?;
     // Quota comes last, so that rejected objects are not charged.
     match registry.admission.enabled.has(Plugin::ResourceQuota) {
@@ -131,7 +131,7 @@ async fn mutate_update(
     context: &WriteContext,
 ) -> Result<(), ApiError> {
     escalation::check(registry, target, &context.user, new, Some(old)).await?;
-    order::change(WriteRequest { registry, target, old: Some(old), context }, new).await
+    order::change(WriteRequest::new(registry, target, Some(old), context), new).await
 }
 
 /// Like [`check_create`], for an update.
@@ -142,7 +142,7 @@ pub async fn check_update(
     old: &Object,
     context: &WriteContext,
 ) -> Result<Vec<Charge>, ApiError> {
-    order::check(WriteRequest { registry, target, old: Some(old), context }, new).await?;
+    order::check(WriteRequest::new(registry, target, Some(old), context), new).await?;
     dynamic::check(registry, target, new, Some(old), context).await?;
     // Only these resources can increase their usage in an update.
     let may_grow = is_pod(target) || is_claim(target) || is_service(target);
@@ -173,8 +173,7 @@ pub async fn admit_unstored(
     context: &WriteContext,
 ) -> Result<(), ApiError> {
     if registry.admission.enabled.has(Plugin::NodeRestriction) {
-        node_restriction::write(WriteRequest { registry, target, old: None, context }, object)
-            .await?;
+        node_restriction::write(WriteRequest::new(registry, target, None, context), object).await?;
     }
     dynamic::create_unstored(registry, target, object, context).await
 }
@@ -187,9 +186,7 @@ pub async fn bind(
     context: &WriteContext,
 ) -> Result<(), ApiError> {
     match registry.admission.enabled.has(Plugin::PodTopologyLabels) {
-        true => {
-            nodes::label(WriteRequest { registry, target: pod, old: None, context }, binding).await
-        }
+        true => nodes::label(WriteRequest::new(registry, pod, None, context), binding).await,
         false => Ok(()),
     }
 }
@@ -198,7 +195,7 @@ pub async fn bind(
 pub async fn delete(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
     let on = |plugin| registry.admission.enabled.has(plugin);
     if on(Plugin::NodeRestriction) {
-        node_restriction::delete(registry, target, user, false).await?;
+        node_restriction::delete(registry.lister(), target, user, false).await?;
     }
     priority::delete(target)?;
     match on(Plugin::NamespaceLifecycle) {
@@ -210,7 +207,7 @@ pub async fn delete(registry: &Registry, target: &Target, user: &User) -> Result
 /// Admits an eviction.
 pub async fn evict(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
     match registry.admission.enabled.has(Plugin::NodeRestriction) {
-        true => node_restriction::delete(registry, target, user, true).await,
+        true => node_restriction::delete(registry.lister(), target, user, true).await,
         false => Ok(()),
     }
 }

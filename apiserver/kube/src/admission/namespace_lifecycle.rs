@@ -5,7 +5,8 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, Named};
 
-use crate::registry::{Registry, Target, storage_error};
+use crate::lister::Lister;
+use crate::registry::Target;
 
 /// Namespaces that cannot be deleted.
 const IMMORTAL: [&str; 3] = ["default", "kube-system", "kube-public"];
@@ -13,7 +14,7 @@ const IMMORTAL: [&str; 3] = ["default", "kube-system", "kube-public"];
 const NAMESPACES: Named<'_> = Named { group: "", kind: "namespaces" };
 
 pub(super) async fn create(
-    registry: &Registry,
+    lister: &dyn Lister,
     target: &Target,
     object: &Object,
 ) -> Result<(), ApiError> {
@@ -21,19 +22,18 @@ pub(super) async fn create(
         return Ok(());
     }
     let namespace = object::namespace(object);
-    let key = crate::storage::keys::object("namespaces", "", namespace);
-    let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
-    let Some(stored) = stored else {
-        return Err(ApiError::not_found(NAMESPACES, namespace));
-    };
-    let Some(entry) = registry.catalog.entry("", "v1", "namespaces") else { return Ok(()) };
-    let found = registry.decode_cached(entry, &stored)?;
-    if object::is_being_deleted(&found)
-        || object::text_at(&found, &["status", "phase"]) == "Terminating"
-    {
-        return Err(terminating(target, object, namespace));
+    let Some(entry) = lister.catalog().entry("", "v1", "namespaces") else { return Ok(()) };
+    // One that looks terminating here may have been deleted and created again.
+    match lister.find_if(entry, "", namespace, is_active).await? {
+        None => Err(ApiError::not_found(NAMESPACES, namespace)),
+        Some(found) if is_active(&found) => Ok(()),
+        Some(_) => Err(terminating(target, object, namespace)),
     }
-    Ok(())
+}
+
+fn is_active(namespace: &Object) -> bool {
+    !object::is_being_deleted(namespace)
+        && object::text_at(namespace, &["status", "phase"]) != "Terminating"
 }
 
 fn terminating(target: &Target, object: &Object, namespace: &str) -> ApiError {

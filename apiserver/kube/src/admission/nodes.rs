@@ -41,7 +41,7 @@ pub(super) async fn label(attempt: WriteRequest<'_>, object: &mut Object) -> Res
     if name.is_empty() {
         return Ok(());
     }
-    let Some(node) = attempt.find("", "nodes", "", name).await? else { return Ok(()) };
+    let Some(node) = attempt.lister.get("", "nodes", "", name).await? else { return Ok(()) };
     let labels = object::labels(&node).into_iter().flatten();
     for (key, value) in labels.filter(|(key, _)| TOPOLOGY.contains(&key.as_str())) {
         let own = object::map_mut(object::metadata_mut(object), "labels");

@@ -16,20 +16,20 @@ use super::{
 
 /// Runs the mutating phase.
 pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Result<(), ApiError> {
-    let WriteRequest { registry, target, old, .. } = attempt;
+    let WriteRequest { lister, settings, target, old, .. } = attempt;
     let is_pod = attempt.is_resource("", "pods");
     let (is_new, is_new_pod) = (old.is_none(), old.is_none() && is_pod);
-    for plugin in registry.admission.enabled.in_order() {
+    for plugin in settings.enabled.in_order() {
         match plugin {
             Plugin::NamespaceAutoProvision if is_new => simple::make_namespace(attempt).await?,
             Plugin::NamespaceLifecycle if is_new => {
-                namespace_lifecycle::create(registry, target, object).await?;
+                namespace_lifecycle::create(lister, target, object).await?;
             }
             Plugin::LimitRanger if limit_ranger::is_sized(attempt) => {
-                limit_ranger::set_pod_defaults(registry, target, object).await?;
+                limit_ranger::set_pod_defaults(lister, target, object).await?;
             }
             Plugin::ServiceAccount if is_new_pod => {
-                service_account::create(registry, target, object).await?;
+                service_account::create(attempt, object).await?;
             }
             Plugin::NodeRestriction => node_restriction::write(attempt, object).await?,
             Plugin::TaintNodesByCondition if is_new => nodes::taint(attempt, object),
@@ -37,7 +37,7 @@ pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Re
             Plugin::PodNodeSelector => node_selector::select(attempt, object).await?,
             Plugin::Priority if is_pod => priority::of_pod(attempt, object).await?,
             Plugin::DefaultTolerationSeconds if is_pod => {
-                pods::add_default_tolerations(object, &registry.admission);
+                pods::add_default_tolerations(object, settings);
             }
             Plugin::PodTolerationRestriction => {
                 optional::pods::restrict_tolerations(attempt, object).await?;
@@ -58,7 +58,7 @@ pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Re
 
 /// Runs the validating phase on the object as it would be stored.
 pub(super) async fn check(attempt: WriteRequest<'_>, object: &Object) -> Result<(), ApiError> {
-    for plugin in attempt.registry.admission.enabled.in_order() {
+    for plugin in attempt.settings.enabled.in_order() {
         check_by(plugin, attempt, object).await?;
     }
     Ok(())
@@ -69,8 +69,7 @@ async fn check_by(
     attempt: WriteRequest<'_>,
     object: &Object,
 ) -> Result<(), ApiError> {
-    let WriteRequest { registry, target, old, context } = attempt;
-    let is_new = old.is_none();
+    let is_new = attempt.old.is_none();
     match plugin {
         Plugin::NamespaceExists => simple::absent_namespace(attempt).await,
         Plugin::LimitPodHardAntiAffinityTopology => optional::pods::check_affinity(attempt, object),
@@ -86,7 +85,7 @@ async fn check_by(
         Plugin::Priority => priority::check_class(attempt, object).await,
         Plugin::LimitRanger => limit_ranger::check(attempt, object).await,
         Plugin::ImagePolicyWebhook => image_policy::check(attempt, object).await,
-        Plugin::PodSecurity => pod_security::check(registry, target, object, old, context).await,
+        Plugin::PodSecurity => pod_security::check(attempt, object).await,
         Plugin::EventRateLimit => event_rate::check(attempt, object),
         Plugin::OwnerReferencesPermissionEnforcement => owners::check(attempt, object).await,
         Plugin::PersistentVolumeClaimResize => volumes::check_size(attempt, object).await,

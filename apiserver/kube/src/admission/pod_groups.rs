@@ -31,17 +31,9 @@ pub(super) async fn check_workload(
         return Ok(());
     }
     let Target { entry, namespace, .. } = attempt.target;
-    let workloads = attempt.registry.catalog.entry(GROUP, &entry.resource.version, "workloads");
+    let workloads = attempt.lister.catalog().entry(GROUP, &entry.resource.version, "workloads");
     let found = match workloads {
-        Some(workloads) => {
-            let workload = Target {
-                entry: workloads.clone(),
-                namespace: namespace.clone(),
-                name: name.into(),
-                subresource: "".into(),
-            };
-            attempt.registry.find(&workload).await?
-        }
+        Some(workloads) => attempt.lister.find_if(workloads, namespace, name, |_| true).await?,
         None => None,
     };
     match found {

@@ -10,11 +10,10 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_podsecurity::{BadLabel, Level, LevelVersion, Policy, detailed, evaluate, reasons};
 
-use super::attempt::{is_core, is_pod};
+use super::attempt::{WriteRequest, is_core, is_pod};
 use crate::limits::{CHECKED_PODS, CHECKED_PODS_MS};
+use crate::registry::Target;
 use crate::registry::context::WriteContext;
-use crate::registry::{Registry, Target, storage_error};
-use crate::storage::keys;
 
 /// The prefix of audit annotations.
 const ANNOTATION: &str = "pod-security.kubernetes.io/";
@@ -94,21 +93,16 @@ impl PodSecurity {
 }
 
 /// Enforces the namespace's policy, and records its warnings and audit annotations.
-pub(super) async fn check(
-    registry: &Registry,
-    target: &Target,
-    new: &Object,
-    old: Option<&Object>,
-    context: &WriteContext,
-) -> Result<(), ApiError> {
+pub(super) async fn check(request: WriteRequest<'_>, new: &Object) -> Result<(), ApiError> {
+    let WriteRequest { target, old, context, .. } = request;
     if is_core(target, "namespaces") {
         return match target.subresource.as_str() {
-            "" => check_namespace(registry, target, new, old, context).await,
+            "" => check_namespace(request, new).await,
             _ => Ok(()),
         };
     }
     let Some((metadata, spec)) = pod_of(target, new) else { return Ok(()) };
-    let settings = &registry.admission.pod_security;
+    let settings = &request.settings.pod_security;
     let annotate = |name: &str, value: String| {
         context.warnings.annotate(format!("{ANNOTATION}{name}"), value);
     };
@@ -119,7 +113,7 @@ pub(super) async fn check(
     if old.is_some_and(|old| is_pod(target) && !is_significant(new, old)) {
         return Ok(());
     }
-    let policy = policy_of(registry, &target.namespace).await?;
+    let policy = policy_of(request, &target.namespace).await?;
     let violations = |level: LevelVersion| evaluate(level, metadata, spec);
     let found = violations(policy.audit);
     if !found.is_empty() {
@@ -178,27 +172,18 @@ fn is_significant(new: &Object, old: &Object) -> bool {
         || !ephemeral(new).is_subset(&ephemeral(old))
 }
 
-async fn policy_of(registry: &Registry, namespace: &str) -> Result<Policy, ApiError> {
-    let defaults = registry.admission.pod_security.defaults;
-    let key = keys::object("namespaces", "", namespace);
-    let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
-    let (Some(stored), Some(entry)) = (stored, registry.catalog.entry("", "v1", "namespaces"))
-    else {
+async fn policy_of(request: WriteRequest<'_>, namespace: &str) -> Result<Policy, ApiError> {
+    let defaults = request.settings.pod_security.defaults;
+    let Some(namespace) = request.lister.find("", "namespaces", "", namespace).await? else {
         return Err(ApiError::internal(format!("failed to lookup namespace \"{namespace}\"")));
     };
-    let namespace = registry.decode_cached(entry, &stored)?;
     Ok(Policy::of_labels(object::labels(&namespace), defaults).0)
 }
 
 /// Validates a namespace's labels, and warns about existing pods that violate a stricter level.
-async fn check_namespace(
-    registry: &Registry,
-    target: &Target,
-    new: &Object,
-    old: Option<&Object>,
-    context: &WriteContext,
-) -> Result<(), ApiError> {
-    let settings = &registry.admission.pod_security;
+async fn check_namespace(request: WriteRequest<'_>, new: &Object) -> Result<(), ApiError> {
+    let WriteRequest { target, old, context, .. } = request;
+    let settings = &request.settings.pod_security;
     let labels = object::labels(new);
     let (policy, bad) = Policy::of_labels(labels, settings.defaults);
     let before = old.map(|old| Policy::of_labels(object::labels(old), settings.defaults));
@@ -224,7 +209,7 @@ async fn check_namespace(
         let warning = policy.exemption_warning(name, labels, &settings.defaults);
         warning.into_iter().for_each(|text| context.warnings.add(text));
     } else if old.is_some() {
-        for text in violations_in(registry, name, policy.enforce).await? {
+        for text in violations_in(request, name, policy.enforce).await? {
             context.warnings.add(text);
         }
     }
@@ -234,22 +219,22 @@ async fn check_namespace(
 /// Warnings about the existing pods that violate a level. The number of checked pods is bounded, so
 /// one pod per controller is checked first.
 async fn violations_in(
-    registry: &Registry,
+    request: WriteRequest<'_>,
     namespace: &str,
     policy: LevelVersion,
 ) -> Result<Vec<String>, ApiError> {
-    let Some(entry) = registry.catalog.entry("", "v1", "pods") else { return Ok(Vec::new()) };
-    let settings = &registry.admission.pod_security;
+    let Some(entry) = request.lister.catalog().entry("", "v1", "pods") else {
+        return Ok(Vec::new());
+    };
+    let settings = &request.settings.pod_security;
     let deadline_ms = timer::monotonic_ms() + CHECKED_PODS_MS;
-    let directory = entry.directory(namespace);
-    let mut start = directory.clone().into_bytes();
+    let mut start = Vec::new();
     let (mut findings, mut controllers) = (Findings::default(), BTreeSet::new());
     let (mut same_controller, mut total) = (Vec::new(), 0);
     loop {
-        let page = registry.storage.range(directory.as_bytes(), &start, CHUNK, 0).await;
-        let page = page.map_err(storage_error)?;
+        let page = request.lister.page(entry, namespace, &start, CHUNK).await?;
         for stored in &page.items {
-            let pod = registry.decode(entry, stored)?;
+            let pod = request.lister.object(entry, stored)?;
             if settings.exempts_class(pod.get("spec").unwrap_or(&Value::Null)) {
                 continue;
             }

@@ -52,7 +52,7 @@ pub(super) async fn of_pod(attempt: WriteRequest<'_>, pod: &mut Object) -> Resul
     }
     let name = object::text_at(pod, &["spec", "priorityClassName"]).to_owned();
     let resolved = match name.as_str() {
-        "" => default_of(&attempt.list(GROUP, "priorityclasses").await?)
+        "" => default_of(&attempt.lister.list(GROUP, "priorityclasses", "").await?)
             .map_or_else(Resolved::by_none, Resolved::by),
         name => match class(attempt, name).await? {
             Some(resolved) => resolved,
@@ -74,7 +74,7 @@ fn keep(pod: &mut Object, old: &Object) {
 }
 
 async fn class(attempt: WriteRequest<'_>, name: &str) -> Result<Option<Resolved>, ApiError> {
-    if let Some(class) = attempt.find(GROUP, "priorityclasses", "", name).await? {
+    if let Some(class) = attempt.lister.find(GROUP, "priorityclasses", "", name).await? {
         return Ok(Some(Resolved::by(&class)));
     }
     let system = SYSTEM_CLASSES.iter().find(|(own, _)| *own == name);
@@ -128,7 +128,7 @@ pub(super) async fn check_class(attempt: WriteRequest<'_>, class: &Object) -> Re
     if !is_default || !attempt.is_resource(GROUP, "priorityclasses") {
         return Ok(());
     }
-    let classes = attempt.list(GROUP, "priorityclasses").await?;
+    let classes = attempt.lister.list(GROUP, "priorityclasses", "").await?;
     match default_of(&classes).map(object::name) {
         Some(other) if attempt.old.is_none() || other != object::name(class) => {
             let reason = format!(

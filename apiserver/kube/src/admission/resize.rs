@@ -11,13 +11,16 @@ use super::attempt::WriteRequest;
 use super::requests::of_pod;
 
 /// The pod's node, if the update changes the pod's spec.
-async fn node_of(attempt: WriteRequest<'_>, pod: &Object) -> Result<Option<Object>, ApiError> {
+async fn node_of(
+    attempt: WriteRequest<'_>,
+    pod: &Object,
+) -> Result<Option<std::rc::Rc<Object>>, ApiError> {
     let name = object::text_at(pod, &["spec", "nodeName"]);
     let generation = |pod: &Object| object::integer_at(pod, &["metadata", "generation"]);
     if name.is_empty() || attempt.old.is_none_or(|old| generation(old) == generation(pod)) {
         return Ok(None);
     }
-    match attempt.find("", "nodes", "", name).await? {
+    match attempt.lister.find("", "nodes", "", name).await? {
         Some(node) => Ok(Some(node)),
         None => Err(attempt.forbidden(pod, &format!("node \"{name}\" not found"))),
     }

@@ -1,5 +1,7 @@
 //! The RuntimeClass plugin: applies a class's overhead and scheduling constraints to its pods.
 
+use std::rc::Rc;
+
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -12,12 +14,12 @@ use super::tolerations;
 const DIFFERENT: &str =
     "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead";
 
-async fn class_of(attempt: WriteRequest<'_>, pod: &Object) -> Result<Option<Object>, ApiError> {
+async fn class_of(attempt: WriteRequest<'_>, pod: &Object) -> Result<Option<Rc<Object>>, ApiError> {
     let name = object::text_at(pod, &["spec", "runtimeClassName"]);
     if name.is_empty() {
         return Ok(None);
     }
-    match attempt.find("node.k8s.io", "runtimeclasses", "", name).await? {
+    match attempt.lister.find("node.k8s.io", "runtimeclasses", "", name).await? {
         Some(class) => Ok(Some(class)),
         None => {
             let reason = format!("pod rejected: RuntimeClass \"{name}\" not found");

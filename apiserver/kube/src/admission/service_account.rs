@@ -10,10 +10,10 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 
-use super::attempt::{WriteRequest, forbidden};
+use super::attempt::WriteRequest;
+use crate::lister::Lister;
 use crate::pod_references;
-use crate::registry::{Registry, Target, storage_error};
-use crate::storage::keys;
+use crate::random::Random;
 
 const DEFAULT_ACCOUNT: &str = "default";
 const TOKEN_PATH: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -23,32 +23,28 @@ const VOLUME_PREFIX: &str = "kube-api-access-";
 /// One hour and seven seconds. The token endpoint recognizes injected volumes by this value.
 const TOKEN_SECONDS: i64 = 3607;
 
-pub(super) async fn create(
-    registry: &Registry,
-    target: &Target,
-    pod: &mut Object,
-) -> Result<(), ApiError> {
+pub(super) async fn create(request: WriteRequest<'_>, pod: &mut Object) -> Result<(), ApiError> {
     // A mirror pod represents a static pod, which its kubelet runs regardless.
     if pod_references::is_mirror(pod) {
         return match reference_of_mirror(pod) {
-            Some(reason) => Err(forbidden(target, pod, reason)),
+            Some(reason) => Err(request.forbidden(pod, reason)),
             None => Ok(()),
         };
     }
     let namespace = object::namespace(pod).to_owned();
     let named = object::text_at(pod, &["spec", "serviceAccountName"]).to_owned();
     let name = if named.is_empty() { DEFAULT_ACCOUNT } else { &named };
-    let account = find(registry, &namespace, name).await?;
+    let account = find(request.lister, &namespace, name).await?;
     if account.is_none() && name != DEFAULT_ACCOUNT {
         let reason = missing_account(&namespace, name);
-        return Err(forbidden(target, pod, &reason));
+        return Err(request.forbidden(pod, &reason));
     }
     let spec = object::map_mut(pod, "spec");
     spec.insert("serviceAccountName", name.into());
     spec.insert("serviceAccount", name.into());
     let account = account.unwrap_or_default();
     if automounts(spec, &account) {
-        mount_token(registry, spec);
+        mount_token(request.server.random(), spec);
     }
     if object::list(spec, "imagePullSecrets").is_empty()
         && let Some(secrets) = account.get("imagePullSecrets")
@@ -71,7 +67,7 @@ pub(super) async fn check(request: WriteRequest<'_>, pod: &Object) -> Result<(),
     } else if name.is_empty() {
         Some(format!("no service account specified for pod {namespace}/{}", object::name(pod)))
     } else {
-        match find(request.registry, namespace, name).await? {
+        match find(request.lister, namespace, name).await? {
             Some(account) => unlisted_secret(pod, &account, is_new),
             None => (name != DEFAULT_ACCOUNT).then(|| missing_account(namespace, name)),
         }
@@ -153,16 +149,14 @@ fn reference_of_mirror(pod: &Object) -> Option<&'static str> {
 }
 
 async fn find(
-    registry: &Registry,
+    lister: &dyn Lister,
     namespace: &str,
     name: &str,
 ) -> Result<Option<Rc<Object>>, ApiError> {
-    let key = keys::object("serviceaccounts", namespace, name);
-    let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
-    let entry = registry.catalog.entry("", "v1", "serviceaccounts");
-    match (stored, entry) {
-        (Some(stored), Some(entry)) => Ok(Some(registry.decode_cached(entry, &stored)?)),
-        _ => Ok(None),
+    match name {
+        // A pod is admitted without it.
+        DEFAULT_ACCOUNT => lister.get("", "serviceaccounts", namespace, name).await,
+        _ => lister.find("", "serviceaccounts", namespace, name).await,
     }
 }
 
@@ -174,15 +168,14 @@ fn automounts(spec: &Object, account: &Object) -> bool {
 }
 
 /// Mounts the token in every container that has no mount at that path.
-fn mount_token(registry: &Registry, spec: &mut Object) {
+fn mount_token(random: &Random, spec: &mut Object) {
     let present = object::list(spec, "volumes")
         .iter()
         .filter_map(|volume| volume.get("name").and_then(Value::as_str))
         .find(|name| name.starts_with(VOLUME_PREFIX))
         .map(str::to_owned);
     let volume = present.clone();
-    let volume =
-        volume.unwrap_or_else(|| format!("{VOLUME_PREFIX}{}", registry.random.name_suffix()));
+    let volume = volume.unwrap_or_else(|| format!("{VOLUME_PREFIX}{}", random.name_suffix()));
     let mut mounted = false;
     for field in ["initContainers", "containers"] {
         let Some(Value::Array(containers)) = spec.get_mut(field) else { continue };

@@ -40,7 +40,7 @@ pub(super) async fn check_size(attempt: WriteRequest<'_>, claim: &Object) -> Res
     }
     let class = class_of(claim);
     let can_grow = match class == class_of(old) && !class.is_empty() {
-        true => attempt.find("storage.k8s.io", "storageclasses", "", class).await?,
+        true => attempt.lister.find("storage.k8s.io", "storageclasses", "", class).await?,
         false => None,
     };
     match can_grow.is_some_and(|class| class.get("allowVolumeExpansion") == Some(&true.into())) {

@@ -216,7 +216,9 @@ async fn find_free(
         let pick = || band + registry.random.below(usable - band);
         for _ in (0..RANDOM_TRIES).filter(|_| band < usable) {
             let address = range.address(pick());
-            if find(registry, address).await?.is_none() {
+            // The transaction fails if another server has just taken it.
+            if registry.storage.get_recent(&key(address)).await.map_err(storage_error)?.0.is_none()
+            {
                 return Ok(address);
             }
         }

@@ -16,15 +16,18 @@ mod tests;
 use std::net::IpAddr;
 
 use mainstay_json::{Value, json};
-use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::address_range::AddressRange;
 
-pub use self::port_range::PortRange;
+use crate::lister::Read;
 use crate::registry::catalog::Entry;
 use crate::registry::hooks::Allocator;
 use crate::registry::{Registry, storage_error};
 use crate::storage::{SideWrite, Stored, keys, list_each};
+
+pub use self::port_range::PortRange;
 
 const SERVICE: Named<'_> = Named { group: "", kind: "Service" };
 const NO_RANGE: &str = "the provided network does not match the current range";
@@ -63,16 +66,25 @@ async fn scan(
     .await
 }
 
-async fn service_cidrs(registry: &Registry) -> Result<Vec<Object>, ApiError> {
-    let mut objects = Vec::new();
-    scan(registry, "servicecidrs", |object, _| objects.push(object)).await?;
-    Ok(objects)
+async fn service_cidrs(registry: &Registry, read: Read) -> Result<Vec<Object>, ApiError> {
+    let directory = keys::directory("servicecidrs", "").into_bytes();
+    let reading = match read {
+        Read::Local => registry.storage.range_recent(&directory, &directory, 0, 0),
+        Read::Quorum => registry.storage.range(&directory, &directory, 0, 0),
+    };
+    let page = reading.await.map_err(storage_error)?;
+    page.items
+        .iter()
+        .map(|one| registry.decode_stored(&one.key, &one.value, one.revision))
+        .collect()
 }
 
 /// The ranges available for allocation, those from the flags first.
 async fn ranges(registry: &Registry) -> Result<Vec<AddressRange>, ApiError> {
     let mut ranges: Vec<AddressRange> = registry.service_addresses.iter().collect();
-    for object in service_cidrs(registry).await?.iter().filter(|object| is_ready(object)) {
+    for object in
+        service_cidrs(registry, Read::Local).await?.iter().filter(|object| is_ready(object))
+    {
         for range in ranges_of(object) {
             if !ranges.contains(&range) {
                 ranges.push(range);
@@ -84,7 +96,7 @@ async fn ranges(registry: &Registry) -> Result<Vec<AddressRange>, ApiError> {
 
 /// The ranges of all `ServiceCIDR`s except the one called `name`.
 pub async fn other_ranges(registry: &Registry, name: &str) -> Result<Vec<AddressRange>, ApiError> {
-    let objects = service_cidrs(registry).await?;
+    let objects = service_cidrs(registry, Read::Quorum).await?;
     let others = objects.iter().filter(|object| object::name(object) != name);
     Ok(others.flat_map(ranges_of).collect())
 }

@@ -10,12 +10,14 @@ use mainstay_gate::jwt::{LEEWAY_SECONDS, Untimely, check_times};
 use mainstay_gate::{account_of, names};
 use mainstay_json::Value;
 use mainstay_machinery::clock::{Now, parse_time};
-use mainstay_machinery::object::{self, Object};
-use mainstay_machinery::value;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{object, value};
 
 use super::bearer::{Authenticated, TokenResult, secret_text};
 use super::{Authentication, User};
 use crate::limits::TOKEN_QUORUM_WAIT;
+use crate::lister::{Lister, Read};
+use crate::registry::catalog::Entry;
 use crate::registry::{Registry, Target};
 use crate::storage::Stored;
 
@@ -75,7 +77,7 @@ pub(super) async fn user_of_token(
     }
     match verified.claims.is_legacy {
         true => verified.check_secret(registry, token, now).await?,
-        false => verified.check_bound(registry, now).await?,
+        false => verified.check_bound(registry.lister(), now).await?,
     }
     Ok(Some(Authenticated { user: verified.user.clone(), audiences: fitting }))
 }
@@ -92,7 +94,7 @@ impl Verified {
     }
 
     /// Checks a bound token: its validity period, its account and its bound object.
-    async fn check_bound(&self, registry: &Registry, now: Now) -> Result<(), String> {
+    async fn check_bound(&self, lister: &dyn Lister, now: Now) -> Result<(), String> {
         let now = now.unix_seconds();
         check_times(&self.claims.content, now).map_err(|reason| {
             match reason {
@@ -105,7 +107,7 @@ impl Verified {
         let namespace = self.text("/kubernetes.io/namespace");
         let name = self.text("/kubernetes.io/serviceaccount/name");
         let uid = self.text("/kubernetes.io/serviceaccount/uid");
-        let account = self.lookup(registry, "serviceaccounts", namespace, name).await;
+        let account = self.lookup(lister, "serviceaccounts", [namespace, name, uid]).await;
         let account = account.ok_or_else(|| format!("serviceaccounts {name:?} not found"))?;
         if account.uid != uid {
             return Err(format!(
@@ -129,7 +131,7 @@ impl Verified {
             }
             let scope = if claim == "node" { "" } else { namespace };
             let uid = self.text(&format!("/kubernetes.io/{claim}/uid"));
-            let bound = self.lookup(registry, plural, scope, name).await;
+            let bound = self.lookup(lister, plural, [scope, name, uid]).await;
             let bound = bound.filter(|bound| !is_gone(bound));
             let bound = bound.ok_or("service account token has been invalidated")?;
             if bound.uid != uid {
@@ -142,29 +144,30 @@ impl Verified {
         Ok(())
     }
 
-    /// Reads the current state of an object that the token depends on.
+    /// The state of an object that the token depends on, and that should have this UID.
     async fn lookup(
         &self,
-        registry: &Registry,
+        lister: &dyn Lister,
         plural: &str,
-        namespace: &str,
-        name: &str,
+        [namespace, name, uid]: [&str; 3],
     ) -> Option<BoundObject> {
-        let target = target(registry, plural, namespace, name)?;
-        let key = target.key();
-        let stored = read(registry, &key).await?;
-        let known = self.objects.borrow().get(&key).cloned();
-        if let Some(known) = known.filter(|known| known.revision == stored.revision) {
-            return Some(known);
-        }
-        let object = registry.decode(&target.entry, &stored).ok()?;
-        let objects = BoundObject {
-            revision: stored.revision,
-            uid: object::uid(&object).to_owned(),
-            deleted_at: parse_time(object::meta_text(&object, "deletionTimestamp")),
+        let entry = lister.catalog().entry("", "v1", plural)?;
+        let key = entry.key(namespace, name);
+        let state_of = |stored: &Stored| {
+            let known = self.objects.borrow().get(&key).cloned();
+            if let Some(known) = known.filter(|known| known.revision == stored.revision) {
+                return Some(known);
+            }
+            let object = lister.object(entry, stored).ok()?;
+            let state = BoundObject {
+                revision: stored.revision,
+                uid: object::uid(&object).to_owned(),
+                deleted_at: parse_time(object::meta_text(&object, "deletionTimestamp")),
+            };
+            self.objects.borrow_mut().insert(key.clone(), state.clone());
+            Some(state)
         };
-        self.objects.borrow_mut().insert(key, objects.clone());
-        Some(objects)
+        read(lister, entry, &key, state_of, |state| state.uid == uid).await
     }
 
     /// Checks a legacy token, which is valid as long as its Secret exists.
@@ -190,20 +193,29 @@ impl Verified {
             return Err("sub claim is invalid".to_owned());
         }
         let target = target(registry, "secrets", namespace, secret_name);
+        let holds_token = |secret: &Object| {
+            verify_slices_are_equal(secret_text(secret, "token").as_bytes(), token.as_bytes())
+                .is_ok()
+        };
+        let lister = registry.lister();
         let found = match &target {
-            Some(target) => read(registry, &target.key()).await,
+            Some(target) => {
+                let decode = |stored: &Stored| {
+                    Some((lister.object(&target.entry, stored).ok()?, stored.clone()))
+                };
+                read(lister, &target.entry, &target.key(), decode, |(secret, _)| {
+                    holds_token(secret)
+                })
+                .await
+            }
             None => None,
         };
-        let found = target.as_ref().zip(found).and_then(|(target, stored)| {
-            Some((registry.decode(&target.entry, &stored).ok()?, stored))
-        });
         let found = found.filter(|(secret, _)| !object::is_being_deleted(secret));
         let (target, (secret, stored)) = target.zip(found).ok_or("Token has been invalidated")?;
-        let copy = secret_text(&secret, "token");
-        if verify_slices_are_equal(copy.as_bytes(), token.as_bytes()).is_err() {
+        if !holds_token(&secret) {
             return Err("Token does not match server's copy".to_owned());
         }
-        let account = self.lookup(registry, "serviceaccounts", namespace, name).await;
+        let account = self.lookup(lister, "serviceaccounts", [namespace, name, uid]).await;
         let account = account.ok_or_else(|| format!("serviceaccounts {name:?} not found"))?;
         if account.deleted_at.is_some() {
             return Err(format!("ServiceAccount {namespace}/{name} has been deleted"));
@@ -251,12 +263,25 @@ async fn record_use(
     }
 }
 
-/// Reads the current version of a key or, without a quorum, a member's own. kube-apiserver checks
-/// tokens against its caches, so pods can still read with `resourceVersion=0` during an outage.
-async fn read(registry: &Registry, key: &str) -> Option<Stored> {
-    match timer::timeout(TOKEN_QUORUM_WAIT, registry.storage.get(key.as_bytes())).await {
-        Some(Ok((stored, _))) => stored,
-        _ => registry.storage.get_recent(key.as_bytes()).await.ok()?.0,
+/// Reads an object that a token depends on. If the local one would fail the token, which another server
+/// may have just issued, the quorum is asked for a limited time.
+async fn read<T>(
+    lister: &dyn Lister,
+    entry: &Entry,
+    key: &str,
+    decode: impl Fn(&Stored) -> Option<T>,
+    fits: impl Fn(&T) -> bool,
+) -> Option<T> {
+    let local = lister.record(entry, key.as_bytes(), Read::Local).await;
+    let local = local.ok().flatten().as_ref().and_then(&decode);
+    if local.as_ref().is_some_and(fits) {
+        return local;
+    }
+    match timer::timeout(TOKEN_QUORUM_WAIT, lister.record(entry, key.as_bytes(), Read::Quorum))
+        .await
+    {
+        Some(Ok(stored)) => decode(&stored?),
+        _ => local,
     }
 }
 
@@ -321,6 +346,29 @@ mod tests {
     use mainstay_json::json;
 
     use super::*;
+    use crate::registry::tests::{done, later};
+
+    #[test]
+    fn a_token_needs_the_quorum_only_if_it_would_fail() {
+        let (member, world) = crate::registry::round_trip_tests::Member::with_world();
+        let (now, object) = (later(0), || json!({"metadata": {"name": "a"}}));
+        let issue = || {
+            let account = world.create("", "serviceaccounts", object()).unwrap();
+            let private = json!({"namespace": "ns", "serviceaccount": {"name": "a", "uid": object::uid(&account)}});
+            let content = json!({"exp": now.unix_seconds() + 600, "kubernetes.io": private});
+            Verified::new(Claims { content, is_legacy: false, audiences: Vec::new() })
+        };
+        let check = |token: &Verified| done(token.check_bound(world.0.lister(), now));
+        let target = world.target("", "serviceaccounts", "a");
+        let delete = || done(world.0.delete(&target, &Default::default(), now)).unwrap();
+        let first = issue();
+        assert_eq!(member.count(|| check(&first).unwrap()), 0);
+        delete();
+        assert_eq!(check(&first).unwrap_err(), "serviceaccounts \"a\" not found");
+        issue();
+        let replaced = member.misses(|| (delete(), issue()).1);
+        assert_eq!(member.count(|| check(&replaced).unwrap()), 1);
+    }
 
     #[test]
     fn tokens_name_users() {

@@ -16,6 +16,7 @@ use mainstay_net::client::Client;
 
 use super::accounts::Verified;
 use super::{Authentication, User, accounts};
+use crate::lister::Lister;
 use crate::registry::Registry;
 
 /// Browsers cannot set headers on a WebSocket, so they send the token as a subprotocol.
@@ -99,7 +100,7 @@ impl Authentication {
             Err(reason) => reasons.push(reason),
         }
         if self.settings.bootstrap_tokens
-            && let Some(user) = bootstrap_user(registry, token, now).await
+            && let Some(user) = bootstrap_user(registry.lister(), token, now).await
             && let Some(known) = self.with_own_audiences(user, audiences)
         {
             return Ok(known);
@@ -178,11 +179,10 @@ impl Authentication {
 }
 
 /// The user of a bootstrap token.
-async fn bootstrap_user(registry: &Registry, token: &str, now: Now) -> Option<User> {
+async fn bootstrap_user(lister: &dyn Lister, token: &str, now: Now) -> Option<User> {
     let (id, secret) = bootstrap_token::parse(token)?;
     let name = format!("{}{id}", bootstrap_token::SECRET_PREFIX);
-    let target = accounts::target(registry, "secrets", "kube-system", &name)?;
-    let (object, _) = registry.find(&target).await.ok()??;
+    let object = lister.find("", "secrets", "kube-system", &name).await.ok()??;
     if object::text(&object, "type") != bootstrap_token::SECRET_TYPE
         || object::is_being_deleted(&object)
     {

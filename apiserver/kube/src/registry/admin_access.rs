@@ -5,8 +5,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError};
 
-use super::super::registry::{Registry, storage_error};
-use super::super::storage::keys;
+use super::super::registry::Registry;
 
 const LABEL: &str = "resource.kubernetes.io/admin-access";
 
@@ -49,14 +48,14 @@ async fn check_label(
     object: &Object,
     field: String,
 ) -> Result<Option<FieldError>, ApiError> {
-    let key = keys::object("namespaces", "", object::namespace(object));
-    let (stored, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
-    let namespace = match (stored, registry.catalog.entry("", "v1", "namespaces")) {
-        (Some(stored), Some(entry)) => registry.decode(entry, &stored)?,
-        _ => Object::new(),
-    };
-    if object::text_at(&namespace, &["metadata", "labels", LABEL]) == "true" {
-        return Ok(None);
+    let is_labelled =
+        |namespace: &Object| object::text_at(namespace, &["metadata", "labels", LABEL]) == "true";
+    if let Some(entry) = registry.catalog.entry("", "v1", "namespaces") {
+        let found =
+            registry.lister().find_if(entry, "", object::namespace(object), is_labelled).await?;
+        if found.as_deref().is_some_and(is_labelled) {
+            return Ok(None);
+        }
     }
     let detail = format!(
         "admin access to devices requires the `{LABEL}: true` label on the containing namespace"

@@ -6,11 +6,11 @@ use mainstay_machinery::clock::{Now, parse_time};
 use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, Propagation};
-use mainstay_machinery::status::ApiError;
-use mainstay_machinery::status::Named;
+use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::{object, value};
 
 use super::commit::{Commit, Committed};
+use super::current::Current;
 use super::hooks::{Admission as _, Deletion};
 use super::{Registry, Target, storage_error};
 use crate::storage::{Attempts, Stored, Write, Written};
@@ -54,40 +54,43 @@ impl Registry {
         deletion: Option<Deletion<'_>>,
     ) -> Result<Deleted, ApiError> {
         let mut attempts = Attempts::new(&*self.storage);
-        let mut marked = None;
+        let (mut current, mut marked) = (Current::new(self, target, options.dry_run), None);
         loop {
             attempts.next(|| target.key()).await?;
-            let (old, stored) = match (self.find(target).await?, marked.take()) {
-                // Any other write to the marked object completes the deletion.
-                (None, Some(object)) => return Ok(Deleted::Gone(object)),
-                (found, _) => found.ok_or_else(|| target.not_found())?,
-            };
-            check_preconditions_of(target, options, &old)?;
-            if let Some(deletion) = deletion {
-                self.admit_delete(target, &old, options, deletion).await?;
-            }
-            let done = match plan(target, options, &old, now) {
-                Plan::Nothing => Some(Deleted::Marked(old)),
-                Plan::Store(new) if options.dry_run => Some(Deleted::Marked(new)),
-                Plan::Remove(object) | Plan::StoreAndRemove(object) if options.dry_run => {
-                    Some(Deleted::Gone(object))
+            let attempt = async {
+                let (old, stored) = match (current.read().await?, marked.take()) {
+                    // Any other write to the marked object completes the deletion.
+                    (None, Some(object)) => return Ok(Some(Deleted::Gone(object))),
+                    (found, _) => found.ok_or_else(|| target.not_found())?,
+                };
+                check_preconditions_of(target, options, &old)?;
+                if let Some(deletion) = deletion {
+                    self.admit_delete(target, &old, options, deletion).await?;
                 }
-                Plan::Store(mut new) => self
-                    .store_marked(target, &mut new, &stored)
-                    .await?
-                    .map(|_| Deleted::Marked(new)),
-                Plan::StoreAndRemove(mut new) => {
-                    match self.store_marked(target, &mut new, &stored).await? {
-                        Some(revision) => {
-                            marked = Some(new.clone());
-                            self.remove(target, new, &Stored { revision, ..stored }).await?
-                        }
-                        None => None,
+                Ok(match plan(target, options, &old, now) {
+                    Plan::Nothing => current.confirm().await?.then_some(Deleted::Marked(old)),
+                    Plan::Store(new) if options.dry_run => Some(Deleted::Marked(new)),
+                    Plan::Remove(object) | Plan::StoreAndRemove(object) if options.dry_run => {
+                        Some(Deleted::Gone(object))
                     }
-                }
-                Plan::Remove(object) => self.remove(target, object, &stored).await?,
+                    Plan::Store(mut new) => self
+                        .store_marked(target, &mut new, &stored)
+                        .await?
+                        .map(|_| Deleted::Marked(new)),
+                    Plan::StoreAndRemove(mut new) => {
+                        match self.store_marked(target, &mut new, &stored).await? {
+                            Some(revision) => {
+                                marked = Some(new.clone());
+                                self.remove(target, new, &Stored { revision, ..stored }).await?
+                            }
+                            None => None,
+                        }
+                    }
+                    Plan::Remove(object) => self.remove(target, object, &stored).await?,
+                })
             };
-            if let Some(done) = done {
+            let outcome = attempt.await;
+            if let Some(done) = current.settle(outcome).await? {
                 return Ok(done);
             }
         }

@@ -1,21 +1,23 @@
 //! The read-modify-write loop behind PUT, PATCH and apply, for objects and all their subresources.
 
-use mainstay_json::Value;
-use mainstay_machinery::object::{self, Object};
-use mainstay_machinery::status::{ApiError, FieldError};
 use std::sync::Arc;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::context::WriteContext;
 use super::create::{check_namespace, dedup_owners_after_admission, warn_of_repeated_owners};
+use super::current::Current;
 use super::hooks::Admission as _;
 use super::offload::is_large_value;
 use super::patch::{PatchKind, read_configuration};
 use super::patched::Patch;
 use super::update::{Change, Saved, check_name, check_version, requested_version};
 use super::{Registry, Target, managed};
-
 use crate::limits::CREATE_RACES;
-use crate::storage::Attempts;
+use crate::storage::{Attempts, Stored};
 
 /// What a request does to an object.
 #[derive(Clone)]
@@ -80,44 +82,66 @@ impl Registry {
             true => Attempts::unqueued(),
             false => Attempts::new(&*self.storage),
         };
-        let mut create_races = 0;
+        let (mut current, mut create_races) =
+            (Current::new(self, target, context.options.dry_run), 0);
         loop {
             attempts.next(|| target.key()).await?;
-            let Some((old, stored)) = self.find(target).await? else {
-                create_races += 1;
-                match Box::pin(self.create_by_edit(target, edit, context)).await {
-                    Err(error)
-                        if error.status().reason == "AlreadyExists"
-                            && create_races < CREATE_RACES => {}
-                    result => return result,
+            let outcome = match current.read().await? {
+                Some((old, stored)) => {
+                    match self.try_edit(target, edit, &old, &stored, context).await {
+                        Ok(Some(saved))
+                            if saved.is_unwritten(&target.entry) && !current.confirm().await? =>
+                        {
+                            Ok(None)
+                        }
+                        outcome => outcome,
+                    }
                 }
-                continue;
-            };
-            let change = match target.subresource.as_str() {
-                "scale" => self.scaled(target, edit, &old, context)?,
-                _ if matches!(edit, Edit::Replace(_)) => {
-                    Registry::changed(target, edit, &old, context)?
-                }
-                _ => {
-                    let shared = edit.clone();
-                    let changed = self.compute(
-                        target,
-                        context,
-                        edit.is_large(),
-                        [&old],
-                        move |target, context, [old]| {
-                            Registry::changed(target, &shared, old, context)
-                        },
-                    );
-                    changed.await?
+                None => {
+                    create_races += 1;
+                    match Box::pin(self.create_by_edit(target, edit, context)).await {
+                        Err(error)
+                            if error.status().reason == "AlreadyExists"
+                                && create_races < CREATE_RACES =>
+                        {
+                            Ok(None)
+                        }
+                        result => result.map(Some),
+                    }
                 }
             };
-            let verb = if matches!(edit, Edit::Replace(_)) { "update" } else { "patch" };
-            if let Some(saved) = self.try_save(target, verb, change, &old, &stored, context).await?
-            {
+            if let Some(saved) = current.settle(outcome).await? {
                 return Ok(saved);
             }
         }
+    }
+
+    /// Makes one attempt. `None` means a conflict.
+    async fn try_edit(
+        &self,
+        target: &Target,
+        edit: &Edit,
+        old: &Object,
+        stored: &Stored,
+        context: &WriteContext,
+    ) -> Result<Option<Saved>, ApiError> {
+        let change = match target.subresource.as_str() {
+            "scale" => self.scaled(target, edit, old, context)?,
+            _ if matches!(edit, Edit::Replace(_)) => Registry::changed(target, edit, old, context)?,
+            _ => {
+                let shared = edit.clone();
+                let changed = self.compute(
+                    target,
+                    context,
+                    edit.is_large(),
+                    [old],
+                    move |target, context, [old]| Registry::changed(target, &shared, old, context),
+                );
+                changed.await?
+            }
+        };
+        let verb = if matches!(edit, Edit::Replace(_)) { "update" } else { "patch" };
+        self.try_save(target, verb, change, old, stored, context).await
     }
 
     /// The result of an edit of `old`, if its preconditions hold.

@@ -7,6 +7,7 @@ pub mod catalog;
 mod commit;
 pub mod context;
 pub mod create;
+mod current;
 pub mod delete;
 mod delete_collection;
 mod edit;
@@ -19,12 +20,15 @@ mod kind_tests;
 mod lengths;
 pub(crate) mod lifecycle;
 pub mod list;
+mod lister;
 pub mod managed;
 pub mod new_object;
 pub(crate) mod offload;
 pub mod patch;
 mod patched;
 mod read;
+#[cfg(test)]
+pub(crate) mod round_trip_tests;
 pub mod selectable;
 pub mod selection;
 pub mod strategy;
@@ -54,6 +58,7 @@ use super::options::RegistryOptions;
 use super::slices::Slices;
 use super::storage::{Storage, StorageError, Stored};
 use super::watch::Feeds;
+use crate::lister::Read;
 use crate::random::Random;
 use crate::response::encoding;
 
@@ -135,14 +140,9 @@ impl Registry {
 
     /// The object as stored, in the version of the request.
     pub async fn find(&self, target: &Target) -> Result<Option<(Object, Stored)>, ApiError> {
-        let (stored, _) = self.storage.get(target.key().as_bytes()).await.map_err(storage_error)?;
-        match stored {
-            Some(stored) => {
-                let stored = self.in_version(&target.entry, stored).await?;
-                Ok(Some((self.recall(&target.entry, &stored)?, stored)))
-            }
-            None => Ok(None),
-        }
+        let found = self.read_record(&target.entry, target.key().as_bytes(), Read::Quorum).await?;
+        let Some(stored) = found else { return Ok(None) };
+        Ok(Some((self.recall(&target.entry, &stored)?, stored)))
     }
 
     /// Decodes stored bytes into the version that `entry` serves.

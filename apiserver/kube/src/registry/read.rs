@@ -4,6 +4,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::{Registry, Target, storage_error};
 use crate::limits::FRESHNESS_WAIT;
+use crate::lister::Read;
 use crate::storage::{Storage, StorageError, Stored};
 
 impl Registry {
@@ -16,14 +17,9 @@ impl Registry {
         if let Some(revision) = min_revision.filter(|revision| *revision > 0) {
             self.wait_for(&target.entry.directory(""), revision).await?;
         }
-        let key = target.key();
-        let reading = match min_revision {
-            Some(0) => self.storage.get_recent(key.as_bytes()),
-            _ => self.storage.get(key.as_bytes()),
-        };
-        let (stored, _) = reading.await.map_err(storage_error)?;
-        let stored = stored.ok_or_else(|| target.not_found())?;
-        self.in_version(&target.entry, stored).await
+        let read = if min_revision == Some(0) { Read::Local } else { Read::Quorum };
+        let found = self.read_record(&target.entry, target.key().as_bytes(), read).await?;
+        found.ok_or_else(|| target.not_found())
     }
 
     /// Waits up to [`FRESHNESS_WAIT`] for the store of a directory to reach a revision.

@@ -48,8 +48,12 @@ pub(crate) struct World(pub(crate) Rc<Registry>);
 impl World {
     /// An empty cluster with the namespace `ns`.
     pub(crate) fn new() -> World {
+        World::on(Rc::new(Memory::default()))
+    }
+
+    pub(crate) fn on(storage: Rc<dyn crate::storage::Storage>) -> World {
         let registry = Registry {
-            storage: Rc::new(Memory::default()),
+            storage,
             catalog: Catalog::new(Schema::builtin()),
             random: Random::default(),
             service_addresses: ServiceRanges::parse("10.0.0.0/24").unwrap(),
@@ -107,13 +111,18 @@ impl World {
         (target, stored)
     }
 
-    fn update(&self, plural: &str, name: &str, object: Value) -> Result<Object, ApiError> {
+    pub(super) fn update(
+        &self,
+        plural: &str,
+        name: &str,
+        object: Value,
+    ) -> Result<Object, ApiError> {
         let target = self.target("", plural, name);
         let saved = done(self.0.update(&target, into_object(object), &self.context()))?;
         Ok(saved.object)
     }
 
-    fn merge(&self, target: &Target, patch: Value) -> Result<Object, ApiError> {
+    pub(super) fn merge(&self, target: &Target, patch: Value) -> Result<Object, ApiError> {
         let body = patch.to_string();
         let context = self.context();
         let patched = self.0.patch(target, PatchKind::Merge, body.as_bytes(), &context);
@@ -124,7 +133,7 @@ impl World {
         done(self.0.load(target)).map(|(object, _)| object)
     }
 
-    fn list(&self, query: &str) -> Result<ListedPage, ApiError> {
+    pub(super) fn list(&self, query: &str) -> Result<ListedPage, ApiError> {
         let options = ListOptions::read(&Query::parse(query), false)?;
         let target = self.target("", "configmaps", "");
         let mut reader = done(ListReader::open(self.0.clone(), target, options))?;

@@ -1,6 +1,5 @@
 //! One attempt to update an object or one of its subresources: strategy, admission, validation, write.
 
-use super::offload::is_large;
 use bytes::Bytes;
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
@@ -11,11 +10,13 @@ use mainstay_machinery::{metadata, names, object, value};
 use mainstay_resources as resources;
 use mainstay_resources::validation::ratchet::ratchet;
 
+use super::catalog::Entry;
 use super::commit::{Commit, Committed};
 use super::context::WriteContext;
 use super::create::{check_namespace, dedup_owners_after_admission};
 use super::edit::Edit;
 use super::hooks::{Admission as _, Allocator as _};
+use super::offload::is_large;
 use super::{Registry, Target, managed};
 use crate::storage::Stored;
 
@@ -31,6 +32,11 @@ pub struct Saved {
 impl Saved {
     fn changed(object: Object) -> Saved {
         Saved { object, created: false, stored: None }
+    }
+
+    /// Whether the update neither stored nor removed the object.
+    pub(super) fn is_unwritten(&self, entry: &Entry) -> bool {
+        self.stored.is_none() && !is_removed(entry, &self.object)
     }
 }
 
@@ -112,7 +118,7 @@ impl Registry {
         object::copy_field(before, object::metadata_mut(&mut new), "resourceVersion");
         let _until_stored = self.admit_update(target, &new, old, context).await?;
         let writes_anyway = stored.stale || (stored.first && entry.strategy.first_update_writes);
-        let is_removed = is_finished(&new) && !super::lifecycle::of(entry).blocks_removal(&new);
+        let is_removed = is_removed(entry, &new);
         if !writes_anyway && !is_removed && same_but_for_times(old, &new) {
             return Ok(Some(Saved::changed(old.clone())));
         }
@@ -328,6 +334,11 @@ fn generation(object: &Object) -> i64 {
 
 fn is_desired_state(field: &str) -> bool {
     !matches!(field, "kind" | "apiVersion" | "metadata" | "status")
+}
+
+/// Whether an update to this state deletes the object.
+fn is_removed(entry: &Entry, object: &Object) -> bool {
+    is_finished(object) && !super::lifecycle::of(entry).blocks_removal(object)
 }
 
 /// Whether a terminating object has no grace period or finalizers left.

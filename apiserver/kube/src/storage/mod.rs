@@ -126,8 +126,8 @@ pub trait Storage {
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>>;
 
-    /// Like [`get`](Storage::get), but possibly stale, for callers that follow with a [`Write`] on
-    /// that revision. A cluster member serves it locally.
+    /// Like [`get`](Storage::get), but needs no quorum. It shows this process's own writes, and may
+    /// lack the latest ones of others.
     fn get_recent<'a>(
         &'a self,
         key: &'a [u8],
@@ -145,7 +145,7 @@ pub trait Storage {
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>>;
 
-    /// Like [`range`](Storage::range), but served without a quorum and so possibly stale.
+    /// Like [`range`](Storage::range), and as recent as [`get_recent`](Storage::get_recent).
     fn range_recent<'a>(
         &'a self,
         prefix: &'a [u8],

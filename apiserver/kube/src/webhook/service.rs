@@ -8,8 +8,8 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
+use crate::registry::Registry;
 use crate::registry::catalog::Entry;
-use crate::registry::{Registry, Target, storage_error};
 
 /// Where a Service is reached.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,13 +70,8 @@ pub(crate) async fn service(
     namespace: &str,
     name: &str,
 ) -> Result<Option<Object>, ApiError> {
-    let target = Target {
-        entry: entry(registry, "", "services")?,
-        namespace: namespace.into(),
-        name: name.into(),
-        subresource: "".into(),
-    };
-    Ok(registry.find(&target).await?.map(|(service, _)| service))
+    let found = registry.lister().find("", "services", namespace, name).await?;
+    Ok(found.map(Rc::unwrap_or_clone))
 }
 
 /// The Service's EndpointSlices.
@@ -86,9 +81,7 @@ pub(crate) async fn slices(
     name: &str,
 ) -> Result<Vec<Object>, ApiError> {
     let entry = entry(registry, "discovery.k8s.io", "endpointslices")?;
-    let directory = entry.directory(namespace);
-    let directory = directory.as_bytes();
-    let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
+    let page = registry.lister().page(&entry, namespace, b"", 0).await?;
     let decoded = page.items.iter().filter_map(|stored| registry.decode(&entry, stored).ok());
     let mut slices: Vec<Object> = decoded.collect();
     slices.retain(|slice| {

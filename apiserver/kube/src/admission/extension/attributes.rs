@@ -14,8 +14,7 @@ use crate::authn::User;
 use crate::limits::INLINE_CEL_COST;
 use crate::registry::catalog::Entry;
 use crate::registry::context::Warnings;
-use crate::registry::{Registry, Target, storage_error};
-use crate::storage::keys;
+use crate::registry::{Registry, Target};
 
 pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
 
@@ -146,13 +145,8 @@ impl<'a> Attributes<'a> {
         if let Some(known) = self.namespace.get() {
             return Ok(known.clone());
         }
-        let key = keys::object("namespaces", "", name);
-        let (stored, _) = self.registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
-        let entry = self.registry.catalog.entry("", "v1", "namespaces");
-        let (Some(stored), Some(entry)) = (stored, entry) else {
-            return Err(ApiError::not_found(NAMESPACES, name));
-        };
-        let found = Rc::new(self.registry.decode(entry, &stored)?);
+        let found = self.registry.lister().find("", "namespaces", "", name).await?;
+        let found = found.ok_or_else(|| ApiError::not_found(NAMESPACES, name))?;
         Ok(self.namespace.get_or_init(|| found).clone())
     }
 

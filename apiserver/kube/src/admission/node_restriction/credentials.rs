@@ -1,15 +1,18 @@
 //! The credentials that a kubelet may request: tokens and certificates for itself and its pods.
 
+use std::rc::Rc;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use mainstay_json::Value;
-use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_net::pki::signing;
 
 use super::{Denial, WriteRequest, forbid};
+use crate::authz::Attributes;
 use crate::authz::authorizers::all_of;
-use crate::authz::{Attributes, decide};
 use crate::pod_references;
 
 const NODE_SIGNERS: [&str; 2] =
@@ -86,7 +89,7 @@ async fn authorize_audience(request: WriteRequest<'_>, audience: &str) -> Result
         ..Attributes::default()
     };
     let user = &request.context.user;
-    let decision = decide(request.registry, user, &attributes).await;
+    let decision = request.server.authorize(user, &attributes).await;
     if decision.is_allowed() {
         return Ok(());
     }
@@ -134,7 +137,7 @@ async fn csi_driver(
     request: WriteRequest<'_>,
     pod: &Object,
     volume: &Value,
-) -> Result<Option<Object>, ApiError> {
+) -> Result<Option<Rc<Object>>, ApiError> {
     let persistent;
     let source = match pod_references::volume_claim(pod, volume) {
         None => volume,
@@ -177,7 +180,7 @@ pub(super) async fn pod_certificate_request(
             quoted(actual)
         )),
     };
-    require("nodeUID", object::uid(&request.load("", "nodes", "", node).await?))?;
+    require("nodeUID", object::uid(&*request.load("", "nodes", "", node).await?))?;
     let pod = request.load("", "pods", namespace, spec("podName")).await?;
     require("podUID", object::uid(&pod))?;
     if object::text_at(&pod, &["spec", "nodeName"]) != node {

@@ -5,13 +5,15 @@ mod credentials;
 mod nodes;
 mod pods;
 
-use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 
 use super::attempt::WriteRequest;
 use crate::authn::User;
 use crate::authz::node::{LEASE_NAMESPACE, node_of};
-use crate::registry::{Registry, Target};
+use crate::lister::Lister;
+use crate::registry::Target;
 
 const CLAIM_STATUS_ONLY: &str = "may only update PVC status";
 
@@ -112,27 +114,31 @@ async fn admit_write(
 
 /// Admits a delete, or an eviction if `evicts` is set.
 pub(super) async fn delete(
-    registry: &Registry,
+    lister: &dyn Lister,
     target: &Target,
     user: &User,
     evicts: bool,
 ) -> Result<(), ApiError> {
     let Some(node) = node_of(user) else { return Ok(()) };
+    // An object of another node may have been replaced by one of this node.
+    let load = async |node: &str| {
+        let is_own = |object: &Object| object::text_at(object, &["spec", "nodeName"]) == node;
+        let found = lister.find_if(&target.entry, &target.namespace, &target.name, is_own).await?;
+        found.ok_or_else(|| target.not_found())
+    };
     let result = async {
         require_identity(node, user)?;
         let row = &target.entry.resource;
         match (row.group.as_str(), row.plural.as_str()) {
             ("", "nodes") => nodes::require_own(node, &target.name),
-            ("", "pods") => pods::delete(node, &registry.load(target).await?.0, evicts),
+            ("", "pods") => pods::delete(node, &*load(node).await?, evicts),
             ("", "persistentvolumeclaims") => forbid(CLAIM_STATUS_ONLY),
             ("certificates.k8s.io", "podcertificaterequests") => {
                 forbid("unexpected operation DELETE")
             }
             ("coordination.k8s.io", "leases") => own_lease(node, &target.namespace, &target.name),
             ("storage.k8s.io", "csinodes") => own_csi_node(node, &target.name),
-            ("resource.k8s.io", "resourceslices") => {
-                own_slice(node, &registry.load(target).await?.0, "delete")
-            }
+            ("resource.k8s.io", "resourceslices") => own_slice(node, &*load(node).await?, "delete"),
             _ => Ok(()),
         }
     };

@@ -110,7 +110,7 @@ pub(in super::super) fn check(attempt: WriteRequest<'_>, event: &Object) -> Resu
     if !is_event || attempt.context.options.dry_run {
         return Ok(());
     }
-    let rates = &attempt.registry.admission.event_rates;
+    let rates = &attempt.settings.event_rates;
     let now_ms = timer::monotonic_ms();
     let mut reached = Vec::new();
     for (index, limit) in rates.limits.iter().enumerate() {

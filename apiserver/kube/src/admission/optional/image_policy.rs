@@ -122,7 +122,7 @@ pub(in super::super) async fn check(
     pod: &Object,
 ) -> Result<(), ApiError> {
     let of_ephemeral = attempt.is_subresource("", "pods", "ephemeralcontainers");
-    let Some(policy) = attempt.registry.admission.image_policy.as_ref() else { return Ok(()) };
+    let Some(policy) = attempt.settings.image_policy.as_ref() else { return Ok(()) };
     if !of_ephemeral && !attempt.is_resource("", "pods") {
         return Ok(());
     }
@@ -136,7 +136,7 @@ pub(in super::super) async fn check(
                 "apiVersion": "imagepolicy.k8s.io/v1alpha1", "kind": "ImageReview",
                 "metadata": {}, "spec": spec, "status": {"allowed": false},
             });
-            match policy.server.review(&attempt.registry.client, &review).await {
+            match policy.server.review(attempt.server.client(), &review).await {
                 Ok(response) => {
                     policy.remember(&key, &response["status"]);
                     response["status"].clone()

@@ -48,9 +48,9 @@ pub(in super::super) async fn select(
     if !attempt.is_resource("", "pods") || attempt.old.is_some() {
         return Ok(());
     }
-    let settings = &attempt.registry.admission.node_selectors;
+    let settings = &attempt.settings.node_selectors;
     let namespace = &attempt.target.namespace;
-    let found = attempt.find("", "namespaces", "", namespace).await?.unwrap_or_default();
+    let found = attempt.lister.find("", "namespaces", "", namespace).await?.unwrap_or_default();
     let annotation = object::at(&found, &["metadata", "annotations", ANNOTATION]);
     let required = match annotation.and_then(Value::as_str) {
         Some(text) => labels(text).map_err(ApiError::internal)?,

@@ -8,14 +8,13 @@ use mainstay_machinery::status::ApiError;
 
 use super::super::attempt::WriteRequest;
 use crate::authz::Attributes;
-use crate::authz::authorizers::decide;
 
 fn owners(object: &Object) -> &[Value] {
     object::list_at(object, &["metadata", "ownerReferences"])
 }
 
 async fn is_authorized(attempt: WriteRequest<'_>, attributes: Attributes<'_>) -> bool {
-    decide(attempt.registry, &attempt.context.user, &attributes).await.is_allowed()
+    attempt.server.authorize(&attempt.context.user, &attributes).await.is_allowed()
 }
 
 pub(in super::super) async fn check(
@@ -26,7 +25,7 @@ pub(in super::super) async fn check(
     if owners(new) == before || attempt.is_subresource("", "pods", "status") {
         return Ok(());
     }
-    let (registry, target) = (attempt.registry, attempt.target);
+    let target = attempt.target;
     let row = &target.entry.resource;
     if attempt.old.is_some() {
         let deletion = Attributes {
@@ -53,7 +52,7 @@ pub(in super::super) async fn check(
     if blocking.peek().is_none() || is_authorized(attempt, anything).await {
         return Ok(());
     }
-    let all = registry.catalog.all();
+    let all = attempt.lister.catalog().all();
     for owner in blocking {
         let (version, kind) = (owner["apiVersion"].as_str(), owner["kind"].as_str());
         let is_it = |row: &str, known: &str| Some(known) == version && Some(row) == kind;

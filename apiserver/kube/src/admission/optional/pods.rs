@@ -152,8 +152,8 @@ pub(in super::super) async fn restrict_tolerations(
     if !attempt.is_resource("", "pods") {
         return Ok(());
     }
-    let settings = &attempt.registry.admission.tolerations;
-    let namespace = attempt.find("", "namespaces", "", &attempt.target.namespace).await?;
+    let settings = &attempt.settings.tolerations;
+    let namespace = attempt.lister.find("", "namespaces", "", &attempt.target.namespace).await?;
     let namespace = namespace.unwrap_or_default();
     let mut added = Vec::new();
     if attempt.old.is_none() {
@@ -182,8 +182,8 @@ pub(in super::super) async fn check_tolerations(
     if !attempt.is_resource("", "pods") {
         return Ok(());
     }
-    let settings = &attempt.registry.admission.tolerations;
-    let namespace = attempt.find("", "namespaces", "", &attempt.target.namespace).await?;
+    let settings = &attempt.settings.tolerations;
+    let namespace = attempt.lister.find("", "namespaces", "", &attempt.target.namespace).await?;
     let own = annotated(&namespace.unwrap_or_default(), ALLOWED_TOLERATIONS)?;
     let scope = if own.is_some() { "namespace" } else { "cluster" };
     let allowed = own.as_ref().unwrap_or(&settings.allowed);

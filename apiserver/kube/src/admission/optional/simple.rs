@@ -1,8 +1,5 @@
 //! AlwaysDeny, DenyServiceExternalIPs, NamespaceExists and NamespaceAutoProvision.
 
-use std::future::Future;
-use std::pin::Pin;
-
 use mainstay_json::json;
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
@@ -13,7 +10,6 @@ use super::super::attempt::WriteRequest;
 use crate::authn::User;
 use crate::registry::Target;
 use crate::registry::context::WriteContext;
-use crate::registry::update::Saved;
 
 pub(in super::super) fn everything(
     attempt: WriteRequest<'_>,
@@ -41,23 +37,21 @@ pub(in super::super) fn external_addresses(
 pub(in super::super) async fn absent_namespace(attempt: WriteRequest<'_>) -> Result<(), ApiError> {
     let name = &attempt.target.namespace;
     if !attempt.target.entry.resource.namespaced
-        || attempt.find("", "namespaces", "", name).await?.is_some()
+        || attempt.lister.find("", "namespaces", "", name).await?.is_some()
     {
         return Ok(());
     }
     Err(ApiError::not_found(Named { group: "", kind: "namespaces" }, name))
 }
 
-type Creating<'a> = Pin<Box<dyn Future<Output = Result<Saved, ApiError>> + 'a>>;
-
 /// NamespaceAutoProvision: creates the object's namespace if it does not exist.
 pub(in super::super) async fn make_namespace(attempt: WriteRequest<'_>) -> Result<(), ApiError> {
     let name = &attempt.target.namespace;
-    let catalog = &attempt.registry.catalog;
+    let catalog = attempt.lister.catalog();
     let Some(entry) = catalog.entry("", "v1", "namespaces") else { return Ok(()) };
     if attempt.context.options.dry_run
         || !attempt.target.entry.resource.namespaced
-        || attempt.find("", "namespaces", "", name).await?.is_some()
+        || attempt.lister.find("", "namespaces", "", name).await?.is_some()
     {
         return Ok(());
     }
@@ -76,9 +70,7 @@ pub(in super::super) async fn make_namespace(attempt: WriteRequest<'_>) -> Resul
     };
     let namespace =
         into_object(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}));
-    // Boxed because the create is recursive.
-    let creating: Creating<'_> = Box::pin(attempt.registry.create(&target, namespace, &context));
-    match creating.await {
+    match attempt.server.provision(&target, namespace, &context).await {
         Err(error) if error.status().reason != "AlreadyExists" => Err(error),
         _ => Ok(()),
     }

@@ -9,8 +9,9 @@ use mainstay_resources::selector_matches;
 
 use super::definition::{Binding, ParamKind, ParamRef, Policy};
 use crate::admission::extension::attributes::{Attributes, Objects};
+use crate::lister::{Lister, Read};
 use crate::registry::catalog::Entry;
-use crate::registry::{Registry, Target, storage_error};
+use crate::registry::{Registry, Target};
 
 /// The most parameter objects that one binding may select. Each costs one evaluation.
 const MAX_PARAMS: usize = 1000;
@@ -106,13 +107,18 @@ async fn collect(
             return Err(reason.to_owned());
         }
     }
-    let registry = request.registry;
+    let lister = request.registry.lister();
     let found = match &reference.selector {
         None => {
-            let found = registry.find(&target).await.map_err(|error| error.to_string())?;
-            found.into_iter().map(|(object, _)| Some(object)).collect()
+            let Target { entry, namespace, name, .. } = &target;
+            let found = match reference.denies_without {
+                true => lister.find_if(entry, namespace, name, |_| true).await,
+                false => lister.read(entry, namespace, name, Read::Local).await,
+            };
+            let found = found.map_err(|error| error.to_string())?;
+            found.into_iter().map(|object| Some(Rc::unwrap_or_clone(object))).collect()
         }
-        Some(selector) => select(registry, &target, selector).await?,
+        Some(selector) => select(lister, &target, selector).await?,
     };
     if found.is_empty() && reference.denies_without {
         let reason = "no params found for policy binding with `Deny` parameterNotFoundAction";
@@ -122,25 +128,20 @@ async fn collect(
 }
 
 async fn select(
-    registry: &Registry,
+    lister: &dyn Lister,
     target: &Target,
     selector: &Object,
 ) -> Result<Vec<Option<Object>>, String> {
     let empty = Object::new();
-    let directory = target.entry.directory(&target.namespace);
-    let mut start = directory.clone().into_bytes();
-    let mut found = Vec::new();
+    let (mut start, mut found) = (Vec::new(), Vec::new());
     loop {
-        let page = registry.storage.range(directory.as_bytes(), &start, CHUNK, 0).await;
-        let mut page = page.map_err(|error| storage_error(error).to_string())?;
-        let values = page.items.iter_mut().map(|stored| &mut stored.value).collect();
-        let converted = registry.bring_to_version(&target.entry, values).await;
-        converted.map_err(|error| error.to_string())?;
+        let page = lister.page(&target.entry, &target.namespace, &start, CHUNK).await;
+        let page = page.map_err(|error| error.to_string())?;
         for stored in &page.items {
-            let object = registry.decode(&target.entry, stored);
+            let object = lister.object(&target.entry, stored);
             let object = object.map_err(|error| error.to_string())?;
             if selector_matches(selector, object::labels(&object).unwrap_or(&empty)) {
-                found.push(Some(object));
+                found.push(Some(Rc::unwrap_or_clone(object)));
             }
         }
         if found.len() > MAX_PARAMS {

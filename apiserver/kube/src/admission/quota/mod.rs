@@ -9,7 +9,6 @@ mod usage;
 
 use std::future::Future;
 use std::pin::Pin;
-use std::rc::Rc;
 
 use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
@@ -51,12 +50,7 @@ pub(super) async fn charge(
     let Some(quotas) = registry.catalog.entry("", "v1", "resourcequotas") else {
         return Ok(charges);
     };
-    let directory = quotas.directory(&target.namespace);
-    let directory = directory.as_bytes();
-    let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
-    let all: Result<Vec<Rc<Object>>, ApiError> =
-        page.items.iter().map(|stored| registry.decode_cached(quotas, stored)).collect();
-    let all = all?;
+    let all = registry.lister().list("", "resourcequotas", &target.namespace).await?;
     // An update that uses nothing more passes even if the quotas have changed since the create.
     let limited = &registry.admission.limited_resources;
     if !limited.is_empty()

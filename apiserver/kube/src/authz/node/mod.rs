@@ -54,13 +54,17 @@ pub async fn authorize(
         Precheck::Refuse(reason) => Err(reason),
         Precheck::FixedRules => fixed_rules(request),
         Precheck::Related if request.name.is_empty() => Err("No Object name found".to_owned()),
-        Precheck::Related => match relations::is_related(registry, node, request).await {
-            Ok(true) => Ok(()),
-            Ok(false) => {
-                Err(format!("no relationship found between node '{node}' and this object"))
+        Precheck::Related => {
+            match relations::is_related(registry.lister(), &registry.authorizers, node, request)
+                .await
+            {
+                Ok(true) => Ok(()),
+                Ok(false) => {
+                    Err(format!("no relationship found between node '{node}' and this object"))
+                }
+                Err(error) => Err(error.status().message.clone()),
             }
-            Err(error) => Err(error.status().message.clone()),
-        },
+        }
     }
 }
 

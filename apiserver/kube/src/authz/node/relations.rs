@@ -1,5 +1,7 @@
 //! Whether an object is related to a node, which mostly means that a pod on the node uses it.
 
+use std::rc::Rc;
+
 use bytes::Bytes;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -7,9 +9,10 @@ use mainstay_machinery::status::ApiError;
 use memchr::memmem;
 
 use super::super::Attributes;
+use crate::authz::authorizers::Authorizers;
 use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS};
+use crate::lister::{Lister, Read};
 use crate::pod_references;
-use crate::registry::{Registry, Target, storage_error};
 use crate::storage::Stored;
 
 /// The pod through which a node may read an object. The grant holds while that pod is unchanged.
@@ -20,28 +23,30 @@ pub(crate) struct Related {
 }
 
 pub(super) async fn is_related(
-    registry: &Registry,
+    lister: &dyn Lister,
+    authorizers: &Authorizers,
     node: &str,
     attributes: &Attributes<'_>,
 ) -> Result<bool, ApiError> {
     let Attributes { namespace, resource, name, .. } = *attributes;
     match resource {
         "pods" | "volumeattachments" | "resourceslices" | "podcertificaterequests" => {
-            let object = find(registry, attributes).await?;
+            let object = find(lister, attributes).await?;
             Ok(object.is_some_and(|object| is_on(node, &object)))
         }
         "persistentvolumes" => {
-            let volume = find(registry, attributes).await?;
-            match volume.as_ref().and_then(pod_references::claim_of_volume) {
+            let volume = find(lister, attributes).await?;
+            match volume.as_deref().and_then(pod_references::claim_of_volume) {
                 Some((namespace, claim)) => {
-                    has_pod(registry, node, &namespace, "persistentvolumeclaims", &claim).await
+                    has_pod(lister, authorizers, node, &namespace, "persistentvolumeclaims", &claim)
+                        .await
                 }
                 None => Ok(false),
             }
         }
-        "secrets" => Ok(has_pod(registry, node, namespace, resource, name).await?
-            || has_volume(registry, node, namespace, name).await?),
-        _ => has_pod(registry, node, namespace, resource, name).await,
+        "secrets" => Ok(has_pod(lister, authorizers, node, namespace, resource, name).await?
+            || has_volume(lister, authorizers, node, namespace, name).await?),
+        _ => has_pod(lister, authorizers, node, namespace, resource, name).await,
     }
 }
 
@@ -50,32 +55,26 @@ fn is_on(node: &str, object: &Object) -> bool {
 }
 
 async fn find(
-    registry: &Registry,
+    lister: &dyn Lister,
     attributes: &Attributes<'_>,
-) -> Result<Option<Object>, ApiError> {
+) -> Result<Option<Rc<Object>>, ApiError> {
     let Attributes { group, version, resource, namespace, name, .. } = *attributes;
     // An access review need not name a version.
     let entry =
-        [version, "v1"].into_iter().find_map(|one| registry.catalog.entry(group, one, resource));
+        [version, "v1"].into_iter().find_map(|one| lister.catalog().entry(group, one, resource));
     let Some(entry) = entry else { return Ok(None) };
-    let namespace = if entry.resource.namespaced { namespace } else { "" };
-    let target = Target {
-        entry: entry.clone(),
-        namespace: namespace.into(),
-        name: name.into(),
-        subresource: "".into(),
-    };
-    Ok(registry.find(&target).await?.map(|(object, _)| object))
+    lister.read(entry, namespace, name, Read::Local).await
 }
 
 /// Whether a pod on the node mounts a persistent volume that needs the secret.
 async fn has_volume(
-    registry: &Registry,
+    lister: &dyn Lister,
+    authorizers: &Authorizers,
     node: &str,
     namespace: &str,
     name: &str,
 ) -> Result<bool, ApiError> {
-    let (index, secret) = (&registry.authorizers.volume_secrets, (namespace.into(), name.into()));
+    let (index, secret) = (&authorizers.volume_secrets, (namespace.into(), name.into()));
     let namespace = match index.namespaces(&secret).as_slice() {
         [] => return Ok(false),
         [only] => only.clone(),
@@ -85,12 +84,13 @@ async fn has_volume(
         let mut claims = pod_references::volume_claims(pod);
         claims.any(|claim| index.is_needed_by(&secret, object::namespace(pod), &claim))
     };
-    Ok(find_pod(registry, node, &namespace, needs_secret).await?.is_some())
+    Ok(find_pod(lister, node, &namespace, needs_secret).await?.is_some())
 }
 
 /// Whether a pod on the node uses an object of its namespace.
 async fn has_pod(
-    registry: &Registry,
+    lister: &dyn Lister,
+    authorizers: &Authorizers,
     node: &str,
     namespace: &str,
     resource: &str,
@@ -100,16 +100,18 @@ async fn has_pod(
         return Ok(false);
     }
     let key = format!("{node} {namespace} {resource} {name}");
-    let cached = registry.authorizers.related.borrow_mut().get(&key);
-    if let Some(Related { pod_key, revision }) = cached {
-        let (stored, _) = registry.storage.get(&pod_key).await.map_err(storage_error)?;
+    let cached = authorizers.related.borrow_mut().get(&key);
+    if let (Some(Related { pod_key, revision }), Some(pods)) =
+        (cached, lister.catalog().entry("", "v1", "pods"))
+    {
+        let stored = lister.record(pods, &pod_key, Read::Local).await?;
         if stored.is_some_and(|stored| stored.revision == revision) {
             return Ok(true);
         }
     }
-    let related = find_pod(registry, node, namespace, |pod| uses(pod, resource, name)).await?;
+    let related = find_pod(lister, node, namespace, |pod| uses(pod, resource, name)).await?;
     let Some(related) = related else { return Ok(false) };
-    registry.authorizers.related.borrow_mut().put(&key, related);
+    authorizers.related.borrow_mut().put(&key, related);
     Ok(true)
 }
 
@@ -127,12 +129,12 @@ fn uses(pod: &Object, resource: &str, name: &str) -> bool {
 /// The first pod on the node that satisfies `predicate`, in one namespace or, if that is empty, in
 /// any. Mirror pods grant nothing, because the kubelet creates them itself.
 async fn find_pod(
-    registry: &Registry,
+    lister: &dyn Lister,
     node: &str,
     namespace: &str,
     predicate: impl Fn(&Object) -> bool,
 ) -> Result<Option<Related>, ApiError> {
-    let Some(pods) = registry.catalog.entry("", "v1", "pods") else { return Ok(None) };
+    let Some(pods) = lister.catalog().entry("", "v1", "pods") else { return Ok(None) };
     let directory = pods.directory(namespace);
     let prefix = directory.as_bytes();
     let search = |items: &[Stored]| -> Result<Option<Related>, ApiError> {
@@ -141,7 +143,7 @@ async fn find_pod(
             stored.key.starts_with(prefix) && memmem::find(&stored.value, node.as_bytes()).is_some()
         });
         for stored in candidates {
-            let pod = registry.decode_cached(pods, stored)?;
+            let pod = lister.object(pods, stored)?;
             if is_on(node, &pod) && !pod_references::is_mirror(&pod) && predicate(&pod) {
                 return Ok(Some(Related {
                     pod_key: stored.key.clone(),
@@ -151,21 +153,13 @@ async fn find_pod(
         }
         Ok(None)
     };
-    let read = async |start: &[u8], limit: usize| {
-        registry.storage.range(prefix, start, limit, 0).await.map_err(storage_error)
-    };
-    let indexed = async || match &registry.by_node {
-        Some(indexes) => indexes.on_node(pods, namespace, node).await.map_err(storage_error),
-        None => Ok(None),
-    };
-    let has_index = registry.by_node.as_ref().is_some_and(|indexes| indexes.has_nodes(pods));
-    if has_index && let Some(page) = indexed().await? {
+    if let Some(page) = lister.on_node(pods, namespace, node, false).await? {
         return search(&page.items);
     }
+    let read = async |start: &[u8], limit: usize| lister.page(pods, namespace, start, limit).await;
     let mut page = read(prefix, BY_NODE_FEW).await?;
-    if !has_index
-        && page.remaining > 0
-        && let Some(page) = indexed().await?
+    if page.remaining > 0
+        && let Some(page) = lister.on_node(pods, namespace, node, true).await?
     {
         return search(&page.items);
     }

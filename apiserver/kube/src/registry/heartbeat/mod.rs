@@ -123,7 +123,8 @@ impl Registry {
         target: &Target,
         edit: impl FnOnce(&[u8]) -> Option<Outcome>,
     ) -> Result<Option<Stored>, ApiError> {
-        let (found, _) = self.storage.get(target.key().as_bytes()).await.map_err(storage_error)?;
+        let key = target.key();
+        let (found, _) = self.storage.get_recent(key.as_bytes()).await.map_err(storage_error)?;
         let is_validated =
             |found: &Stored| !found.stale && self.vouched.has(&found.key, found.revision);
         let Some(found) = found.filter(is_validated) else { return Ok(None) };
@@ -131,7 +132,11 @@ impl Registry {
             Some(Outcome::Renewed(value)) => {
                 self.store_fast_update(&target.entry, &FastUpdate::of(found, value, None)).await
             }
-            Some(Outcome::Same) => Ok(Some(found)),
+            // No transaction would notice that the object is stale.
+            Some(Outcome::Same) => {
+                let (current, _) = self.storage.get(key.as_bytes()).await.map_err(storage_error)?;
+                Ok(current.filter(|current| current.revision == found.revision))
+            }
             None => Ok(None),
         }
     }

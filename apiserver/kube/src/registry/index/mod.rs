@@ -57,7 +57,7 @@ impl Term {
 
 /// The revision that a result must have.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Freshness {
+pub(crate) enum Freshness {
     /// At least that of this member.
     Local,
     Linearizable,
@@ -122,9 +122,10 @@ impl Indexes {
         entry: &Rc<Entry>,
         namespace: &str,
         node: &str,
+        freshness: Freshness,
     ) -> Result<Option<Page>, StorageError> {
         let scope = Scope { prefix: entry.directory(namespace), start: Vec::new() };
-        self.select(entry, &[Term::field(NODE_FIELD, node)], scope, Freshness::Linearizable).await
+        self.select(entry, &[Term::field(NODE_FIELD, node)], scope, freshness).await
     }
 
     /// The objects in `scope` that meet one of the terms, preferably a selective one. Builds the

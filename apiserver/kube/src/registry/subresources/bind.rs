@@ -7,6 +7,7 @@ use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{object, value};
 
 use crate::registry::context::WriteContext;
+use crate::registry::current::Current;
 use crate::registry::{Registry, Target};
 use crate::storage::{Attempts, Stored};
 
@@ -26,24 +27,39 @@ impl Registry {
         }
         check(binding)?;
         let mut attempts = Attempts::new(&*self.storage);
+        let mut current = Current::new(self, pod, context.options.dry_run);
         loop {
             attempts.next(|| pod.key()).await?;
-            let (old, stored) = self.load(pod).await?;
-            let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
-            check_identity(pod, binding, &old).map_err(conflict)?;
-            let new = bound(&pod.name, &old, binding, context.now).map_err(conflict)?;
-            if context.options.dry_run {
-                return Ok(());
-            }
-            let mut new = pod.entry.to_stored(new);
-            let value = value::encode(&new);
-            if let Some(revision) = self.write_over(pod, &stored, Some(value.clone())).await? {
-                value::set_revision(&mut new, revision);
-                let stored = Stored { value, revision, stale: false, first: false, ..stored };
-                self.remember(&pod.entry, &stored, new);
+            let found = current.read().await?;
+            let outcome = self.try_bind(pod, found, binding, context).await;
+            if current.settle(outcome).await?.is_some() {
                 return Ok(());
             }
         }
+    }
+
+    /// Makes one attempt. `None` means a conflict.
+    async fn try_bind(
+        &self,
+        pod: &Target,
+        found: Option<(Object, Stored)>,
+        binding: &Object,
+        context: &WriteContext,
+    ) -> Result<Option<()>, ApiError> {
+        let (old, stored) = found.ok_or_else(|| pod.not_found())?;
+        let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
+        check_identity(pod, binding, &old).map_err(conflict)?;
+        let mut new = bound(&pod.name, &old, binding, context.now).map_err(conflict)?;
+        if context.options.dry_run {
+            return Ok(Some(()));
+        }
+        let value = self.encode(&pod.entry, &new).await?;
+        let written = self.write_over(pod, &stored, Some(value.clone())).await?;
+        Ok(written.map(|revision| {
+            value::set_revision(&mut new, revision);
+            let stored = Stored { value, revision, stale: false, first: false, ..stored };
+            self.remember(&pod.entry, &stored, new);
+        }))
     }
 }
 

@@ -30,7 +30,7 @@ use super::{
     ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
     Written,
 };
-use crate::limits::{REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
+use crate::limits::{REMOTE_PROBE_TIMEOUT, REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
 
 pub use self::cache::SharedWatches;
 
@@ -84,9 +84,18 @@ impl Remote {
     }
 
     async fn read(&self, request: RangeRequest) -> Result<Page, StorageError> {
+        let known = self.endpoints.latest_revision();
         let result = self.call(RANGE, &request, !request.serializable, is_transient).await;
-        let response: RangeResponse =
+        let mut response: RangeResponse =
             result.map_err(|status| self.error(&status, request.revision))?;
+        // A member that lags may lack this process's own writes. Without a quorum, its state has to do.
+        let lags = response.header.as_ref().is_some_and(|header| header.revision < known);
+        if lags && request.serializable && request.revision == 0 {
+            let request = RangeRequest { serializable: false, ..request };
+            let reading =
+                timer::timeout(REMOTE_PROBE_TIMEOUT, self.endpoints.call(RANGE, &request, true));
+            response = reading.await.and_then(Result::ok).unwrap_or(response);
+        }
         let revision = self.endpoints.observe(response.header.as_ref());
         let items: Vec<Stored> = response.kvs.into_iter().map(stored).collect();
         let count = usize::try_from(response.count).unwrap_or(0);

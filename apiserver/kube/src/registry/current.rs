@@ -1,0 +1,83 @@
+//! The object that a write starts from.
+//!
+//! The first attempt takes it from local memory, and the transaction's comparison notices if it was
+//! stale. An outcome without a transaction, such as a refusal or an update that changes nothing, has
+//! no such check, so it stands only after a quorum read has found the same revision.
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::{Registry, Target};
+use crate::lister::Read;
+use crate::storage::Stored;
+
+/// The reads of the attempts of one write.
+pub(super) struct Current<'a> {
+    registry: &'a Registry,
+    target: &'a Target,
+    next: Next,
+    /// The revision of the last read, or 0 for no object, if that read was local.
+    unconfirmed: Option<i64>,
+}
+
+enum Next {
+    Read(Read),
+    /// What the quorum had in place of a stale object.
+    Known(Option<Stored>),
+}
+
+impl<'a> Current<'a> {
+    pub(super) fn new(registry: &'a Registry, target: &'a Target, dry_run: bool) -> Current<'a> {
+        let read = if dry_run { Read::Quorum } else { Read::Local };
+        Current { registry, target, next: Next::Read(read), unconfirmed: None }
+    }
+
+    /// The object for the next attempt.
+    pub(super) async fn read(&mut self) -> Result<Option<(Object, Stored)>, ApiError> {
+        self.unconfirmed = None;
+        let found = match std::mem::replace(&mut self.next, Next::Read(Read::Quorum)) {
+            Next::Known(found) => found,
+            Next::Read(read) => {
+                let found = self.record(read).await?;
+                self.unconfirmed = (read == Read::Local).then(|| revision_of(found.as_ref()));
+                found
+            }
+        };
+        let Some(stored) = found else { return Ok(None) };
+        Ok(Some((self.registry.recall(&self.target.entry, &stored)?, stored)))
+    }
+
+    /// Whether the last object was current. If not, the attempt must be repeated.
+    pub(super) async fn confirm(&mut self) -> Result<bool, ApiError> {
+        let Some(revision) = self.unconfirmed.take() else { return Ok(true) };
+        let found = self.record(Read::Quorum).await?;
+        let was_current = revision_of(found.as_ref()) == revision;
+        self.next = Next::Known(found);
+        Ok(was_current)
+    }
+
+    /// Passes on the outcome of an attempt, in which `None` asks for another. That also replaces a
+    /// refusal of a stale object.
+    pub(super) async fn settle<T>(
+        &mut self,
+        outcome: Result<Option<T>, ApiError>,
+    ) -> Result<Option<T>, ApiError> {
+        match outcome {
+            Err(error) if is_refusal(&error) && !self.confirm().await? => Ok(None),
+            outcome => outcome,
+        }
+    }
+
+    async fn record(&self, read: Read) -> Result<Option<Stored>, ApiError> {
+        self.registry.read_record(&self.target.entry, self.target.key().as_bytes(), read).await
+    }
+}
+
+fn revision_of(found: Option<&Stored>) -> i64 {
+    found.map_or(0, |stored| stored.revision)
+}
+
+/// After a server error the write may have been applied, and must not be applied again.
+fn is_refusal(error: &ApiError) -> bool {
+    (400..500).contains(&error.status().code)
+}

@@ -1,0 +1,235 @@
+//! Counts the round trips of every verb, and checks that a member that lags decides as a current one.
+
+use std::cell::Cell;
+use std::rc::Rc;
+
+use mainstay_json::{Value, json};
+use mainstay_machinery::object::{self, into_object};
+use mainstay_machinery::request::options::DeleteOptions;
+
+use super::Target;
+use super::patch::PatchKind;
+use super::tests::{World, done, later};
+use crate::authz::{Attributes, node};
+use crate::storage::memory::Memory;
+use crate::storage::{
+    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, Written,
+};
+
+type Stores<'a, T> = LocalFuture<'a, Result<T, StorageError>>;
+
+/// A cluster member. Each write and each linearizable read is one round trip.
+#[derive(Default)]
+pub(crate) struct Member {
+    cluster: Memory,
+    round_trips: Cell<usize>,
+    /// The revision that local reads see while the member lags, or else 0.
+    applied: Cell<i64>,
+}
+
+impl Member {
+    pub(crate) fn with_world() -> (Rc<Member>, World) {
+        let member = Rc::new(Member::default());
+        (member.clone(), World::on(member))
+    }
+
+    pub(crate) fn count<T>(&self, request: impl FnOnce() -> T) -> usize {
+        self.round_trips.set(0);
+        request();
+        self.round_trips.get()
+    }
+
+    /// Runs `others` as if through another member, whose writes do not reach this one.
+    pub(crate) fn misses<T>(&self, others: impl FnOnce() -> T) -> T {
+        self.applied.set(0);
+        let applied = self.cluster.revision(b"");
+        let result = others();
+        self.applied.set(applied);
+        result
+    }
+
+    fn quorum(&self) -> &Memory {
+        self.round_trips.set(self.round_trips.get() + 1);
+        &self.cluster
+    }
+}
+
+impl Storage for Member {
+    fn get<'a>(&'a self, key: &'a [u8]) -> Stores<'a, (Option<Stored>, i64)> {
+        self.quorum().get(key)
+    }
+
+    fn get_recent<'a>(&'a self, key: &'a [u8]) -> Stores<'a, (Option<Stored>, i64)> {
+        Box::pin(async move {
+            let page = self.range_recent(key, key, 1, 0).await?;
+            Ok((page.items.into_iter().find(|stored| stored.key == key), page.revision))
+        })
+    }
+
+    fn range<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> Stores<'a, Page> {
+        self.quorum().range(prefix, start, limit, revision)
+    }
+
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> Stores<'a, Page> {
+        self.cluster.range(
+            prefix,
+            start,
+            limit,
+            if revision > 0 { revision } else { self.applied.get() },
+        )
+    }
+
+    fn write(&self, write: Write) -> Stores<'_, Written> {
+        self.quorum().write(write)
+    }
+
+    fn transact(&self, write: Write, side_writes: Vec<SideWrite>) -> Stores<'_, Written> {
+        let revision_of =
+            |key| done(self.cluster.get(key)).unwrap().0.map_or(0, |one| one.revision);
+        if side_writes.iter().any(|side| revision_of(&side.key) != side.expected_revision) {
+            let found = done(self.quorum().get(&write.key)).unwrap().0;
+            return Box::pin(async { Ok(Written::Lost(found)) });
+        }
+        self.quorum().transact(write, side_writes)
+    }
+
+    fn watch<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        single: bool,
+        start_revision: i64,
+    ) -> Stores<'a, Box<dyn ChangeStream>> {
+        self.cluster.watch(prefix, single, start_revision)
+    }
+
+    fn revision(&self, key: &[u8]) -> i64 {
+        self.cluster.revision(key)
+    }
+
+    fn compact(&self, revision: i64) -> Stores<'_, ()> {
+        self.cluster.compact(revision)
+    }
+}
+
+pub(crate) fn pod(name: &str) -> Value {
+    let volumes = json!([{"name": "v", "secret": {"secretName": "s"}}]);
+    json!({"metadata": {"name": name}, "spec": {"containers": [{"name": "c", "image": "i"}], "volumes": volumes}})
+}
+
+fn map(name: &str, value: &str) -> Value {
+    json!({"metadata": {"name": name}, "data": {"a": value}})
+}
+
+#[test]
+fn every_verb_takes_the_round_trips_that_its_promise_needs() {
+    let (member, world) = Member::with_world();
+    let (registry, context, options) = (&world.0, world.context(), DeleteOptions::default());
+    let (config, target) = (world.target("", "configmaps", "c"), world.target("", "pods", "p"));
+    let status = Target { subresource: "status".into(), ..target.clone() };
+    let create = |plural, object| drop(world.create("", plural, object).unwrap());
+    let merge = |target, patch| drop(world.merge(target, patch).unwrap());
+    let delete = |target| drop(done(registry.delete(target, &options, later(0))).unwrap());
+    let apply = |value| {
+        let body = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "s", "labels": {"a": value}}});
+        let (secret, body) = (world.target("", "secrets", "s"), body.to_string());
+        done(registry.patch(&secret, PatchKind::Apply, body.as_bytes(), &context)).unwrap();
+    };
+    let binding = into_object(json!({"metadata": {"name": "p"}, "target": {"name": "n"}}));
+    let eviction = into_object(json!({"metadata": {"name": "p"}}));
+    let secret = Attributes {
+        verb: "get",
+        resource: "secrets",
+        namespace: "ns",
+        name: "s",
+        ..Attributes::default()
+    };
+    let service = |kind| json!({"metadata": {"generateName": "s"}, "spec": {"type": kind, "ports": [{"port": 80}]}});
+    let requests: [(&str, usize, &dyn Fn()); 20] = [
+        ("create", 1, &|| create("configmaps", map("c", "1"))),
+        ("create a pod", 1, &|| create("pods", pod("p"))),
+        ("create a Service", 1, &|| create("services", service("ClusterIP"))),
+        ("allocate a node port", 2, &|| create("services", service("NodePort"))),
+        ("get", 1, &|| drop(done(registry.get_stored(&config, None)).unwrap())),
+        ("get at version 0", 0, &|| drop(done(registry.get_stored(&config, Some(0))).unwrap())),
+        ("list", 1, &|| drop(world.list("").unwrap())),
+        ("list at version 0", 0, &|| drop(world.list("resourceVersion=0").unwrap())),
+        ("update", 1, &|| drop(world.update("configmaps", "c", map("c", "2")).unwrap())),
+        ("patch", 1, &|| merge(&config, json!({"data": {"a": "3"}}))),
+        ("patch without a change", 1, &|| merge(&config, json!({"data": {"a": "3"}}))),
+        ("apply a new object", 1, &|| apply("1")),
+        ("apply", 1, &|| apply("2")),
+        ("bind", 1, &|| done(registry.bind(&target, &binding, &context)).unwrap()),
+        ("authorize a kubelet", 0, &|| done(node::authorize(registry, "n", &secret)).unwrap()),
+        ("patch a status", 1, &|| merge(&status, json!({"status": {"phase": "Running"}}))),
+        ("evict", 4, &|| {
+            drop(done(registry.evict(&target, &eviction, options.clone(), &context)).unwrap())
+        }),
+        ("delete again", 1, &|| delete(&target)),
+        ("delete", 1, &|| delete(&config)),
+        ("patch a missing object", 1, &|| drop(world.merge(&config, json!({})).unwrap_err())),
+    ];
+    let counted = requests.map(|(name, _, request)| (name, member.count(request)));
+    assert_eq!(counted, requests.map(|(name, expected, _)| (name, expected)));
+}
+
+#[test]
+fn a_member_that_lags_decides_as_a_current_one() {
+    let (member, world) = Member::with_world();
+    let (target, options) = (world.target("", "configmaps", "c"), DeleteOptions::default());
+    let delete = |options| done(world.0.delete(&target, options, later(0)));
+    let set = |key: &str, value: &str| world.merge(&target, json!({"data": {key: value}}));
+
+    // The object is missing here.
+    member.misses(|| world.create("", "configmaps", map("c", "1")).unwrap());
+    assert_eq!(set("a", "2").unwrap()["data"], json!({"a": "2"}));
+    // A write does not undo the change that it missed.
+    member.misses(|| set("b", "1").unwrap());
+    assert_eq!(set("a", "3").unwrap()["data"], json!({"a": "3", "b": "1"}));
+    // A patch changes nothing only in the stale object.
+    member.misses(|| set("a", "4").unwrap());
+    set("a", "3").unwrap();
+    assert_eq!(done(world.0.load(&target)).unwrap().0["data"]["a"], "3");
+    // Preconditions name a version that has not arrived.
+    let mut newer = member.misses(|| set("a", "5").unwrap());
+    newer.insert("data", json!({"a": "6"}));
+    world.update("configmaps", "c", Value::Object(newer)).unwrap();
+    let newer = member.misses(|| set("a", "7").unwrap());
+    let version = object::meta_text(&newer, "resourceVersion").to_owned();
+    let conditional = DeleteOptions { resource_version: Some(version), ..options.clone() };
+    delete(&conditional).unwrap();
+    // The object is gone everywhere but here.
+    assert_eq!(set("a", "5").unwrap_err().status().reason, "NotFound");
+    assert_eq!(delete(&options).unwrap_err().status().reason, "NotFound");
+}
+
+#[test]
+fn admission_asks_the_quorum_for_what_is_missing() {
+    let (member, world) = Member::with_world();
+    let mut target = world.target("", "pods", "");
+    target.namespace = "new".into();
+    let mut pod = pod("p");
+    pod["spec"]["serviceAccountName"] = "a".into();
+    let create = |target: &Target, object: &Value| {
+        done(world.0.create(target, into_object(object.clone()), &world.context()))
+    };
+    assert_eq!(create(&target, &pod).unwrap_err().status().reason, "NotFound");
+    member.misses(|| {
+        world.create("", "namespaces", json!({"metadata": {"name": "new"}})).unwrap();
+        let accounts =
+            Target { namespace: "new".into(), ..world.target("", "serviceaccounts", "") };
+        create(&accounts, &json!({"metadata": {"name": "a"}})).unwrap();
+    });
+    create(&target, &pod).unwrap();
+}
