@@ -1,11 +1,16 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+pub mod charges;
+
 use mainstay_machinery::gates::Gates;
+use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 pub use crate::filters::{chain, cors, deadline};
 pub use crate::handlers::{health, non_resource as documents};
+use crate::registry::context::WriteContext;
 pub use crate::registry::subresources::scale;
+use crate::registry::{Registry, Target, storage_error};
 pub use crate::response::{encoding, lists, shape};
 
 pub mod callout {
@@ -379,5 +384,66 @@ impl encoding::BodyFormat {
     #[doc(hidden)]
     pub fn of_content_type(content_type: &str) -> Result<encoding::BodyFormat, ApiError> {
         Self::read(content_type, Gates::default().unless_chosen())
+    }
+}
+
+/// The validating phase of a create. It charges the quotas at once.
+pub async fn check_create(
+    registry: &Registry,
+    target: &Target,
+    object: &Object,
+    context: &WriteContext,
+) -> Result<Vec<charges::Charge>, ApiError> {
+    let quotas = crate::admission::validate_create(registry, target, object, context).await?;
+    charge_apart(
+        registry,
+        crate::registry::hooks::Charge { target, quotas: &quotas, context },
+        object,
+        None,
+    )
+    .await
+}
+
+/// Like [`check_create`], for an update.
+pub async fn check_update(
+    registry: &Registry,
+    target: &Target,
+    new: &Object,
+    old: &Object,
+    context: &WriteContext,
+) -> Result<Vec<charges::Charge>, ApiError> {
+    let quotas = crate::admission::validate_update(registry, target, new, old, context).await?;
+    charge_apart(
+        registry,
+        crate::registry::hooks::Charge { target, quotas: &quotas, context },
+        new,
+        Some(old),
+    )
+    .await
+}
+
+async fn charge_apart(
+    registry: &Registry,
+    charge: crate::registry::hooks::Charge<'_>,
+    new: &Object,
+    old: Option<&Object>,
+) -> Result<Vec<charges::Charge>, ApiError> {
+    let mut attempts = crate::storage::Attempts::unqueued();
+    loop {
+        attempts.next(String::new).await?;
+        let charging = crate::admission::quota::charge(
+            registry,
+            charge,
+            new,
+            old,
+            crate::lister::Read::Quorum,
+        );
+        let mut writes = charging.await?;
+        let Some(last) = writes.pop() else { return Ok(Vec::new()) };
+        let written = registry.storage.transact(last.to_write(), writes).await;
+        if let crate::storage::Written::Done(_) = written.map_err(storage_error)? {
+            let begin = |quota: &Target| registry.admission.charges.begin(&quota.key());
+            return Ok(charge.quotas.iter().map(begin).collect());
+        }
     }
 }

@@ -86,9 +86,6 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         let kube =
             Kube::with_api(storage, Some(store), core.shutdown.clone(), port.options, port.api);
         mainstay_kube::metrics::set_store_page(metrics::render);
-        if config.options.election.is_some() {
-            kube.registry.admission.charges.expect_others();
-        }
         kube.start_informers(core.number == 0);
         if core.number == 0 {
             kube.start_system_tasks();

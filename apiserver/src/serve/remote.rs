@@ -204,7 +204,6 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     let Some(storage) = all_storage(&post, &config).await else { return };
     let kube =
         Kube::with_api(storage, None, shutdown.clone(), config.port.options, config.port.api);
-    kube.registry.admission.charges.expect_others();
     kube.start_informers(post.number == 0);
     if post.number == 0 {
         kube.start_background();

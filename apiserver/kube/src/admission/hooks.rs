@@ -5,15 +5,15 @@ use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::attempt::{Server, WriteRequest};
-use super::quota::charges::Charge;
 use crate::authn::User;
 use crate::authz;
 use crate::authz::{Attributes, Decision};
+use crate::lister::Read;
 use crate::random::Random;
 use crate::registry::context::WriteContext;
-use crate::registry::hooks::{Admission, Deletion};
+use crate::registry::hooks::{Admission, Charge, Deletion};
 use crate::registry::{Registry, Target};
-use crate::storage::LocalFuture;
+use crate::storage::{LocalFuture, SideWrite};
 
 impl<'a> WriteRequest<'a> {
     pub(super) fn new(
@@ -55,8 +55,6 @@ impl Server for Registry {
 }
 
 impl Admission for Registry {
-    type Reservation = Vec<Charge>;
-
     async fn authorize_create(
         &self,
         target: &Target,
@@ -99,8 +97,8 @@ impl Admission for Registry {
         target: &Target,
         new: &Object,
         context: &WriteContext,
-    ) -> impl Future<Output = Result<Vec<Charge>, ApiError>> {
-        super::check_create(self, target, new, context)
+    ) -> impl Future<Output = Result<Vec<Target>, ApiError>> {
+        super::validate_create(self, target, new, context)
     }
 
     fn mutate_update(
@@ -119,8 +117,18 @@ impl Admission for Registry {
         new: &Object,
         old: &Object,
         context: &WriteContext,
-    ) -> impl Future<Output = Result<Vec<Charge>, ApiError>> {
-        super::check_update(self, target, new, old, context)
+    ) -> impl Future<Output = Result<Vec<Target>, ApiError>> {
+        super::validate_update(self, target, new, old, context)
+    }
+
+    fn charge(
+        &self,
+        charge: Charge<'_>,
+        new: &Object,
+        old: Option<&Object>,
+        read: Read,
+    ) -> impl Future<Output = Result<Vec<SideWrite>, ApiError>> {
+        super::quota::charge(self, charge, new, old, read)
     }
 
     fn permit_delete(

@@ -1,7 +1,7 @@
 //! Admission control.
 //!
 //! As in kube-apiserver, plugins run in two phases, in the order of [`plugins`]. The mutating phase
-//! (`create`, `update`) precedes validation. The validating phase (`check_create`, `check_update`)
+//! (`create`, `update`) precedes validation. The validating phase (`validate_create`, `validate_update`)
 //! sees the object as it would be stored.
 
 mod attempt;
@@ -43,13 +43,14 @@ use self::attempt::{WriteRequest, is_claim, is_core, is_pod, is_service};
 pub use self::dynamic::{check_delete, connect};
 use self::extension::reinvocation::Rounds;
 use self::plugins::Plugin;
-use self::quota::charges::Charge;
 pub use self::settings::Settings;
 use super::authn::User;
 use super::authz::escalation;
 use super::authz::node::{LEASE_NAMESPACE, node_of};
 use super::registry::context::WriteContext;
 use super::registry::{Registry, Target};
+#[doc(hidden)]
+pub use crate::compat::{check_create, check_update};
 pub use crate::registry::hooks::Deletion;
 
 /// The mutating phase of a create: built-in plugins, then policies and webhooks. If those change
@@ -85,19 +86,17 @@ async fn mutate_create(
     order::change(WriteRequest::new(registry, target, None, context), object).await
 }
 
-/// The validating phase of a create. The caller holds the returned quota charges until the object
-/// is stored.
-pub async fn check_create(
+/// The validating phase of a create. Returns the quotas to charge, which comes last.
+pub(crate) async fn validate_create(
     registry: &Registry,
     target: &Target,
     object: &Object,
     context: &WriteContext,
-) -> Result<Vec<Charge>, ApiError> {
+) -> Result<Vec<Target>, ApiError> {
     order::check(WriteRequest::new(registry, target, None, context), object).await?;
     dynamic::check(registry, target, object, None, context).await?;
-    // Quota comes last, so that rejected objects are not charged.
     match registry.admission.enabled.has(Plugin::ResourceQuota) {
-        true => quota::charge(registry, target, object, None, context).await,
+        true => quota::select(registry, target, object, None).await,
         false => Ok(Vec::new()),
     }
 }
@@ -134,20 +133,20 @@ async fn mutate_update(
     order::change(WriteRequest::new(registry, target, Some(old), context), new).await
 }
 
-/// Like [`check_create`], for an update.
-pub async fn check_update(
+/// Like [`validate_create`], for an update.
+pub(crate) async fn validate_update(
     registry: &Registry,
     target: &Target,
     new: &Object,
     old: &Object,
     context: &WriteContext,
-) -> Result<Vec<Charge>, ApiError> {
+) -> Result<Vec<Target>, ApiError> {
     order::check(WriteRequest::new(registry, target, Some(old), context), new).await?;
     dynamic::check(registry, target, new, Some(old), context).await?;
     // Only these resources can increase their usage in an update.
     let may_grow = is_pod(target) || is_claim(target) || is_service(target);
     match may_grow && registry.admission.enabled.has(Plugin::ResourceQuota) {
-        true => quota::charge(registry, target, new, Some(old), context).await,
+        true => quota::select(registry, target, new, Some(old)).await,
         false => Ok(Vec::new()),
     }
 }

@@ -8,9 +8,9 @@ use super::optional::node_selector::NodeSelectors;
 use super::optional::pods::Tolerations;
 use super::plugins::{Enabled, Plugin};
 use super::pod_security::PodSecurity;
-use super::quota::charges::Charges;
 use super::quota::limited::LimitedResources;
 use super::webhook::credentials::WebhookCredentials;
+use crate::compat::charges::Charges;
 
 /// The admission configuration, shared by all cores.
 #[derive(Debug, Clone)]
@@ -28,7 +28,7 @@ pub struct Settings {
     pub(super) limited_resources: LimitedResources,
     pub(super) mutating_credentials: WebhookCredentials,
     pub(super) validating_credentials: WebhookCredentials,
-    /// The pending quota charges.
+    #[doc(hidden)]
     pub charges: Charges,
 }
 

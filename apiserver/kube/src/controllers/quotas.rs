@@ -51,8 +51,5 @@ fn has_ended(event: &WatchEvent<'_>) -> bool {
 
 pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
     let target = write::target(&manager.registry, "", "resourcequotas", about)?;
-    match quota::recount(&manager.registry, &target).await? {
-        true => Ok(Next::Done),
-        false => Ok(Next::Again { after_ms: DELAY_MS }),
-    }
+    quota::recount(&manager.registry, &target).await.map(|_| Next::Done)
 }

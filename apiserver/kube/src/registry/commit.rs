@@ -1,4 +1,4 @@
-//! The last step of every write: stores an object together with its allocations.
+//! The last step of every write: stores an object together with its allocations and quota usage.
 
 use bytes::Bytes;
 use mainstay_machinery::object::Object;
@@ -6,8 +6,9 @@ use mainstay_machinery::status::ApiError;
 
 use super::catalog::Entry;
 use super::context::WriteContext;
-use super::hooks::Allocator as _;
+use super::hooks::{Admission as _, Allocator as _, Charge};
 use super::{Registry, storage_error};
+use crate::lister::Read;
 use crate::storage::{Attempts, Stored, Write, Written};
 
 /// One compare-and-swap of an object.
@@ -16,6 +17,8 @@ pub(super) struct Commit<'a> {
     pub(super) key: Bytes,
     /// The object that is replaced and its revision, or `None` for a create.
     pub(super) old: Option<(&'a Object, i64)>,
+    /// `None` for a deletion.
+    pub(super) charge: Option<Charge<'a>>,
 }
 
 /// The result of a [`Commit`].
@@ -33,8 +36,10 @@ impl Registry {
         commit: Commit<'_>,
         new: Option<&mut Object>,
     ) -> Result<Committed, ApiError> {
-        if self.changes_allocations(commit.entry, commit.old.map(|(old, _)| old), new.as_deref()) {
-            return Box::pin(self.commit_with_allocations(commit, new)).await;
+        let allocates =
+            self.changes_allocations(commit.entry, commit.old.map(|(old, _)| old), new.as_deref());
+        if allocates || commit.charge.is_some_and(|charge| !charge.quotas.is_empty()) {
+            return Box::pin(self.commit_with_side_writes(commit, new, allocates)).await;
         }
         let write = self.write_of(&commit, new.as_deref()).await?;
         let value = write.value.clone();
@@ -42,19 +47,32 @@ impl Registry {
         Ok(commit.result(value, written))
     }
 
-    /// Retries while only the allocations conflict.
-    async fn commit_with_allocations(
+    /// Retries while only the allocations or the quotas conflict.
+    async fn commit_with_side_writes(
         &self,
         commit: Commit<'_>,
         new: Option<&mut Object>,
+        allocates: bool,
     ) -> Result<Committed, ApiError> {
         let old = commit.old.map(|(old, _)| old);
-        let queue = self.allocation_queue(old, new.as_deref());
-        let mut attempts = queue.map_or_else(Attempts::unqueued, |_| Attempts::new(&*self.storage));
+        let queue = match commit.charge.and_then(|charge| charge.quotas.first()) {
+            Some(quota) => Some(quota.key()),
+            None => self.allocation_queue(old, new.as_deref()).map(str::to_owned),
+        };
+        let mut attempts =
+            queue.as_ref().map_or_else(Attempts::unqueued, |_| Attempts::new(&*self.storage));
+        let mut read = Read::Local;
         loop {
-            attempts.next(|| queue.unwrap_or_default().to_owned()).await?;
+            attempts.next(|| queue.clone().unwrap_or_default()).await?;
+            let mut side_writes = match commit.charge.zip(new.as_deref()) {
+                Some((charge, new)) => self.charge(charge, new, old, read).await?,
+                None => Vec::new(),
+            };
+            read = Read::Quorum;
             let mut allocated = new.as_deref().cloned();
-            let side_writes = self.allocate(old, allocated.as_mut(), false).await?;
+            if allocates {
+                side_writes.extend(self.allocate(old, allocated.as_mut(), false).await?);
+            }
             let write = self.write_of(&commit, allocated.as_ref()).await?;
             let (value, expected) = (write.value.clone(), write.expected_revision);
             let written = self.storage.transact(write, side_writes).await.map_err(storage_error)?;
@@ -89,14 +107,15 @@ impl Registry {
         Ok(Some(trial))
     }
 
-    /// Gives `new` the allocations that a dry run shows.
-    pub(super) async fn allocate_dry_run(
+    /// Checks the quotas as a commit would, and gives `new` the allocations that a dry run shows.
+    pub(super) async fn commit_dry_run(
         &self,
-        entry: &Entry,
+        charge: Charge<'_>,
         old: Option<&Object>,
         new: &mut Object,
     ) -> Result<(), ApiError> {
-        if self.changes_allocations(entry, old, Some(new)) {
+        Box::pin(self.charge(charge, new, old, Read::Quorum)).await?;
+        if self.changes_allocations(&charge.target.entry, old, Some(new)) {
             Box::pin(self.allocate(old, Some(new), true)).await?;
         }
         Ok(())

@@ -9,7 +9,7 @@ use mainstay_machinery::{metadata, names, object, value};
 
 use super::commit::{Commit, Committed};
 use super::context::WriteContext;
-use super::hooks::{Admission as _, Allocator as _};
+use super::hooks::{Admission as _, Allocator as _, Charge};
 use super::offload::is_large;
 use super::update::Saved;
 use super::{Registry, Target, managed};
@@ -114,11 +114,12 @@ impl Registry {
         for warning in super::strategy::warnings(entry, &object, None) {
             context.warnings.add(warning);
         }
-        let _until_stored = self.admit_create(target, &object, context).await?;
+        let quotas = self.admit_create(target, &object, context).await?;
         if !context.options.dry_run {
             refuse_version(version.as_ref())?;
         }
-        let stored = self.insert(target, &name, &mut object, context).await?;
+        let stored =
+            self.insert(Charge { target, quotas: &quotas, context }, &name, &mut object).await?;
         if let Some(stored) = &stored {
             value::set_revision(&mut object, stored.revision);
             // A Lease has the same rules on create and on update.
@@ -132,23 +133,24 @@ impl Registry {
     /// Stores a new object and returns the stored record, or `None` in a dry run.
     async fn insert(
         &self,
-        target: &Target,
+        charge: Charge<'_>,
         name: &str,
         object: &mut Object,
-        context: &WriteContext,
     ) -> Result<Option<Stored>, ApiError> {
+        let Charge { target, context, .. } = charge;
         let entry = &target.entry;
         let key = entry.key(object::namespace(object), name);
         let exists = |found: &Object| already_exists(target, name, found);
         if context.options.dry_run {
-            self.allocate_dry_run(entry, None, object).await?;
+            self.commit_dry_run(charge, None, object).await?;
             let named = Target { name: name.into(), ..target.clone() };
             return match self.find(&named).await? {
                 Some((found, _)) => Err(exists(&found)),
                 None => Ok(None),
             };
         }
-        match self.commit(Commit { entry, key: Bytes::from(key), old: None }, Some(object)).await? {
+        let commit = Commit { entry, key: Bytes::from(key), old: None, charge: Some(charge) };
+        match self.commit(commit, Some(object)).await? {
             Committed::Done(stored) => Ok(Some(stored)),
             Committed::Conflict(found) => {
                 let found = found.map(|found| self.decode(entry, &found)).transpose()?;

@@ -1,6 +1,7 @@
 //! What the verbs need from admission and the allocators. Those modules implement these traits for
 //! [`Registry`](super::Registry), so the verbs do not depend on them.
 
+use mainstay_gate::User;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::{ApiError, FieldError};
@@ -8,8 +9,8 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use super::Target;
 use super::catalog::Entry;
 use super::context::{Warnings, WriteContext};
+use crate::lister::Read;
 use crate::storage::SideWrite;
-use mainstay_gate::User;
 
 /// The user who deletes an object, and where warnings go.
 #[derive(Clone, Copy)]
@@ -20,11 +21,16 @@ pub struct Deletion<'a> {
     pub of_collection: bool,
 }
 
+/// A write and the quotas that it adds usage to.
+#[derive(Clone, Copy)]
+pub(crate) struct Charge<'a> {
+    pub(crate) target: &'a Target,
+    pub(crate) quotas: &'a [Target],
+    pub(crate) context: &'a WriteContext,
+}
+
 /// The admission chain.
 pub(crate) trait Admission {
-    /// The quota charges of a write, held until it is stored.
-    type Reservation;
-
     /// Checks that the user of an update or patch may also create the object.
     async fn authorize_create(
         &self,
@@ -49,13 +55,13 @@ pub(crate) trait Admission {
         context: &WriteContext,
     ) -> Result<(), ApiError>;
 
-    /// The validating phase of a create.
+    /// The validating phase of a create. Returns the quotas to charge.
     async fn admit_create(
         &self,
         target: &Target,
         new: &Object,
         context: &WriteContext,
-    ) -> Result<Self::Reservation, ApiError>;
+    ) -> Result<Vec<Target>, ApiError>;
 
     /// The mutating phase of an update. Returns whether a webhook or policy changed the object.
     async fn mutate_update(
@@ -66,14 +72,23 @@ pub(crate) trait Admission {
         context: &WriteContext,
     ) -> Result<bool, ApiError>;
 
-    /// The validating phase of an update.
+    /// The validating phase of an update. Returns the quotas to charge.
     async fn admit_update(
         &self,
         target: &Target,
         new: &Object,
         old: &Object,
         context: &WriteContext,
-    ) -> Result<Self::Reservation, ApiError>;
+    ) -> Result<Vec<Target>, ApiError>;
+
+    /// The writes that charge the quotas, or the object's rejection.
+    async fn charge(
+        &self,
+        charge: Charge<'_>,
+        new: &Object,
+        old: Option<&Object>,
+        read: Read,
+    ) -> Result<Vec<SideWrite>, ApiError>;
 
     /// The plugins that decide on a deletion before the object is read.
     async fn permit_delete(&self, target: &Target, user: &User) -> Result<(), ApiError>;

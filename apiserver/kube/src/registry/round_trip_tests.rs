@@ -233,3 +233,25 @@ fn admission_asks_the_quorum_for_what_is_missing() {
     });
     create(&target, &pod).unwrap();
 }
+
+#[test]
+fn quota_is_charged_with_the_object_and_freed_at_once() {
+    let (member, world) = Member::with_world();
+    let quota = json!({"metadata": {"name": "q"}, "spec": {"hard": {"pods": "2"}}});
+    world.create("", "resourcequotas", quota).unwrap();
+    let create = |name| world.create("", "pods", pod(name));
+    let used = || {
+        let (quota, _) = done(world.0.load(&world.target("", "resourcequotas", "q"))).unwrap();
+        object::text_at(&quota, &["status", "used", "pods"]).to_owned()
+    };
+    create("a").unwrap();
+    assert_eq!(create("a").unwrap_err().status().reason, "AlreadyExists");
+    assert_eq!(used(), "1", "a failed create is not charged");
+    assert_eq!(member.misses(|| member.count(|| create("b").unwrap())), 1);
+    // This member's quota has room for another pod.
+    assert!(create("c").unwrap_err().status().message.contains("exceeded quota"));
+    let target = world.target("", "pods", "a");
+    member.misses(|| done(world.0.delete(&target, &DeleteOptions::default(), later(0))).unwrap());
+    create("c").unwrap();
+    assert_eq!(used(), "2");
+}

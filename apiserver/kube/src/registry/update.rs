@@ -15,10 +15,10 @@ use super::commit::{Commit, Committed};
 use super::context::WriteContext;
 use super::create::{check_namespace, dedup_owners_after_admission};
 use super::edit::Edit;
-use super::hooks::{Admission as _, Allocator as _};
+use super::hooks::{Admission as _, Allocator as _, Charge};
 use super::offload::is_large;
 use super::{Registry, Target, managed};
-use crate::storage::Stored;
+use crate::storage::{SideWrite, Stored};
 
 /// An object after a write.
 #[derive(Debug)]
@@ -70,6 +70,67 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<Option<Saved>, ApiError> {
         let entry = &target.entry;
+        let (mut new, quotas) = self.admitted(target, verb, change, old, context).await?;
+        let charge = Charge { target, quotas: &quotas, context };
+        let writes_anyway = stored.stale || (stored.first && entry.strategy.first_update_writes);
+        let is_removed = is_removed(entry, &new);
+        if !writes_anyway && !is_removed && same_but_for_times(old, &new) {
+            return Ok(Some(Saved::changed(old.clone())));
+        }
+        if context.options.dry_run {
+            self.commit_dry_run(charge, Some(old), &mut new).await?;
+            return Ok(Some(Saved::changed(new)));
+        }
+        let commit = Commit {
+            entry,
+            key: Bytes::from(target.key()),
+            old: Some((old, stored.revision)),
+            charge: Some(charge),
+        };
+        let Committed::Done(stored) =
+            self.commit(commit, (!is_removed).then_some(&mut new)).await?
+        else {
+            return Ok(None);
+        };
+        if is_removed {
+            return Ok(Some(Saved::changed(new)));
+        }
+        value::set_revision(&mut new, stored.revision);
+        if entry.strategy.has_heartbeats(&target.subresource) {
+            self.vouched.mark_validated(&stored.key, stored.revision);
+        }
+        Ok(Some(Saved { stored: Some(stored), ..Saved::changed(new) }))
+    }
+
+    /// An update as a write that another object's transaction carries.
+    pub(crate) async fn update_beside(
+        &self,
+        target: &Target,
+        new: Object,
+        old: &Object,
+        stored: &Stored,
+        context: &WriteContext,
+    ) -> Result<SideWrite, ApiError> {
+        let (new, _) =
+            self.admitted(target, "update", Change::Untracked(new), old, context).await?;
+        Ok(SideWrite {
+            key: stored.key.clone(),
+            expected_revision: stored.revision,
+            value: Some(self.encode(&target.entry, &new).await?),
+            previous: Some(stored.value.clone()),
+        })
+    }
+
+    /// Prepares, admits and validates a change. Returns the object to store and the quotas to charge.
+    async fn admitted(
+        &self,
+        target: &Target,
+        verb: &str,
+        change: Change,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<(Object, Vec<Target>), ApiError> {
+        let entry = &target.entry;
         let (Change::Untracked(new) | Change::Tracked(new)) = &change;
         let prepared =
             self.compute(target, context, is_large(new), [old], |target, context, [old]| {
@@ -116,31 +177,8 @@ impl Registry {
         let empty = Object::new();
         let before = object::metadata(old).unwrap_or(&empty);
         object::copy_field(before, object::metadata_mut(&mut new), "resourceVersion");
-        let _until_stored = self.admit_update(target, &new, old, context).await?;
-        let writes_anyway = stored.stale || (stored.first && entry.strategy.first_update_writes);
-        let is_removed = is_removed(entry, &new);
-        if !writes_anyway && !is_removed && same_but_for_times(old, &new) {
-            return Ok(Some(Saved::changed(old.clone())));
-        }
-        if context.options.dry_run {
-            self.allocate_dry_run(entry, Some(old), &mut new).await?;
-            return Ok(Some(Saved::changed(new)));
-        }
-        let commit =
-            Commit { entry, key: Bytes::from(target.key()), old: Some((old, stored.revision)) };
-        let Committed::Done(stored) =
-            self.commit(commit, (!is_removed).then_some(&mut new)).await?
-        else {
-            return Ok(None);
-        };
-        if is_removed {
-            return Ok(Some(Saved::changed(new)));
-        }
-        value::set_revision(&mut new, stored.revision);
-        if entry.strategy.has_heartbeats(&target.subresource) {
-            self.vouched.mark_validated(&stored.key, stored.revision);
-        }
-        Ok(Some(Saved { stored: Some(stored), ..Saved::changed(new) }))
+        let quotas = self.admit_update(target, &new, old, context).await?;
+        Ok((new, quotas))
     }
 
     /// Builds the object to store, restoring the fields that the client cannot change.

@@ -71,15 +71,19 @@ impl Embedded {
         Ok(id)
     }
 
-    async fn write_leased(&self, write: Write) -> Result<Written, StoreError> {
+    async fn write_leased(
+        &self,
+        write: Write,
+        side_writes: &[SideWrite],
+    ) -> Result<Written, StoreError> {
         let ttl_seconds = write.ttl_seconds;
         let lease = self.lease_for(ttl_seconds).await?;
-        match self.store.transact(transaction(write.clone(), lease)).await {
+        match self.store.transact(with_sides(write.clone(), lease, side_writes)).await {
             // An etcd client revoked the lease.
             Err(StoreError::LeaseNotFound(_)) => {
                 self.shared_lease.borrow_mut().forget(lease);
                 let lease = self.lease_for(ttl_seconds).await?;
-                self.store.transact(transaction(write, lease)).await.map(written)
+                self.store.transact(with_sides(write, lease, side_writes)).await.map(written)
             }
             result => result.map(written),
         }
@@ -131,17 +135,13 @@ impl Storage for Embedded {
         write: Write,
         side_writes: Vec<SideWrite>,
     ) -> LocalFuture<'_, Result<Written, StorageError>> {
-        let mut request = transaction(write, 0);
-        for side in side_writes {
-            let Transaction { compares, success, .. } = transaction(side.to_write(), 0);
-            request.compares.extend(compares);
-            request.success.extend(success);
+        if effective_ttl_seconds(&write) != 0 {
+            return Box::pin(async move {
+                self.write_leased(write, &side_writes).await.map_err(to_storage_error)
+            });
         }
-        Box::pin(
-            self.store
-                .transact(request)
-                .map(|outcome| outcome.map(written).map_err(to_storage_error)),
-        )
+        let writing = self.store.transact(with_sides(write, 0, &side_writes));
+        Box::pin(writing.map(|outcome| outcome.map(written).map_err(to_storage_error)))
     }
 
     fn write_queues(&self) -> Option<&WriteQueues> {
@@ -149,13 +149,7 @@ impl Storage for Embedded {
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        if effective_ttl_seconds(&write) != 0 {
-            return Box::pin(
-                async move { self.write_leased(write).await.map_err(to_storage_error) },
-            );
-        }
-        let writing = self.store.transact(transaction(write, 0));
-        Box::pin(writing.map(|outcome| outcome.map(written).map_err(to_storage_error)))
+        self.transact(write, Vec::new())
     }
 
     fn watch<'a>(
@@ -199,6 +193,16 @@ impl Storage for Embedded {
     fn disk_is_stalled(&self) -> bool {
         self.store.disk_is_stalled()
     }
+}
+
+fn with_sides(write: Write, lease: i64, side_writes: &[SideWrite]) -> Transaction {
+    let mut request = transaction(write, lease);
+    for side in side_writes {
+        let Transaction { compares, success, .. } = transaction(side.to_write(), 0);
+        request.compares.extend(compares);
+        request.success.extend(success);
+    }
+    request
 }
 
 /// A compare-and-swap that reads the current value on failure.

@@ -158,7 +158,7 @@ pub trait Storage {
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>>;
 
-    /// Makes a write without a TTL and its side writes, all or none. [`Written::Lost`] holds the current
+    /// Makes a write and its side writes, all or none. [`Written::Lost`] holds the current
     /// value of the main key, whichever comparison failed. The default implementation is not atomic.
     fn transact(
         &self,

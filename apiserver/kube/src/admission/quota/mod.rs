@@ -1,14 +1,11 @@
-//! The ResourceQuota plugin. Usage is kept in each quota's status and updated with a
-//! compare-and-swap, so several API servers can share it. Usage is recounted before a write is
-//! rejected, because no controller may be running to release it.
+//! The ResourceQuota plugin. Usage is kept in each quota's status, which is written in one transaction
+//! with the object that it counts. A recount is therefore exact whenever the quota is unchanged after
+//! it, on any number of servers. Usage is recounted before a write is rejected, because no controller may
+//! be running to release it.
 
-pub mod charges;
 pub(super) mod limited;
 mod scopes;
 mod usage;
-
-use std::future::Future;
-use std::pin::Pin;
 
 use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
@@ -19,36 +16,37 @@ use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
-use self::charges::Charge;
 use self::usage::{Amounts, add, is_resource_claim, missing_resources, usage, usage_at};
 use super::attempt::is_pod;
 use crate::authn::User;
+use crate::lister::Read;
 use crate::registry::context::WriteContext;
-use crate::registry::update::Saved;
+use crate::registry::hooks::Charge;
 use crate::registry::{Registry, Target, storage_error};
-use crate::storage::Attempts;
+use crate::storage::{Attempts, LocalFuture, SideWrite};
+
+#[doc(hidden)]
+pub use crate::compat::charges;
 
 /// The field manager of usage updates.
 const MANAGER: &str = "kube-apiserver";
 /// Objects read per page.
 const CHUNK: usize = 500;
 
-/// Charges the object's new usage to every matching quota, or rejects it. The caller holds the
-/// charges until the object is stored.
-pub(super) async fn charge(
+/// The quotas that a write adds usage to. Rejects an object that lacks what they need to count it.
+pub(super) async fn select(
     registry: &Registry,
     target: &Target,
     new: &Object,
     old: Option<&Object>,
-    context: &WriteContext,
-) -> Result<Vec<Charge>, ApiError> {
-    let mut charges = Vec::new();
+) -> Result<Vec<Target>, ApiError> {
+    let mut selected = Vec::new();
     let row = &target.entry.resource;
     if !row.namespaced || !matches!(target.subresource.as_str(), "" | "resize") {
-        return Ok(charges);
+        return Ok(selected);
     }
     let Some(quotas) = registry.catalog.entry("", "v1", "resourcequotas") else {
-        return Ok(charges);
+        return Ok(selected);
     };
     let all = registry.lister().list("", "resourcequotas", &target.namespace).await?;
     // An update that uses nothing more passes even if the quotas have changed since the create.
@@ -74,24 +72,19 @@ pub(super) async fn charge(
             subresource: "status".into(),
         };
         if is_new_usage(target, quota, new, old) {
-            charges.extend(charge_one(registry, target, &of_quota, new, old, context).await?);
+            selected.push(of_quota);
         }
     }
-    Ok(charges)
+    Ok(selected)
 }
 
-/// Recounts a quota's usage and stores it if it changed. Returns `false` during the grace period of
-/// a foreign charge.
+/// Recounts a quota's usage and stores it if it changed. Returns `true` when that is done.
 pub async fn recount(registry: &Registry, quota: &Target) -> Result<bool, ApiError> {
     let of_quota = Target { subresource: "status".into(), ..quota.clone() };
     let mut attempts = Attempts::new(&*registry.storage);
     loop {
         attempts.next(|| of_quota.key()).await?;
-        let Some((quota, stored)) = registry.find(&of_quota).await? else { return Ok(true) };
-        let is_quiet = is_quiet(registry, &of_quota, stored.revision);
-        if !is_quiet && object::at(&quota, &["status", "used"]).is_some() {
-            return Ok(false);
-        }
+        let Some((quota, _)) = registry.find(&of_quota).await? else { return Ok(true) };
         let used = count(registry, &quota, &of_quota).await?;
         let known = read(object::at(&quota, &["status", "used"]));
         let same = known.len() == used.len()
@@ -105,11 +98,6 @@ pub async fn recount(registry: &Registry, quota: &Target) -> Result<bool, ApiErr
             return Ok(true);
         }
     }
-}
-
-fn is_quiet(registry: &Registry, of_quota: &Target, revision: i64) -> bool {
-    let now_ms = timer::monotonic_ms();
-    registry.admission.charges.is_quiet(&of_quota.key(), revision, now_ms)
 }
 
 fn counts(target: &Target, quota: &Object, object: &Object) -> bool {
@@ -154,50 +142,53 @@ fn read(amounts: Option<&Value>) -> Amounts {
         .collect()
 }
 
-/// Charges one quota, retrying on a conflict.
-async fn charge_one(
+/// The writes that charge an object's new usage to the selected quotas, or its rejection. A dry run
+/// needs no writes.
+pub(crate) async fn charge(
     registry: &Registry,
-    target: &Target,
-    of_quota: &Target,
+    charge: Charge<'_>,
     new: &Object,
     old: Option<&Object>,
-    context: &WriteContext,
-) -> Result<Option<Charge>, ApiError> {
-    let mut attempts = Attempts::new(&*registry.storage);
-    loop {
-        attempts.next(|| of_quota.key()).await?;
-        let Some((quota, stored)) = registry.find(of_quota).await? else { return Ok(None) };
-        let is_quiet = is_quiet(registry, of_quota, stored.revision);
-        let delta = delta(target, &quota, new, old);
-        let hard = hard_of(&quota);
-        let mut used = read(object::at(&quota, &["status", "used"]));
-        let is_settled = hard.keys().all(|name| used.contains_key(name));
-        if !is_settled || (is_quiet && !exceeded_of(&delta, &used, &hard).is_empty()) {
-            let counted = count(registry, &quota, of_quota).await?;
-            match is_quiet {
-                true => used = counted,
-                // Keep the recorded usage, and count only resources that the status lacks.
-                false => counted.into_iter().for_each(|(name, amount)| {
-                    used.entry(name).or_insert(amount);
-                }),
+    read: Read,
+) -> Result<Vec<SideWrite>, ApiError> {
+    let (Charge { target, quotas, context }, mut writes) = (charge, Vec::new());
+    for of_quota in quotas {
+        let (entry, key) = (&of_quota.entry, of_quota.key());
+        let mut read = read;
+        let found = loop {
+            let Some(stored) = registry.lister().record(entry, key.as_bytes(), read).await? else {
+                break None;
+            };
+            let quota = registry.decode(entry, &stored)?;
+            let (delta, hard) = (delta(target, &quota, new, old), hard_of(&quota));
+            let mut used = self::read(object::at(&quota, &["status", "used"]));
+            if !hard.keys().all(|name| used.contains_key(name))
+                || !exceeded_of(&delta, &used, &hard).is_empty()
+            {
+                // No transaction would notice that a rejection is stale.
+                if std::mem::replace(&mut read, Read::Quorum) == Read::Local {
+                    continue;
+                }
+                used = count(registry, &quota, of_quota).await?;
             }
-        }
-        let exceeded = exceeded_of(&delta, &used, &hard);
-        if !exceeded.is_empty() {
-            let reason = exceeded_message(&of_quota.name, &exceeded, &delta, &used, &hard);
-            return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
-        }
-        if context.options.dry_run {
-            return Ok(None);
-        }
-        for (name, amount) in &delta {
-            add(&mut used, name, amount.clone());
-        }
-        let charge = registry.admission.charges.begin(&of_quota.key());
-        if save(registry, of_quota, quota, &used).await? {
-            return Ok(Some(charge));
-        }
+            let exceeded = exceeded_of(&delta, &used, &hard);
+            if !exceeded.is_empty() {
+                let reason = exceeded_message(&of_quota.name, &exceeded, &delta, &used, &hard);
+                return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
+            }
+            delta.iter().for_each(|(name, amount)| add(&mut used, name, amount.clone()));
+            break Some((quota, stored, used));
+        };
+        let Some((quota, stored, used)) = found.filter(|_| !context.options.dry_run) else {
+            continue;
+        };
+        let (charged, context) = (with_usage(quota.clone(), &used), own_context());
+        // Boxed because the update is admitted in turn.
+        let updating: LocalFuture<'_, _> =
+            Box::pin(registry.update_beside(of_quota, charged, &quota, &stored, &context));
+        writes.push(updating.await?);
     }
+    Ok(writes)
 }
 
 /// The resources whose limit would be exceeded.
@@ -245,7 +236,6 @@ async fn count(
     quota: &Object,
     of_quota: &Target,
 ) -> Result<Amounts, ApiError> {
-    registry.admission.charges.settled(&of_quota.key()).await?;
     let (namespace, now) = (of_quota.namespace.as_str(), Now::new(timer::wall_clock()));
     let hard = hard_of(quota);
     let zero = Quantity::parse("0").expect("zero is a quantity");
@@ -289,38 +279,36 @@ async fn count(
     Ok(used)
 }
 
-type Saving<'a> = Pin<Box<dyn Future<Output = Result<Saved, ApiError>> + 'a>>;
-
-/// Stores the usage. Returns `false` on a conflict.
-async fn save(
-    registry: &Registry,
-    of_quota: &Target,
-    mut quota: Object,
-    used: &Amounts,
-) -> Result<bool, ApiError> {
+fn with_usage(mut quota: Object, used: &Amounts) -> Object {
     let hard = object::at(&quota, &["spec", "hard"]).cloned().unwrap_or_else(|| json!({}));
     let status = object::map_mut(&mut quota, "status");
     status.insert("hard", hard);
     let texts: Object =
         used.iter().map(|(name, amount)| (name.clone(), amount.to_string().into())).collect();
     status.insert("used", Value::Object(texts));
-    let context = WriteContext {
+    quota
+}
+
+fn own_context() -> WriteContext {
+    WriteContext {
         options: WriteOptions::default(),
         field_manager: MANAGER.to_owned(),
         now: Now::new(timer::wall_clock()),
         warnings: Default::default(),
         user: User::server().into(),
-    };
-    // Boxed because the update is recursive.
-    let saving: Saving<'_> = Box::pin(registry.update(of_quota, quota, &context));
-    match saving.await {
+    }
+}
+
+/// Stores the usage. Returns `false` on a conflict.
+async fn save(
+    registry: &Registry,
+    of_quota: &Target,
+    quota: Object,
+    used: &Amounts,
+) -> Result<bool, ApiError> {
+    match Box::pin(registry.update(of_quota, with_usage(quota, used), &own_context())).await {
         Err(error) if error.status().reason == "Conflict" => Ok(false),
-        result => {
-            let saved = result?;
-            let revision = object::meta_text(&saved.object, "resourceVersion").parse();
-            registry.admission.charges.wrote(&of_quota.key(), revision.unwrap_or(0));
-            Ok(true)
-        }
+        result => result.map(|_| true),
     }
 }
 

@@ -134,17 +134,30 @@ impl Remote {
         Ok(written(response, revision))
     }
 
-    async fn write_leased(&self, write: &Write) -> Result<Written, Status> {
+    async fn write_leased(
+        &self,
+        write: &Write,
+        side_writes: &[SideWrite],
+    ) -> Result<Written, Status> {
+        let request = |lease| {
+            let mut request = transaction(write, lease);
+            for side in side_writes {
+                let TxnRequest { compare, success, .. } = transaction(&side.to_write(), 0);
+                request.compare.extend(compare);
+                request.success.extend(success);
+            }
+            request
+        };
         if write.value.is_none() || write.ttl_seconds == 0 {
-            return self.commit(&transaction(write, 0)).await;
+            return self.commit(&request(0)).await;
         }
         let lease = self.lease_for(write.ttl_seconds).await?;
-        match self.commit(&transaction(write, lease)).await {
+        match self.commit(&request(lease)).await {
             // The lease was revoked.
             Err(status) if status.message == LEASE_NOT_FOUND => {
                 self.shared_lease.borrow_mut().forget(lease);
                 let lease = self.lease_for(write.ttl_seconds).await?;
-                self.commit(&transaction(write, lease)).await
+                self.commit(&request(lease)).await
             }
             result => result,
         }
@@ -194,9 +207,7 @@ impl Storage for Remote {
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        Box::pin(
-            async move { self.write_leased(&write).await.map_err(|status| self.error(&status, 0)) },
-        )
+        self.transact(write, Vec::new())
     }
 
     fn transact(
@@ -204,15 +215,9 @@ impl Storage for Remote {
         write: Write,
         side_writes: Vec<SideWrite>,
     ) -> LocalFuture<'_, Result<Written, StorageError>> {
-        let mut request = transaction(&write, 0);
-        for side in side_writes {
-            let TxnRequest { compare, success, .. } = transaction(&side.to_write(), 0);
-            request.compare.extend(compare);
-            request.success.extend(success);
-        }
-        Box::pin(
-            async move { self.commit(&request).await.map_err(|status| self.error(&status, 0)) },
-        )
+        Box::pin(async move {
+            self.write_leased(&write, &side_writes).await.map_err(|status| self.error(&status, 0))
+        })
     }
 
     fn write_queues(&self) -> Option<&WriteQueues> {

@@ -1,8 +1,5 @@
-//! Tracks quota charges whose objects are not stored yet. A quota is charged before the object is
-//! written, so a recount in between would miss the object and admit one too many.
-//!
-//! A process knows when its own charges have settled. A quota revision written by another process
-//! may stand for an object that is still being written, so a recount waits for a grace period.
+//! Tracks quota charges that were written apart from their objects. The registry writes both in one
+//! transaction and does not use it.
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
