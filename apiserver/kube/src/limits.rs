@@ -167,6 +167,16 @@ pub(crate) const FORM_SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 
 // Watches
 
+/// Election timeouts without a leader after which a member ends its watches: etcd's number.
+pub(crate) const LEADERLESS_ELECTIONS: u64 = 3;
+
+/// How long before its timeout a watch gets a last bookmark: as from kube-apiserver.
+pub(crate) const LAST_BOOKMARK_MS: u64 = 2000;
+
+/// How long the feed of a resource that does not change outlives its last watch. Clients reconnect within
+/// their backoff of 30 seconds, and resume from it even if the store was compacted.
+pub(crate) const FEED_LINGER_MS: u64 = 60_000;
+
 /// The longest watch timeout in seconds, which is effectively unlimited.
 pub(crate) const WATCH_SECONDS_MAX: u64 = 10 * 365 * 24 * 3600;
 

@@ -1,5 +1,6 @@
 //! The Kubernetes API server of one core: its options and parts.
 
+mod leaderless;
 mod tasks;
 
 use std::cell::{Cell, RefCell, RefMut};
@@ -97,6 +98,8 @@ pub struct Kube {
     /// Completes when this server has removed itself from the `kubernetes` endpoints.
     deregistration: RefCell<Option<LocalBoxFuture<'static, ()>>>,
     pub shutdown: Shutdown,
+    /// Requested at shutdown, and when a cluster member has lost its leader.
+    end_of_watches: RefCell<Shutdown>,
     /// Writes in flight, including those whose client has disconnected.
     pub writes_in_flight: Cell<usize>,
     /// This core's flow control.
@@ -176,6 +179,7 @@ impl Kube {
             store,
             lead: Lead::default(),
             deregistration: RefCell::default(),
+            end_of_watches: RefCell::new(shutdown.clone()),
             shutdown,
             writes_in_flight: Cell::new(0),
         })

@@ -86,6 +86,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         let kube =
             Kube::with_api(storage, Some(store), core.shutdown.clone(), port.options, port.api);
         mainstay_kube::metrics::set_store_page(metrics::render);
+        if let Some(election_timeout) = config.options.election {
+            kube.require_leader(election_timeout);
+        }
         kube.start_informers(core.number == 0);
         if core.number == 0 {
             kube.start_system_tasks();

@@ -16,6 +16,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn watch(&self) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(Offer::Watch)?;
         let options = ListOptions::read(&self.call.query, true)?;
+        let end = self.kube.admit_watch()?;
         let request = WatchRequest {
             target: self.target.clone(),
             options,
@@ -25,8 +26,7 @@ impl ResourceRequest<'_> {
             phase: self.call.phase,
             held: self.call.turn.take(),
         };
-        let events =
-            watch::open(self.kube.registry.clone(), request, self.kube.shutdown.clone()).await?;
+        let events = watch::open(self.kube.registry.clone(), request, end).await?;
         let running = Running::watch(&Labels::of(self.call, &self.kube.registry.catalog));
         let events = events.map(move |event| {
             // Counted as long as the stream exists.

@@ -1,6 +1,6 @@
 //! [`Storage`] on the embedded store.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
@@ -22,11 +22,14 @@ use crate::limits::WATCH_BATCH_BYTES;
 pub struct Embedded {
     store: Store,
     shared_lease: RefCell<SharedLease>,
+    /// A linearizable read has succeeded. Until then a member may hold objects that were deleted before
+    /// it started, so every read needs the quorum.
+    has_caught_up: Cell<bool>,
 }
 
 impl Embedded {
     pub fn new(store: Store) -> Embedded {
-        Embedded { store, shared_lease: RefCell::default() }
+        Embedded { store, shared_lease: RefCell::default(), has_caught_up: Cell::new(false) }
     }
 
     async fn read(
@@ -34,8 +37,9 @@ impl Embedded {
         key: &[u8],
         serializable: bool,
     ) -> Result<(Option<Stored>, i64), StorageError> {
-        let (record, revision) =
-            self.store.get(key, serializable).await.map_err(to_storage_error)?;
+        let reading = self.store.get(key, serializable && self.has_caught_up.get());
+        let (record, revision) = reading.await.map_err(to_storage_error)?;
+        self.has_caught_up.set(true);
         Ok((record.as_ref().map(stored), revision))
     }
 
@@ -53,8 +57,10 @@ impl Embedded {
         {
             *first = Bytes::copy_from_slice(start);
         }
+        let serializable = serializable && self.has_caught_up.get();
         let request = RangeRequest { limit, revision, serializable, ..RangeRequest::new(range) };
         let response = self.store.range(request).await.map_err(to_storage_error)?;
+        self.has_caught_up.set(true);
         let items: Vec<Stored> = response.records.iter().map(stored).collect();
         let remaining = response.count.saturating_sub(items.len());
         Ok(Page { revision: response.revision, items, remaining })

@@ -1,6 +1,6 @@
 //! Schedules a watch's bookmarks.
 
-use crate::limits::BOOKMARK_INTERVAL;
+use crate::limits::{BOOKMARK_INTERVAL, LAST_BOOKMARK_MS};
 
 const INTERVAL_MS: u64 = BOOKMARK_INTERVAL.as_millis() as u64;
 
@@ -10,6 +10,8 @@ const INTERVAL_MS: u64 = BOOKMARK_INTERVAL.as_millis() as u64;
 pub(super) struct Bookmarks {
     enabled: bool,
     next_ms: u64,
+    /// When the last bookmark before the watch's timeout is due, unless that has passed.
+    last_ms: u64,
     /// The offset within the interval. It is equal for all watches of a connection, so that they
     /// wake and write together.
     phase_ms: u64,
@@ -27,7 +29,15 @@ impl Bookmarks {
     ) -> Bookmarks {
         let phase_ms = phase % INTERVAL_MS;
         let next_ms = next_ms(now_ms, phase_ms);
-        Bookmarks { enabled, next_ms, phase_ms, delivered_revision }
+        Bookmarks { enabled, next_ms, last_ms: u64::MAX, phase_ms, delivered_revision }
+    }
+
+    /// Adds a bookmark shortly before the watch's timeout, from which its client resumes.
+    pub(super) fn ending_at(self, now_ms: u64, deadline_ms: u64) -> Bookmarks {
+        match deadline_ms.saturating_sub(LAST_BOOKMARK_MS) {
+            last_ms if last_ms > now_ms => Bookmarks { last_ms, ..self },
+            _ => self,
+        }
     }
 
     /// Records that all changes up to `revision` were sent or filtered out.
@@ -37,14 +47,17 @@ impl Bookmarks {
 
     /// The time of the next bookmark, or `deadline_ms` if that is earlier.
     pub(super) fn wake_ms(&self, deadline_ms: u64) -> u64 {
-        if self.enabled { deadline_ms.min(self.next_ms) } else { deadline_ms }
+        if self.enabled { deadline_ms.min(self.next_ms).min(self.last_ms) } else { deadline_ms }
     }
 
     /// The revision of the bookmark that is due, if any. No change up to `synced_revision` is
     /// pending.
     pub(super) fn due(&mut self, now_ms: u64, synced_revision: Option<i64>) -> Option<i64> {
-        if !self.enabled || now_ms < self.next_ms {
+        if !self.enabled || now_ms < self.next_ms.min(self.last_ms) {
             return None;
+        }
+        if now_ms >= self.last_ms {
+            self.last_ms = u64::MAX;
         }
         self.next_ms = next_ms(now_ms, self.phase_ms);
         self.delivered(synced_revision.unwrap_or(0));
@@ -92,6 +105,18 @@ mod tests {
         }
         assert_eq!(bookmarks.wake_ms(u64::MAX), 4 * INTERVAL_MS);
         assert_eq!(bookmarks.wake_ms(7), 7);
+    }
+
+    #[test]
+    fn one_bookmark_precedes_the_timeout() {
+        let mut bookmarks = Bookmarks::new(true, 0, 0, 10).ending_at(0, 5000);
+        assert_eq!(bookmarks.wake_ms(5000), 3000);
+        assert_eq!(
+            [2999, 3000, 3001].map(|now| bookmarks.due(now, Some(20))),
+            [None, Some(20), None]
+        );
+        assert_eq!(bookmarks.wake_ms(5000), 5000);
+        assert_eq!(Bookmarks::new(true, 0, 0, 10).ending_at(0, 2000).wake_ms(2000), 2000);
     }
 
     #[test]

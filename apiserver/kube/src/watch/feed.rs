@@ -12,7 +12,6 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
-use futures_channel::oneshot;
 use mainstay_machinery::status::ApiError;
 use slab::Slab;
 
@@ -37,8 +36,6 @@ pub(super) struct SharedFeed {
     state: Mutex<State>,
     /// Held during a backfill.
     pub(super) backfilling: futures_util::lock::Mutex<()>,
-    /// Dropping it stops the feed's reader.
-    _running: Option<oneshot::Sender<()>>,
 }
 
 #[derive(Default)]
@@ -109,7 +106,7 @@ pub(super) struct Gap {
 impl Feed {
     /// Creates an empty feed that starts after `revision`.
     pub fn new(entry: Rc<Entry>, revision: i64) -> Feed {
-        Feed { entry, shared: Arc::new(SharedFeed::new(revision, None)) }
+        Feed { entry, shared: Arc::new(SharedFeed::new(revision)) }
     }
 
     /// Appends the changes of whole revisions and wakes the matching watches.
@@ -137,9 +134,9 @@ impl Feed {
 }
 
 impl SharedFeed {
-    pub(super) fn new(revision: i64, running: Option<oneshot::Sender<()>>) -> SharedFeed {
+    pub(super) fn new(revision: i64) -> SharedFeed {
         let state = Mutex::new(State { evicted_revision: revision, revision, ..State::default() });
-        SharedFeed { state, backfilling: Default::default(), _running: running }
+        SharedFeed { state, backfilling: Default::default() }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {

@@ -1,6 +1,6 @@
 //! The watch cache: the feeds of all resources, partitioned over the cores. A feed starts with its
-//! resource's first watch, is filled by the core that has the fewest feeds, and ends with the last
-//! watch.
+//! resource's first watch, is filled by the core that has the fewest feeds, and ends at the first
+//! change after its last watch, or after a minute.
 
 use std::cell::Cell;
 use std::collections::HashMap;
@@ -8,7 +8,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-use futures_channel::{mpsc, oneshot};
+use futures_channel::mpsc;
 use futures_util::StreamExt as _;
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
@@ -31,7 +31,16 @@ struct Table {
     partitions: Vec<mpsc::UnboundedSender<Reader>>,
 }
 
+fn name_of(entry: &Entry) -> String {
+    format!("{:?}", entry.identity())
+}
+
 impl Table {
+    fn running(&self, entry: &Rc<Entry>) -> Option<Rc<Feed>> {
+        let shared = self.feeds.get(&name_of(entry))?.0.upgrade().filter(|feed| !feed.is_over())?;
+        Some(Rc::new(Feed { entry: entry.clone(), shared }))
+    }
+
     fn partition_sizes(&mut self) -> Vec<usize> {
         self.feeds.retain(|_, (feed, _)| feed.strong_count() > 0);
         let mut sizes = vec![0; self.partitions.len()];
@@ -86,6 +95,11 @@ impl Feeds {
         });
     }
 
+    /// The feed of a resource, if it has one.
+    pub(super) fn running(&self, entry: &Rc<Entry>) -> Option<Rc<Feed>> {
+        self.lock().running(entry)
+    }
+
     /// The feed of a resource. A new feed starts after `revision`.
     pub(super) fn of(
         &self,
@@ -94,19 +108,16 @@ impl Feeds {
         revision: i64,
         shutdown: &Shutdown,
     ) -> Rc<Feed> {
-        let (name, mut table) = (format!("{:?}", entry.identity()), self.lock());
-        let known = table.feeds.get(&name).and_then(|(feed, _)| feed.upgrade());
-        if let Some(shared) = known.filter(|feed| !feed.is_over()) {
-            return Rc::new(Feed { entry: entry.clone(), shared });
+        let mut table = self.lock();
+        if let Some(feed) = table.running(entry) {
+            return feed;
         }
-        let (running, stopped) = oneshot::channel();
-        let shared = Arc::new(SharedFeed::new(revision, Some(running)));
+        let shared = Arc::new(SharedFeed::new(revision));
         let (own, sizes) = (self.partition.get(), table.partition_sizes());
         // Among equals this core is best, since it has a watch to wake anyway.
         let partition = (0..sizes.len()).min_by_key(|one| (sizes[*one], Some(*one) != own));
-        table.feeds.insert(name, (Arc::downgrade(&shared), partition));
-        let reader =
-            Reader { feed: Arc::downgrade(&shared), entry: entry.detached(), revision, stopped };
+        table.feeds.insert(name_of(entry), (Arc::downgrade(&shared), partition));
+        let reader = Reader::new(shared.clone(), entry.detached(), revision);
         let unassigned = match partition {
             Some(partition) => table.partitions[partition]
                 .unbounded_send(reader)

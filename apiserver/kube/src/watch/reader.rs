@@ -2,74 +2,78 @@
 
 use std::pin::pin;
 use std::rc::Rc;
-use std::sync::Weak;
+use std::sync::Arc;
 use std::task::Waker;
 
-use futures_channel::oneshot;
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
 
 use super::feed::SharedFeed;
-use crate::limits::{FEED_BACKFILL_WINDOW_MS, FEED_IDLE_INTERVAL, FEED_SLICE, FEED_WAKE_UPS};
+use crate::limits::{
+    FEED_BACKFILL_WINDOW_MS, FEED_IDLE_INTERVAL, FEED_LINGER_MS, FEED_SLICE, FEED_WAKE_UPS,
+};
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::{CHANGES, WAKE_UPS};
 use crate::registry::Registry;
 use crate::registry::catalog::Entry;
 use crate::storage::{Change, Changes};
 
-/// A reader that has not started.
+/// Ends its feed when it is dropped, also by a panic. The feed's watches fall back to their own cursors,
+/// and get any error there.
 pub(super) struct Reader {
-    pub(super) feed: Weak<SharedFeed>,
-    pub(super) entry: Entry,
+    feed: Arc<SharedFeed>,
+    entry: Entry,
     /// It reads the changes after this revision.
-    pub(super) revision: i64,
-    /// Completes when the feed is dropped.
-    pub(super) stopped: oneshot::Receiver<()>,
+    revision: i64,
 }
 
-/// Ends a feed when its reader does, also by a panic. Its watches fall back to their own cursors,
-/// and get any error there.
-struct Ending(Weak<SharedFeed>);
-
-impl Drop for Ending {
+impl Drop for Reader {
     fn drop(&mut self) {
-        if let Some(feed) = self.0.upgrade() {
-            feed.end();
-        }
+        self.feed.end();
     }
 }
 
 impl Reader {
+    pub(super) fn new(feed: Arc<SharedFeed>, entry: Entry, revision: i64) -> Reader {
+        Reader { feed, entry, revision }
+    }
+
     pub(super) fn spawn(self, registry: &Rc<Registry>, shutdown: &Shutdown) {
-        let Reader { feed, entry, revision, stopped } = self;
         let (registry, shutdown) = (registry.clone(), shutdown.clone());
         spawn_local(async move {
-            let feed = Ending(feed);
-            let running = pin!(run(&feed.0, &entry, &registry, revision + 1));
-            select(running, select(stopped, pin!(shutdown.requested()))).await;
+            select(pin!(self.run(&registry)), pin!(shutdown.requested())).await;
         });
     }
-}
 
-async fn run(feed: &Weak<SharedFeed>, entry: &Entry, registry: &Registry, start_revision: i64) {
-    let directory = entry.directory("");
-    let watched = registry.storage.watch(directory.as_bytes(), false, start_revision).await;
-    let Ok(mut changes) = watched else { return };
-    let mut backfill_until_ms = Some(timer::monotonic_ms() + FEED_BACKFILL_WINDOW_MS);
-    loop {
-        let happened = timer::timeout(FEED_IDLE_INTERVAL, changes.next()).await;
-        let Some(feed) = feed.upgrade() else { return };
-        if backfill_until_ms.take_if(|until_ms| timer::monotonic_ms() >= *until_ms).is_some() {
-            feed.close_backfill();
-        }
-        match happened {
-            Some(Ok(batch)) => take(&feed, entry, registry, batch).await,
-            Some(Err(_)) => return,
-            None => {
-                if let Some(revision) = changes.synced_revision() {
-                    feed.reached(revision);
-                    feed.clear_recent();
+    async fn run(&self, registry: &Registry) {
+        let Reader { feed, entry, revision } = self;
+        let directory = entry.directory("");
+        let watched = registry.storage.watch(directory.as_bytes(), false, revision + 1).await;
+        let Ok(mut changes) = watched else { return };
+        let mut used_ms = timer::monotonic_ms();
+        let mut backfill_until_ms = Some(used_ms + FEED_BACKFILL_WINDOW_MS);
+        loop {
+            let happened = timer::timeout(FEED_IDLE_INTERVAL, changes.next()).await;
+            let now_ms = timer::monotonic_ms();
+            let has_changed = matches!(&happened, Some(Ok(batch)) if !batch.changes.is_empty());
+            // Every other reference is a watch's.
+            if Arc::strong_count(feed) > 1 {
+                used_ms = now_ms;
+            } else if has_changed || now_ms >= used_ms + FEED_LINGER_MS {
+                return;
+            }
+            if backfill_until_ms.take_if(|until_ms| now_ms >= *until_ms).is_some() {
+                feed.close_backfill();
+            }
+            match happened {
+                Some(Ok(batch)) => take(feed, entry, registry, batch).await,
+                Some(Err(_)) => return,
+                None => {
+                    if let Some(revision) = changes.synced_revision() {
+                        feed.reached(revision);
+                        feed.clear_recent();
+                    }
                 }
             }
         }

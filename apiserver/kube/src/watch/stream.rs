@@ -129,8 +129,10 @@ pub async fn open(
     let now_ms = timer::monotonic_ms();
     let seconds = request.options.timeout_seconds.filter(|seconds| *seconds > 0);
     let seconds = seconds.unwrap_or(request.seconds);
+    let deadline_ms = now_ms.saturating_add(seconds.saturating_mul(1000));
     let bookmarks =
-        Bookmarks::new(request.options.allow_bookmarks, now_ms, request.phase, start_revision - 1);
+        Bookmarks::new(request.options.allow_bookmarks, now_ms, request.phase, start_revision - 1)
+            .ending_at(now_ms, deadline_ms);
     // Boxed, because it is moved with every event.
     let mut watch = Box::new(Watch {
         registry,
@@ -140,7 +142,7 @@ pub async fn open(
         source: Source::Nothing,
         start_revision,
         columns_sent: false,
-        deadline_ms: now_ms.saturating_add(seconds.saturating_mul(1000)),
+        deadline_ms,
         alarm: None,
         woken: None,
         bookmarks,
@@ -154,7 +156,7 @@ pub async fn open(
         ended: false,
     });
     // Opened before the initial state is sent: its changes wait in the store's history.
-    let first = watch.connect().await;
+    let first = if watch.join_running_feed() { None } else { watch.connect().await };
     watch.note_beginning();
     Ok(stream::unfold((watch, first), |(mut watch, failed)| async move {
         if watch.ended {
@@ -324,6 +326,16 @@ impl Watch {
             Poll::Pending
         })
         .await
+    }
+
+    /// Resumes from the resource's feed if that has all later changes, which the store may have compacted.
+    fn join_running_feed(&mut self) -> bool {
+        let feed = self.registry.feeds.running(&self.request.target.entry);
+        if let Some(feed) = feed.filter(|_| self.initial.is_none()) {
+            self.join(&feed, self.start_revision - 1);
+        }
+        self.is_new = !matches!(self.source, Source::Shared(_));
+        !self.is_new
     }
 
     /// Joins the feed without reading the store, if the feed has or can get the changes to resume

@@ -1,0 +1,49 @@
+//! Ends the watches of a member that has no leader, so that their clients connect to another member
+//! instead of believing that nothing changes.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{spawn_local, timer};
+use mainstay_machinery::status::ApiError;
+
+use super::Kube;
+use crate::limits::LEADERLESS_ELECTIONS;
+
+impl Kube {
+    /// Makes this core's watches depend on a leader. Call it on every core of a cluster member, before
+    /// it serves.
+    #[doc(hidden)]
+    pub fn require_leader(self: &Rc<Self>, election_timeout: Duration) {
+        self.end_of_watches.replace(Shutdown::default());
+        let kube = self.clone();
+        spawn_local(async move {
+            let mut missed = 0;
+            while timer::timeout(election_timeout, kube.shutdown.requested()).await.is_none() {
+                missed = if kube.has_leader() { 0 } else { missed + 1 };
+                if missed >= LEADERLESS_ELECTIONS {
+                    kube.end_of_watches.borrow().request();
+                }
+            }
+            kube.end_of_watches.replace(kube.shutdown.clone()).request();
+        });
+    }
+
+    fn has_leader(&self) -> bool {
+        self.store.as_ref().is_none_or(|store| store.leader() != 0)
+    }
+
+    /// The signal at which a new watch ends, or its rejection.
+    pub(crate) fn admit_watch(&self) -> Result<Shutdown, ApiError> {
+        let mut end = self.end_of_watches.borrow_mut();
+        if end.is_requested() && !self.shutdown.is_requested() {
+            if !self.has_leader() {
+                let message = "this member has no leader and cannot see changes; connect to another member or try again later";
+                return Err(ApiError::too_many_requests(message, 1));
+            }
+            *end = Shutdown::default();
+        }
+        Ok(end.clone())
+    }
+}
