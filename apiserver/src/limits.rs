@@ -9,3 +9,6 @@ pub(crate) const TRANSACTION_OPERATIONS: usize = 1 << 20;
 
 /// Audit events buffered for the webhook: a few minutes of a busy cluster.
 pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;
+
+/// The pause before a starting API server asks its external etcd again.
+pub(crate) const ETCD_STARTUP_RETRY: std::time::Duration = std::time::Duration::from_millis(500);

@@ -1,6 +1,8 @@
 //! Creates the objects that every cluster starts with: system namespaces, RBAC roles, priority
 //! classes, flow control objects and the `kubernetes` Service.
 
+mod trust;
+
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -140,18 +142,25 @@ async fn publish_client_authentication(
     };
     let data: object::Object =
         published.iter().map(|(key, text)| ((*key).to_owned(), text.as_str().into())).collect();
-    if let Some((mut existing, _)) = registry.find(&target).await? {
-        if object::map(&existing, "data") == Some(&data) {
-            return Ok(());
-        }
-        existing.insert("data", data.into());
-        return registry.update(&target, existing, &server_context()).await.map(drop);
-    }
     let object = json!({
         "apiVersion": "v1", "kind": "ConfigMap",
-        "metadata": {"name": AUTHENTICATION, "namespace": "kube-system"}, "data": data,
+        "metadata": {"name": AUTHENTICATION, "namespace": "kube-system"}, "data": data.clone(),
     });
-    create(registry, "configmaps", "kube-system", AUTHENTICATION, object).await
+    // Another server may create it first, so it is read after that.
+    if registry.find(&target).await?.is_none() {
+        create(registry, "configmaps", "kube-system", AUTHENTICATION, object).await?;
+    }
+    let (mut existing, _) = registry.load(&target).await?;
+    // The members of a cluster share their CAs. Servers on an external etcd need not.
+    let data = match object::map(&existing, "data").filter(|_| !registry.storage.is_embedded()) {
+        Some(others) => trust::merged(others, &data, Now::new(timer::wall_clock())),
+        None => data,
+    };
+    if object::map(&existing, "data").map_or(data.is_empty(), |stored| *stored == data) {
+        return Ok(());
+    }
+    existing.insert("data", data.into());
+    registry.update(&target, existing, &server_context()).await.map(drop)
 }
 
 /// Sets the `Ready` condition of the default ServiceCIDR, as its controller would.

@@ -9,6 +9,7 @@ pub mod allocator;
 pub mod audit;
 pub mod authn;
 pub mod authz;
+mod backoff;
 pub mod bootstrap;
 pub mod compaction;
 mod compat;

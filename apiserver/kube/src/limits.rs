@@ -200,8 +200,9 @@ pub(crate) const FEED_IDLE_INTERVAL: Duration = Duration::from_secs(5);
 
 const _: () = assert!(FEED_SLICE < FEED_CHANGES, "watches have their turn before changes are gone");
 
-/// The pause before an informer relists after an error.
-pub(crate) const RELIST_BACKOFF: Duration = Duration::from_millis(500);
+/// The first and the longest pause before an informer relists after an error. A longer one would delay
+/// readiness after an outage.
+pub(crate) const RELIST_BACKOFF: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(4)];
 
 /// How long a new feed reads older changes for watches that resume, and how many it holds meanwhile. After a
 /// restart all clients reconnect within their backoff of 30 seconds.
@@ -277,13 +278,18 @@ pub(crate) const REPAIR_BACKOFF: Duration = Duration::from_secs(3);
 /// The timeout of one request to an external etcd: longer than an election.
 pub(crate) const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Attempts, and the pause between them, when no external etcd endpoint responds: enough to outlast
-/// an election.
-pub(crate) const REMOTE_READ_TRIES: usize = 25;
-pub(crate) const REMOTE_RETRY_INTERVAL: Duration = Duration::from_millis(200);
+/// How long a request is retried when no member of an external etcd responds: longer than an election.
+pub(crate) const REMOTE_RETRY_MS: u64 = 5000;
 
-/// Attempts for a watch, whose client would otherwise have to relist.
-pub(crate) const REMOTE_WATCH_TRIES: usize = 150;
+/// The same for a watch, whose client would otherwise have to relist.
+pub(crate) const REMOTE_WATCH_RETRY_MS: u64 = 30_000;
+
+/// The first and the longest pause between those attempts. The first retry goes to another member.
+pub(crate) const REMOTE_BACKOFF: [Duration; 2] = [Duration::from_millis(10), Duration::from_secs(1)];
+
+/// The size from which an object's JSON may exceed etcd's default request limit of 1.5 MiB, with room for
+/// its key, encryption and side writes.
+pub(crate) const REMOTE_JSON_BYTES: usize = 1408 << 10;
 
 /// The interval of progress requests for an idle watch on an external etcd. Bookmarks are due every
 /// minute.

@@ -7,15 +7,15 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_util::future::join;
-use mainstay_engine::runtime::{self, StorelessCore};
+use mainstay_engine::runtime;
+use mainstay_engine::runtime::StorelessCore;
 use mainstay_kube::storage::prefix_router::PrefixRouter;
-use mainstay_kube::storage::prefixed::{self, Prefixed};
+use mainstay_kube::storage::prefixed::Prefixed;
 use mainstay_kube::storage::remote::{Remote, SharedWatches};
-use mainstay_kube::storage::{Storage, keys};
+use mainstay_kube::storage::{Storage, keys, prefixed};
 use mainstay_kube::{Kube, compaction};
 use mainstay_machinery::schema::Schema;
-use mainstay_net::client::TlsFiles;
-use mainstay_net::client::{Calls, Route, TlsOptions, TlsPaths};
+use mainstay_net::client::{Calls, Route, TlsFiles, TlsOptions, TlsPaths};
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::{Bounds, Server, held, listener, open_files, pki};
 use time::OffsetDateTime;
@@ -23,9 +23,10 @@ use time::OffsetDateTime;
 use super::banner::{Banner, banner_end};
 use super::kubernetes::{choose_api, kube_port};
 use super::per_core::{listen, wait_for_bootstrap};
-use super::ports::{self, Endpoint, KubePort};
-use super::{ServeError, credentials, log_notices};
+use super::ports::{Endpoint, KubePort};
+use super::{ServeError, credentials, log_notices, ports};
 use crate::cli::{ApiserverConfig, ServersOverride};
+use crate::limits::ETCD_STARTUP_RETRY;
 
 /// What every core needs.
 #[derive(Clone)]
@@ -169,7 +170,8 @@ async fn storage(
         if post.number == 0 {
             tracing::warn!(%error, "etcd does not respond yet");
         }
-        if post.shutdown.is_requested() {
+        // A refusal, such as for want of a permission, comes at once.
+        if runtime::timer::timeout(ETCD_STARTUP_RETRY, post.shutdown.requested()).await.is_some() {
             return None;
         }
     }

@@ -5,6 +5,9 @@ use mainstay_machinery::request::query::Query;
 
 use crate::limits::STORAGE_CHECK_TIMEOUT;
 use crate::registry::Registry;
+use crate::storage::{Storage, StorageError};
+use crate::storage::encryption::Encryption;
+
 
 /// The endpoints that include a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,8 +106,37 @@ pub struct Report {
 
 /// Whether a read reaches the storage.
 pub async fn storage_works(registry: &Registry) -> bool {
-    let reading = registry.storage.get(b"/registry/health");
-    timer::timeout(STORAGE_CHECK_TIMEOUT, reading).await.is_some_and(|result| result.is_ok())
+    in_time(registry.storage.get(b"/registry/health")).await.is_ok()
+}
+
+async fn in_time<T>(reading: impl Future<Output = Result<T, StorageError>>) -> Result<(), String> {
+    match timer::timeout(STORAGE_CHECK_TIMEOUT, reading).await {
+        Some(result) => result.map(drop).map_err(|error| error.to_string()),
+        None => Err(format!("the store did not respond within {STORAGE_CHECK_TIMEOUT:?}")),
+    }
+}
+
+/// The readiness of each store of `--etcd-servers-overrides`, and a failure if an object cannot be
+/// decrypted. `runs` says whether the request includes a check.
+pub(super) async fn storage_readiness(storage: &dyn Storage, encryption: Option<&Encryption>, runs: impl Fn(&str) -> bool) -> Vec<Check> {
+    let check = |name: String, result: Result<(), String>| Check { name, scope: Scope::ReadyOnly, problem: result.err() };
+    let overrides = storage.separate_prefixes().into_iter().enumerate().map(async |(number, prefix)| {
+        let name = format!("etcd-override-readiness-{number}");
+        let result = match runs(&name) {
+            true => in_time(storage.newest_revision(prefix.as_bytes())).await,
+            false => Ok(()),
+        };
+        check(name, result)
+    });
+    let mut checks = futures_util::future::join_all(overrides).await;
+    if let Some(encryption) = encryption {
+        let result = match runs("decryption") {
+            true => in_time(encryption.check_unreadable(storage)).await,
+            false => Ok(()),
+        };
+        checks.push(check("decryption".to_owned(), result));
+    }
+    checks
 }
 
 /// Whether a request runs any check whose name starts with `name`. Checks that wait for another system

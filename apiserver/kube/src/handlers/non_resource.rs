@@ -302,7 +302,7 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
         has_started(kube) || startup::wait(kube, HEALTH_BOOTSTRAP_WAIT, has_started).await;
     let is_stalled =
         kube.registry.storage.disk_is_stalled() && !call.info.path.starts_with("/livez");
-    let runs = |name| health::runs_check(&call.info.path, &call.query, name);
+    let runs = |name: &str| health::runs_check(&call.info.path, &call.query, name);
     let facts = health::Facts {
         stopping: kube.shutdown.is_announced(),
         bootstrapped,
@@ -310,6 +310,10 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
             || (!is_stalled && health::storage_works(&kube.registry).await),
     };
     let mut checks = facts.checks();
+    if call.info.path.starts_with("/readyz") {
+        let encryption = kube.options.encryption.as_ref().map(|configured| &*configured.encryption);
+        checks.extend(health::storage_readiness(&*kube.registry.storage, encryption, runs).await);
+    }
     if let Some(configured) = &kube.options.encryption
         && !call.info.path.starts_with("/livez")
     {

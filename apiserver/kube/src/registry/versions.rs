@@ -10,8 +10,10 @@ use mainstay_machinery::{object, value};
 use super::Registry;
 use super::catalog::Entry;
 use crate::crd::conversion::Conversion;
-use crate::limits::CONVERSION_BYTES;
+use crate::limits::{CONVERSION_BYTES, REMOTE_JSON_BYTES};
 use crate::storage::Stored;
+use crate::response::encoding;
+
 
 impl Registry {
     /// Converts stored values to the version of `entry`. Does nothing without a webhook.
@@ -68,7 +70,12 @@ impl Registry {
     pub async fn encode(&self, entry: &Entry, object: &Object) -> Result<Bytes, ApiError> {
         let stored_version = entry.stored_api_version();
         if entry.api_version == stored_version {
-            return Ok(value::encode(object));
+            let json = value::encode(object);
+            // JSON's escapes and base64 can exceed a limit that kube-apiserver's protobuf stays within.
+            if json.len() > REMOTE_JSON_BYTES && !self.storage.is_embedded() {
+                return Ok(encoding::smaller_as_protobuf(entry, object, json));
+            }
+            return Ok(json);
         }
         let object = object.clone();
         let object = match entry.conversion() {

@@ -124,6 +124,17 @@ pub fn decode_stored_protobuf(schema: &Schema, key: &[u8], bytes: &[u8]) -> Resu
     Ok(object)
 }
 
+/// An object as kube-apiserver stores it, if that is protobuf and smaller than its `json`.
+pub(crate) fn smaller_as_protobuf(entry: &Entry, object: &Object, json: Bytes) -> Bytes {
+    let mut object = object.clone();
+    mainstay_machinery::object::metadata_mut(&mut object).remove("resourceVersion");
+    let document = Value::Object(object);
+    if entry.custom.is_some() || !has_protobuf(&document) {
+        return json;
+    }
+    std::cmp::min_by_key(json, encode_protobuf(&document), Bytes::len)
+}
+
 /// Encodes any document.
 pub fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes {
     let mut out = Vec::with_capacity(512);

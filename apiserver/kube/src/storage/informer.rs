@@ -7,6 +7,9 @@ use mainstay_engine::runtime::timer;
 
 use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
 use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF};
+use crate::backoff::Backoff;
+
+
 
 /// What an [`Informer`] delivers: `Listing`, any number of `Listed`, `Synced`, and then `Changed` until
 /// an error starts the sequence again.
@@ -28,6 +31,7 @@ pub(crate) struct Informer {
     /// Everything up to this revision was delivered. 0 until the first page is read.
     revision: i64,
     state: State,
+    backoff: Backoff,
 }
 
 /// Pending operations are held here, so that a cancelled [`Informer::next`] loses no progress.
@@ -47,6 +51,7 @@ impl Informer {
             skipped: &[],
             revision: 0,
             state,
+            backoff: Backoff::new(RELIST_BACKOFF),
         }
     }
 
@@ -64,7 +69,7 @@ impl Informer {
     /// Logs an error and relists after a pause. Callers use it when they cannot process an event.
     pub(crate) fn relist(&mut self, error: &dyn Display) {
         tracing::warn!("relisting {} after an error: {error}", self.prefix);
-        self.state = State::Starting(Box::pin(timer::sleep(RELIST_BACKOFF)));
+        self.state = State::Starting(Box::pin(timer::sleep(self.backoff.next_pause())));
     }
 
     /// Waits for the next event. Safe to cancel.
@@ -107,6 +112,7 @@ impl Informer {
                 let mut changes = changes.await?;
                 changes.pass_over(self.skipped);
                 self.state = State::Watching(changes);
+                self.backoff.reset();
                 Ok(Event::Synced)
             }
             State::Watching(changes) => {

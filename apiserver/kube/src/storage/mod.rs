@@ -193,6 +193,11 @@ pub trait Storage {
     /// Compacts history up to `revision`. A router compacts only its default store.
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>>;
 
+    /// The key prefixes that are in other stores than the default one.
+    fn separate_prefixes(&self) -> Vec<&str> {
+        Vec::new()
+    }
+
     /// Whether the store is in this process, with all current objects in its memory.
     fn is_embedded(&self) -> bool {
         false

@@ -102,6 +102,10 @@ impl Storage for PrefixRouter {
         self.rest.compact(revision)
     }
 
+    fn separate_prefixes(&self) -> Vec<&str> {
+        self.parts.iter().map(|(directory, _)| directory.as_str()).collect()
+    }
+
     fn disk_is_stalled(&self) -> bool {
         self.rest.disk_is_stalled()
     }

@@ -31,11 +31,11 @@ const DECRYPT_ATTEMPTS: usize = 2;
 
 /// The current encryption plan. Shared by all cores and replaced when the file changes.
 #[derive(Debug, Default)]
-pub struct Encryption(Mutex<Arc<Plan>>, OnceLock<String>);
+pub struct Encryption(Mutex<Arc<Plan>>, OnceLock<String>, Mutex<Option<Bytes>>);
 
 impl Encryption {
     pub fn new(plan: Plan) -> Encryption {
-        Encryption(Mutex::new(Arc::new(plan)), OnceLock::new())
+        Encryption(Mutex::new(Arc::new(plan)), OnceLock::new(), Mutex::default())
     }
 
     /// Declares that keys are stored below `root`; see [`prefixed`].
@@ -46,6 +46,19 @@ impl Encryption {
     /// The key as it is stored, which the ciphers authenticate.
     fn stored_key<'a>(&self, key: &'a [u8]) -> Cow<'a, [u8]> {
         self.1.get().map_or(key.into(), |root| prefixed::relocate(key, ROOT, root).to_vec().into())
+    }
+
+    /// The key of the last current value that could not be decrypted.
+    fn unreadable(&self) -> std::sync::MutexGuard<'_, Option<Bytes>> {
+        self.2.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Reads that key again, and fails for as long as it cannot be decrypted.
+    pub(crate) async fn check_unreadable(&self, storage: &dyn Storage) -> Result<(), StorageError> {
+        let Some(key) = self.unreadable().clone() else { return Ok(()) };
+        storage.get_recent(&key).await?;
+        self.unreadable().take_if(|last| *last == key);
+        Ok(())
     }
 
     fn plan(&self) -> Arc<Plan> {
@@ -194,7 +207,8 @@ impl Transformer {
 
     async fn open_stored(&self, stored: &mut Stored) -> Result<(), StorageError> {
         let value = std::mem::take(&mut stored.value);
-        (stored.value, stored.stale) = self.open(&stored.key, value).await?;
+        let note = |_: &StorageError| *self.encryption.unreadable() = Some(Bytes::copy_from_slice(&stored.key));
+        (stored.value, stored.stale) = self.open(&stored.key, value).await.inspect_err(note)?;
         Ok(())
     }
 
@@ -295,6 +309,10 @@ impl Storage for Encrypted {
 
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
         self.inner.compact(revision)
+    }
+
+    fn separate_prefixes(&self) -> Vec<&str> {
+        self.inner.separate_prefixes()
     }
 
     fn is_embedded(&self) -> bool {

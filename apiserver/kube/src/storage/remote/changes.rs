@@ -8,18 +8,17 @@ use mainstay_engine::runtime::timer;
 use mainstay_net::grpc::{Code, Replies, Status};
 use mainstay_net::{BoxedBody, grpc};
 use mainstay_proto::maintenance::{StatusRequest, StatusResponse};
-use mainstay_proto::watch::{
-    WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchRequestUnion, WatchResponse,
-};
+use mainstay_proto::watch::{WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_proto::{Event, EventType};
 use prost::Message as _;
 
 use super::endpoints::{Endpoints, Member, is_transient};
 use super::{COMPACTED, end_of, to_storage_error};
-use crate::limits::{
-    REMOTE_PROGRESS_INTERVAL, REMOTE_RETRY_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_TRIES,
-};
+use crate::limits::{REMOTE_PROGRESS_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_RETRY_MS, REMOTE_BACKOFF};
 use crate::storage::{Change, Changes, StorageError};
+use crate::backoff::Backoff;
+
+
 
 /// A watch of a key prefix.
 pub(super) struct EtcdWatch {
@@ -38,17 +37,18 @@ impl EtcdWatch {
 
     /// The next complete revisions. The batch is empty if it only reports progress.
     pub(super) async fn next(&mut self) -> Result<Changes, StorageError> {
-        let mut failures = 0;
+        let (mut backoff, mut paused_ms) = (Backoff::new(REMOTE_BACKOFF), 0);
         loop {
             match self.receive().await {
                 Ok(Some(changes)) => return Ok(changes),
-                Ok(None) => failures = 0,
-                Err(status) if is_transient(&status) && failures < REMOTE_WATCH_TRIES => {
-                    failures += 1;
+                Ok(None) => (backoff, paused_ms) = (Backoff::new(REMOTE_BACKOFF), 0),
+                Err(status) if is_transient(&status) && paused_ms < REMOTE_WATCH_RETRY_MS => {
+                    let pause = backoff.next_pause();
+                    paused_ms += pause.as_millis() as u64;
                     // Resuming after the last complete revision loses and repeats nothing.
                     self.stream = None;
                     self.assembler.partial.clear();
-                    timer::sleep(REMOTE_RETRY_INTERVAL).await;
+                    timer::sleep(pause).await;
                 }
                 Err(status) => return Err(to_storage_error(&status, self.assembler.next, 0)),
             }

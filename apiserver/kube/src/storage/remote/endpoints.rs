@@ -16,11 +16,15 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::ResponseHeader;
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use prost::Message;
+use bytes::Bytes;
 
 use crate::limits::{REMOTE_PROBE_INTERVAL, REMOTE_PROBE_TIMEOUT, REMOTE_TIMEOUT};
 
+
+
 pub(super) const RANGE: &str = "/etcdserverpb.KV/Range";
 const NO_LEADER: &str = "etcdserver: no leader";
+const LEARNER: &str = "etcdserver: rpc not supported for learner";
 
 /// One core's connections to the members of a cluster.
 pub(super) struct Endpoints {
@@ -28,6 +32,8 @@ pub(super) struct Endpoints {
     /// The member that the round robin tries next.
     next: Cell<usize>,
     is_probing: Cell<bool>,
+    /// The key that probes read. etcd may permit no key outside the server's prefix.
+    pub(super) health_key: Bytes,
     /// The latest revision that any response has reported, on any core.
     latest_revision: Arc<AtomicI64>,
 }
@@ -41,7 +47,7 @@ pub(super) struct Member {
 }
 
 impl Endpoints {
-    pub(super) fn new(calls: &Calls, latest_revision: Arc<AtomicI64>) -> Rc<Endpoints> {
+    pub(super) fn new(calls: &Calls, root: &str, latest_revision: Arc<AtomicI64>) -> Rc<Endpoints> {
         let member = |local: Calls| Member {
             with_leader: local.with_metadata(
                 HeaderName::from_static("hasleader"),
@@ -54,6 +60,7 @@ impl Endpoints {
             members: calls.per_server().into_iter().map(member).collect(),
             next: Cell::new(0),
             is_probing: Cell::new(false),
+            health_key: format!("{root}health").into(),
             latest_revision,
         })
     }
@@ -127,12 +134,11 @@ impl Endpoints {
 
 /// Probes one member for as long as the endpoints exist.
 async fn probe(endpoints: Weak<Endpoints>, index: usize) {
-    let request =
-        RangeRequest { key: "/registry/health".into(), count_only: true, ..Default::default() };
     loop {
         timer::sleep(REMOTE_PROBE_INTERVAL).await;
         let Some(endpoints) = endpoints.upgrade() else { return };
-        let member = &endpoints.members[index];
+        let (member, key) = (&endpoints.members[index], endpoints.health_key.clone());
+        let request = RangeRequest { key, count_only: true, ..Default::default() };
         match member.with_leader.unary::<RangeResponse>(RANGE, &request, REMOTE_PROBE_TIMEOUT).await
         {
             Err(status) if is_transient(&status) => endpoints.report(member, &status),
@@ -145,14 +151,15 @@ async fn probe(endpoints: Weak<Endpoints>, index: usize) {
     }
 }
 
-/// Whether a retry may succeed: a member failed, or the cluster has no leader.
+/// Whether a retry may succeed: a member failed or is a learner, or the cluster has no leader.
 pub(super) fn is_transient(status: &Status) -> bool {
     use Code::{Canceled, DeadlineExceeded, Unavailable, Unknown};
-    matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown)
+    matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown) || status.message == LEARNER
 }
 
-/// Whether a request certainly had no effect: no member was reached, or the member had no leader.
+/// Whether a request certainly had no effect: no member was reached, or the member refused it for
+/// want of a leader or a vote.
 pub(super) fn had_no_effect(status: &Status) -> bool {
-    status.code == Code::Unavailable
-        && (status.message.starts_with("connection error: ") || status.message == NO_LEADER)
+    let is_unreached = status.code == Code::Unavailable && status.message.starts_with("connection error: ");
+    is_unreached || [NO_LEADER, LEARNER].contains(&status.message.as_str())
 }

@@ -15,22 +15,18 @@ use mainstay_engine::runtime::timer;
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::KeyValue;
-use mainstay_proto::kv::{
-    CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget,
-    DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response,
-    TargetUnion, TxnRequest, TxnResponse,
-};
+use mainstay_proto::kv::{CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response, TargetUnion, TxnRequest, TxnResponse};
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
 
 use self::cache::WatchCache;
 use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
 use self::history::Scope;
 use super::leases::{SharedLease, granted_seconds};
-use super::{
-    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
-    Written,
-};
-use crate::limits::{REMOTE_PROBE_TIMEOUT, REMOTE_READ_TRIES, REMOTE_RETRY_INTERVAL};
+use super::{ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues, Written};
+use crate::limits::{REMOTE_PROBE_TIMEOUT, REMOTE_RETRY_MS, REMOTE_BACKOFF};
+use crate::backoff::Backoff;
+
+
 
 pub use self::cache::SharedWatches;
 
@@ -54,7 +50,7 @@ impl Remote {
     /// For a cluster that holds the objects below `root` (`--etcd-prefix`). All cores pass the same
     /// `shared` for one cluster.
     pub fn with_root(calls: Calls, root: &str, shared: Arc<SharedWatches>) -> Remote {
-        let endpoints = Endpoints::new(&calls, shared.latest_revision.clone());
+        let endpoints = Endpoints::new(&calls, root, shared.latest_revision.clone());
         Remote {
             watches: WatchCache::new(endpoints.clone(), root, shared),
             endpoints,
@@ -71,12 +67,12 @@ impl Remote {
         needs_leader: bool,
         may_retry: fn(&Status) -> bool,
     ) -> Result<R, Status> {
-        let retry_ms = REMOTE_READ_TRIES as u64 * REMOTE_RETRY_INTERVAL.as_millis() as u64;
-        let deadline_ms = timer::monotonic_ms() + retry_ms;
+        let deadline_ms = timer::monotonic_ms() + REMOTE_RETRY_MS;
+        let mut backoff = Backoff::new(REMOTE_BACKOFF);
         loop {
             match self.endpoints.call(path, request, needs_leader).await {
                 Err(status) if may_retry(&status) && timer::monotonic_ms() < deadline_ms => {
-                    timer::sleep(REMOTE_RETRY_INTERVAL).await;
+                    timer::sleep(backoff.next_pause()).await;
                 }
                 result => return result,
             }
@@ -245,7 +241,7 @@ impl Storage for Remote {
     }
 
     fn newest_revision<'a>(&'a self, _key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
-        Box::pin(async move { self.get(b"/registry/health").await.map(|(_, revision)| revision) })
+        Box::pin(async move { self.get(&self.endpoints.health_key).await.map(|(_, revision)| revision) })
     }
 
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
