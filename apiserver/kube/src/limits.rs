@@ -202,7 +202,8 @@ const _: () = assert!(FEED_SLICE < FEED_CHANGES, "watches have their turn before
 
 /// The first and the longest pause before an informer relists after an error. A longer one would delay
 /// readiness after an outage.
-pub(crate) const RELIST_BACKOFF: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(4)];
+pub(crate) const RELIST_BACKOFF: [Duration; 2] =
+    [Duration::from_millis(500), Duration::from_secs(4)];
 
 /// How long a new feed reads older changes for watches that resume, and how many it holds meanwhile. After a
 /// restart all clients reconnect within their backoff of 30 seconds.
@@ -285,7 +286,8 @@ pub(crate) const REMOTE_RETRY_MS: u64 = 5000;
 pub(crate) const REMOTE_WATCH_RETRY_MS: u64 = 30_000;
 
 /// The first and the longest pause between those attempts. The first retry goes to another member.
-pub(crate) const REMOTE_BACKOFF: [Duration; 2] = [Duration::from_millis(10), Duration::from_secs(1)];
+pub(crate) const REMOTE_BACKOFF: [Duration; 2] =
+    [Duration::from_millis(10), Duration::from_secs(1)];
 
 /// The size from which an object's JSON may exceed etcd's default request limit of 1.5 MiB, with room for
 /// its key, encryption and side writes.
@@ -305,3 +307,21 @@ pub(crate) const REMOTE_HISTORY_BYTES: usize = 2 << 20;
 /// Additional etcd watches for watchers behind those changes, each with a history of that size.
 /// Further watchers get 410 Gone and relist.
 pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
+
+/// The bytes of one resource in the object cache: twice those of 150,000 typical pods. A larger resource is
+/// read from etcd.
+pub(crate) const CACHE_RESOURCE_BYTES: usize = 2 << 30;
+
+/// How long a resource stays cached without a read.
+pub(crate) const CACHE_IDLE_MS: u64 = 600_000;
+
+/// How long a resource is read from etcd after its cache has failed.
+pub(crate) const CACHE_RETRY: Duration = Duration::from_secs(30);
+
+/// How long a read waits for this process's own write to arrive in the cache before it asks etcd.
+pub(crate) const CACHE_WRITE_WAIT: Duration = Duration::from_millis(100);
+
+/// The bytes of replaced objects, and the revisions, that a cached resource keeps for the later pages of
+/// lists: about a second of a busy cluster's pods. Beyond them a list continues in etcd.
+pub(crate) const CACHE_UNDO_BYTES: usize = 4 << 20;
+pub(crate) const CACHE_OPEN_LISTS: usize = 256;

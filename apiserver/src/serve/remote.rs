@@ -9,6 +9,7 @@ use std::sync::Arc;
 use futures_util::future::join;
 use mainstay_engine::runtime;
 use mainstay_engine::runtime::StorelessCore;
+use mainstay_kube::storage::cache::{Cached, Resources};
 use mainstay_kube::storage::prefix_router::PrefixRouter;
 use mainstay_kube::storage::prefixed::Prefixed;
 use mainstay_kube::storage::remote::{Remote, SharedWatches};
@@ -37,7 +38,7 @@ struct CoreConfig {
     /// Key prefixes stored in separate clusters, with those clusters' members.
     parts: Vec<(String, Vec<http::Uri>)>,
     /// Of `servers`, and then of each of `parts`.
-    watches: Vec<Arc<SharedWatches>>,
+    caches: Vec<(Arc<SharedWatches>, Arc<Resources>)>,
     route: Route,
     tls_paths: TlsPaths,
     banner: Arc<Banner>,
@@ -86,7 +87,7 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
         port,
         bounds: serve.store.bounds.of_kubernetes(),
         servers: flags.etcd_servers.clone(),
-        watches: (0..=parts.len()).map(|_| Arc::default()).collect(),
+        caches: (0..=parts.len()).map(|_| Default::default()).collect(),
         parts,
         route: Route { address: None, tls: Arc::new(tls_options(flags)?) },
         tls_paths: tls_paths(flags),
@@ -151,7 +152,7 @@ async fn storage(
     post: &StorelessCore,
     config: &CoreConfig,
     servers: &[http::Uri],
-    watches: &Arc<SharedWatches>,
+    (watches, resources): &(Arc<SharedWatches>, Arc<Resources>),
 ) -> Option<Rc<dyn Storage>> {
     // Each core starts with a different member.
     let calls = match Calls::new(servers, &config.route, post.number) {
@@ -175,18 +176,19 @@ async fn storage(
             return None;
         }
     }
-    Some(match &config.root {
+    let storage: Rc<dyn Storage> = match &config.root {
         Some(root) => Rc::new(Prefixed::new(storage, root)),
         None => storage,
-    })
+    };
+    Some(Rc::new(Cached::new(storage, resources.clone())))
 }
 
 /// Combines all clusters into one storage, and starts compaction for the override clusters.
 async fn all_storage(post: &StorelessCore, config: &CoreConfig) -> Option<Rc<dyn Storage>> {
-    let rest = storage(post, config, &config.servers, &config.watches[0]).await?;
+    let rest = storage(post, config, &config.servers, &config.caches[0]).await?;
     let mut parts = Vec::new();
-    for ((directory, servers), watches) in config.parts.iter().zip(&config.watches[1..]) {
-        let part = storage(post, config, servers, watches).await?;
+    for ((directory, servers), caches) in config.parts.iter().zip(&config.caches[1..]) {
+        let part = storage(post, config, servers, caches).await?;
         parts.push((directory.clone(), part.clone()));
         if let (0, Some(interval)) = (post.number, config.port.options.terms.history) {
             let shutdown = post.shutdown.clone();

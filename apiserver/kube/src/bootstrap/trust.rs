@@ -20,8 +20,14 @@ pub(super) fn merged(published: &Object, own: &Object, now: Now) -> Object {
 }
 
 fn certificates(bundles: [&str; 2], now: Now) -> String {
-    let blocks = bundles.into_iter().flat_map(|text| Pem::iter_from_buffer(text.as_bytes()).map_while(Result::ok));
-    let is_valid = |block: &Pem| block.parse_x509().is_ok_and(|one| one.validity().not_after.timestamp() > now.unix_seconds());
+    let blocks = bundles
+        .into_iter()
+        .flat_map(|text| Pem::iter_from_buffer(text.as_bytes()).map_while(Result::ok));
+    let is_valid = |block: &Pem| {
+        block
+            .parse_x509()
+            .is_ok_and(|one| one.validity().not_after.timestamp() > now.unix_seconds())
+    };
     let encode = |der: Vec<u8>| {
         let lines: Vec<String> = der.chunks(48).map(|line| STANDARD.encode(line)).collect();
         format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", lines.join("\n"))
@@ -58,7 +64,9 @@ mod tests {
             parameters.not_after = rcgen::date_time_ymd(year, 1, 1);
             parameters.self_signed(&rcgen::KeyPair::generate().unwrap()).unwrap().pem()
         });
-        let data = |bundle: String, names: &str| into_object(json!({"client-ca-file": bundle, "requestheader-allowed-names": names}));
+        let data = |bundle: String, names: &str| {
+            into_object(json!({"client-ca-file": bundle, "requestheader-allowed-names": names}))
+        };
         let own = data(other.clone(), r#"["b","a"]"#);
         let both = merged(&data(expired + &one, r#"["a"]"#), &own, later(0));
         assert_eq!(both, data(one + &other, r#"["a","b"]"#));

@@ -5,9 +5,8 @@ use mainstay_machinery::request::query::Query;
 
 use crate::limits::STORAGE_CHECK_TIMEOUT;
 use crate::registry::Registry;
-use crate::storage::{Storage, StorageError};
 use crate::storage::encryption::Encryption;
-
+use crate::storage::{Storage, StorageError};
 
 /// The endpoints that include a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -118,16 +117,25 @@ async fn in_time<T>(reading: impl Future<Output = Result<T, StorageError>>) -> R
 
 /// The readiness of each store of `--etcd-servers-overrides`, and a failure if an object cannot be
 /// decrypted. `runs` says whether the request includes a check.
-pub(super) async fn storage_readiness(storage: &dyn Storage, encryption: Option<&Encryption>, runs: impl Fn(&str) -> bool) -> Vec<Check> {
-    let check = |name: String, result: Result<(), String>| Check { name, scope: Scope::ReadyOnly, problem: result.err() };
-    let overrides = storage.separate_prefixes().into_iter().enumerate().map(async |(number, prefix)| {
-        let name = format!("etcd-override-readiness-{number}");
-        let result = match runs(&name) {
-            true => in_time(storage.newest_revision(prefix.as_bytes())).await,
-            false => Ok(()),
-        };
-        check(name, result)
-    });
+pub(super) async fn storage_readiness(
+    storage: &dyn Storage,
+    encryption: Option<&Encryption>,
+    runs: impl Fn(&str) -> bool,
+) -> Vec<Check> {
+    let check = |name: String, result: Result<(), String>| Check {
+        name,
+        scope: Scope::ReadyOnly,
+        problem: result.err(),
+    };
+    let overrides =
+        storage.separate_prefixes().into_iter().enumerate().map(async |(number, prefix)| {
+            let name = format!("etcd-override-readiness-{number}");
+            let result = match runs(&name) {
+                true => in_time(storage.newest_revision(prefix.as_bytes())).await,
+                false => Ok(()),
+            };
+            check(name, result)
+        });
     let mut checks = futures_util::future::join_all(overrides).await;
     if let Some(encryption) = encryption {
         let result = match runs("decryption") {

@@ -11,9 +11,8 @@ use super::Registry;
 use super::catalog::Entry;
 use crate::crd::conversion::Conversion;
 use crate::limits::{CONVERSION_BYTES, REMOTE_JSON_BYTES};
-use crate::storage::Stored;
 use crate::response::encoding;
-
+use crate::storage::Stored;
 
 impl Registry {
     /// Converts stored values to the version of `entry`. Does nothing without a webhook.

@@ -6,10 +6,8 @@ use std::rc::Rc;
 use mainstay_engine::runtime::timer;
 
 use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
-use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF};
 use crate::backoff::Backoff;
-
-
+use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF};
 
 /// What an [`Informer`] delivers: `Listing`, any number of `Listed`, `Synced`, and then `Changed` until
 /// an error starts the sequence again.

@@ -2,6 +2,8 @@
 //! It is implemented by the embedded store (`embedded`), an external etcd (`remote`) and a router
 //! over several of those (`prefix_router`).
 
+#[doc(hidden)]
+pub mod cache;
 pub mod continue_token;
 pub mod embedded;
 pub mod encryption;

@@ -207,7 +207,9 @@ impl Transformer {
 
     async fn open_stored(&self, stored: &mut Stored) -> Result<(), StorageError> {
         let value = std::mem::take(&mut stored.value);
-        let note = |_: &StorageError| *self.encryption.unreadable() = Some(Bytes::copy_from_slice(&stored.key));
+        let note = |_: &StorageError| {
+            *self.encryption.unreadable() = Some(Bytes::copy_from_slice(&stored.key))
+        };
         (stored.value, stored.stale) = self.open(&stored.key, value).await.inspect_err(note)?;
         Ok(())
     }

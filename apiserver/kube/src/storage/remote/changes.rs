@@ -8,17 +8,19 @@ use mainstay_engine::runtime::timer;
 use mainstay_net::grpc::{Code, Replies, Status};
 use mainstay_net::{BoxedBody, grpc};
 use mainstay_proto::maintenance::{StatusRequest, StatusResponse};
-use mainstay_proto::watch::{WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchRequestUnion, WatchResponse};
+use mainstay_proto::watch::{
+    WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchRequestUnion, WatchResponse,
+};
 use mainstay_proto::{Event, EventType};
 use prost::Message as _;
 
 use super::endpoints::{Endpoints, Member, is_transient};
 use super::{COMPACTED, end_of, to_storage_error};
-use crate::limits::{REMOTE_PROGRESS_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_RETRY_MS, REMOTE_BACKOFF};
-use crate::storage::{Change, Changes, StorageError};
 use crate::backoff::Backoff;
-
-
+use crate::limits::{
+    REMOTE_BACKOFF, REMOTE_PROGRESS_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_RETRY_MS,
+};
+use crate::storage::{Change, Changes, StorageError};
 
 /// A watch of a key prefix.
 pub(super) struct EtcdWatch {

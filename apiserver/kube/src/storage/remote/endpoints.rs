@@ -9,6 +9,7 @@ use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
+use bytes::Bytes;
 use http::{HeaderName, HeaderValue};
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_net::client::Calls;
@@ -16,11 +17,8 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::ResponseHeader;
 use mainstay_proto::kv::{RangeRequest, RangeResponse};
 use prost::Message;
-use bytes::Bytes;
 
 use crate::limits::{REMOTE_PROBE_INTERVAL, REMOTE_PROBE_TIMEOUT, REMOTE_TIMEOUT};
-
-
 
 pub(super) const RANGE: &str = "/etcdserverpb.KV/Range";
 const NO_LEADER: &str = "etcdserver: no leader";
@@ -154,12 +152,14 @@ async fn probe(endpoints: Weak<Endpoints>, index: usize) {
 /// Whether a retry may succeed: a member failed or is a learner, or the cluster has no leader.
 pub(super) fn is_transient(status: &Status) -> bool {
     use Code::{Canceled, DeadlineExceeded, Unavailable, Unknown};
-    matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown) || status.message == LEARNER
+    matches!(status.code, Canceled | DeadlineExceeded | Unavailable | Unknown)
+        || status.message == LEARNER
 }
 
 /// Whether a request certainly had no effect: no member was reached, or the member refused it for
 /// want of a leader or a vote.
 pub(super) fn had_no_effect(status: &Status) -> bool {
-    let is_unreached = status.code == Code::Unavailable && status.message.starts_with("connection error: ");
+    let is_unreached =
+        status.code == Code::Unavailable && status.message.starts_with("connection error: ");
     is_unreached || [NO_LEADER, LEARNER].contains(&status.message.as_str())
 }

@@ -15,18 +15,23 @@ use mainstay_engine::runtime::timer;
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::KeyValue;
-use mainstay_proto::kv::{CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget, DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response, TargetUnion, TxnRequest, TxnResponse};
+use mainstay_proto::kv::{
+    CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget,
+    DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response,
+    TargetUnion, TxnRequest, TxnResponse,
+};
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
 
 use self::cache::WatchCache;
 use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
 use self::history::Scope;
 use super::leases::{SharedLease, granted_seconds};
-use super::{ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues, Written};
-use crate::limits::{REMOTE_PROBE_TIMEOUT, REMOTE_RETRY_MS, REMOTE_BACKOFF};
+use super::{
+    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
+    Written,
+};
 use crate::backoff::Backoff;
-
-
+use crate::limits::{REMOTE_BACKOFF, REMOTE_PROBE_TIMEOUT, REMOTE_RETRY_MS};
 
 pub use self::cache::SharedWatches;
 
@@ -241,7 +246,9 @@ impl Storage for Remote {
     }
 
     fn newest_revision<'a>(&'a self, _key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
-        Box::pin(async move { self.get(&self.endpoints.health_key).await.map(|(_, revision)| revision) })
+        Box::pin(
+            async move { self.get(&self.endpoints.health_key).await.map(|(_, revision)| revision) },
+        )
     }
 
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {

@@ -1,0 +1,147 @@
+//! The cache of one resource, and the task that fills it.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use bytes::Bytes;
+use futures_channel::oneshot;
+use mainstay_engine::runtime::timer;
+
+use super::objects::Objects;
+use crate::limits::{
+    CACHE_IDLE_MS, CACHE_RESOURCE_BYTES, CACHE_RETRY, CACHE_WRITE_WAIT, FEED_IDLE_INTERVAL,
+};
+use crate::storage::informer::{Event, Informer};
+use crate::storage::{Change, Storage, StorageError};
+
+#[derive(Default)]
+pub(super) struct Resource(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    /// `None` until the list is complete, and after the task has given up.
+    objects: Option<Objects>,
+    /// This process's writes whose changes have not arrived, with their revisions.
+    unseen: BTreeMap<Bytes, i64>,
+    /// Reads that wait for a revision.
+    waiting: Vec<(i64, oneshot::Sender<()>)>,
+    is_used: bool,
+    has_ended: bool,
+}
+
+/// Why a resource is no longer cached.
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    #[error("its objects exceed {CACHE_RESOURCE_BYTES} bytes")]
+    TooLarge,
+}
+
+impl Resource {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records an acknowledged write, which reads must show from now on.
+    pub(super) fn wrote(&self, key: Bytes, revision: i64) {
+        let mut state = self.lock();
+        if !state.has_ended
+            && state.objects.as_ref().is_none_or(|objects| objects.revision() < revision)
+        {
+            let unseen = state.unseen.entry(key).or_default();
+            *unseen = revision.max(*unseen);
+        }
+    }
+
+    /// Reads the objects once they have this process's writes below `prefix`. `None` if they are not
+    /// there or take too long.
+    pub(super) async fn read<T>(
+        &self,
+        prefix: &[u8],
+        read: impl FnOnce(&mut Objects) -> T,
+    ) -> Option<T> {
+        let arrival = {
+            let state = &mut *self.lock();
+            state.is_used = true;
+            let objects = state.objects.as_mut()?;
+            let unseen = state.unseen.iter().filter(|(key, _)| key.starts_with(prefix));
+            let Some(revision) = unseen.map(|(_, revision)| *revision).max() else {
+                return Some(read(objects));
+            };
+            let (sender, arrival) = oneshot::channel();
+            state.waiting.retain(|(_, other)| !other.is_canceled());
+            state.waiting.push((revision, sender));
+            arrival
+        };
+        timer::timeout(CACHE_WRITE_WAIT, arrival).await?.ok()?;
+        self.read_now(read)
+    }
+
+    pub(super) fn read_now<T>(&self, read: impl FnOnce(&mut Objects) -> T) -> Option<T> {
+        self.lock().objects.as_mut().map(read)
+    }
+
+    /// Sends all further reads to the store, and ends the task.
+    pub(super) fn end(&self) {
+        let ended =
+            std::mem::replace(&mut *self.lock(), State { has_ended: true, ..State::default() });
+        // Freed after the lock is released.
+        drop(ended);
+    }
+
+    /// Follows the store until nobody reads the resource. Returns when a read may start it again.
+    pub(super) async fn fill(&self, storage: &Rc<dyn Storage>, directory: &str) {
+        let result = self.follow(Informer::new(storage, directory)).await;
+        self.end();
+        if let Err(failure) = result {
+            tracing::warn!("reading {directory} from etcd instead of memory: {failure}");
+            timer::sleep(CACHE_RETRY).await;
+        }
+    }
+
+    async fn follow(&self, mut informer: Informer) -> Result<(), Failure> {
+        let (mut listed, mut used_ms) = (Objects::default(), timer::monotonic_ms());
+        loop {
+            let event =
+                timer::timeout(FEED_IDLE_INTERVAL, informer.try_next()).await.transpose()?;
+            let mut changes = Vec::new();
+            let is_complete = matches!(event, Some(Event::Synced));
+            match event {
+                Some(Event::Listed(items)) => {
+                    items.into_iter().for_each(|stored| drop(listed.insert(stored)))
+                }
+                Some(Event::Changed(batch)) => changes = batch,
+                Some(Event::Listing | Event::Synced) | None => {}
+            }
+            let (mut state, now_ms) = (self.lock(), timer::monotonic_ms());
+            if std::mem::take(&mut state.is_used) {
+                used_ms = now_ms;
+            }
+            if state.has_ended || now_ms >= used_ms + CACHE_IDLE_MS {
+                return Ok(());
+            }
+            if is_complete {
+                state.objects = Some(std::mem::take(&mut listed));
+            }
+            if let Some(revision) = informer.synced_revision() {
+                state.apply(changes, revision);
+            }
+            if state.objects.as_ref().unwrap_or(&listed).bytes() > CACHE_RESOURCE_BYTES {
+                return Err(Failure::TooLarge);
+            }
+        }
+    }
+}
+
+impl State {
+    fn apply(&mut self, changes: Vec<Change>, revision: i64) {
+        let Some(objects) = &mut self.objects else { return };
+        objects.apply(changes, revision);
+        self.unseen.retain(|_, written| *written > revision);
+        for (_, reader) in self.waiting.extract_if(.., |(awaited, _)| *awaited <= revision) {
+            let _timed_out = reader.send(());
+        }
+    }
+}
