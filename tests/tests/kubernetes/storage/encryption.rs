@@ -260,3 +260,18 @@ fn kms_v2_plugin() {
     });
     is_readable(&mut administrator, "s1");
 }
+
+#[test]
+fn a_value_that_cannot_be_decrypted_fails_readiness_until_it_is_gone() {
+    let mut fixture = Fixture::new(&with_keys(&[ONE]), &[]);
+    create(&mut fixture.start(), "missed");
+    fixture.stop();
+    std::fs::write(&fixture.config, with_keys(&[TWO])).expect("a file");
+    let mut administrator = fixture.start();
+    assert_eq!(administrator.get(&format!("{SECRETS}/missed")).status, 500);
+    assert!(administrator.get("/readyz").text().contains("[-]decryption failed"));
+    assert!(administrator.get("/readyz/decryption").text().contains("secrets/default/missed"));
+    let request = json!({"key": base64("/registry/secrets/default/missed")}).to_string();
+    http::post(&fixture.server().etcd, "/v3/kv/deleterange", &request);
+    until("it is ready", || administrator.get("/readyz").status == 200);
+}

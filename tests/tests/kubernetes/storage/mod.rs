@@ -2,5 +2,6 @@
 
 mod calls;
 mod encryption;
+mod local_reads;
 mod remote_faults;
 mod remote_storage;

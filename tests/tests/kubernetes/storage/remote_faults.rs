@@ -178,3 +178,40 @@ fn renewed_client_certificate_is_used_for_the_next_connection() {
         assert!(creates(&mut starting.join().unwrap().api.connect()));
     });
 }
+
+#[test]
+fn a_learner_among_the_servers_fails_no_write() {
+    let mut cluster = Cluster::start(Options { members: 1, ..Options::three(Kind::Mainstay) });
+    let learner = cluster.add_learner(0);
+    cluster.wait_member_id(learner);
+    let urls = format!("http://{},http://{}", cluster.client(learner), cluster.client(0));
+    let server = frontend(&urls, &[]);
+    let mut client = server.api.connect();
+    assert!((0..20).all(|_| creates(&mut client)));
+}
+
+#[test]
+fn readiness_includes_the_stores_of_overrides() {
+    let directories = [Directory::new(), Directory::new()];
+    let [main, events] = directories.each_ref().map(|one| Mainstay::store(one.path(), &[]));
+    let apart = format!("--etcd-servers-overrides=/events#http://{}", events.etcd);
+    let server = frontend(&format!("http://{}", main.etcd), &[&apart]);
+    let mut client = server.api.connect();
+    until("the server is ready", || client.get("/readyz").status == 200);
+    events.kill();
+    assert!(client.get("/readyz").text().contains("[-]etcd-override-readiness-0 failed"));
+    assert_eq!(client.get("/readyz?exclude=etcd-override-readiness-0").status, 200);
+}
+
+#[test]
+fn an_object_whose_json_exceeds_the_request_limit_is_stored() {
+    let directory = Directory::new();
+    let store = Mainstay::store(directory.path(), &[]);
+    let server = frontend(&format!("http://{}", store.etcd), &[]);
+    let (mut client, path) = (server.api.connect(), format!("{MAPS}/quotes"));
+    let mut map = json!({"metadata": {"name": "quotes"}, "data": {"a": "\"".repeat(900_000)}});
+    client.create(MAPS, &map);
+    map["data"]["b"] = "1".into();
+    assert_eq!(client.put(&path, &map).status, 200);
+    assert!(client.get(&path).json()["data"] == map["data"]);
+}
