@@ -93,7 +93,9 @@ async fn describe(store: &Store) -> String {
 
 #[test]
 fn every_format_opens() {
-    for format in ["format-1", "format-2"] {
+    let dense = fixtures().join("format-4/data");
+    assert!(has_packed(&dense, "log") && has_packed(&dense, "history"));
+    for format in ["format-1", "format-2", "format-4"] {
         let fixture = fixtures().join(format);
         let expected = fs::read_to_string(fixture.join("expected.txt")).expect("a fixture");
         for cores in [1, 2] {
