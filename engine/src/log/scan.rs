@@ -312,8 +312,9 @@ impl<S: SegmentBytes> Scanner<S> {
         let missing = self.position + 1;
         let first = &self.segments[self.current];
         if first.is_packed() {
-            let evidence = "The segment is packed, which it is only once a later one is in use";
-            return Err(self.corrupt(defect, evidence.to_owned()));
+            let next = file_name(first.sequence() + 1);
+            let evidence = format!("The segment is packed, so the log continued in {next}");
+            return Err(self.corrupt(defect, evidence));
         }
         if self.position == 0 && first.sequence() > 1 {
             // Older segments are released only after this one has a valid frame.

@@ -7,6 +7,11 @@ use crate::log::encode::encode;
 use crate::runtime::disk::wal::tests::{TestDirectory, append_all, batch, block_on};
 use crate::runtime::disk::*;
 
+/// Appends 200 entries one at a time, since a backlog would get one large segment.
+fn fill_segments(log: &mut Log) {
+    (1..=200).for_each(|index| append_all(log, index..=index, 8000));
+}
+
 #[test]
 fn history_is_read_by_revision() {
     let directory = TestDirectory::new();
@@ -50,7 +55,7 @@ fn history_is_read_in_an_executor() {
 fn released_segments_are_removed_or_recycled() {
     let directory = TestDirectory::new();
     let (mut log, _) = directory.open();
-    append_all(&mut log, 1..=200, 8000);
+    fill_segments(&mut log);
     let before = directory.segments();
     assert!(before.len() >= 3, "{before:?}");
     log.writer.release_before(0);
@@ -141,7 +146,7 @@ fn history_is_right_while_the_log_is_written_and_released() {
 fn failed_segment_release_is_not_fatal_and_leaves_no_gap() {
     let directory = TestDirectory::new();
     let (mut log, _) = directory.open();
-    append_all(&mut log, 1..=200, 8000);
+    fill_segments(&mut log);
     let before = directory.segments();
     assert!(before.len() >= 4, "{before:?}");
     // Renaming a file onto a non-empty directory fails.
