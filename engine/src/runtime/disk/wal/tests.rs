@@ -106,15 +106,16 @@ pub(crate) fn batch(index: u64, bytes: usize) -> Batch {
     }
 }
 
+/// Appends a few entries at a time. Segments then grow as they do without a backlog, and later
+/// frames prove that earlier ones were durable.
 pub(crate) fn append_all(log: &mut Log, indexes: impl Iterator<Item = u64>, bytes: usize) {
-    let mut last = 0;
     for index in indexes {
-        last = log.writer.append(encode(&batch(index, bytes))).unwrap();
+        let number = log.writer.append(encode(&batch(index, bytes))).unwrap();
+        if number.is_multiple_of(4) {
+            log.writer.wait_blocking(number).unwrap();
+        }
     }
-    let mut durable = 0;
-    while durable < last {
-        durable = block_on(log.writer.durable(durable)).unwrap();
-    }
+    log.writer.wait_blocking(log.writer.appended()).unwrap();
     assert_eq!(log.writer.in_flight(), 0);
 }
 
