@@ -51,6 +51,9 @@ pub(crate) struct CompareArgs {
     /// All figures of all runs as JSON.
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
+    /// Write the main figures to this file as JSON for Kubernetes' perfdash.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) perfdash: Option<PathBuf>,
     /// Exit with 0 even when requests failed.
     #[arg(long)]
     pub(crate) allow_errors: bool,

@@ -40,6 +40,8 @@ impl Clock {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct Journal {
     pub(super) resource: Watched,
+    /// All watches were open from this revision on. Earlier writes are not expected of them.
+    pub(super) joined: u64,
     /// The revision and due time of each acknowledged write.
     pub(super) writes: Table<2>,
     /// A revision that this shard did not write, a time, and how many watches received it then.
@@ -53,7 +55,14 @@ pub(crate) struct Journal {
 impl Journal {
     pub(super) fn new(resource: Watched) -> Self {
         let (arrivals, relists) = Default::default();
-        Self { resource, writes: Table::default(), arrivals, relists, positions: Table::default() }
+        Self {
+            resource,
+            joined: 0,
+            writes: Table::default(),
+            arrivals,
+            relists,
+            positions: Table::default(),
+        }
     }
 
     /// Whether no table has dropped rows.
@@ -67,7 +76,8 @@ impl Journal {
         let (mut arrivals, mut positions) = (self.arrivals.0.clone(), self.positions.0.clone());
         arrivals.sort_unstable();
         positions.sort_unstable();
-        for &[revision, due] in writer.writes.0.iter().filter(|_| !positions.is_empty()) {
+        let is_expected = |write: &&[u64; 2]| !positions.is_empty() && write[0] > self.joined;
+        for &[revision, due] in writer.writes.0.iter().filter(is_expected) {
             let due = clock.instant(due);
             let behind = positions.partition_point(|[position]| *position < revision);
             let mut missing = (positions.len() - behind) as u64;

@@ -13,6 +13,7 @@ use crate::kube::config::Target;
 use crate::kube::nodes::Authority;
 use crate::kube::objects::{LEASES, NODES, node_status_patch};
 use crate::kube::protobuf;
+use crate::kube::session::Session;
 use crate::limits;
 use crate::load::grpc::{CallError, Endpoint};
 use crate::load::runtime::within;
@@ -58,7 +59,6 @@ pub(super) struct KubeBackend {
     components: RefCell<BTreeMap<&'static str, Rc<Client>>>,
     /// Sessions with a certificate hold a clone.
     certified: Rc<()>,
-    recorder: Rc<Recorder>,
 }
 
 pub(super) struct KubeSession {
@@ -93,7 +93,6 @@ impl KubeBackend {
             shared: RefCell::default(),
             components: RefCell::default(),
             certified: Rc::new(()),
-            recorder: recorder.clone(),
             settings,
             objects,
             authority,
@@ -136,12 +135,8 @@ impl KubeBackend {
         format!("{}/{}{subresource}", self.beside(pod, "pods"), pod_name(pod))
     }
 
-    fn retried(&self) {
-        self.recorder.count(|counts| counts.retries += 1);
-    }
-
-    async fn call(&self, client: &Client, request: &ApiRequest<'_>) -> Result<Bytes, CallError> {
-        client.send_retrying(request, || self.retried()).await?.read().await
+    fn api<'a>(&'a self, client: &'a Client) -> Session<'a> {
+        self.sources.api(client)
     }
 
     /// Creates an object, or reads it if an earlier attempt has created it.
@@ -152,10 +147,7 @@ impl KubeBackend {
         object: Vec<u8>,
     ) -> Result<Bytes, CallError> {
         let create = ApiRequest::protobuf(Method::POST, collection, object);
-        match tolerate(&[409], self.call(client, &create).await)? {
-            Some(created) => Ok(created),
-            None => self.call(client, &ApiRequest::get(&format!("{collection}/{name}"))).await,
-        }
+        self.api(client).create_or_get(&create, &format!("{collection}/{name}")).await
     }
 
     async fn register(&self, session: &KubeSession) -> Result<(), CallError> {
@@ -168,24 +160,15 @@ impl KubeBackend {
         Ok(())
     }
 
-    async fn renew_lease(&self, session: &KubeSession) -> Result<Bytes, CallError> {
-        let (client, path) = (&session.kubelet, format!("{LEASES}/{}", node_name(session.node)));
-        let mut lease = session.lease.take();
-        for _ in 0..limits::CONFLICT_RETRIES_MAX {
-            if lease.is_empty() {
-                lease = self.call(client, &ApiRequest::get(&path)).await?.to_vec();
-            }
-            let renewed = protobuf::with_renew_time(&lease, OffsetDateTime::now_utc());
-            let update = ApiRequest::protobuf(Method::PUT, &path, renewed.ok_or(NO_VERSION)?);
-            lease.clear();
-            if let Some(stored) = tolerate(&[409], self.call(client, &update).await)? {
-                lease.extend_from_slice(&stored);
-                session.lease.replace(lease);
-                return Ok(stored);
-            }
-            self.retried();
-        }
-        Err(CallError::Conflicts(limits::CONFLICT_RETRIES_MAX))
+    /// Returns the Lease's new revision.
+    async fn renew_lease(&self, session: &KubeSession) -> Result<u64, CallError> {
+        let path = format!("{LEASES}/{}", node_name(session.node));
+        let renew = |lease: &[u8]| protobuf::with_renew_time(lease, OffsetDateTime::now_utc());
+        let (mut lease, api) = (session.lease.take(), self.api(&session.kubelet));
+        api.update((&path, PROTOBUF), &mut lease, renew, &self.sources.retried).await?;
+        let revision = protobuf::resource_version(&lease).ok_or(NO_VERSION);
+        session.lease.replace(lease);
+        revision
     }
 
     /// The Node authorizer and NodeRestriction may learn of a binding after the kubelet does; a
@@ -196,13 +179,13 @@ impl KubeBackend {
         request: &ApiRequest<'_>,
     ) -> Result<Bytes, CallError> {
         for _ in 0..limits::RETRIES_MAX {
-            if let Some(response) = tolerate(&[403, 404], self.call(client, request).await)? {
+            if let Some(response) = tolerate(&[403, 404], self.api(client).call(request).await)? {
                 return Ok(response);
             }
-            self.retried();
+            (self.sources.retried)();
             tokio::time::sleep(limits::RECONNECT_PAUSE).await;
         }
-        self.call(client, request).await
+        self.api(client).call(request).await
     }
 
     async fn list(&self, list: List) -> Result<(), CallError> {
@@ -214,8 +197,8 @@ impl KubeBackend {
             List::Nodes => format!("{NODES}?resourceVersion=0"),
         };
         let client = self.component("");
-        let response = client.send_retrying(&ApiRequest::get(&path), || self.retried()).await?;
-        protobuf::list_metadata(&response.drain().await?).map(drop).ok_or(NO_VERSION)
+        let beginning = self.api(&client).drain(&ApiRequest::get(&path)).await?;
+        protobuf::list_metadata(&beginning).map(drop).ok_or(NO_VERSION)
     }
 
     /// The sender and contents of a request that is a single HTTP request.
@@ -496,7 +479,7 @@ impl Backend for KubeBackend {
         let stored = match request {
             Request::Register => return Box::pin(self.register(session)).await.map(|()| None),
             Request::List(list) => return Box::pin(self.list(list)).await.map(|()| None),
-            Request::RenewLease => self.renew_lease(session).await?,
+            Request::RenewLease => return self.renew_lease(session).await.map(Some),
             _ => {
                 let (client, method, path, body) = self.describe(session, request);
                 let sent = match method {
@@ -507,7 +490,10 @@ impl Backend for KubeBackend {
                     Request::GetPod(_) | Request::Get(_) | Request::Token(_) => {
                         self.after_binding(&client, &sent).await?
                     }
-                    _ => self.call(&client, &sent).await?,
+                    Request::CreateBoundPod(pod) => {
+                        self.api(&client).create_or_get(&sent, &self.pod_path(pod, "")).await?
+                    }
+                    _ => self.api(&client).call(&sent).await?,
                 }
             }
         };

@@ -4,11 +4,12 @@ use super::backend::{Source, Stream, WatchMessage};
 use super::layout::Object;
 use super::objects::{Objects, node_name};
 use super::recorder::Recorder;
-use crate::kube::client::{ApiRequest, Client, Response};
+use crate::kube::client::{ApiRequest, Client};
 use crate::kube::events::EventStream;
 use crate::kube::protobuf;
+use crate::kube::session::Session;
 use crate::limits;
-use crate::load::grpc::{CallError, error_text};
+use crate::load::grpc::CallError;
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -29,6 +30,8 @@ pub(super) struct Sources {
     objects: Rc<Objects>,
     admin: Rc<Client>,
     recorder: Rc<Recorder>,
+    /// Counts a repeated request.
+    pub(super) retried: Box<dyn Fn()>,
     /// The server streams initial events (KEP-3157).
     pub(super) streams_lists: Cell<bool>,
     /// By collection.
@@ -40,13 +43,20 @@ type RecentRevision = Option<(u64, Instant)>;
 
 impl Sources {
     pub(super) fn new(objects: &Rc<Objects>, admin: &Rc<Client>, recorder: &Rc<Recorder>) -> Self {
+        let counter = recorder.clone();
         Self {
+            retried: Box::new(move || counter.count(|counts| counts.retries += 1)),
             objects: objects.clone(),
             admin: admin.clone(),
             recorder: recorder.clone(),
             streams_lists: Cell::new(true),
             recent: RefCell::default(),
         }
+    }
+
+    /// A client's requests, repeated after `Retry-After`.
+    pub(super) fn api<'a>(&'a self, client: &'a Client) -> Session<'a> {
+        Session::retrying(client, &*self.retried)
     }
 
     /// The revision of a list of one object. `query` is empty or begins with `&`.
@@ -109,13 +119,17 @@ impl KubeSource {
         }
     }
 
-    async fn get(&self, query: &str) -> Result<Response, CallError> {
-        let retried = || self.shared.recorder.count(|counts| counts.retries += 1);
-        self.client.send_retrying(&ApiRequest::get(&self.path(query)), retried).await
+    fn api(&self) -> Session<'_> {
+        self.shared.api(&self.client)
     }
 
-    /// Opens a watch. One that `has_run` ends when a watch that is found running would.
-    async fn open(&self, query: &str, has_run: bool) -> Result<KubeStream, CallError> {
+    async fn open(&self, revision: u64, has_run: bool) -> Result<KubeStream, CallError> {
+        let path = self.watch_path(&format!("resourceVersion={revision}"), has_run);
+        self.api().watch(&ApiRequest::get(&path)).await.map(KubeStream)
+    }
+
+    /// A watch that `has_run` ends when one that is found running would.
+    fn watch_path(&self, query: &str, has_run: bool) -> String {
         let (recorder, is_full) =
             (&self.shared.recorder, self.shared.objects.layout.shape.is_load_test());
         let shortest = match self.scope {
@@ -126,8 +140,7 @@ impl KubeSource {
             true => remaining_seconds(shortest, [recorder.jitter(), recorder.jitter()]),
             false => (shortest * (1.0 + recorder.jitter())) as u64,
         };
-        let query = format!("watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&{query}");
-        Ok(KubeStream(EventStream::new(self.get(&query).await?)))
+        self.path(&format!("watch=true&allowWatchBookmarks=true&timeoutSeconds={seconds}&{query}"))
     }
 }
 
@@ -143,29 +156,24 @@ impl Source for KubeSource {
 
     async fn join(&self) -> Result<(u64, KubeStream), CallError> {
         let revision = self.shared.recent_revision(self.collection()).await?;
-        Ok((revision, self.open(&format!("resourceVersion={revision}"), true).await?))
+        Ok((revision, self.open(revision, true).await?))
     }
 
     async fn list(&self, at_least: u64) -> Result<(u64, Option<KubeStream>), CallError> {
         if !self.shared.streams_lists.get() {
-            let list = self.get(&format!("resourceVersion={at_least}")).await?.drain().await?;
+            let path = self.path(&format!("resourceVersion={at_least}"));
+            let list = self.api().drain(&ApiRequest::get(&path)).await?;
             return Ok((protobuf::list_metadata(&list).ok_or(NO_VERSION)?.0, None));
         }
         let version = if at_least == 0 { String::new() } else { at_least.to_string() };
         let query = "sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=";
-        let mut stream = self.open(&[query, &version].concat(), false).await?;
-        while let Some(event) = stream.0.next().await? {
-            if let WatchMessage::Bookmark(revision) = decode(&event)?
-                && memchr::memmem::find(&event, b"k8s.io/initial-events-end").is_some()
-            {
-                return Ok((revision, Some(stream)));
-            }
-        }
-        Err(CallError::Transport("the watch ended before its initial events did".to_owned()))
+        let path = self.watch_path(&[query, &version].concat(), false);
+        let (bookmark, events) = self.api().stream_list(&ApiRequest::get(&path)).await?;
+        Ok((revision_of(&bookmark)?, Some(KubeStream(events))))
     }
 
     async fn watch(&self, revision: u64) -> Result<KubeStream, CallError> {
-        self.open(&format!("resourceVersion={revision}"), false).await
+        self.open(revision, false).await
     }
 }
 
@@ -173,22 +181,17 @@ pub(super) struct KubeStream(EventStream);
 
 impl Stream for KubeStream {
     async fn next(&mut self) -> Result<Option<WatchMessage>, CallError> {
-        self.0.next().await?.map(|event| decode(&event)).transpose()
+        let Some(event) = self.0.next().await? else { return Ok(None) };
+        Ok(Some(match self.0.checked_type(&event)? {
+            b"BOOKMARK" => WatchMessage::Bookmark(revision_of(&event)?),
+            _ => WatchMessage::Event(revision_of(&event)?),
+        }))
     }
 }
 
-fn decode(event: &[u8]) -> Result<WatchMessage, CallError> {
-    let (kind, object) = protobuf::watch_event(event).ok_or(NO_VERSION)?;
-    if kind == b"ERROR" {
-        let (status, message) = protobuf::status(object).ok_or(NO_VERSION)?;
-        return Err(CallError::Refused { status, message: error_text(message) });
-    }
-    let revision = protobuf::resource_version(object).ok_or(NO_VERSION)?;
-    Ok(if kind == b"BOOKMARK" {
-        WatchMessage::Bookmark(revision)
-    } else {
-        WatchMessage::Event(revision)
-    })
+fn revision_of(event: &[u8]) -> Result<u64, CallError> {
+    let object = protobuf::watch_event(event).map(|(_, object)| object);
+    object.and_then(protobuf::resource_version).ok_or(NO_VERSION)
 }
 
 #[cfg(test)]

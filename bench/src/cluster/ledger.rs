@@ -171,7 +171,8 @@ impl Topic {
         }
     }
 
-    pub(super) fn open_journal(&mut self, journal: Journal, clock: Clock) {
+    pub(super) fn open_journal(&mut self, mut journal: Journal, clock: Clock) {
+        journal.joined = self.active().map(|cursor| cursor.listed).max().unwrap_or(0);
         self.journal = Some(Box::new((journal, clock)));
     }
 
@@ -250,6 +251,7 @@ mod tests {
             ("w2 e2 e2", [1, 0, 1, 0]),
             ("w2 w3 e2", [1, 0, 0, 1]),
             ("w2 w3 l3 w4 e4", [3, 0, 0, 0]),
+            ("w1 w2 e2", [1, 0, 0, 0]),
         ] {
             assert_eq!(play(history, false), expected, "{history}");
             assert_eq!(play(history, true), expected, "{history}, written by another shard");

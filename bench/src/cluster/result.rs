@@ -299,6 +299,22 @@ impl Measurement {
     }
 }
 
+/// Why the journals of these shards do not tell what became of every write.
+fn why_unchecked(shards: &[Measurement]) -> Option<&'static str> {
+    let is_apart =
+        |shard: &Measurement| (shard.began_unix_seconds - shards[0].began_unix_seconds).abs() > 1.0;
+    if shards.iter().any(|shard| shard.journals.is_empty()) {
+        Some("a file is of a version that did not record them")
+    } else if !shards.iter().flat_map(|shard| &shard.journals).all(Journal::is_complete) {
+        Some("there were too many events to record; shorten --duration")
+    } else {
+        shards
+            .iter()
+            .any(is_apart)
+            .then_some("the windows differ; give all shards the same --start-at")
+    }
+}
+
 impl ClusterReport {
     /// Whether both simulate the same cluster and judge it alike.
     pub(crate) fn is_comparable(&self, other: &Self) -> bool {
@@ -339,12 +355,11 @@ impl ClusterReport {
         let all = merged.only_measurement()?;
         *all = Measurement { journals: Vec::new(), ..parts[0].clone() };
         parts[1..].iter().for_each(|part| all.merge(part));
-        let has_journals = |part: &Measurement| {
-            !part.journals.is_empty() && part.journals.iter().all(Journal::is_complete)
-        };
-        if all.aborted.is_none() && !parts.iter().all(has_journals) {
-            let reason = "the deliveries between shards cannot be checked: a shard's file is of an older version, or its window had too many events; shorten --duration";
-            all.aborted = Some(Aborted { reason: reason.to_owned(), by_server: false });
+        if all.aborted.is_none() {
+            all.aborted = why_unchecked(&parts).map(|why| Aborted {
+                reason: format!("the deliveries between shards cannot be checked: {why}"),
+                by_server: false,
+            });
         }
         if all.aborted.is_none() {
             for (index, part) in parts.iter().enumerate() {

@@ -90,7 +90,7 @@ impl<B: Backend> Simulation<B> {
         Ok(())
     }
 
-    /// Registers a node and gives it a pod in each slot: the newest of the `kept` ones, or a new one.
+    /// Registers a node and fills each of its slots with the newest `kept` pod, or a new one.
     async fn add(self: Rc<Self>, number: u64, kept: Vec<Pod>) -> Result<(), String> {
         let node = Node::new(number, self.backend.session(number)?, self.recorder.jitter());
         self.unmeasured(&node, Request::Register, &[]).await?;

@@ -196,7 +196,8 @@ pub(super) fn facts(measurement: &Measurement, scenario: Scenario) -> Vec<(&'sta
     facts.push((
         "watches",
         format!(
-            "{} events lost, {} out of order; {} bookmarks, {} resumed, {} errors, {} not open at the end",
+            "{} events lost, {} out of order; {} bookmarks, {} resumed, {} errors, \
+             {} not open at the end",
             count(counts.events_lost),
             count(counts.events_out_of_order),
             count(counts.bookmarks),

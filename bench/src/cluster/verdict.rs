@@ -113,10 +113,15 @@ fn caveats(measurement: &Measurement) -> impl Iterator<Item = String> {
             .then(|| "no compaction was seen in the window".to_owned()),
         measurement.overloaded_by_nodes.map(|nodes| {
             let nodes = grouped(nodes as f64, 0);
-            format!("{nodes} nodes had overloaded this server before; --peer starts a new one for each size")
+            format!(
+                "{nodes} nodes had overloaded this server before; \
+                 --peer starts a new one for each size"
+            )
         }),
         (!measurement.journals.is_empty()).then(|| {
-            "this shard has checked only the events of its own writes; `report` merges the shards and checks the rest".to_owned()
+            "this shard has checked only the events of its own writes; \
+             `report` merges the shards and checks the rest"
+                .to_owned()
         }),
     ];
     warnings.into_iter().flatten()

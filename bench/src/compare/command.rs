@@ -58,7 +58,7 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
     check_peers(&peers, !options.kube.is_empty())?;
     let plans = plans(options)?;
     let page_path = Some(options.output.clone());
-    output::check_writable([&page_path, &options.json])?;
+    output::check_writable([&page_path, &options.json, &options.perfdash])?;
     let has_rates = plans.iter().any(|job| job.plan.rate != plans[0].plan.rate);
     let mut results = Vec::new();
     cli::check_members(options.members, 1)?;
@@ -146,6 +146,7 @@ pub(crate) fn execute(options: &CompareArgs) -> Result<ExitCode, String> {
         json["runs"][number]["figures"] = serde_json::json!(result);
     }
     output::write_json(&options.json, &json)?;
+    output::write_json(&options.perfdash, &crate::result::perfdash::of_runs(&saved))?;
     let is_empty = comparison.runs.iter().any(|run| run.figures.operations == 0);
     let failed = is_empty || (comparison.error_count() > 0 && !options.allow_errors);
     Ok(if failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
