@@ -4,7 +4,7 @@
 //! database's last page, where bbolt does not look, so etcd's tools restore such a file too.
 //!
 //! The block is a JSON object of file names and PEM texts, zero padding to a whole page, the length
-//! of the JSON (8 bytes, little endian) and [`MAGIC`].
+//! of the JSON (8 bytes, little endian) and `MAGIC`.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,7 +1,7 @@
 //! API Priority and Fairness (KEP-1040), without clocks, I/O or threads.
 //!
 //! A request is [classified](classify) into a flow of a priority level. The level's
-//! [queues](queues) decide whether it runs, waits or is refused, and levels [lend](levels) each
+//! [queues] decide whether it runs, waits or is refused, and levels [lend](levels) each
 //! other idle capacity.
 //!
 //! Work is measured in **seats**: most requests take one, and a large list takes several.

@@ -1,4 +1,4 @@
-//! Runs an [`Informer`] per resource and delivers decoded objects.
+//! Runs an `Informer` per resource and delivers decoded objects.
 
 use std::collections::BTreeSet;
 use std::pin::pin;

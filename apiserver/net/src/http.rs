@@ -1,7 +1,7 @@
 //! Serves HTTP/1.1 and HTTP/2 on a connection of this core.
 //!
 //! [`Server::serve_connection`] is the entry point for plain and TLS streams. It detects the
-//! protocol, enforces [`limits`](super::limits) and calls the handler for each request. Requests of
+//! protocol, enforces [`limits`] and calls the handler for each request. Requests of
 //! one connection run concurrently.
 
 use std::any::Any;

@@ -1,7 +1,7 @@
 //! Runs a core on the calling thread: glommio schedules its tasks on the io_uring back end, and a
-//! [`run_queue`] does where io_uring, which glommio needs, is unavailable.
+//! `run_queue` does where io_uring, which glommio needs, is unavailable.
 //!
-//! Neither scheduler ever waits. The [`poller`] task is always runnable and blocks when it is the
+//! Neither scheduler ever waits. The `poller` task is always runnable and blocks when it is the
 //! only one.
 
 use std::cell::Cell;

@@ -1,7 +1,7 @@
 //! One core's share of the store: its shard, its watchers and its pending requests.
 //!
 //! A replica is a state machine. Requests, messages from other cores, log progress and time come in
-//! as method calls; all external actions go out in [`Output`]. Core 0 also holds the [`member`]:
+//! as method calls; all external actions go out in [`Output`]. Core 0 also holds the `member`:
 //! ordering, leases and cross-shard coordination.
 
 mod dispatch;

@@ -1,5 +1,5 @@
 //! etcd's database schema: key versions by revision, leases, users, roles, members and the applied
-//! index. [`read`] decodes it and [`write`] encodes it.
+//! index. [`read`] decodes it and [`write`](mod@write) encodes it.
 
 pub mod document;
 pub mod message;

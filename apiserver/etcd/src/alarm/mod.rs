@@ -1,6 +1,6 @@
 //! Alarms, which block writes, and the quota that raises NOSPACE.
 //!
-//! [`set`] and [`quota`] are pure logic. This file holds the state shared by all cores, and
+//! `set` and `quota` are pure logic. This file holds the state shared by all cores, and
 //! persists it in the store.
 
 mod quota;

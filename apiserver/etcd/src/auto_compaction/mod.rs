@@ -1,6 +1,6 @@
 //! Automatic compaction, with etcd's `--auto-compaction-mode` and `--auto-compaction-retention`.
 //!
-//! [`policy`] decides when to compact and to which revision. This file has the task that carries it
+//! `policy` decides when to compact and to which revision. This file has the task that carries it
 //! out.
 
 mod policy;

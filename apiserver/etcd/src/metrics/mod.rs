@@ -1,6 +1,6 @@
 //! The Prometheus metrics of the etcd API and the store.
 //!
-//! [`registry`] has the per-core counters and [`server`] the process-wide ones. [`page`] sums them
+//! `registry` has the per-core counters and [`server`] the process-wide ones. `page` sums them
 //! and renders the text, with etcd's names where the meaning is the same.
 
 mod page;

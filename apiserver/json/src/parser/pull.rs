@@ -1,5 +1,5 @@
 //! A pull parser for callers that know the structure and need no
-//! [`Node`](crate::kube::codec::node::Node). `None` means that the input did not match, and leaves
+//! tree. `None` means that the input did not match, and leaves
 //! the parser unusable.
 
 use std::borrow::Cow;

@@ -22,7 +22,7 @@ impl Registry {
         found.ok_or_else(|| target.not_found())
     }
 
-    /// Waits up to [`FRESHNESS_WAIT`] for the store of a directory to reach a revision.
+    /// Waits up to `FRESHNESS_WAIT` for the store of a directory to reach a revision.
     pub async fn wait_for(&self, directory: &str, revision: i64) -> Result<(), ApiError> {
         wait_for(&*self.storage, directory.as_bytes(), revision).await
     }

@@ -1,6 +1,6 @@
 //! Encodes and decodes JSON, YAML, protobuf and CBOR, driven by the schema table.
 //!
-//! A document is first parsed into a [`node::Node`]. `typed` then decodes it against a type,
+//! A document is first parsed into a `Node`. `typed` then decodes it against a type,
 //! reports unknown fields, and yields the object that kube-apiserver would have.
 
 mod canonical;

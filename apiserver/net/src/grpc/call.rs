@@ -183,7 +183,7 @@ pub fn read_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBod
 }
 
 /// The response to a unary call that may have changed state. Under memory pressure the outcome is
-/// reported as unknown, not as failed: see [`BoxedBody::with_side_effects`].
+/// reported as unknown, not as failed: see `BoxedBody::with_side_effects`.
 pub fn write_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
     whole(result, held::pressure(), unknown_outcome).map(BoxedBody::with_side_effects)
 }

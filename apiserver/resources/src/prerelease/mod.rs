@@ -1,5 +1,5 @@
 //! Kinds that exist only in alpha and beta versions. They are served when `--runtime-config`
-//! enables their version; see [`Choice`](crate::kube::schema::Choice).
+//! enables their version; see `RuntimeConfig`.
 
 mod candidates;
 mod devices;

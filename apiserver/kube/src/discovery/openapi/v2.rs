@@ -15,7 +15,7 @@ use super::{KUBERNETES_VERSION, gnostic};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Form {
     Json,
-    /// See [`gnostic`].
+    /// See `gnostic`.
     Protobuf,
 }
 

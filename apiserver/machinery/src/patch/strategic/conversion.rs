@@ -10,7 +10,7 @@ use crate::schema::{FieldKind, Schema, TypeId};
 
 /// Why the patched document does not fit the type; `None` if it does. Quantities and times are left
 /// to the decoder. Maps to 422 on the field `patch`, with the patch as printed by
-/// [`crate::kube::patch::go_value`].
+/// `go_value`.
 pub fn conversion_problem(schema: &Schema, type_id: TypeId, document: &Value) -> Option<String> {
     problem(schema, &FieldKind::Struct(type_id), document)
 }
