@@ -6,8 +6,9 @@ use std::process::Command;
 use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
 use serde_json::Value;
 
-/// Limits that a busy machine holds. A shard waits for `--watch-slo` after its window.
-const WINDOW: &str = "--duration=3s --warmup=0s --request-slo=20s --watch-slo=8s";
+/// Limits that a busy machine holds. Replacements that begin in the warm-up reach their
+/// EndpointSlices in the window even there. A shard waits for `--watch-slo` after its window.
+const WINDOW: &str = "--duration=3s --warmup=3s --request-slo=20s --watch-slo=8s";
 
 /// Runs the benchmark in `directory`, against the server whose data is there.
 fn bench(directory: &Path, arguments: &str) -> String {
