@@ -291,7 +291,7 @@ fn a_damaged_snapshot_is_replaced_by_the_one_before_or_by_the_log() {
     let refused = try_on_core_0(&directory, 1, NEVER, all_is_there);
     let text = refused.expect_err("the state is not complete").to_string();
     assert!(text.contains("damaged at byte 128"), "{text}");
-    assert!(text.contains("restore the data directory from a backup"), "{text}");
+    assert!(text.contains("restore a backup") && text.contains("salvage"), "{text}");
     fs::write(&newest, &good).expect("it can be written");
     on_core_0(&directory, 1, NEVER, all_is_there);
 
@@ -334,6 +334,8 @@ fn idle_snapshot(name: &str) -> Scratch {
         }
     });
     fs::remove_file(directory.0.join("member/wal/STOPPED")).expect("it was stopped in order");
+    // As after a crash of a version without this record, so that only the snapshot shows a loss.
+    fs::remove_file(directory.0.join("member/wal/DURABLE")).ok();
     directory
 }
 
