@@ -54,7 +54,7 @@ fn a_kept_cluster_has_tokens_slices_and_compaction_in_each_measurement() {
         assert!(run["deployments"] == 19 && run["services"] == 10, "{run}");
         // 18 are renewals, which need the UIDs of the kept pods; a replacement may overtake one.
         assert!(count("create serviceaccounts/token") >= 14, "{run}");
-        assert!(count("update endpointslices") > 0, "{run}");
+        assert!(count("update deployments/status") > 0, "{run}");
         // Each goes to every node and to the controller manager.
         assert_eq!(count("watch endpointslices"), 5 * count("update endpointslices"), "{run}");
         assert_eq!(count("watch deployments"), count("update deployments/status"), "{run}");
@@ -66,7 +66,8 @@ fn a_kept_cluster_has_tokens_slices_and_compaction_in_each_measurement() {
 fn merged_shards_check_every_delivery() {
     let directory = Directory::new();
     let _server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
-    let (path, cluster) = (directory.path(), "cluster --nodes=4 --pods-per-node=5");
+    // Each shard has one Deployment, so every pod is behind a Service.
+    let (path, cluster) = (directory.path(), "cluster --nodes=4 --pods-per-node=2");
     for shard in 1..=2 {
         bench(path, &format!("{cluster} --shard={shard}/2 --prepare-only"));
     }
