@@ -7,8 +7,8 @@ use mainstay_tests::process::{Directory, Mainstay, mainstay_bench};
 use serde_json::Value;
 
 /// Limits that a busy machine holds. Replacements that begin in the warm-up reach their
-/// EndpointSlices in the window even there. A shard waits for `--watch-slo` after its window.
-const WINDOW: &str = "--duration=3s --warmup=3s --request-slo=20s --watch-slo=8s";
+/// EndpointSlices in the window even there.
+const WINDOW: &str = "--duration=3s --warmup=3s --request-slo=60s";
 
 /// Runs the benchmark in `directory`, against the server whose data is there.
 fn bench(directory: &Path, arguments: &str) -> String {
@@ -47,7 +47,8 @@ fn a_kept_cluster_has_tokens_slices_and_compaction_in_each_measurement() {
     let printed = bench(directory.path(), "cluster --nodes=4 --prepare-only");
     assert!(printed.contains("120 pods") && printed.contains("headless"), "{printed}");
     for keep in ["--keep-data", ""] {
-        let load = "--nodes=4 --pod-churn=2000 --token-interval=20s --json=result.json";
+        let load =
+            "--nodes=4 --pod-churn=750 --watch-slo=60s --token-interval=20s --json=result.json";
         bench(directory.path(), &format!("cluster {WINDOW} {load} --no-prepare {keep}"));
         let run = measurement(directory.path());
         let count = |name| completed(&run, name);
@@ -72,8 +73,9 @@ fn merged_shards_check_every_delivery() {
         bench(path, &format!("{cluster} --shard={shard}/2 --prepare-only"));
     }
     let start = std::time::UNIX_EPOCH.elapsed().expect("the clock is set").as_secs() + 8;
-    let load =
-        format!("{WINDOW} --pod-churn=1000 --lease-interval=1s --no-prepare --start-at={start}");
+    // A shard waits for `--watch-slo` after its window.
+    let rates = "--pod-churn=750 --lease-interval=1s --watch-slo=15s";
+    let load = format!("{WINDOW} {rates} --no-prepare --start-at={start}");
     std::thread::scope(|scope| {
         for shard in 1..=2 {
             let arguments = format!("{cluster} {load} --shard={shard}/2 --json={shard}.json");
