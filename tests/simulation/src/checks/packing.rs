@@ -16,6 +16,8 @@ fn run(seed: u64, is_cluster: bool, plant: Option<Plant>) -> Result<(usize, usiz
             true => Swarm::of_cluster(&mut random, Some(3), plant),
             false => Swarm::of_single_node(&mut random, 300, plant),
         };
+        // Relaxed durability allows neither crashes nor a small ring.
+        swarm.is_relaxed = false;
         (swarm.dense_from_us, swarm.snapshot_bytes) = (0, 1);
         (swarm.ring_bytes, swarm.old_reads, swarm.watchers) = (1, 60, 3);
         // Lease grants and revocations.
@@ -43,5 +45,7 @@ fn packing_and_history_files_lose_nothing() {
 
 #[test]
 fn packed_file_that_is_not_synced_is_noticed() {
-    assert!((0..40).any(|seed| run(seed, false, Some(Plant::PackedNotSynced)).is_err()));
+    let is_noticed = |&seed: &u64| run(seed, false, Some(Plant::PackedNotSynced)).is_err();
+    let seed = (0..40).find(is_noticed).expect("it is not noticed");
+    assert_eq!(run(seed, false, None).err(), None, "seed {seed} fails without the bug");
 }
