@@ -100,7 +100,18 @@ fn resources_are_spread_over_the_cores_and_a_change_wakes_no_other_watch() {
     let mut sizes = || samples(&mut client, "mainstay_watch_cache_resources", "");
     until("each core has two resources", || sizes() == [2; 4]);
     drop(idle);
-    until("the cache is empty", || sizes() == [0; 4]);
+    // A feed without watches ends at its next change. Each kind ignores the fields of the others.
+    let spec = json!({"containers": [{"name": "c", "image": "i"}], "ports": [{"port": 80}]});
+    let object = json!({"metadata": {"generateName": "x-"}, "spec": spec});
+    let mut writer = server.api.connect();
+    until("the cache is empty", || {
+        for plural in "configmaps secrets pods services endpoints serviceaccounts".split(' ') {
+            writer.post(&format!("/api/v1/namespaces/default/{plural}"), &object);
+        }
+        writer.post("/api/v1/nodes", &object);
+        writer.post("/api/v1/namespaces", &object);
+        sizes() == [0; 4]
+    });
 }
 
 #[test]
