@@ -19,7 +19,11 @@ fn run(seed: u64, is_cluster: bool, plant: Option<Plant>) -> Result<(usize, usiz
         // Relaxed durability allows neither crashes nor a small ring.
         swarm.is_relaxed = false;
         (swarm.dense_from_us, swarm.snapshot_bytes) = (0, 1);
-        (swarm.ring_bytes, swarm.old_reads, swarm.watchers) = (1, 60, 3);
+        (swarm.old_reads, swarm.watchers) = (60, 3);
+        // A member whose WAL may lag needs the ring that it was given.
+        if !is_cluster {
+            swarm.ring_bytes = 1;
+        }
         // Lease grants and revocations.
         (swarm.request_weights[5], swarm.request_weights[6]) = (8, 3);
         swarm.fault_weights.crash = swarm.fault_weights.crash.max(4);
