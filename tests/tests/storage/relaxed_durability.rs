@@ -68,6 +68,8 @@ fn lose_from(directory: &Path, revision: i64) -> usize {
         }
         file.sync_all().expect("a sync");
     }
+    // Frames that never reached the disk would not have been recorded as durable.
+    fs::remove_file(directory.join("member/wal/DURABLE")).ok();
     lost
 }
 
