@@ -116,34 +116,3 @@ fn documents_are_swapped_by_one_at_a_time() {
     replica.request(9, put(Some(content("d")), b"e"), 0, &mut out);
     assert!(out.answers.is_empty(), "accepted");
 }
-
-/// Runs a single node, whose log takes no time, until nothing is left to do. Returns the responses
-/// and the number of log writes.
-fn settle(replica: &mut Replica, out: &mut Output) -> (Vec<crate::message::Outcome>, usize) {
-    let mut writes = 0;
-    while !replica.is_quiet() {
-        replica.resume(0, out);
-        replica.pump(1, out);
-        for write in std::mem::take(&mut out.writes) {
-            writes += 1;
-            replica.written(write.number, 0, out);
-        }
-    }
-    (out.answers.drain(..).map(|(_, outcome)| outcome).collect(), writes)
-}
-
-#[test]
-fn a_burst_of_revocations_is_batched() {
-    const LEASES: i64 = 3000;
-    let (mut replica, mut out) = (single_core(), Output::default());
-    for id in 1..=LEASES {
-        replica.request(id as Token, Request::LeaseGrant { id, ttl: 600, random: 1 }, 0, &mut out);
-    }
-    settle(&mut replica, &mut out);
-    for id in 1..=LEASES {
-        replica.request(id as Token, Request::LeaseRevoke { id }, 0, &mut out);
-    }
-    let (responses, writes) = settle(&mut replica, &mut out);
-    assert_eq!(responses.iter().filter(|outcome| outcome.is_ok()).count(), LEASES as usize);
-    assert!(writes <= 2 + LEASES as usize / crate::limits::REVOKED_AT_ONCE, "{writes} writes");
-}

@@ -215,3 +215,23 @@ fn over_the_quota_only_what_frees_is_let_through() {
     }
     assert!(!store.replica.shared().no_space(), "no quota, no limit");
 }
+
+#[test]
+fn a_burst_of_revocations_is_batched() {
+    const LEASES: usize = 3000;
+    let mut store = Stalled::new();
+    for id in 1..=LEASES as i64 {
+        store.request(Request::LeaseGrant { id, ttl: 600, random: 1 });
+    }
+    store.complete_writes(0);
+    assert_eq!(store.answers.drain(..).filter(Result::is_ok).count(), LEASES);
+    for id in 1..=LEASES as i64 {
+        store.request(Request::LeaseRevoke { id });
+    }
+    assert_eq!(store.answers, [], "none is refused");
+    for _ in 0..2 + LEASES / crate::limits::REVOKED_AT_ONCE {
+        store.pass_time(0);
+        store.complete_writes(0);
+    }
+    assert_eq!(store.answers.drain(..).filter(Result::is_ok).count(), LEASES);
+}
