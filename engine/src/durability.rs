@@ -48,7 +48,7 @@ impl Classes {
                 "memory" => Class::Memory,
                 other => {
                     return Err(format!(
-                        "{part:?}: there is no class {other:?}, but fsync, replicated and memory"
+                        "{part:?}: unknown class {other:?}; expected fsync, replicated or memory"
                     ));
                 }
             };
@@ -144,7 +144,7 @@ mod tests {
     fn parse_errors_name_the_cause() {
         for (text, expected) in [
             ("/a/", "not of the form"),
-            ("/a/=disk", "no class \"disk\""),
+            ("/a/=disk", "unknown class \"disk\""),
             ("/a/=memory,/a/=fsync", "two classes"),
         ] {
             let error = Classes::parse(text).expect_err("a mistake");

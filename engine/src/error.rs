@@ -14,7 +14,7 @@ pub enum StoreError {
     LeaseNotFound(LeaseId),
     #[error("lease {0:x} already exists")]
     LeaseExists(LeaseId),
-    #[error("there are as many leases as the store can hold")]
+    #[error("the limit on leases is reached: revoke some, or let them expire")]
     TooManyLeases,
     #[error("a lease of {0} seconds is too long")]
     LeaseTtlTooLarge(i64),
@@ -61,19 +61,22 @@ pub enum StoreError {
     MemberNotFound(u64),
     #[error("member {0:x} already exists")]
     MemberExists(u64),
-    #[error("the peer URLs are another member's already")]
+    #[error("the peer URLs already belong to another member")]
     PeerUrlExists,
-    #[error("member {0:x} is no learner: only a learner can be promoted")]
+    #[error("member {0:x} is not a learner: only a learner can be promoted")]
     MemberNotLearner(u64),
-    #[error("learner {0:x} is not in sync with the leader: only one that is can be promoted")]
+    #[error("learner {0:x} is not in sync with the leader: promote it once it has caught up")]
     LearnerNotReady(u64),
-    #[error("there are as many learners as the cluster may have")]
+    #[error(
+        "the cluster has reached its limit on learners: promote or remove one, or raise \
+     --max-learners"
+    )]
     TooManyLearners,
     #[error("re-configuration failed due to not enough started members")]
     NotEnoughStartedMembers,
     #[error("unhealthy cluster")]
     UnhealthyCluster,
-    #[error("member {0:x} can't lead")]
+    #[error("member {0:x} cannot become the leader: choose a running voter")]
     BadTransferee(u64),
     #[error("a learner does not serve this request")]
     RefusedByLearner,

@@ -6,7 +6,7 @@ pub enum ProposeError {
     /// [`Node::leader`](crate::Node::leader) returns the leader, if one is known.
     #[error("not leader")]
     NotLeader,
-    #[error("leadership is being transferred to member {to:x}: ask it in a moment")]
+    #[error("leadership is being transferred to member {to:x}: retry there shortly")]
     Transferring { to: u64 },
     #[error("{entries} proposals of {bytes} bytes wait to be committed: try again later")]
     TooManyUncommitted { entries: u64, bytes: u64 },
@@ -17,13 +17,16 @@ pub enum ProposeError {
 pub enum ChangeError {
     #[error(transparent)]
     Propose(#[from] ProposeError),
-    #[error("the change of members at entry {index} is not committed yet: one at a time")]
+    #[error(
+        "the membership change at entry {index} is not committed yet: wait for it before the \
+     next"
+    )]
     Pending { index: u64 },
     #[error("the leader has not committed an entry of its term yet: try again in a moment")]
     TermNotStarted,
-    #[error("members are changing from one set to another: leave that state first")]
+    #[error("a joint configuration is in effect: leave it first")]
     Joint,
-    #[error("members are not changing: there is nothing to leave")]
+    #[error("no joint configuration is in effect")]
     NotJoint,
     #[error("member {id:x} exists already")]
     Exists { id: u64 },
@@ -44,7 +47,7 @@ pub enum ChangeError {
 pub enum ReadError {
     #[error("no leader is known: try again later")]
     NoLeader,
-    #[error("{pending} reads wait for a quorum already: try again later")]
+    #[error("{pending} reads are already waiting for a quorum: try again later")]
     TooMany { pending: usize },
 }
 
@@ -62,8 +65,8 @@ pub enum TransferError {
 pub enum StepError {
     #[error("the message is for member {to:x}, not for this one")]
     WrongRecipient { to: u64 },
-    #[error("member {from:x} speaks in the name of {claimed:x}")]
+    #[error("a message from member {from:x} names {claimed:x} as its sender")]
     WrongSender { from: u64, claimed: u64 },
-    #[error("entries or members in a message of member {from:x} make no sense")]
+    #[error("a message from member {from:x} has invalid entries or an invalid membership")]
     Malformed { from: u64 },
 }

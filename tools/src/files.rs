@@ -140,7 +140,8 @@ pub(crate) fn check_sum(path: &Path, source: &FileSource) -> Result<(), Failure>
     read(length, &mut sum)?;
     if context.finish().as_ref() != sum {
         return Err(Failure::other(format!(
-            "{}: the checksum at its end does not match: the file was damaged or cut. Save the \
+            "{}: the checksum at its end does not match: the file is damaged or truncated. Save \
+             the \
              snapshot again; --skip-hash-check reads it as it is",
             path.display()
         )));

@@ -46,7 +46,7 @@ impl Staging {
         for entry in fs::read_dir(target).map_err(Failure::file("reading", target))? {
             if entry.map_err(Failure::file("reading", target))?.file_name() != LOST_AND_FOUND {
                 return Err(Failure::other(format!(
-                    "{} is not empty: the data goes into a new data directory",
+                    "{} is not empty; import, restore and salvage need an empty data directory",
                     target.display()
                 )));
             }

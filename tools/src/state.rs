@@ -84,7 +84,7 @@ impl State {
                     return Ok(behind);
                 }
                 // An older one will do, or the log alone, as long as the log reaches back to it.
-                Err(error) => eprintln!("warning: {error}; going further back"),
+                Err(error) => eprintln!("warning: {error}; using an older snapshot or the WAL"),
             }
         }
         Ok(Behind::default())

@@ -7,8 +7,8 @@ pub enum LogError {
     /// An acknowledged frame is unreadable.
     #[error(
         "the log is damaged: {file}, byte {offset}: {reason} (expected entry {expected_index}, \
-         which follows revision {revision}). {evidence}, so this is not the unfinished end of a \
-         crash and nothing was skipped or changed. Restore a backup, or keep what is readable with \
+         which follows revision {revision}). {evidence}, so this is not a torn write. Nothing was \
+         skipped or changed. Restore a backup, or keep what is readable with \
          mainstayctl salvage --data-dir DIR --to NEW_DIR"
     )]
     Corrupt {
@@ -25,14 +25,14 @@ pub enum LogError {
     },
     /// An intact frame contradicts the preceding ones.
     #[error(
-        "the log contradicts itself: {file}, byte {offset}: {reason}. The checksums hold, so this \
-         is a defect of the program that wrote it and not of the disk: keep a copy of the data \
+        "the log is inconsistent: {file}, byte {offset}: {reason}. The checksums match, so this \
+         is a bug in the program that wrote it, not a disk fault: keep a copy of the data \
          directory, report it, and restore from a snapshot or a backup"
     )]
     Inconsistent { file: String, offset: u64, reason: String },
     /// A segment is missing.
     #[error(
-        "the log lacks {missing}: {found} is there but the segment before it is not. Put the file \
+        "the log lacks {missing}: {found} exists, but the segment before it does not. Put the file \
          back if it was moved; otherwise restore a backup, or keep what is readable with \
          mainstayctl salvage"
     )]

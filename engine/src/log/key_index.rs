@@ -52,11 +52,11 @@ pub struct Header {
 pub enum KeyIndexDefect {
     #[error("it is too short")]
     Short,
-    #[error("it is no key index, or one of another version")]
+    #[error("it is not a key index, or has another version")]
     Magic,
     #[error("a checksum does not match")]
     Checksum,
-    #[error("it is of another state of the segment")]
+    #[error("it is out of date")]
     Stale,
 }
 

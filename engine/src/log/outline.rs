@@ -80,9 +80,9 @@ pub(crate) fn damaged(
     LogError::Corrupt {
         file: segment.name(),
         offset,
-        reason: "no frame that continues the one before".to_owned(),
+        reason: "no frame continues the previous one".to_owned(),
         expected_index: before.map_or(0, |last| last.header.index) + 1,
         revision: before.map_or(0, |last| last.header.revision_after),
-        evidence: "The next segment begins behind it".to_owned(),
+        evidence: "The next segment starts after it".to_owned(),
     }
 }

@@ -297,7 +297,7 @@ impl<S: SegmentBytes> Replay<S> {
         match header.kind {
             FrameKind::SegmentStart => self.begin_segment(&header, offset),
             FrameKind::Restart => {
-                let restart = Restart::decode(&payload).ok_or("a restart without members")?;
+                let restart = Restart::decode(&payload).ok_or("a restart frame without members")?;
                 self.hard_state = restart.hard_state;
                 self.restart(&header, restart.membership);
                 self.check_behind(&header, offset);
@@ -346,7 +346,7 @@ impl<S: SegmentBytes> Replay<S> {
             && begins_with.revision == self.reached.revision;
         if !fits {
             return Err(format!(
-                "the segment begins behind {begins_with:?} and the log is at {:?}",
+                "the segment starts after {begins_with:?}, but the log ends at {:?}",
                 self.reached
             ));
         }
@@ -361,7 +361,7 @@ impl<S: SegmentBytes> Replay<S> {
             || known.is_none()
         {
             return Err(format!(
-                "entries behind {to:?} are replaced, and {:?} is committed",
+                "entries after {to:?} are overwritten, although {:?} is committed",
                 self.applied
             ));
         }
@@ -418,7 +418,7 @@ impl<S: SegmentBytes> Replay<S> {
         if header.kind != FrameKind::Membership || is_damaged {
             return Ok(());
         }
-        let membership = Membership::decode(payload).ok_or("a membership that makes no sense")?;
+        let membership = Membership::decode(payload).ok_or("an invalid membership entry")?;
         // A membership known from a snapshot applied at that index but may originate earlier.
         let slot = self.memberships.partition_point(|(index, _)| *index < header.index);
         match self.memberships.get_mut(slot) {
@@ -460,7 +460,7 @@ impl<S: SegmentBytes> Replay<S> {
         let found = Reached::by(header);
         if found.index == self.behind.index && found.index > 0 && found != self.behind {
             let reason =
-                format!("{found:?} was reached where the snapshot begins with {:?}", self.behind);
+                format!("the log has {found:?} where the snapshot starts at {:?}", self.behind);
             self.snapshot_mismatch = Some(inconsistent(header.segment, offset, reason));
         }
     }
@@ -469,7 +469,7 @@ impl<S: SegmentBytes> Replay<S> {
         let (index, revision_before) = (header.index, header.revision_before);
         let expected = self.reached.index + 1;
         if index != expected {
-            return Some(format!("entry {index} where {expected} comes next"));
+            return Some(format!("found entry {index}, expected {expected}"));
         }
         if revision_before != self.reached.revision {
             return Some(format!(
@@ -479,7 +479,7 @@ impl<S: SegmentBytes> Replay<S> {
         }
         if header.term < self.terms.last().1 {
             return Some(format!(
-                "entry {expected} has term {} behind term {}",
+                "entry {expected} has term {} after term {}",
                 header.term,
                 self.terms.last().1
             ));

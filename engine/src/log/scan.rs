@@ -171,7 +171,7 @@ impl<S: SegmentBytes> Scanner<S> {
                 FrameDefect::PayloadChecksum.to_string()
             }
             Found::Header(_) => FrameDefect::PayloadChecksum.to_string(),
-            Found::Frame(..) => "a frame that does not continue the one before".to_owned(),
+            Found::Frame(..) => "a frame does not continue the previous one".to_owned(),
             Found::Not(defect) => defect.to_string(),
         };
         if self.next_segment_continues()? {
@@ -323,7 +323,7 @@ impl<S: SegmentBytes> Scanner<S> {
         if defect == FrameDefect::HeaderChecksum.to_string() && self.position == 0 {
             // The first segment starts out as zeros, and a header cannot tear because it fits in
             // one sector.
-            let evidence = "The log's first block is that of another log, or changed".to_owned();
+            let evidence = "The first block belongs to another log, or was modified".to_owned();
             return Err(self.corrupt(defect, evidence));
         }
         if let Some(known) = self.known_end {
@@ -331,7 +331,8 @@ impl<S: SegmentBytes> Scanner<S> {
                 return Ok(());
             }
             if known.position >= missing {
-                let evidence = "An orderly stop noted that more was durable".to_owned();
+                let evidence =
+                    "The last clean shutdown recorded later frames as durable".to_owned();
                 return Err(self.corrupt(defect, evidence));
             }
         }

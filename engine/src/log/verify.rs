@@ -98,7 +98,7 @@ impl Verifier {
         };
         match continues {
             true => Ok(found),
-            false => Err("a frame that does not continue the one before".to_owned()),
+            false => Err("a frame does not continue the previous one".to_owned()),
         }
     }
 }

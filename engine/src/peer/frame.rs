@@ -85,19 +85,19 @@ impl Kind {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FrameError {
     #[error(
-        "a damaged frame (kind {kind}, {length} bytes, checksum {found:08x}, should be \
-         {expected:08x}): the network changed it, or no member of Mainstay sent it"
+        "damaged frame (kind {kind}, {length} bytes, checksum {found:08x}, expected \
+         {expected:08x}): check the network, and that the sender is a Mainstay member"
     )]
     Checksum { kind: u16, length: u32, found: u32, expected: u32 },
-    #[error("a frame of {length} bytes (kind {kind}); there may be {limit}")]
+    #[error("frame of {length} bytes (kind {kind}) exceeds the limit of {limit}")]
     FrameTooLong { kind: u16, length: u32, limit: usize },
-    #[error("a message of {length} bytes (kind {kind:?}); there may be {limit}")]
+    #[error("message of {length} bytes (kind {kind:?}) exceeds the limit of {limit}")]
     MessageTooLong { kind: Kind, length: u64, limit: usize },
-    #[error("a piece of a {kind:?} message that does not go on where the last one ended")]
+    #[error("a fragment of a {kind:?} message does not continue the previous one")]
     Order { kind: Kind },
-    #[error("a frame of version {version}; agreed was {agreed}")]
+    #[error("frame version {version}, expected {agreed}")]
     Version { version: u16, agreed: u16 },
-    #[error("a frame of kind {kind} before the greeting: no member of Mainstay is there")]
+    #[error("frame of kind {kind} before the handshake: the other end is not a Mainstay member")]
     NoGreeting { kind: u16 },
 }
 
@@ -417,12 +417,12 @@ mod tests {
         for (bytes, expected) in [
             (flipped, "damaged frame"),
             (header, "damaged frame"),
-            (frame(append, 2, 0, b"abc"), "version 2; agreed was 1"),
-            (frame(append, 1, u32::MAX, b"abc"), "a message of 4294967298 bytes"),
-            (frame(Kind::Hello.number(), 1, 5000, b"abc"), "a message of 5003 bytes"),
-            (frame(append, 1, 3, b""), "does not go on"),
-            ([frame(append, 1, 3, b"a"), frame(append, 1, 0, b"b")].concat(), "does not go on"),
-            ([frame(append, 1, 1, b"a"), frame(append, 1, 0, b"bc")].concat(), "does not go on"),
+            (frame(append, 2, 0, b"abc"), "version 2, expected 1"),
+            (frame(append, 1, u32::MAX, b"abc"), "message of 4294967298 bytes"),
+            (frame(Kind::Hello.number(), 1, 5000, b"abc"), "message of 5003 bytes"),
+            (frame(append, 1, 3, b""), "does not continue"),
+            ([frame(append, 1, 3, b"a"), frame(append, 1, 0, b"b")].concat(), "does not continue"),
+            ([frame(append, 1, 1, b"a"), frame(append, 1, 0, b"bc")].concat(), "does not continue"),
             (vec![0xff; 64], "frame of 4294967295 bytes"),
             (b"GET /members HTTP/1.1\r\n\r\n".to_vec(), "bytes (kind"),
         ] {
@@ -438,9 +438,9 @@ mod tests {
     fn only_the_handshake_may_come_first() {
         let long = vec![0; limits::HANDSHAKE_BYTES + 1];
         for (bytes, expected) in [
-            (single(Kind::Append, 1, b"abc"), "before the greeting"),
-            (b"GET /members HTTP/1.1\r\n\r\n".to_vec(), "before the greeting"),
-            (single(Kind::Hello, 1, &long), "a frame of 4097 bytes"),
+            (single(Kind::Append, 1, b"abc"), "before the handshake"),
+            (b"GET /members HTTP/1.1\r\n\r\n".to_vec(), "before the handshake"),
+            (single(Kind::Hello, 1, &long), "frame of 4097 bytes"),
         ] {
             let error = read(&bytes, usize::MAX, false).expect_err(expected).to_string();
             assert!(error.contains(expected), "{error}, not {expected}");

@@ -86,9 +86,12 @@ pub enum SessionError {
     /// This end refused.
     #[error("refused: {}", .0.text)]
     Refusing(Refusal),
-    #[error("a {0:?} message where none may be")]
+    #[error("unexpected {0:?} message")]
     Unexpected(Kind),
-    #[error("a message of member {found:x} to member {to:x} on the connection of member {from:x}")]
+    #[error(
+        "a message from member {found:x} to member {to:x} on the connection of member \
+     {from:x}"
+    )]
     Impostor { from: u64, found: u64, to: u64 },
 }
 
@@ -269,9 +272,9 @@ impl Session {
         }
         if own.cluster_id != other.cluster_id {
             let text = format!(
-                "cluster ID mismatch: {} is of cluster {:x}, {} of cluster {:x}. Their \
-                 --initial-cluster or --initial-cluster-token differed when they began, or a data \
-                 directory is of another cluster",
+                "cluster ID mismatch: {} belongs to cluster {:x}, {} to cluster {:x}. Their \
+                 --initial-cluster or --initial-cluster-token differed at their first start, or a \
+                 data directory belongs to another cluster",
                 describe_member(own),
                 own.cluster_id,
                 describe_member(other),

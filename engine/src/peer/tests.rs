@@ -126,7 +126,7 @@ fn the_dialer_validates_the_acceptor() {
     for (response, expected) in [
         (greeting(8, 2), "cluster ID mismatch"),
         (greeting(9, 3), "is at the peer URL of member 2"),
-        (b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec(), "before the greeting"),
+        (b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec(), "before the handshake"),
         (single(Kind::Hello, 1, b"short"), "malformed"),
     ] {
         let mut dialer = Session::dial(identity(9, 1, "one"), urls(), 2);
@@ -200,8 +200,8 @@ fn removed_members_are_refused() {
 #[test]
 fn messages_must_name_the_connected_members() {
     for (message, expected) in [
-        (raft(3, 2), "a message of member 3 to member 2 on the connection of member 1"),
-        (raft(1, 3), "a message of member 1 to member 3 on the connection of member 1"),
+        (raft(3, 2), "a message from member 3 to member 2 on the connection of member 1"),
+        (raft(1, 3), "a message from member 1 to member 3 on the connection of member 1"),
     ] {
         let (_, mut acceptor, roster) = opened();
         give(&mut acceptor, &bytes(&message));

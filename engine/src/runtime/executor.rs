@@ -88,8 +88,8 @@ pub enum StartError {
     #[error("{0}")]
     Bootstrap(#[from] crate::cluster::bootstrap::BootstrapError),
     #[error(
-        "the member has been permanently removed from the cluster. To have it again, add a member and \
-         start it with an empty data directory"
+        "the member has been permanently removed from the cluster. To rejoin, run etcdctl member \
+         add and start with an empty data directory"
     )]
     Removed,
 }

@@ -169,7 +169,7 @@ impl Restored {
         let newest = self.retained.last().expect("it was looked at");
         let begins_with = self.behind();
         let membership = newest.layout().membership(&**newest).map_err(io::Error::other)?;
-        let membership = membership.ok_or_else(|| io::Error::other("nobody is a member"))?;
+        let membership = membership.ok_or_else(|| io::Error::other("the membership is empty"))?;
         if log.replayed.hard_state.term == 0 {
             log.writer.set_hard_state(self.hard_state());
         }
@@ -355,7 +355,9 @@ pub(super) fn load_incoming(
     let reached = replay_incoming(&mut state, incoming, begins_with)?;
     let end = file.layout().footer.end;
     if (reached.index, reached.revision) != (end.index, end.revision) {
-        return Err(io::Error::other(format!("{reached:?} was sent behind a snapshot of {end:?}")));
+        return Err(io::Error::other(format!(
+            "the entries end at {reached:?}, but the snapshot at {end:?}"
+        )));
     }
     Ok((state, reached))
 }
@@ -373,7 +375,7 @@ fn replay_incoming(
             let Some(entry) = entries.next_entry()? else { return Ok(None) };
             if entry.index != reached.index + 1 || entry.revision_before != reached.revision {
                 let index = entry.index;
-                return Err(io::Error::other(format!("entry {index} was sent behind {reached:?}")));
+                return Err(io::Error::other(format!("entry {index} does not follow {reached:?}")));
             }
             let (index, term, revision) = (entry.index, entry.term, entry.revision_after);
             reached = Reached { index, term, revision };
@@ -446,7 +448,7 @@ pub(super) fn force_single_node(
 
 /// Maps an I/O error of a snapshot installation.
 fn received(path: &Path) -> impl Fn(io::Error) -> DiskError + use<> {
-    DiskError::directory(path, "finishing the installation of a snapshot of another member")
+    DiskError::directory(path, "finishing the installation of a snapshot from another member")
 }
 
 /// Checks that there is no gap between the snapshot and the WAL.

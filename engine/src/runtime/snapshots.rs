@@ -129,8 +129,8 @@ impl SnapshotManager {
                     Err(Ended::Failed(reason)) => {
                         self.not_before_ms = monotonic_ms() + limits::SNAPSHOT_RETRY_MS;
                         tracing::warn!(
-                            "a snapshot was not completed, and is tried again in {} \
-                             seconds: {reason}. Until then the log grows",
+                            "a snapshot failed and is retried in {} seconds: {reason}. Until then \
+                             the WAL grows",
                             limits::SNAPSHOT_RETRY_MS / 1000
                         );
                     }
@@ -379,7 +379,7 @@ impl SnapshotManager {
         for index in delete {
             let folder = self.folder.clone();
             if let Err(error) = self.thread.run(move |_| folder.delete(index)).await {
-                tracing::warn!("deleting snapshot {index:x}: {error}");
+                tracing::warn!("cannot delete snapshot {index:x}: {error}");
             }
         }
         self.retained = released.then(|| (compacted, self.shelf.retained.borrow().len()));
@@ -506,7 +506,7 @@ impl SnapshotManager {
         let file = Arc::clone(file);
         let membership = blocking(move || file.layout().membership(&*file)).await;
         let membership = membership.map_err(io::Error::other)?;
-        let membership = membership.ok_or_else(|| io::Error::other("nobody is a member"))?;
+        let membership = membership.ok_or_else(|| io::Error::other("the membership is empty"))?;
         self.wal().restart(begins_with, membership).await.map_err(io::Error::other)?;
         let mut incoming = Some(incoming.entries());
         while let Some(mut entries) = incoming.take() {
@@ -557,7 +557,7 @@ fn read_incoming(
     let file = incoming.install_file(folder)?;
     let layout = file.layout();
     if (layout.footer.end.index, layout.fingerprint()) != (expected.index, expected.fingerprint) {
-        return Err(io::Error::other("it is another one than was announced"));
+        return Err(io::Error::other("it is not the one that was announced"));
     }
     let loaded = load_incoming(&incoming, &file, cores)?;
     Ok((incoming, file, loaded))

@@ -169,7 +169,7 @@ pub(super) fn replay(
         host.recovered(&mut restored.state, &mut log);
     }
     let problems = restored.problems.iter().map(|problem| {
-        format!("{problem}. It is not used: there is another, or the log has everything")
+        format!("{problem}. Recovering from an older snapshot or from the WAL instead")
     });
     for warning in problems.chain(log.warnings.iter().cloned()) {
         tracing::warn!("{warning}");
@@ -182,7 +182,7 @@ pub(super) fn replay(
     if !replayed.damaged.is_empty() {
         let indexes = replayed.damaged.iter().map(|damage| damage.index.to_string());
         tracing::warn!(
-            "damaged entries in the log: {}. Other members are asked for copies",
+            "damaged entries in the log: {}. They will be repaired from peers",
             indexes.collect::<Vec<_>>().join(", ")
         );
     }
@@ -261,7 +261,7 @@ fn skip_lost_revisions(leader: &mut Member, shared: &Shared, reached: Revision) 
     shared.skip_to(resume_revision);
     if resume_revision > reached {
         tracing::warn!(
-            "writes of relaxed durability up to revision {} may be lost: going on at {}",
+            "writes of relaxed durability up to revision {} may be lost; resuming at revision {}",
             resume_revision - 2,
             resume_revision + 1
         );

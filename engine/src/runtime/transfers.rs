@@ -149,7 +149,7 @@ async fn send_part(
             replica.snapshot_part(wanted.to, name, offset, data, done, monotonic_ms(), out);
         }
         Err(error) => {
-            tracing::warn!("a snapshot can't be sent: {error}");
+            tracing::warn!("cannot send a snapshot to a member: {error}");
             replica.snapshot_unavailable(wanted.to, monotonic_ms(), out);
         }
     });
@@ -177,7 +177,9 @@ async fn outgoing(
         Some(file) => {
             let history = core.history.clone();
             let prepared = blocking(move || Outgoing::prepare(file, &history, &folder)).await;
-            prepared.map_err(|error| tracing::warn!("a snapshot can't be sent: {error}")).ok()
+            prepared
+                .map_err(|error| tracing::warn!("cannot send a snapshot to a member: {error}"))
+                .ok()
         }
         None => {
             snapshots.needed.set(true);

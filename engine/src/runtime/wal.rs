@@ -414,9 +414,7 @@ impl SideQueue {
                             "{error}; a damaged entry cannot be repaired: stopping at once"
                         ));
                     }
-                    tracing::info!(
-                        "entry {index} was damaged, and is mended: another member had a copy"
-                    );
+                    tracing::info!("repaired entry {index} from a peer");
                 }
                 Work::Part(part) => self.write_part(part).await,
             }
@@ -447,9 +445,7 @@ impl SideQueue {
             *self.partial.borrow_mut() = Some(partial);
             let Err(error) = written else { return };
             if !std::mem::replace(&mut warned, true) {
-                tracing::warn!(
-                    "a snapshot of another member can't be kept: {error}. It is tried again"
-                );
+                tracing::warn!("cannot store a snapshot from another member: {error}; retrying");
             }
             sleep(limits::SNAPSHOT_PART_RETRY).await;
         }

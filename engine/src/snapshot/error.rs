@@ -6,7 +6,7 @@
 pub enum SnapshotError {
     #[error("the snapshot {file} is damaged at byte {offset}: {reason}")]
     Damaged { file: String, offset: u64, reason: String },
-    #[error("the snapshot {file} can't be read at byte {offset}: {reason}")]
+    #[error("cannot read the snapshot {file} at byte {offset}: {reason}")]
     Unreadable { file: String, offset: u64, reason: String },
     #[error(
         "the snapshot {file} has format {found}, this program reads up to {supported}: start the \

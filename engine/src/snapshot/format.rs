@@ -275,7 +275,7 @@ impl Header {
         let own = Fields { bytes, offset: SALT_OFFSET }.u64();
         let salt = if version >= VERSION_CLUSTER { own } else { owner.salt };
         if crc != header_crc(seed(salt, index), bytes) {
-            return Err(Defect::Checksum("the header (of another directory or snapshot, too)"));
+            return Err(Defect::Checksum("the header (it may be from another directory)"));
         }
         if version > FORMAT_VERSION {
             return Err(Defect::Newer(version));
@@ -302,10 +302,10 @@ impl Header {
             && (0..=header.revision).contains(&header.compacted)
             && version == header.version();
         if !sound {
-            return Err(Defect::Wrong("the header contradicts itself"));
+            return Err(Defect::Wrong("the header is inconsistent"));
         }
         if salt != owner.salt && header.cluster_id != owner.cluster_id {
-            return Err(Defect::Wrong("the snapshot is of another cluster"));
+            return Err(Defect::Wrong("the snapshot belongs to another cluster"));
         }
         Ok((Read { value: header, crc }, salt))
     }
@@ -416,7 +416,7 @@ impl Footer {
             blocks: fields.u32(),
         };
         if !fields.rest_is_zero() {
-            return Err(Defect::Wrong("the footer has something behind its fields"));
+            return Err(Defect::Wrong("the footer has unexpected trailing bytes"));
         }
         Ok(footer)
     }

@@ -78,7 +78,7 @@ impl Layout {
         let length = bytes.length();
         let short = HEADER_BYTES + FOOTER_BYTES;
         if length < short as u64 || !length.is_multiple_of(FILE_ALIGNMENT as u64) {
-            let reason = format!("the file has {length} bytes, which none that is complete has");
+            let reason = format!("the file is incomplete: it has {length} bytes");
             return Err(SnapshotError::Damaged { file: name, offset: length, reason });
         }
         let header = read(bytes, 0, HEADER_BYTES)?;
@@ -96,7 +96,7 @@ impl Layout {
             && footer.end.index >= header.value.index
             && footer.end.revision >= header.value.revision;
         if !sound {
-            let defect = Defect::Wrong("the footer contradicts the file");
+            let defect = Defect::Wrong("the footer does not match the file");
             return Err(refuse(&name, footer_offset, defect));
         }
         let mut layout = Layout {
@@ -131,7 +131,7 @@ impl Layout {
         let numbers = self.of_kind(BlockKind::Membership);
         let footer_offset = self.footer.file_bytes - FOOTER_BYTES as u64;
         if numbers.len() != usize::from(self.header.cluster_id != 0) {
-            return Err(self.damaged(footer_offset, "it does not say who the members are"));
+            return Err(self.damaged(footer_offset, "the membership is missing"));
         }
         let Some(number) = numbers.into_iter().next() else { return Ok(None) };
         let block = &self.blocks[number];
@@ -191,7 +191,7 @@ impl Layout {
                 .map_err(|defect| refuse(&self.name, offset, defect))?;
             let length = block_bytes(header.value.payload_length as usize);
             if header.value.kind != BlockKind::Directory || offset + length as u64 > footer_offset {
-                return Err(self.damaged(offset, "no block of the directory"));
+                return Err(self.damaged(offset, "expected a directory block"));
             }
             let follows = number.is_none_or(|number: u32| {
                 header.value.number == number + 1 && header.value.previous_crc == previous_crc
@@ -243,7 +243,7 @@ impl Layout {
             && counted(BlockKind::Leases) == self.footer.leases
             && counted(BlockKind::Documents) == self.footer.documents;
         if !sound {
-            return Err(self.damaged(footer_offset, "directory and footer contradict each other"));
+            return Err(self.damaged(footer_offset, "the directory does not match the footer"));
         }
         Ok(())
     }
@@ -257,7 +257,9 @@ impl Layout {
         let length = usize::try_from(to - from).ok().filter(|&length| length < FILE_ALIGNMENT);
         let length = length.ok_or_else(|| self.damaged(from, "the directory ends too early"))?;
         match read(bytes, from, length)?.iter().position(|&byte| byte != 0) {
-            Some(slot) => Err(self.damaged(from + slot as u64, "something behind the directory")),
+            Some(slot) => {
+                Err(self.damaged(from + slot as u64, "unexpected bytes after the directory"))
+            }
             None => Ok(()),
         }
     }
@@ -297,7 +299,7 @@ impl Layout {
             run: block.run,
         };
         if header.value != expected || header.crc != block.crc {
-            return Err(self.damaged(block.offset, "another block than the directory says"));
+            return Err(self.damaged(block.offset, "a block does not match the directory"));
         }
         self.check_payload(block.offset, &header.value, bytes)
     }
@@ -331,7 +333,7 @@ impl Layout {
         let rows = self.record_rows(number, bytes)?;
         let mut last: Option<&[u8]> = None;
         for row in rows.rows.iter() {
-            let key = row.key().ok_or_else(|| wrong("a record's key is longer than it"))?;
+            let key = row.key().ok_or_else(|| wrong("a key is longer than its record"))?;
             let follows = match last {
                 None => key == &block.first_key[..],
                 Some(last) => last < key,
@@ -340,7 +342,7 @@ impl Layout {
                 return Err(wrong("the keys of a block do not ascend"));
             }
             last = Some(key);
-            let entry = row.entry(chunk).ok_or_else(|| wrong("a record that can't have been"))?;
+            let entry = row.entry(chunk).ok_or_else(|| wrong("a record has invalid revisions"))?;
             if entry.record.mod_revision() > self.footer.end.revision {
                 return Err(wrong("a record is newer than the snapshot"));
             }
@@ -400,7 +402,7 @@ impl Layout {
             return Ok(None);
         };
         let entry = row.entry(None);
-        entry.map(Some).ok_or_else(|| self.damaged(block.offset, "a record that can't have been"))
+        entry.map(Some).ok_or_else(|| self.damaged(block.offset, "a record has invalid revisions"))
     }
 
     /// The leases, in order.

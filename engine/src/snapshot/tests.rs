@@ -236,7 +236,7 @@ fn members_of_a_cluster_use_each_others_snapshots_and_no_others() {
     assert_eq!(layout(other_member).fingerprint(), layout(SALT.into()).fingerprint());
     for cluster_id in [0, 9] {
         let error = Contents::read(&good, Owner { salt: 1, cluster_id }, INDEX).unwrap_err();
-        assert!(error.to_string().contains("of another cluster"), "{error}");
+        assert!(error.to_string().contains("to another cluster"), "{error}");
     }
 }
 
@@ -286,7 +286,7 @@ fn a_snapshot_is_of_one_directory_and_has_one_name() {
     let good = example().encode();
     for (salt, index) in [(SALT + 1, INDEX), (SALT, INDEX + 1), (0, 0)] {
         let error = Contents::read(&good, salt, index).unwrap_err();
-        assert!(error.to_string().contains("of another directory"), "{error}");
+        assert!(error.to_string().contains("from another directory"), "{error}");
     }
 }
 

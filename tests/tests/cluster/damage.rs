@@ -201,7 +201,7 @@ fn scrubber_of_a_member_fetches_a_damaged_entry() {
     cluster.start_member(member);
     cluster.wait_member_healthy(member);
     flip_a_bit_of(cluster.data(member), "log", marked(0).as_bytes());
-    wait_for_scrub("it is repaired", || cluster.log(member).contains("another member had a copy"));
+    wait_for_scrub("it is repaired", || cluster.log(member).contains("repaired entry"));
     assert!(cluster.log(member).contains("scrub: "));
     assert_eq!(get_at(cluster.client(member), "old", revision).unwrap(), Some(marked(0)));
 }

@@ -55,7 +55,8 @@ fn format_4_is_written_only_after_the_last_member_is_upgraded() {
     has_old_format(&cluster);
     for member in 0..3 {
         let log = cluster.log(member);
-        assert!(!log.contains("agreed was") && !log.contains("malformed"), "{log}");
+        let complaints = ["agreed was", "frame version", "malformed"];
+        assert!(!complaints.iter().any(|text| log.contains(text)), "{log}");
     }
 
     cluster.set_binary(0, new);

@@ -131,7 +131,7 @@ fn only_a_socket_that_nobody_listens_on_is_replaced() {
     }
     std::fs::remove_file(&socket).expect("it is there");
     std::fs::write(&socket, "dear").expect("free");
-    refused("no socket");
+    refused("not a socket");
     assert_eq!(std::fs::read(&socket).expect("untouched"), b"dear");
 }
 

@@ -145,7 +145,7 @@ fn an_etcd_moves_in_with_its_history() {
     tool(&["import", "--endpoints", &etcd.address, "--data-dir", &path("b")]);
     let directory = text(&data.path().join("etcd")).to_owned();
     let printed = refused(&["import", "--from", &directory, "--data-dir", &path("c")]);
-    assert!(printed.contains("in use by an etcd"), "{printed}");
+    assert!(printed.contains("in use by a running etcd"), "{printed}");
     etcd.stop();
     let printed = tool(&["import", "--from", &directory, "--data-dir", &path("c")]);
     assert!(printed.contains("warning: changes that the etcd had not moved"), "{printed}");

@@ -234,7 +234,7 @@ fn users_and_roles_come_along_unless_left_behind() {
     assert!(output.contains(" 2 users, 1 roles;"), "{output}");
     let left = ["--user", "root:secret", "--without-auth"];
     let output = tool(&[&source[..], &[&path("without")], &left].concat());
-    assert!(output.contains("2 users and 1 roles were left behind: everybody can"), "{output}");
+    assert!(output.contains("2 users and 1 roles were not imported: every client can"), "{output}");
     let listed = tool(&["log", "dump", "--data-dir", &path("without")]);
     assert!(!listed.contains("etcd-auth"), "{listed}");
     // Export with the users: the real etcd requires passwords as before.

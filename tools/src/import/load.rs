@@ -75,7 +75,7 @@ pub(crate) fn load(
     loaded.leases = facts.leases.len();
     if without_auth && !facts.auth.is_empty() {
         loaded.notes.push(format!(
-            "{} users and {} roles were left behind: everybody can read and write everything",
+            "{} users and {} roles were not imported: every client can read and write all keys",
             facts.auth.users.len(),
             facts.auth.roles.len()
         ));
@@ -144,8 +144,8 @@ impl Transaction {
         self.bytes += kv.key.len() + kv.value.len() + 64;
         if self.bytes > REVISION_BYTES_MAX {
             return Err(Failure::other(format!(
-                "revision {} changes more than {REVISION_BYTES_MAX} bytes at once, which the log \
-                 can't hold",
+                "revision {} changes more than {REVISION_BYTES_MAX} bytes at once, which exceeds \
+                 the limit of a WAL entry",
                 place.main
             )));
         }
@@ -171,11 +171,11 @@ impl Transaction {
 fn notes(facts: &Facts) -> Vec<String> {
     let mut notes = Vec::new();
     if facts.alarms > 0 {
-        let what = "alarms were raised; they are left behind with the etcd that raised them";
+        let what = "alarms were raised in the source; they are not imported";
         notes.push(format!("{} {what}", facts.alarms));
     }
     for bucket in &facts.unknown_buckets {
-        notes.push(format!("the bucket {bucket:?} is none that etcd 3.6 has: it was left out"));
+        notes.push(format!("the bucket {bucket:?} is unknown to etcd 3.6 and was not imported"));
     }
     notes
 }

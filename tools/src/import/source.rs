@@ -66,13 +66,13 @@ impl Database {
         let path = directory.join(IN_DIRECTORY);
         if !path.is_file() {
             return Err(Failure::other(format!(
-                "{} is no data directory of an etcd: it has no {IN_DIRECTORY}",
+                "{} is not an etcd data directory: it has no {IN_DIRECTORY}",
                 directory.display()
             )));
         }
         let database = Database::open(path)?;
-        let note = "changes that the etcd had not moved from its log to its database are left \
-                    out: there are none if it was stopped in order. `etcdctl snapshot save` of a \
+        let note = "changes that the etcd had not moved from its log to its database are not \
+                    imported: there are none after a clean shutdown. `etcdctl snapshot save` of a \
                     running etcd has everything";
         Ok(Database { note: Some(note.to_owned()), ..database })
     }
@@ -83,7 +83,7 @@ impl Database {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
                 return Err(Failure::other(format!(
-                    "{} is in use by an etcd that runs: stop it, or give its address with \
+                    "{} is in use by a running etcd: stop it, or give its address with \
                      --endpoints instead",
                     path.display()
                 )));

@@ -118,7 +118,7 @@ pub(super) fn item_text(item: &Item) -> Vec<String> {
             Control::LeaseGrant { id, ttl } => format!("lease {id:x} granted for {ttl} s"),
             Control::LeaseRevoke { id } => format!("lease {id:x} revoked"),
             Control::LeaseCheckpoint { remaining } => {
-                format!("{} leases noted with the time they have left", remaining.len())
+                format!("{} leases checkpointed with their remaining time", remaining.len())
             }
             Control::Compact { revision } => format!("compact up to revision {revision}"),
             Control::Document { name, content } => {

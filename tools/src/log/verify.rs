@@ -101,8 +101,8 @@ impl LogSummary {
         let header = &frame.header;
         let wrong = |reason: String| {
             Failure::other(format!(
-                "{} byte {}: {reason}. The checksums hold, so this is a defect of the program \
-                 that wrote it and not of the disk: keep a copy of the directory and report it",
+                "{} byte {}: {reason}. The checksums match, so this is a bug in the program that \
+                 wrote it, not a disk fault: keep a copy of the directory and report it",
                 file_name(header.segment),
                 frame.offset
             ))
@@ -120,7 +120,7 @@ impl LogSummary {
                 if before.0 < reached.0 && before.1 <= reached.1 {
                     if before.0 < self.commit {
                         return Err(wrong(format!(
-                            "entries behind {} are replaced, and {} was committed",
+                            "entries after {} are overwritten, although {} was committed",
                             before.0, self.commit
                         )));
                     }
@@ -128,7 +128,8 @@ impl LogSummary {
                     self.reached = Some(before);
                 } else if reached != before && reached != (0, 0) {
                     return Err(wrong(format!(
-                        "the segment begins at index {} and revision {}, the one before ended at \
+                        "the segment starts at index {} and revision {}, but the previous one \
+                         ended at \
                          {} and {}",
                         before.0, before.1, reached.0, reached.1
                     )));
@@ -141,7 +142,7 @@ impl LogSummary {
             }
             FrameKind::Restart => {
                 let restart = Restart::decode(&frame.payload);
-                restart.ok_or_else(|| wrong("a restart that makes no sense".to_owned()))?;
+                restart.ok_or_else(|| wrong("an invalid restart frame".to_owned()))?;
                 self.begins_after = header.revision_after;
                 self.reached = Some((header.index, header.revision_after));
                 self.commit = header.index;
@@ -149,7 +150,7 @@ impl LogSummary {
             }
             FrameKind::Membership => {
                 let membership = Membership::decode(&frame.payload);
-                membership.ok_or_else(|| wrong("a membership that makes no sense".to_owned()))?;
+                membership.ok_or_else(|| wrong("an invalid membership entry".to_owned()))?;
                 self.check_follows(header.index, header.revision_before).map_err(wrong)?;
                 self.entries += 1;
                 self.reached = Some((header.index, header.revision_after));
@@ -172,7 +173,7 @@ impl LogSummary {
     fn check_follows(&self, entry: u64, revision_before: i64) -> Result<(), String> {
         let (index, revision) = self.reached.unwrap_or_default();
         if entry != index + 1 {
-            return Err(format!("entry {entry} where {} comes next", index + 1));
+            return Err(format!("found entry {entry}, expected {}", index + 1));
         }
         if revision_before != revision {
             return Err(format!(

@@ -50,7 +50,9 @@ pub(super) async fn fetch(client: &Client, path: &Path) -> Result<String, Failur
         note += "; it does not list its leases either";
     }
     if lost > 0 {
-        note += &format!("; {lost} keys hang on leases that it does not have, and will not expire");
+        note += &format!(
+            "; {lost} keys are attached to leases that it does not have, and will not expire"
+        );
     }
     Ok(note)
 }

@@ -39,7 +39,7 @@ pub(super) async fn fetch(client: &Client, path: &Path, keys: &Keys) -> Result<u
         return Err(CallError::Failed("the server sent nothing".to_owned()));
     };
     if context.clone().finish().as_ref() != &sum[..] {
-        let reason = "what arrived does not match the server's checksum";
+        let reason = "the received snapshot does not match the server's checksum: save it again";
         return Err(CallError::Failed(reason.to_owned()));
     }
     let trailer = draft.complete_snapshot(context, keys)?;

@@ -41,7 +41,7 @@ pub(super) fn query() -> io::Result<Vec<SocketAddr>> {
             }
         }
         if !is_done {
-            return Err(io::Error::other("the kernel's list has no end"));
+            return Err(io::Error::other("the kernel's list of listeners is too long"));
         }
     }
     Ok(listeners)
@@ -69,7 +69,7 @@ fn read(mut response: &[u8], listeners: &mut Vec<SocketAddr>) -> io::Result<bool
         match u16::from_ne_bytes([head[4], head[5]]) {
             DONE => return Ok(true),
             SOCK_DIAG_BY_FAMILY => listeners.push(listener(message).ok_or_else(broken)?),
-            _ => return Err(io::Error::other("the kernel does not tell who listens")),
+            _ => return Err(io::Error::other("the kernel does not list its listeners")),
         }
         // Messages are 4-byte aligned.
         response = response.get(length.next_multiple_of(4)..).unwrap_or_default();

@@ -103,7 +103,7 @@ pub fn check_free(path: &Path) -> io::Result<Found> {
         found => found?,
     };
     if !found.file_type().is_socket() {
-        let text = "there is a file that is no socket: move it away, or choose another path";
+        let text = "a file that is not a socket exists there: move it away, or choose another path";
         return Err(io::Error::new(io::ErrorKind::AlreadyExists, text));
     }
     let socket = Socket::new(Domain::UNIX, Type::STREAM, None)?;
@@ -189,8 +189,8 @@ mod tests {
         fs::write(&path, "dear").expect("the place is free");
         drop(socket);
         assert_eq!(fs::read_to_string(&path).expect("it is there"), "dear");
-        let refused = UnixSocket::bind(&path, 0o600).expect_err("no socket");
-        assert!(refused.to_string().contains("no socket"), "{refused}");
+        let refused = UnixSocket::bind(&path, 0o600).expect_err("not a socket");
+        assert!(refused.to_string().contains("not a socket"), "{refused}");
         fs::remove_file(&path).expect("it is there");
 
         let long = Path::new("/tmp").join("x".repeat(200));

@@ -59,7 +59,7 @@ impl PeerNetwork for PlainNetwork {
         let url = url.clone();
         Box::pin(async move {
             if url.tls {
-                let text = format!("{url} takes TLS, which is not set up here");
+                let text = format!("{url} needs TLS: set --peer-cert-file or --peer-auto-tls");
                 return Err(io::Error::new(io::ErrorKind::Unsupported, text));
             }
             let stream = Stream::connect(&url.host, url.port, DIAL_TIMEOUT).await?;

@@ -175,7 +175,7 @@ pub(super) fn transaction(
     };
     let transaction = take(&mut parts, reading, limits::NESTED_TRANSACTIONS)?;
     let rest = parts.transactions.len() + parts.compares.len() + parts.operations.len();
-    if rest > 0 { Err("a transaction has parts that are not its own") } else { Ok(transaction) }
+    if rest > 0 { Err("a transaction has unused parts") } else { Ok(transaction) }
 }
 
 /// The next transaction, which may contain others `depth` deep.

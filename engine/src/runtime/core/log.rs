@@ -90,10 +90,10 @@ impl CoreState {
         let full = wal.is_out_of_space();
         match (self.shared.set_disk_is_full(full), full) {
             (false, true) => tracing::warn!(
-                "there is no space for the log to grow: requests that add to the store \
-                 are refused until there is. Free space, delete keys, or compact"
+                "the disk has no space for the WAL: writes that add data are refused. Free space, \
+                 delete keys, or compact"
             ),
-            (true, false) => tracing::info!("there is space for the log again"),
+            (true, false) => tracing::info!("the disk has space for the WAL again"),
             _ => {}
         }
     }

@@ -35,17 +35,18 @@ pub enum DiskError {
     )]
     NewerFormat { path: PathBuf, found: u32, supported: u32 },
     #[error(
-        "{} is not what Mainstay wrote there: {reason}. Restore it from a backup, or choose \
+        "{} is damaged: {reason}. Restore it from a backup, or choose \
          another directory with --data-dir", path.display()
     )]
     BadFormat { path: PathBuf, reason: String },
     #[error(
-        "the data directory {} belongs to an etcd: Mainstay's own must be empty or absent at the \
-         first start. Choose another with --data-dir", path.display()
+        "the data directory {} belongs to an etcd, whose files Mainstay does not serve. To keep \
+         its data, run `mainstayctl import --from THIS_DIRECTORY --data-dir NEW_DIRECTORY` and \
+         start with --data-dir NEW_DIRECTORY", path.display()
     )]
     ForeignDirectory { path: PathBuf },
     #[error(
-        "the data directory {} is not empty: data from elsewhere goes into a new one alone",
+        "the data directory {} is not empty; import and restore need an empty directory",
         path.display()
     )]
     NotEmpty { path: PathBuf },
@@ -56,8 +57,8 @@ pub enum DiskError {
     Incomplete { path: PathBuf },
     /// No snapshot is usable, and the WAL does not start at the first entry.
     #[error(
-        "the state cannot be brought back: the log begins behind entry {log_begins_after}, and the \
-         snapshot of what was before is missing or damaged ({reason}). Put it back if it was \
+        "cannot recover: the WAL starts after entry {log_begins_after}, and the snapshot of the \
+         earlier entries is missing or damaged ({reason}). Put it back if it was \
          moved; otherwise restore a backup, or keep what is readable with mainstayctl salvage"
     )]
     NoSnapshot { log_begins_after: u64, reason: String },
@@ -76,8 +77,8 @@ pub enum DiskError {
     SnapshotGap { index: u64, file: String },
     /// An entry is damaged and no other member has a copy.
     #[error(
-        "entry {index} of the log is damaged, and this member is the only one of its cluster: \
-         nobody else has a copy. Restore a backup, or keep what is readable with mainstayctl \
+        "entry {index} of the log is damaged, and no other member has a copy. Restore a backup, \
+         or keep what is readable with mainstayctl \
          salvage; nothing was changed"
     )]
     NobodyElse { index: u64 },
@@ -175,8 +176,8 @@ impl fmt::Display for LogFailure {
         };
         write!(
             formatter,
-            "the log cannot be written: {} at byte {} of {} failed: {}. Nothing more is \
-             acknowledged, as what the disk holds is not known: {remedy}, then start again",
+            "the log cannot be written: {} at byte {} of {} failed: {}. No further write is \
+             acknowledged, because the state of the disk is unknown: {remedy}, then start again",
             self.operation,
             self.offset,
             self.file.display(),

@@ -54,7 +54,7 @@ impl FormatFile {
         match fs::read_to_string(&path) {
             Ok(text) => FormatFile::parse(&path, &text).map(Some),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(DiskError::directory(root, "reading the file FORMAT in it")(error)),
+            Err(error) => Err(DiskError::directory(root, "reading its FORMAT file")(error)),
         }
     }
 
@@ -109,7 +109,7 @@ impl FormatFile {
         };
         salt.and_then(matching).ok_or_else(|| DiskError::BadFormat {
             path: path.to_owned(),
-            reason: "its lines or their checksum are wrong".to_owned(),
+            reason: "its content or checksum is invalid".to_owned(),
         })
     }
 }

@@ -16,12 +16,13 @@ pub(super) enum Ended {
     Io(#[from] io::Error),
     #[error("{0}")]
     Session(#[from] SessionError),
-    #[error("the other end closed it{}", if *.0 { " in the middle of a message" } else { "" })]
+    #[error("the peer closed the \
+     connection{}", if *.0 { " in the middle of a message" } else { "" })]
     Closed(bool),
     #[error("{0}")]
     TooSlow(&'static str),
     /// The connection was replaced or is no longer needed.
-    #[error("it is not needed any more")]
+    #[error("it is no longer needed")]
     Over,
 }
 

@@ -54,7 +54,7 @@ impl Inner {
                     }
                 }
                 Some(Err(error)) => {
-                    tracing::warn!("can't accept a peer's connection: {error}");
+                    tracing::warn!("cannot accept a peer connection: {error}");
                     sleep(ACCEPT_RETRY).await;
                 }
             }
@@ -66,13 +66,13 @@ impl Inner {
         let ended = match timeout(HANDSHAKE_TIMEOUT, stream).await {
             Some(Ok(stream)) => self.serve_stream(stream, pending).await,
             Some(Err(error)) => Err(error.into()),
-            None => Err(Ended::TooSlow("its TLS handshake takes too long")),
+            None => Err(Ended::TooSlow("the TLS handshake timed out")),
         };
         match ended {
             // Normal disconnects are logged by the outgoing link.
             Ok(()) | Err(Ended::Over | Ended::Closed(false)) => {}
             Err(_) if self.is_stopped.get() => {}
-            Err(ended) => tracing::warn!("connection of a peer from {address}: {ended}"),
+            Err(ended) => tracing::warn!("peer connection from {address}: {ended}"),
         }
     }
 
@@ -209,8 +209,8 @@ impl Inner {
                 timeout(HANDSHAKE_TIMEOUT, written).await.ok_or(too_slow)??;
             }
             None => {
-                let text = "this member does not know for certain who is a member: ask again, or \
-                            ask another one";
+                let text =
+                    "this member's membership is not confirmed yet: retry, or use another member";
                 session.refuse(RefusalReason::NotReady, text.to_owned());
             }
         }

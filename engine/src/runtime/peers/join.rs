@@ -24,7 +24,7 @@ pub enum JoinError {
     Unknown { own: String },
     #[error("no member of the cluster responds: {0}")]
     Nobody(String),
-    #[error("can't start to ask: {0}")]
+    #[error("cannot send the join request: {0}")]
     Executor(String),
 }
 

@@ -305,7 +305,7 @@ async fn watch(link: &Link, progress: &Progress) -> Ended {
     loop {
         let now_ms = monotonic_ms();
         if now_ms.saturating_sub(progress.last_pong_ms.get()) > SILENCE_MS {
-            return Ended::TooSlow("it does not respond any more");
+            return Ended::TooSlow("it has stopped responding");
         }
         let since = progress.writing_ms.get();
         if since.is_some_and(|since| now_ms.saturating_sub(since) > WRITE_MS) {

@@ -357,11 +357,11 @@ fn malformed_input_only_closes_its_connection() {
         let half = single(Kind::Append, 1, &[0; 100])[..50].to_vec();
         let after = |bytes: &[u8]| [&hello(2, 1), bytes].concat();
         for (bytes, expected) in [
-            (b"GET /members HTTP/1.1\r\nHost: x\r\n\r\n".to_vec(), Some("before the greeting")),
-            (vec![0xff; 4096], Some("before the greeting")),
+            (b"GET /members HTTP/1.1\r\nHost: x\r\n\r\n".to_vec(), Some("before the handshake")),
+            (vec![0xff; 4096], Some("before the handshake")),
             (hello(2, 3), Some("at the peer URL of member 3")),
             (after(&flipped), Some("damaged frame")),
-            (after(&long), Some("a frame of 1073741824 bytes")),
+            (after(&long), Some("frame of 1073741824 bytes")),
             (after(&single(Kind::Append, 1, &[0; 100])), Some("malformed Append message")),
             (after(&half), None),
             (hello(2, 1)[..20].to_vec(), None),

@@ -78,7 +78,7 @@ pub(crate) fn read(root: &Path, salt: u64) -> Result<Option<Identity>, DiskError
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(DiskError::directory(root, "reading member/identity")(error)),
     };
-    let wrong = "its lines or their checksum are wrong, or it is of another data directory";
+    let wrong = "its content or checksum is invalid, or it belongs to another data directory";
     parse(&text, salt).map(Some).ok_or(DiskError::BadFormat { path, reason: wrong.to_owned() })
 }
 
@@ -106,7 +106,7 @@ fn text(identity: &Identity, salt: u64) -> io::Result<String> {
         lines.extend(info.client_urls.iter().map(|url| format!("client-url {url}")));
     }
     if lines.iter().any(|line| line.contains(['\n', '\r'])) {
-        return Err(io::Error::other("a name or an address with a line break in it"));
+        return Err(io::Error::other("a name or an address contains a line break"));
     }
     let mut text = lines.join("\n");
     text.push('\n');

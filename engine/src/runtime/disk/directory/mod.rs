@@ -117,7 +117,7 @@ impl DataDirectory {
 
     /// Whether the directory has never held data.
     pub fn is_fresh(&self) -> Result<bool, DiskError> {
-        let failed = DiskError::directory(&self.path, "looking whether there is a log");
+        let failed = DiskError::directory(&self.path, "checking for a WAL");
         let files = fs::list(&self.wal).map_err(&failed)?;
         Ok(files.is_empty() && !self.has_snapshots() && self.identity()?.is_none())
     }
@@ -155,10 +155,10 @@ fn create_directories(wal: &Path) -> io::Result<()> {
 }
 
 fn lock(path: &Path) -> Result<File, DiskError> {
-    let failed = DiskError::directory(path, "opening the file LOCK in it");
+    let failed = DiskError::directory(path, "opening its LOCK file");
     let name = path.join("LOCK");
     let file = fs::open(&name, Access { create: true, ..Access::WRITE }).map_err(&failed)?;
-    if !file.try_lock(false).map_err(DiskError::directory(path, "locking the file LOCK in it"))? {
+    if !file.try_lock(false).map_err(DiskError::directory(path, "locking its LOCK file"))? {
         // Best effort: the pid is only for the error message.
         let pid = fs::read_to_string(&name).ok().and_then(|holder| holder.trim().parse().ok());
         return Err(DiskError::Locked { path: path.to_owned(), pid });
@@ -170,7 +170,7 @@ fn lock(path: &Path) -> Result<File, DiskError> {
 
 /// Reads the salt of an existing data directory.
 pub(super) fn read_salt(path: &Path) -> Result<u64, DiskError> {
-    let failed = DiskError::directory(path, "reading the file FORMAT in it");
+    let failed = DiskError::directory(path, "reading its FORMAT file");
     let missing = || failed(io::Error::from_raw_os_error(libc::ENOENT));
     Ok(FormatFile::read(path)?.ok_or_else(missing)?.salt)
 }
@@ -179,11 +179,11 @@ fn read_or_create_format(path: &Path, wal: &Path) -> Result<FormatFile, DiskErro
     if let Some(file) = FormatFile::read(path)? {
         return Ok(file);
     }
-    let failed = DiskError::directory(path, "creating the file FORMAT in it");
+    let failed = DiskError::directory(path, "creating its FORMAT file");
     if !fs::list(wal).map_err(&failed)?.is_empty() {
         return Err(DiskError::BadFormat {
             path: path.join("FORMAT"),
-            reason: "the file is missing while there is a log".to_owned(),
+            reason: "the file is missing, although a WAL exists".to_owned(),
         });
     }
     // A killed process may have created the directory. The parent need not be readable.

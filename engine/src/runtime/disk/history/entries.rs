@@ -83,7 +83,8 @@ impl HistoryReader {
         let offset = stretch.offset;
         let payload = if entry.payload.is_empty() { &EMPTY_BATCH[..] } else { &entry.payload };
         read.check_payload(payload).map_err(|_| {
-            let reason = format!("the copy of entry {} has another content", entry.index);
+            let reason =
+                format!("the peer's copy of entry {} does not match its checksum", entry.index);
             stretch.damaged(offset, reason)
         })?;
         let written = stretch.file.replace_payload(offset, payload);

@@ -36,7 +36,7 @@ pub(crate) fn read_frame<'a>(
     let damaged = |reason: String| extent.damaged(offset, reason);
     let fill = |buffer: &mut AlignedBuffer, length: usize| {
         if length as u64 > extent.end.saturating_sub(offset) {
-            return Err(damaged("a frame reaches beyond what was written".to_owned()));
+            return Err(damaged("a frame extends past the written data".to_owned()));
         }
         buffer.resize(length);
         extent.file.read_blocks(offset, buffer).map_err(|error| damaged(error.to_string()))
@@ -123,7 +123,7 @@ impl Window<'_> {
     fn read(&mut self, offset: u64, length: usize) -> io::Result<&[u8]> {
         let end = offset + length as u64;
         if end > self.extent.end {
-            return Err(io::Error::other("a frame reaches beyond what was written"));
+            return Err(io::Error::other("a frame extends past the written data"));
         }
         if offset < self.start || end > self.start + self.buffer.bytes().len() as u64 {
             let available = self.extent.end - offset;

@@ -274,7 +274,7 @@ impl SnapshotBytes for SnapshotFile {
 
 /// Takes a shared lock, which excludes stores but not other readers.
 fn share_lock(path: &Path) -> Result<File, DiskError> {
-    let failed = DiskError::directory(path, "opening the file LOCK in it");
+    let failed = DiskError::directory(path, "opening its LOCK file");
     let mut file = File::open(path.join("LOCK")).map_err(&failed)?;
     match file.try_lock_shared() {
         Ok(()) => Ok(file),
@@ -285,7 +285,7 @@ fn share_lock(path: &Path) -> Result<File, DiskError> {
             Err(DiskError::Locked { path: path.to_owned(), pid: holder.trim().parse().ok() })
         }
         Err(TryLockError::Error(error)) => {
-            Err(DiskError::directory(path, "locking the file LOCK in it")(error))
+            Err(DiskError::directory(path, "locking its LOCK file")(error))
         }
     }
 }

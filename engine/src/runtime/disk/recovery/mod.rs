@@ -300,8 +300,8 @@ fn skip_covered_segments(
 
 fn cut_text(cut: &CutTail) -> String {
     format!(
-        "cut the unfinished end of the log at byte {} of {} ({}); it and {} frames behind it had \
-         not been acknowledged",
+        "cut the unfinished end of the log at byte {} of {} ({}); it and {} later frames had not \
+         been acknowledged",
         cut.offset, cut.file, cut.reason, cut.frames
     )
 }
@@ -338,7 +338,7 @@ pub(crate) fn remove_unused_log(wal: &Path) -> Result<(), DiskError> {
     newest::remove(wal)
         .and_then(|()| fs::remove_file(&wal.join(file_name(1))))
         .and_then(|()| sync_directory(wal))
-        .map_err(DiskError::directory(wal, "removing a log that was not used"))
+        .map_err(DiskError::directory(wal, "removing an unused WAL"))
 }
 
 fn choose_mode(
@@ -393,7 +393,7 @@ impl Segments {
                 newest::record(wal, sequence - 1)
                     .and_then(|()| fs::remove_file(&file.path))
                     .and_then(|()| sync_directory(wal))
-                    .map_err(DiskError::directory(wal, "removing a segment without use"))?;
+                    .map_err(DiskError::directory(wal, "removing an unused segment"))?;
             }
         }
         if let Some(last) = segments.prepared.as_ref().or(segments.live.first()) {
@@ -403,7 +403,7 @@ impl Segments {
         for file in &segments.live {
             let stale_bytes = if file.sequence == end.segment { end.stale_bytes } else { 0 };
             wipe(file, end.offset, stale_bytes).and_then(|()| file.sync()).map_err(|error| {
-                LogFailure::new(&file.path, end.offset, "a sync at the start", &error)
+                LogFailure::new(&file.path, end.offset, "syncing at start-up", &error)
             })?;
         }
         Ok(segments)

@@ -93,6 +93,6 @@ fn a_snapshot_of_another_log_is_refused() {
         Behind { revision: 16, ..behind(14) },
     ] {
         let error = open_behind(&directory, wrong).err().unwrap().to_string();
-        assert!(error.contains("where the snapshot begins"), "{error}");
+        assert!(error.contains("where the snapshot starts"), "{error}");
     }
 }

@@ -35,7 +35,7 @@ impl SnapshotFolder {
         cluster_id: u64,
     ) -> Result<SnapshotFolder, DiskError> {
         let path = root.join("member").join("snap");
-        let failed = DiskError::directory(&path, "opening the folder of snapshots");
+        let failed = DiskError::directory(&path, "opening the snapshot directory");
         // A killed process may have left a snapshot whose name is not durable.
         if fs::is_directory(&path) {
             sync_directory(&path).map_err(&failed)?;
@@ -77,7 +77,7 @@ impl SnapshotFolder {
     pub(super) fn index_of(&self, path: &Path) -> io::Result<u64> {
         let mut header = [0; HEADER_BYTES];
         fs::open(path, Access::READ)?.read_exact_at(&mut header, 0)?;
-        Header::claimed_index(&header).ok_or_else(|| io::Error::other("it is no snapshot"))
+        Header::claimed_index(&header).ok_or_else(|| io::Error::other("it is not a snapshot"))
     }
 
     /// Whether the data directory has the cluster member format.

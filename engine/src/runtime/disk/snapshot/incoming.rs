@@ -29,7 +29,10 @@ pub struct IncomingEntries {
 }
 
 fn invalid(reason: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("the snapshot that was received: {reason}"))
+    io::Error::new(
+        io::ErrorKind::InvalidData,
+        format!("the received snapshot is invalid: {reason}"),
+    )
 }
 
 impl Incoming {
@@ -44,7 +47,7 @@ impl Incoming {
         }
         file.read_exact_at(&mut beginning, 0)?;
         let prologue = Prologue::decode(&beginning);
-        let prologue = prologue.ok_or_else(|| invalid("its first bytes make no sense"))?;
+        let prologue = prologue.ok_or_else(|| invalid("its prologue is damaged"))?;
         if prologue.total_bytes() != Some(length) {
             return Ok(None);
         }
@@ -115,7 +118,7 @@ impl IncomingEntries {
         }
         let mut header = [0; ENTRY_HEADER_BYTES];
         self.file.read_exact_at(&mut header, self.next)?;
-        let header = EntryHeader::decode(&header).ok_or_else(|| invalid("no entry of the log"))?;
+        let header = EntryHeader::decode(&header).ok_or_else(|| invalid("an invalid entry"))?;
         self.next += ENTRY_HEADER_BYTES as u64;
         let length = header.payload_length as u64;
         if length > self.end.saturating_sub(self.next) {

@@ -42,7 +42,7 @@ impl Outgoing {
             let wanted = EntriesWanted { from: next, to, max_bytes: READ_BYTES };
             let read = history.entries_blocking(wanted).map_err(io::Error::other)?;
             let EntriesRead::Entries(read) = read else {
-                return Err(io::Error::other(format!("entry {next} can't be sent: {read:?}")));
+                return Err(io::Error::other(format!("cannot send entry {next}: {read:?}")));
             };
             for entry in &read {
                 let header = entry_header(entry);

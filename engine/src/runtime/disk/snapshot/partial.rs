@@ -52,7 +52,7 @@ impl Partial {
         if part.offset == 0 && !(same && self.length == 0) {
             self.begin(&part.snapshot)?;
         } else if !same || part.offset > self.length {
-            return Err(io::Error::other("a part of a snapshot that does not follow"));
+            return Err(io::Error::other("a snapshot part is out of order"));
         }
         let file = self.file.as_ref().ok_or_else(|| io::Error::other("nothing was begun"))?;
         file.write_all_at(&part.data, part.offset)?;

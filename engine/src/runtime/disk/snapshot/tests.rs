@@ -217,5 +217,5 @@ fn a_directory_with_snapshots_is_not_for_programs_that_know_none() {
     let other = self::folder(&other);
     fs::copy(folder.file(8), other.file(8)).unwrap();
     let error = other.read(8).unwrap_err().to_string();
-    assert!(error.contains("of another directory"), "{error}");
+    assert!(error.contains("from another directory"), "{error}");
 }

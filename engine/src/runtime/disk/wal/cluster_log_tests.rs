@@ -487,7 +487,7 @@ fn damaged_entry_is_reported_and_repaired_in_place() {
     let mut other = model.entries[3].clone();
     other.payload = Bytes::from_static(b"something else");
     let refused = log.history.repair_blocking(&other).unwrap_err();
-    assert!(refused.to_string().contains("another content"), "{refused}");
+    assert!(refused.to_string().contains("does not match its checksum"), "{refused}");
     log.history.repair_blocking(&model.entries[3]).unwrap();
     assert_eq!(read(1), EntriesRead::Entries(model.entries.clone()));
     drop(log);

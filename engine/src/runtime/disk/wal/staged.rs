@@ -101,8 +101,7 @@ impl Stager {
     fn insert_segment(&self, draft: &Path, mut staged: Staged) -> bool {
         let Some(ready) = self.borrow_prepared() else { return false };
         staged.sequence = ready.sequence;
-        let failed =
-            |error| LogFailure::new(&ready.path, 0, "putting a segment in its place", &error);
+        let failed = |error| LogFailure::new(&ready.path, 0, "renaming a segment", &error);
         let segments = self.rename(draft, &ready).map_err(failed).and_then(|segments| {
             segments.iter().try_for_each(|segment| self.shared.segment_locks.add(segment))?;
             Ok(segments)

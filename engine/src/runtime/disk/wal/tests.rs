@@ -177,8 +177,8 @@ fn directories_of_others_are_refused() {
     for (text, expected) in [
         (format("mainstay-format 5"), "has format 5, this program reads up to 4"),
         (format("mainstay-format 99"), "has format 99, this program reads up to 4"),
-        (format("mainstay-format 1").replace("crc32 ", "crc32 0"), "lines or their checksum"),
-        (String::new(), "lines or their checksum"),
+        (format("mainstay-format 1").replace("crc32 ", "crc32 0"), "content or checksum"),
+        (String::new(), "content or checksum"),
     ] {
         let directory = TestDirectory::new();
         fs::create_dir_all(&directory.0).unwrap();
@@ -266,7 +266,7 @@ fn an_orderly_stop_is_noted_until_the_next_start() {
     damaged[3 * BLOCK_BYTES + 90] ^= 1;
     fs::write(&path, damaged).unwrap();
     let Err(error) = directory.try_open() else { panic!("opened") };
-    assert!(error.to_string().contains("An orderly stop noted"), "{error}");
+    assert!(error.to_string().contains("clean shutdown recorded"), "{error}");
     fs::write(&path, whole).unwrap();
     let (log, batches) = directory.open();
     assert_eq!(batches.len(), 3);
@@ -283,7 +283,7 @@ fn the_log_of_another_directory_is_not_overwritten() {
     drop((log, other.open()));
     fs::copy(other.0.join("FORMAT"), directory.0.join("FORMAT")).unwrap();
     let Err(error) = directory.try_open() else { panic!("opened") };
-    assert!(error.to_string().contains("that of another log"), "{error}");
+    assert!(error.to_string().contains("belongs to another log"), "{error}");
 }
 
 #[test]
@@ -310,7 +310,7 @@ fn stale_frames_behind_a_cut_never_come_back() {
 
     let (log, batches) = directory.open();
     assert_eq!(batches.len(), 1);
-    assert!(log.warnings[0].contains("and 2 frames behind it"), "{:?}", log.warnings);
+    assert!(log.warnings[0].contains("and 2 later frames"), "{:?}", log.warnings);
     drop(log);
     // Restoring the lost frame does not revive the later ones.
     file.write_all_at(&lost, 2 * BLOCK_BYTES as u64).unwrap();

@@ -423,7 +423,7 @@ impl LogWriter {
         let end = end.expect("all is durable and this is the only writer");
         let wal = self.directory.wal();
         stopped::write(wal, self.directory.salt(), end)
-            .map_err(DiskError::directory(wal, "noting the orderly stop"))
+            .map_err(DiskError::directory(wal, "recording the clean shutdown"))
     }
 
     fn queue(&mut self, waiting: Waiting) -> Result<u64, LogFailure> {
