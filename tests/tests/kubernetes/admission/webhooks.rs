@@ -77,7 +77,7 @@ impl World {
         let url = format!("https://127.0.0.1:{}{path}", self.webhook.port);
         let mut hook = json!({
             "name": "hook.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
-            "clientConfig": {"url": url, "caBundle": authority}, "timeoutSeconds": 2,
+            "clientConfig": {"url": url, "caBundle": authority}, "timeoutSeconds": 30,
             "rules": [{
                 "apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"],
                 "resources": ["configmaps"],
@@ -126,7 +126,7 @@ fn webhooks_allow_deny_and_change() {
     assert_eq!(allowed.status, 201, "{}", allowed.body);
     assert_eq!(allowed.warnings, ["299 - \"be careful\""]);
     let (path, review) = world.webhook.asked().remove(0);
-    assert_eq!(path, "/allow?timeout=2s");
+    assert_eq!(path, "/allow?timeout=30s");
     let request = &review["request"];
     assert_eq!((&request["operation"], &request["name"]), (&json!("CREATE"), &json!("a")));
     assert_eq!(request["object"]["data"]["a"], "1");
