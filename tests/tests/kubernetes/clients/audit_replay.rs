@@ -17,10 +17,10 @@ use serde_json::{Value, json};
 use super::programs::{APPS, CORE, Node, Program, objects, until};
 
 const WHAT: &str = "a replay of kube-apiserver's audit log";
-const POLICY: &str = "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [
+const POLICY: &str = "apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [
     {level: Metadata, resources: [{group: '', resources: [secrets]}]},
     {level: Metadata, verbs: [list, watch]},
-    {level: RequestResponse}]}";
+    {level: RequestResponse}]";
 
 fn audit_flags(directory: &Path) -> [String; 2] {
     fs::write(directory.join("policy.yaml"), POLICY).unwrap();
@@ -89,8 +89,11 @@ fn start_kubernetes(programs: &Path, directory: &Path, etcd: &Etcd) -> (Vec<Prog
     flags.extend(fixed.split(' ').map(str::to_owned));
     let server = Program::spawn(programs, "kube-apiserver", directory, &flags);
     let address = format!("127.0.0.1:{port}");
-    server
-        .wait_until(|| tls::connect(&address, &authority.pem, None, rustls::ALL_VERSIONS).is_ok());
+    server.wait_until(|| {
+        // It listens long before it serves.
+        let stream = tls::connect(&address, &authority.pem, None, rustls::ALL_VERSIONS);
+        stream.and_then(|mut stream| stream.conn.complete_io(&mut stream.sock)).is_ok()
+    });
     until(&api, "/readyz", "ready", |status, _| status == 200);
     let flags = [
         file("service-account-private-key-file", "server.key"),
