@@ -228,7 +228,7 @@ fn a_burst_of_revocations_is_batched() {
     for id in 1..=LEASES as i64 {
         store.request(Request::LeaseRevoke { id });
     }
-    assert_eq!(store.answers, [], "none is refused");
+    assert!(store.answers.is_empty(), "none is refused");
     for _ in 0..2 + LEASES / crate::limits::REVOKED_AT_ONCE {
         store.pass_time(0);
         store.complete_writes(0);
