@@ -39,6 +39,7 @@ pub(crate) struct Member {
     pub(crate) flushed_us: u64,
     /// The flushes of its WAL writes so far.
     pub(crate) flushes: u64,
+    pub(crate) next_job_writes_wal: bool,
     /// No disk operation completes.
     pub(crate) disk_is_stalled: bool,
     /// Its disk is an older copy.
@@ -153,6 +154,7 @@ impl World {
             flush_us: 0,
             flushed_us: 0,
             flushes: 0,
+            next_job_writes_wal: false,
             disk_is_stalled: false,
             is_rolled_back: false,
             was_corrupted: false,

@@ -89,7 +89,10 @@ impl World {
         match notice {
             Notice::Alarm(delay_us, waker) => self.at(delay_us, Event::Alarm(life, waker)),
             Notice::Job(job, kind) => {
-                let is_slow = kind == JobKind::Disk && self.members[&id].slow_disk;
+                let is_wal_write = std::mem::take(&mut self.member(id).next_job_writes_wal);
+                // This bug shows only if a whole snapshot overtakes a WAL write.
+                let is_spared = !is_wal_write && self.has(Plant::SnapshotTooEarly);
+                let is_slow = kind == JobKind::Disk && self.members[&id].slow_disk && !is_spared;
                 let most_us = if is_slow { self.swarm.slow_write_us } else { self.swarm.write_us };
                 let busy_us = self.members[&id].flushed_us.saturating_sub(self.now_us());
                 if kind == JobKind::Disk && busy_us > 0 {
@@ -102,6 +105,7 @@ impl World {
                 let member = self.member(id);
                 member.flushed_us = member.flushed_us.max(now_us) + flushes * member.flush_us;
                 member.flushes += flushes;
+                member.next_job_writes_wal = true;
             }
             Notice::Started(number, core) => self.machine_mut(id).cores[number] = Some(core),
             Notice::Stopped => self.core_stopped(id),
