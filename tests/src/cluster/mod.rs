@@ -382,7 +382,9 @@ impl Cluster {
     }
 
     fn has_reached(&self, member: usize, revision: i64) -> bool {
-        let status = self.status(member).and_then(|status| status.header);
+        // A member that rejoins is a learner until it has caught up, and a learner serves no hash.
+        let status = self.status(member).filter(|status| !status.is_learner);
+        let status = status.and_then(|status| status.header);
         status.is_some_and(|header| header.revision >= revision)
     }
 }
