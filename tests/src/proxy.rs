@@ -197,10 +197,16 @@ fn socket_of(address: SocketAddr) -> Option<u64> {
     let SocketAddr::V4(address) = address else { return None };
     let host = u32::from_ne_bytes(address.ip().octets());
     let expected = format!("{host:08X}:{:04X}", address.port());
-    let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
-    let line =
-        table.lines().find(|line| line.split_whitespace().nth(LOCAL_ADDRESS) == Some(&expected))?;
-    line.split_whitespace().nth(NUMBER)?.parse().ok()
+    // The table can skip a row while other sockets change. A closed socket has the number 0.
+    (0..5).find_map(|_| {
+        let table = std::fs::read_to_string("/proc/net/tcp").ok()?;
+        let column = |line: &str, at| line.split_whitespace().nth(at).map(str::to_owned);
+        table
+            .lines()
+            .filter(|line| column(line, LOCAL_ADDRESS).as_ref() == Some(&expected))
+            .filter_map(|line| column(line, NUMBER)?.parse::<u64>().ok())
+            .find(|number| *number != 0)
+    })
 }
 
 #[cfg(test)]
