@@ -67,7 +67,7 @@ fn wait_until_recorded(data: &Path, value: &str) {
 
 /// Waits until a hard state in the WAL commits the entry that holds `value`, so that the next start
 /// applies it without a leader.
-fn wait_until_committed(data: &Path, value: &str) {
+pub(crate) fn wait_until_committed(data: &Path, value: &str) {
     const HARD_STATE: u8 = 3;
     let number = |bytes: &[u8], at: usize| u64::from_le_bytes(*bytes[at..].first_chunk().unwrap());
     wait_for("the commit index is recorded", || {
