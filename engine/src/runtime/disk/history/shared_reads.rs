@@ -85,12 +85,12 @@ impl Drop for Job {
 
 impl HistoryReader {
     /// The page that contains `revision`, which must be at most `committed`. Waits for the WAL to
-    /// hold it, and for each read, for at most `patience`.
+    /// hold it, and for each read, for at most `max_wait`.
     pub(in crate::runtime) async fn page(
         &self,
         revision: Revision,
         committed: Revision,
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<Arc<Page>, HistoryError> {
         let begun_ms = monotonic_ms();
         loop {
@@ -104,19 +104,19 @@ impl HistoryReader {
                         let _load = load;
                         history.load_page(revision, committed)
                     };
-                    if let Some(page) = self.run_within(patience, read).await?? {
+                    if let Some(page) = self.run_within(max_wait, read).await?? {
                         return Ok(page);
                     }
                 }
                 Some(Err(other_load)) => {
                     let _ended =
-                        timeout(patience, other_load).await.ok_or(HistoryError::TimedOut)?;
+                        timeout(max_wait, other_load).await.ok_or(HistoryError::TimedOut)?;
                     continue;
                 }
                 None => {}
             }
             // The revision is not durable yet, or its segment was just released.
-            pause(begun_ms, patience).await?;
+            pause(begun_ms, max_wait).await?;
         }
     }
 
@@ -155,7 +155,7 @@ impl HistoryReader {
         &self,
         index: u64,
         revision: Revision,
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<(), HistoryError> {
         let begun_ms = monotonic_ms();
         loop {
@@ -163,7 +163,7 @@ impl HistoryReader {
             if end.index >= index || end.revision >= revision {
                 return Ok(());
             }
-            pause(begun_ms, patience).await?;
+            pause(begun_ms, max_wait).await?;
         }
     }
 
@@ -172,18 +172,18 @@ impl HistoryReader {
         self.lock_index().end().revision
     }
 
-    /// Like [`look_up`](Self::look_up), through the cache and within `patience`. The WAL must hold
+    /// Like [`look_up`](Self::look_up), through the cache and within `max_wait`. The WAL must hold
     /// the requested revisions. Results up to `committed` are cached.
     pub(in crate::runtime) async fn versions(
         &self,
         lookups: Vec<Lookup>,
         committed: Revision,
-        patience: Duration,
+        max_wait: Duration,
     ) -> Result<Vec<Option<Record>>, HistoryError> {
         if let Some(found) = lookups.iter().map(|lookup| self.cached_version(lookup)).collect() {
             return Ok(found);
         }
-        self.run_within(patience, move |history| history.load_versions(&lookups, committed)).await?
+        self.run_within(max_wait, move |history| history.load_versions(&lookups, committed)).await?
     }
 
     fn cached_version(&self, lookup: &Lookup) -> Option<Option<Record>> {
@@ -229,11 +229,11 @@ impl HistoryReader {
         self.reads.disk_bytes.load(Ordering::Relaxed)
     }
 
-    /// Runs `read` on the blocking pool, and waits for at most `patience`. A job that has not
+    /// Runs `read` on the blocking pool, and waits for at most `max_wait`. A job that has not
     /// started by then is skipped. While the disk holds up many, no more are queued.
     pub(in crate::runtime) async fn run_within<T: Send + 'static>(
         &self,
-        patience: Duration,
+        max_wait: Duration,
         read: impl FnOnce(&HistoryReader) -> T + Send + 'static,
     ) -> Result<T, HistoryError> {
         if self.reads.overdue.load(Ordering::Relaxed) >= limits::OVERDUE_READS {
@@ -242,7 +242,7 @@ impl HistoryReader {
         let job = Arc::new(Job { reads: Arc::clone(&self.reads), is_overdue: false.into() });
         let (history, queued) = (self.clone(), Arc::clone(&job));
         let run = move || (!queued.is_overdue.load(Ordering::Relaxed)).then(|| read(&history));
-        timeout(patience, blocking(run)).await.flatten().ok_or_else(|| {
+        timeout(max_wait, blocking(run)).await.flatten().ok_or_else(|| {
             self.reads.overdue.fetch_add(1, Ordering::Relaxed);
             job.is_overdue.store(true, Ordering::Relaxed);
             HistoryError::TimedOut
@@ -250,9 +250,9 @@ impl HistoryReader {
     }
 }
 
-/// Waits before another attempt, unless `patience` has passed since `begun_ms`.
-async fn pause(begun_ms: u64, patience: Duration) -> Result<(), HistoryError> {
-    if Duration::from_millis(monotonic_ms() - begun_ms) >= patience {
+/// Waits before another attempt, unless `max_wait` has passed since `begun_ms`.
+async fn pause(begun_ms: u64, max_wait: Duration) -> Result<(), HistoryError> {
+    if Duration::from_millis(monotonic_ms() - begun_ms) >= max_wait {
         return Err(HistoryError::TimedOut);
     }
     sleep(LOG_POLL_INTERVAL).await;
