@@ -41,7 +41,19 @@ impl DirectoryBuilder {
         if fs::list(path).is_ok_and(|entries| !entries.is_empty()) {
             return Err(DiskError::NotEmpty { path: path.to_owned() });
         }
-        let recovery = DataDirectory::open(path)?.recover(Commitment::EveryEntry)?;
+        DirectoryBuilder::resume(path, |_| {})
+    }
+
+    /// Continues a directory that only builders have written. `visit` gets the batches that it has.
+    #[doc(hidden)]
+    pub fn resume(
+        path: &Path,
+        mut visit: impl FnMut(&Batch),
+    ) -> Result<DirectoryBuilder, DiskError> {
+        let mut recovery = DataDirectory::open(path)?.recover(Commitment::EveryEntry)?;
+        while let Some(batch) = recovery.next_batch()? {
+            visit(&batch);
+        }
         let log = recovery.start(LogOptions { prefer_threads: false, ..LogOptions::default() })?;
         let reached = log.replayed.reached;
         let revision = reached.revision;
@@ -96,9 +108,15 @@ impl DirectoryBuilder {
     /// Advances to `revision` if it is greater, and makes everything durable.
     pub fn finish(mut self, revision: Revision) -> Result<(), DiskError> {
         self.advance(revision)?;
-        self.flush()?;
-        self.wait(self.appended)?;
+        self.sync()?;
         block_on(self.writer.close())
+    }
+
+    /// Makes everything durable that was added so far.
+    #[doc(hidden)]
+    pub fn sync(&mut self) -> Result<(), DiskError> {
+        self.flush()?;
+        self.wait(self.appended)
     }
 
     /// Skips to `revision` in an entry of its own if the gap is too large for one entry or segment.
