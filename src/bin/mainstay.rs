@@ -28,6 +28,7 @@ static BEFORE_THE_ALLOCATOR: extern "C" fn() = {
 };
 
 fn main() -> ExitCode {
+    mainstay_net::build_info::set_commit(option_env!("MAINSTAY_COMMIT"));
     barriers::register();
     log::capture_panics();
     match serve::run_command_line() {

@@ -25,7 +25,7 @@ mod staging;
 mod state;
 
 #[derive(Parser)]
-#[command(name = "mainstayctl", version, about = "Inspect, verify and operate Mainstay")]
+#[command(name = "mainstayctl", version = version(), about = "Inspect, verify and operate Mainstay")]
 struct Arguments {
     #[command(subcommand)]
     command: Command,
@@ -65,6 +65,10 @@ enum Command {
     /// Generate the schema table of the built-in Kubernetes types.
     #[command(subcommand)]
     Schema(schema::Command),
+}
+
+fn version() -> String {
+    format!("{}\nGit SHA: {}", env!("CARGO_PKG_VERSION"), mainstay_net::build_info::commit())
 }
 
 /// All commands and flags, for manual pages and completions.

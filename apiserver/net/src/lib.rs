@@ -6,6 +6,8 @@
 
 pub mod body;
 pub mod bounds;
+#[doc(hidden)]
+pub mod build_info;
 pub mod client;
 mod compat;
 pub mod grpc;

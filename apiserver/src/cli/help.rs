@@ -186,13 +186,14 @@ pub(super) fn version(command: Command, program: Program, raw: bool) -> Command 
         "aarch64" => "arm64",
         other => other,
     };
+    let commit = mainstay_net::build_info::commit();
     let (name, text) = match program {
-        Program::Mainstay => ("mainstay", super::VERSION.to_owned()),
+        Program::Mainstay => ("mainstay", format!("{}\nGit SHA: {commit}", super::VERSION)),
         Program::Etcd => (
             "etcd",
             format!(
-                "Version: {ETCD_VERSION}\nGit SHA: mainstay-{VERSION}\nGo Version: none\n\
-                 Go OS/Arch: linux/{arch}"
+                "Version: {ETCD_VERSION}\nGit SHA: mainstay-{VERSION}+{commit}\n\
+                 Go Version: none\nGo OS/Arch: linux/{arch}"
             ),
         ),
         Program::KubeApiserver if raw => {

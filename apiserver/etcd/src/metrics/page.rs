@@ -172,12 +172,6 @@ fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {
     for (name, label, version, help) in [
         ("etcd_server_version", "server_version", ETCD_VERSION, "Which version of etcd's API."),
         ("etcd_cluster_version", "cluster_version", ETCD_MINOR_VERSION, "Which version."),
-        (
-            "mainstay_build_info",
-            "version",
-            env!("CARGO_PKG_VERSION"),
-            "Which version of Mainstay is running.",
-        ),
     ] {
         page.family(name, Gauge, help).sample(&[(label, version)], 1);
     }

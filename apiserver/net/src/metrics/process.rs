@@ -20,7 +20,7 @@ fn read(path: impl AsRef<Path>) -> String {
     fs::read_to_string(path).unwrap_or_default()
 }
 
-/// Writes the standard `process_*` metrics, the I/O back end, and the load of each core.
+/// Writes the standard `process_*` metrics, the build, the I/O back end, and the load of each core.
 pub fn encode(encoder: &mut Encoder) {
     let (stat, status) = (read("/proc/self/stat"), read("/proc/self/status"));
     if let Some(seconds) = cpu_seconds(&stat) {
@@ -58,6 +58,9 @@ pub fn encode(encoder: &mut Encoder) {
             encoder.gauge(name, help, value);
         }
     }
+    encoder.family("mainstay_build_info", MetricType::Gauge, "Which build of Mainstay is running.");
+    let commit = crate::build_info::commit();
+    encoder.sample(&[("version", env!("CARGO_PKG_VERSION")), ("commit", commit)], 1);
     let help = "The I/O back end in use: io_uring or threads.";
     encoder.family("mainstay_io_backend", MetricType::Gauge, help);
     encoder.sample(&[("backend", io_backend::current().name())], 1);

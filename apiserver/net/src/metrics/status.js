@@ -149,8 +149,9 @@ function showState(problem) {
 }
 
 function render(summary) {
-  const version = [...sums(scrapes.at(-1), "mainstay_build_info", "version").keys()];
-  show("identity", [...version, `${bytes(current("process_resident_memory_bytes") ?? 0)} of memory`].join(", "));
+  const builds = (scrapes.at(-1).metrics.get("mainstay_build_info") ?? [])
+    .map((build) => `${label(build, "version")}, commit ${label(build, "commit")}`);
+  show("identity", [...builds, `${bytes(current("process_resident_memory_bytes") ?? 0)} of memory`].join(", "));
   showRates();
   showHistogram("kubernetes-latency", "apiserver_request_duration_seconds");
   showHistogram("etcd-latency", "grpc_server_handling_seconds");
