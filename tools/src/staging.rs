@@ -54,7 +54,15 @@ impl Staging {
         let created = DirBuilder::new().mode(0o700).create(&staging);
         created.map_err(Failure::file("creating", &staging))?;
         sync_parent(&staging)?;
-        Ok(Staging { target: target.to_owned(), staging, created_target, is_moving: false })
+        let mut begun = Staging::resume(target);
+        (begun.created_target, begun.is_moving) = (created_target, false);
+        Ok(begun)
+    }
+
+    /// Continues in the subdirectory that an earlier process has left. Dropping it removes nothing.
+    pub(crate) fn resume(target: &Path) -> Staging {
+        let staging = target.join(STAGING_DIRECTORY);
+        Staging { target: target.to_owned(), staging, created_target: false, is_moving: true }
     }
 
     /// Where to build the data directory. It does not exist yet.

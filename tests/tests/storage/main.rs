@@ -9,6 +9,7 @@ mod durability;
 mod etcd_migration;
 mod faulty_disk;
 mod io_backends;
+mod live_import;
 mod migration_sources;
 mod relaxed_durability;
 mod resuming_watchers;

@@ -19,7 +19,7 @@ use crate::staging::Staging;
 
 /// Bytes that the changes of one revision may take: what one frame of the log holds, with room
 /// for what surrounds them.
-const REVISION_BYTES_MAX: usize = limits::LOG_PAYLOAD_BYTES / 2;
+pub(super) const REVISION_BYTES_MAX: usize = limits::LOG_PAYLOAD_BYTES / 2;
 
 /// Statistics of an import.
 #[derive(Default)]

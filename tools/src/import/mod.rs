@@ -1,7 +1,9 @@
 //! `mainstayctl import`: copies an etcd's data, with its revisions, into a new data directory.
 //!
-//! `source` finds and opens the database; `load` writes its content.
+//! `source` finds and opens the database; `load` writes its content; `follow` keeps up with a
+//! running etcd.
 
+mod follow;
 mod load;
 mod source;
 
@@ -19,13 +21,13 @@ use crate::remote::Access;
 use crate::staging::Staging;
 
 #[derive(Args)]
-#[group(id = "source", required = true, multiple = false)]
+#[group(id = "source", multiple = false)]
 pub(crate) struct From {
     /// File from `etcdctl snapshot save`, or data directory of a stopped etcd
     #[arg(long, value_name = "PATH")]
     from: Option<PathBuf>,
     /// URL of a running etcd, such as https://127.0.0.1:2379
-    #[arg(long, value_name = "URL")]
+    #[arg(long, value_name = "URL", required_unless_present_any = ["from", "status", "finish"])]
     endpoints: Option<String>,
 }
 
@@ -44,10 +46,15 @@ pub(crate) struct Import {
     /// Read a snapshot file even if its checksum does not match
     #[arg(long)]
     skip_hash_check: bool,
+    #[command(flatten)]
+    follow: follow::FollowFlags,
 }
 
 impl Import {
     pub(crate) fn run(self) -> Result<(), Failure> {
+        if self.follow.is_requested() {
+            return follow::run(&self);
+        }
         let staging = Staging::begin(&self.data_dir)?;
         let database = match (&self.from.from, &self.from.endpoints) {
             (Some(path), _) => Database::find(path, self.skip_hash_check)?,

@@ -14,7 +14,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_util::compat::{FuturesAsyncReadCompatExt, TokioAsyncReadCompatExt};
 
-use super::{Access, tls};
+use super::{Access, INVALID_ARGUMENT, PERMISSION_DENIED, UNIMPLEMENTED, tls};
 use crate::failure::Failure;
 
 /// How long a server may be silent.
@@ -23,15 +23,17 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The largest message taken. etcd sends snapshots in messages of 32 KiB, lists in one.
 const MESSAGE_BYTES_MAX: usize = 512 << 20;
 
-/// The HTTP/2 flow control window.
+/// The HTTP/2 flow control windows. The connection's is larger, so that a watch that is not being
+/// read leaves room for the responses of other calls.
 const WINDOW_BYTES: u32 = 4 << 20;
+const CONNECTION_WINDOW_BYTES: u32 = 4 * WINDOW_BYTES;
 
 /// A gRPC message's prefix: a flag and the length.
 const PREFIX_BYTES: usize = 5;
 
 /// Why a call failed.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CallError {
+pub(crate) enum CallError {
     #[error("the server refused: {message} (gRPC code {code})")]
     Refused { code: u32, message: String },
     #[error(transparent)]
@@ -40,6 +42,20 @@ pub(super) enum CallError {
     Silent,
     #[error("{0}")]
     Failed(String),
+}
+
+impl CallError {
+    /// Whether the same call would fail on a new connection too.
+    pub(crate) fn is_permanent(&self) -> bool {
+        match self {
+            // The token is older than a change of users, and signing in again replaces it.
+            CallError::Refused { message, .. } if message.contains("revision of auth") => false,
+            CallError::Refused { code, .. } => {
+                [INVALID_ARGUMENT, PERMISSION_DENIED, UNIMPLEMENTED].contains(code)
+            }
+            _ => false,
+        }
+    }
 }
 
 impl From<CallError> for Failure {
@@ -54,7 +70,7 @@ impl From<Failure> for CallError {
     }
 }
 
-pub(super) struct Client {
+pub(crate) struct Client {
     sender: SendRequest<Bytes>,
     /// As in `http://127.0.0.1:2379`.
     base: String,
@@ -63,7 +79,7 @@ pub(super) struct Client {
 
 impl Client {
     /// Connects, and signs in when a user was given.
-    pub(super) async fn connect(endpoint: &str, access: &Access) -> Result<Client, Failure> {
+    pub(crate) async fn connect(endpoint: &str, access: &Access) -> Result<Client, Failure> {
         let (secure, address) = match endpoint.split_once("://") {
             Some(("https", address)) => (true, address),
             Some(("http", address)) => (false, address),
@@ -90,6 +106,10 @@ impl Client {
             client.token = Some(client.sign_in(user).await?);
         }
         Ok(client)
+    }
+
+    pub(crate) fn is_signed_in(&self) -> bool {
+        self.token.is_some()
     }
 
     async fn sign_in(&self, user: &str) -> Result<String, Failure> {
@@ -150,7 +170,9 @@ async fn handshake(
     socket: impl AsyncRead + AsyncWrite + Unpin + 'static,
 ) -> Result<SendRequest<Bytes>, Failure> {
     let mut builder = h2::client::Builder::new();
-    builder.initial_window_size(WINDOW_BYTES).initial_connection_window_size(WINDOW_BYTES);
+    builder
+        .initial_window_size(WINDOW_BYTES)
+        .initial_connection_window_size(CONNECTION_WINDOW_BYTES);
     let (sender, connection) =
         with_timeout(builder.handshake(socket)).await?.map_err(Failure::other)?;
     // A connection error surfaces on its streams.
@@ -161,7 +183,7 @@ async fn handshake(
 }
 
 /// The response messages of a call.
-pub(super) struct ResponseStream<A> {
+pub(crate) struct ResponseStream<A> {
     body: RecvStream,
     headers: HeaderMap,
     buffer: BytesMut,
@@ -169,8 +191,8 @@ pub(super) struct ResponseStream<A> {
 }
 
 impl<A: Message + Default> ResponseStream<A> {
-    /// The next message; `None` at the end of a call that went well.
-    pub(super) async fn next(&mut self) -> Result<Option<A>, CallError> {
+    /// The next message; `None` at the end of a call that went well. Cancelling loses nothing.
+    pub(crate) async fn next(&mut self) -> Result<Option<A>, CallError> {
         loop {
             if let Some(message) = self.take()? {
                 return Ok(Some(message));

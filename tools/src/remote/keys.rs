@@ -12,10 +12,7 @@ use mainstay_bbolt::etcd::Lease;
 use mainstay_bbolt::etcd::write::{Contents, Facts, KeyVersion};
 use mainstay_bbolt::keys::Keys;
 use mainstay_proto::KeyValue;
-use mainstay_proto::kv::{RangeRequest, RangeResponse};
-use mainstay_proto::lease::{
-    LeaseLeasesRequest, LeaseLeasesResponse, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse,
-};
+use mainstay_proto::kv::RangeRequest;
 
 use super::UNIMPLEMENTED;
 use super::client::{CallError, Client};
@@ -59,20 +56,13 @@ pub(super) async fn fetch(client: &Client, path: &Path) -> Result<String, Failur
 
 /// False when the server does not list leases.
 async fn add_leases(client: &Client, leases: &mut BTreeMap<i64, Lease>) -> Result<bool, CallError> {
-    let request = LeaseLeasesRequest {};
-    let listed = client.unary("/etcdserverpb.Lease/LeaseLeases", &request).await;
-    let listed: LeaseLeasesResponse = match listed {
+    let ids = match client.lease_ids().await {
         Err(CallError::Refused { code: UNIMPLEMENTED, .. }) => return Ok(false),
-        listed => listed?,
+        ids => ids?,
     };
-    for id in listed.leases.into_iter().map(|lease| lease.id) {
-        let request = LeaseTimeToLiveRequest { id, keys: false };
-        let status: LeaseTimeToLiveResponse =
-            client.unary("/etcdserverpb.Lease/LeaseTimeToLive", &request).await?;
-        if status.ttl > 0 {
-            let (ttl, remaining_ttl) = (status.granted_ttl, status.ttl);
-            leases.insert(id, Lease { id, ttl, remaining_ttl });
-        }
+    for time in client.lease_times(&ids).await?.into_iter().filter(|time| time.ttl > 0) {
+        let (id, ttl, remaining_ttl) = (time.id, time.granted_ttl, time.ttl);
+        leases.insert(id, Lease { id, ttl, remaining_ttl });
     }
     Ok(true)
 }
@@ -87,7 +77,7 @@ async fn read_keys(client: &Client) -> Result<(i64, Vec<Version>), CallError> {
     };
     let mut versions: Vec<Version> = Vec::new();
     loop {
-        let page: RangeResponse = client.unary("/etcdserverpb.KV/Range", &request).await?;
+        let page = client.range(&request).await?;
         if request.revision == 0 {
             request.revision = page.header.map_or(0, |header| header.revision);
         }

@@ -1,26 +1,31 @@
 //! Access over gRPC to a running etcd, Mainstay or compatible server.
 //!
 //! `client` makes calls and `tls` loads credentials. `snapshot` downloads the database; `keys`
-//! builds one by listing a server that has no snapshots.
+//! builds one by listing a server that has no snapshots. `reader` has the calls that only read.
 
 mod client;
 mod keys;
+mod reader;
 mod snapshot;
 pub(crate) mod tls;
 
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use client::{CallError, Client};
+pub(crate) use client::{CallError, Client, ResponseStream};
 use mainstay_bbolt::keys::Keys;
+pub(crate) use reader::{FIRST_KEY, Grants};
 
 use crate::failure::Failure;
 
-/// gRPC's code for a method that a server does not have.
+/// gRPC's status codes. A revision that is compacted is out of range.
+const INVALID_ARGUMENT: u32 = 3;
+const PERMISSION_DENIED: u32 = 7;
+pub(crate) const OUT_OF_RANGE: u32 = 11;
 const UNIMPLEMENTED: u32 = 12;
 
 /// How to reach a server. The flags are etcdctl's.
-#[derive(Args)]
+#[derive(Args, Clone)]
 pub(crate) struct Access {
     /// CA bundle that verifies the server's certificate, PEM
     #[arg(long, value_name = "FILE")]
@@ -34,6 +39,16 @@ pub(crate) struct Access {
     /// User and password, separated by a colon. The user must have the root role
     #[arg(long, value_name = "NAME:PASSWORD")]
     user: Option<String>,
+}
+
+impl Access {
+    /// These flags if any is set, and otherwise the given files.
+    pub(crate) fn or_files(&self, [cacert, cert, key]: [Option<PathBuf>; 3]) -> Access {
+        match self.cacert.is_some() || self.cert.is_some() {
+            true => self.clone(),
+            false => Access { cacert, cert, key, user: self.user.clone() },
+        }
+    }
 }
 
 /// Writes the database of a server to `path`, its checksum at the end. Gives the length.
@@ -67,12 +82,19 @@ pub(crate) fn everything(
     })
 }
 
-fn run<T>(endpoint: &str, work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+/// Runs calls to the server at `endpoint`, which a failure then names.
+pub(crate) fn run<T>(
+    endpoint: &str,
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
+    block_on(work)?.map_err(|failure| Failure::other(format!("asking {endpoint}: {failure}")))
+}
+
+/// Runs calls on this thread. Their connections end with them.
+pub(crate) fn block_on<F: Future>(work: F) -> Result<F::Output, Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
         .map_err(Failure::other)?;
-    tokio::task::LocalSet::new()
-        .block_on(&runtime, work)
-        .map_err(|failure| Failure::other(format!("asking {endpoint}: {failure}")))
+    Ok(tokio::task::LocalSet::new().block_on(&runtime, work))
 }
