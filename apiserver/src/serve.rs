@@ -11,6 +11,7 @@ mod outbound;
 mod per_core;
 mod plan;
 mod ports;
+mod preflight;
 mod remote;
 mod requests;
 
@@ -84,6 +85,9 @@ pub enum ServeError {
 /// Runs the command that this process's command line names. Exits if the command line is invalid.
 #[doc(hidden)]
 pub fn run_command_line() -> Result<(), ServeError> {
+    if std::env::args_os().nth(1).is_some_and(|command| command == preflight::COMMAND) {
+        return preflight::run();
+    }
     match cli::read() {
         Invocation::Store(flags) => run_store(&flags),
         Invocation::Serve(flags) => serve_with(&flags, None),

@@ -61,10 +61,15 @@ impl Draft {
         context.update(&block);
         self.write(&block)?;
         self.write(context.finish().as_ref())?;
+        self.complete()?;
+        Ok(block.len() as u64 + SUM_BYTES)
+    }
+
+    /// Syncs the file and gives it its name.
+    pub(crate) fn complete(self) -> Result<(), Failure> {
         self.file.sync_all().map_err(Failure::file("writing", &self.draft))?;
         fs::rename(&self.draft, &self.path).map_err(Failure::file("renaming", &self.draft))?;
-        sync_parent(&self.path)?;
-        Ok(block.len() as u64 + SUM_BYTES)
+        sync_parent(&self.path)
     }
 }
 

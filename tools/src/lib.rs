@@ -15,6 +15,7 @@ mod files;
 mod import;
 mod link;
 mod log;
+mod preflight;
 mod progress;
 mod remote;
 mod restore;
@@ -52,6 +53,8 @@ enum Command {
     Restore(restore::Restore),
     /// Copy what is readable of a damaged data directory into a new one, and list what is lost.
     Salvage(salvage::Salvage),
+    /// List what would differ on a kubeadm machine with Mainstay, and write its configuration.
+    Preflight(preflight::Preflight),
     /// Import an etcd's data into a new data directory.
     Import(import::Import),
     /// Export a data directory or a running server's data as an etcd snapshot file.
@@ -89,6 +92,7 @@ pub fn run() -> ExitCode {
         Command::Backup(backup) => backup.run(),
         Command::Restore(restore) => restore.run(),
         Command::Salvage(salvage) => salvage.run(),
+        Command::Preflight(command) => command.run(),
         Command::Import(import) => import.run(),
         Command::Export(export) => export.run(),
         Command::Log(command) => log::run(command),

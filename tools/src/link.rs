@@ -27,14 +27,18 @@ fn is_program(file: &Path) -> bool {
     file.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
 }
 
+/// The server program: `given`, or else the one beside this program or on `PATH`.
+pub(crate) fn server_program(given: Option<PathBuf>) -> Result<PathBuf, Failure> {
+    let beside = || Some(std::env::current_exe().ok()?.with_file_name("mainstay"));
+    let server = given.or_else(|| beside().filter(|file| is_program(file)));
+    let server = server.or_else(|| on_path("mainstay")).filter(|file| is_program(file));
+    let server = server.ok_or_else(|| Failure::other("mainstay was not found; use --mainstay"))?;
+    server.canonicalize().map_err(Failure::file("resolving", &server))
+}
+
 impl Link {
     pub(crate) fn run(self) -> Result<(), Failure> {
-        let beside = || Some(std::env::current_exe().ok()?.with_file_name("mainstay"));
-        let server = self.mainstay.or_else(|| beside().filter(|file| is_program(file)));
-        let server = server.or_else(|| on_path("mainstay")).filter(|file| is_program(file));
-        let server =
-            server.ok_or_else(|| Failure::other("mainstay was not found; use --mainstay"))?;
-        let server = server.canonicalize().map_err(Failure::file("resolving", &server))?;
+        let server = server_program(self.mainstay)?;
         fs::create_dir_all(&self.directory).map_err(Failure::file("creating", &self.directory))?;
         let directory =
             self.directory.canonicalize().map_err(Failure::file("resolving", &self.directory))?;

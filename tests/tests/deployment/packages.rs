@@ -67,6 +67,11 @@ fn the_guide_moves_a_cluster_in_and_out() {
 }
 
 #[test]
+fn a_cluster_under_load_moves_in_live_and_out_again() {
+    script("live.sh", &GUIDE, NODE);
+}
+
+#[test]
 fn kubeadm_builds_a_control_plane_from_the_image() {
     script("kubeadm.sh", &PACKAGES, NODE);
 }

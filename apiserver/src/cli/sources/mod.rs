@@ -12,6 +12,7 @@ mod go_flags;
 mod settings;
 #[cfg(test)]
 mod tests;
+pub(crate) mod translate;
 mod unsupported;
 
 use std::ffi::OsString;

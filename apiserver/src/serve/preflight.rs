@@ -1,0 +1,87 @@
+//! The server's part of `mainstayctl preflight`, which runs `mainstay translate-flags`.
+//!
+//! It reads command lines as JSON, and prints their translation and what a start would say about
+//! it. The files that the flags name are read. Nothing is written, and no port is opened.
+
+use std::ffi::OsString;
+
+use mainstay_kube::admission;
+use mainstay_kube::discovery::KUBERNETES_VERSION;
+use mainstay_machinery::gates::Gates;
+use serde_json::{Value, json};
+
+use super::{ServeError, access, kubernetes, outbound, requests};
+use crate::cli::corruption::is_store_gate;
+use crate::cli::sources::translate::{self, Deployment, Finding, Severity, Translation};
+use crate::cli::{self, ServeConfig};
+
+pub(super) const COMMAND: &str = "translate-flags";
+
+pub(super) fn run() -> Result<(), ServeError> {
+    let input: Value = serde_json::from_reader(std::io::stdin().lock()).map_err(|error| {
+        ServeError::Flag(format!("{COMMAND} is for `mainstayctl preflight`: {error}"))
+    })?;
+    let text = |value: &Value| OsString::from(value.as_str().unwrap_or_default());
+    let list = |name: &str| input[name].as_array().into_iter().flatten();
+    let deployment = Deployment {
+        etcd: list("etcd").map(text).collect(),
+        etcd_environment: list("etcd_environment")
+            .map(|one| (text(&one[0]), text(&one[1])))
+            .collect(),
+        kube_apiserver: list("kube_apiserver").map(text).collect(),
+    };
+    let mut translation = Translation::of(&deployment, input["data_dir"].as_str().unwrap_or("."));
+    match cli::parse_serve(&translation.arguments()) {
+        Ok(flags) => check(flags, &mut translation),
+        Err(error) => translation.add(Severity::Error, "flags", translate::summary(&error)),
+    }
+    check_release(input["kube_apiserver_image"].as_str().unwrap_or_default(), &mut translation);
+    let finding = |Finding { severity, subject, detail }: &Finding| {
+        let severity = format!("{severity:?}").to_lowercase();
+        json!({"severity": severity, "subject": subject, "detail": detail})
+    };
+    let findings: Vec<Value> = translation.findings.iter().map(finding).collect();
+    let Translation { settings, left_out, .. } = translation;
+    println!("{}", json!({"settings": settings, "left_out": left_out, "findings": findings}));
+    Ok(())
+}
+
+fn check_release(image: &str, translation: &mut Translation) {
+    let Some((_, tag)) = image.split('@').next().and_then(|name| name.rsplit_once(":v")) else {
+        return;
+    };
+    if !tag.split('.').take(2).eq(KUBERNETES_VERSION.trim_start_matches('v').split('.').take(2)) {
+        let detail =
+            format!("it is v{tag}, and Mainstay has the APIs and defaults of {KUBERNETES_VERSION}");
+        translation.add(Severity::Warning, "kube-apiserver", detail);
+    }
+}
+
+fn check(mut flags: ServeConfig, translation: &mut Translation) {
+    for (name, reason) in flags.store.ignored.reasons().chain(flags.ignored.reasons()) {
+        translation.add_flag(Severity::Warning, name, format!("no effect: {reason}"));
+        translation.settings.remove(name);
+    }
+    let (_, unknown) = Gates::parse(&flags.store.feature_gates).unwrap_or_default();
+    for gate in unknown.iter().filter(|gate| !is_store_gate(gate)) {
+        translation.add_flag(Severity::Warning, "feature-gates", format!("{gate} has no effect"));
+    }
+    // These would be opened for writing.
+    (flags.audit.audit_log_path, flags.audit.audit_webhook_config_file) = (None, None);
+    let has_keys = flags.serving.tls_cert_file.is_some()
+        && flags.authentication.service_account_signing_key_file.is_some();
+    // A start stops at the first error, so the larger files are also read one by one.
+    let results = [
+        flags.store.cluster.check().map_err(ServeError::Cluster),
+        flags.store.storage.retention().map(drop).map_err(ServeError::Retention),
+        outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref()),
+        admission::Settings::read(&flags.admission).map(drop).map_err(ServeError::Admission),
+        access::authorization(&flags.authorization).map(drop),
+        requests::audit(&flags.audit).map(drop),
+        requests::encryption(&flags.encryption).map(drop),
+        if has_keys { kubernetes::kube_port(&flags, None).map(drop) } else { Ok(()) },
+    ];
+    for error in results.into_iter().filter_map(Result::err) {
+        translation.add(Severity::Error, "startup", error.to_string());
+    }
+}
