@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Builds a Debian package and an OCI image of Mainstay for this machine's architecture."""
+"""Builds a release of Mainstay for this machine's architecture: an archive, a Debian package, an
+OCI image and a folder of envtest assets, with their checksums."""
 
 import argparse
 import gzip
@@ -18,6 +19,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 PROGRAMS = ["mainstay", "mainstayctl", "mainstay-bench"]
+LINKS = ["etcd", "kube-apiserver"]
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 COMPLETIONS = {
     "bash": "usr/share/bash-completion/completions/{}",
@@ -45,6 +47,56 @@ def install_programs(programs: Path, directory: Path, names: list[str]) -> None:
         output_of("strip", "-o", directory / name, programs / name)
 
 
+def tar_of(root: Path) -> bytes:
+    """The content of a directory, without its owners and times."""
+
+    def normalized(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+        entry.uid, entry.gid, entry.uname, entry.gname, entry.mtime = 0, 0, "", "", EPOCH
+        return entry
+
+    content = io.BytesIO()
+    with tarfile.open(fileobj=content, mode="w") as archive:
+        for path in sorted(root.iterdir()):
+            archive.add(path, path.name, filter=normalized)
+    return content.getvalue()
+
+
+def build_archive(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
+    name = f"mainstay_{version}_{architecture}"
+    install_programs(programs, root / name, PROGRAMS)
+    documents = [HERE.parent / file for file in ["LICENSE", "NOTICE", "README.md", "SECURITY.md"]]
+    for document in [*documents, *(HERE.parent / "docs").glob("*.md")]:
+        put(root / name / document.relative_to(HERE.parent), document.read_bytes())
+    for file in ["mainstay.service", "mainstay.yaml"]:
+        put(root / name / file, (HERE / file).read_bytes())
+    archive = output / f"{name}.tar.gz"
+    archive.write_bytes(gzip.compress(tar_of(root), compresslevel=6, mtime=0))
+    return archive
+
+
+def build_envtest(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
+    """A folder for KUBEBUILDER_ASSETS. Its links are relative, so it can be moved."""
+    install_programs(programs, root, ["mainstay"])
+    for name in LINKS:
+        (root / name).symlink_to("mainstay")
+    for name in ["LICENSE", "NOTICE"]:
+        put(root / name, (HERE.parent / name).read_bytes())
+    folder = output / f"mainstay_{version}_{architecture}.envtest"
+    if folder.exists():
+        shutil.rmtree(folder)
+    shutil.move(root, folder)
+    return folder
+
+
+def write_checksums(products: list[Path], output: Path) -> Path:
+    """Lists every file of the products, for `sha256sum --check`."""
+    files = [file for one in products for file in (sorted(one.iterdir()) if one.is_dir() else [one])]
+    lines = [f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.relative_to(output)}\n" for file in files]
+    checksums = output / "SHA256SUMS"
+    checksums.write_text("".join(lines))
+    return checksums
+
+
 def build_deb(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
     install_programs(programs, root / "usr/bin", PROGRAMS)
     manuals = programs / "examples/manuals"
@@ -55,7 +107,7 @@ def build_deb(programs: Path, version: str, architecture: str, root: Path, outpu
             put(root / path.format(name), output_of(manuals, name, shell))
     # Not on PATH, so that the package can be installed beside etcd.
     (root / "usr/lib/mainstay").mkdir(parents=True)
-    for name in ["etcd", "kube-apiserver"]:
+    for name in LINKS:
         (root / "usr/lib/mainstay" / name).symlink_to("../../bin/mainstay")
     put(root / "lib/systemd/system/mainstay.service", (HERE / "mainstay.service").read_bytes())
     put(root / "etc/mainstay/mainstay.yaml", (HERE / "mainstay.yaml").read_bytes())
@@ -82,7 +134,7 @@ def image_layer(programs: Path, root: Path) -> bytes:
     """The server, the operator's tool, their shared libraries and the system's CA bundle."""
     names = ["mainstay", "mainstayctl"]
     install_programs(programs, root / "usr/local/bin", names)
-    for name in ["etcd", "kube-apiserver"]:
+    for name in LINKS:
         (root / "usr/local/bin" / name).symlink_to("mainstay")
     for name in names:
         for library in re.findall(r"(/\S+) \(0x", output_of("ldd", programs / name).decode()):
@@ -96,16 +148,7 @@ def image_layer(programs: Path, root: Path) -> bytes:
     (root / "var/lib/mainstay").mkdir(parents=True)
     (root / "tmp").mkdir()
     (root / "tmp").chmod(0o1777)
-
-    def normalized(entry: tarfile.TarInfo) -> tarfile.TarInfo:
-        entry.uid, entry.gid, entry.uname, entry.gname, entry.mtime = 0, 0, "", "", EPOCH
-        return entry
-
-    layer = io.BytesIO()
-    with tarfile.open(fileobj=layer, mode="w") as archive:
-        for path in sorted(root.iterdir()):
-            archive.add(path, path.name, filter=normalized)
-    return layer.getvalue()
+    return tar_of(root)
 
 
 def build_image(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
@@ -161,9 +204,9 @@ def compile_programs() -> Path:
 
 
 def main() -> None:
-    builders = {"deb": build_deb, "image": build_image}
+    builders = {"archive": build_archive, "deb": build_deb, "image": build_image, "envtest": build_envtest}
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", choices=list(builders), help="build only this package")
+    parser.add_argument("--only", choices=list(builders), help="build only this, and no checksums")
     parser.add_argument("--programs", type=Path, help="use the programs in this directory")
     parser.add_argument("--output", type=Path, default=HERE.parent / "target/packages")
     arguments = parser.parse_args()
@@ -182,9 +225,15 @@ def main() -> None:
     architecture = ARCHITECTURES[platform.machine()]
     os.umask(0o022)
     arguments.output.mkdir(parents=True, exist_ok=True)
+    # It would describe files that are about to change.
+    (arguments.output / "SHA256SUMS").unlink(missing_ok=True)
+    products = []
     for kind in kinds:
         with tempfile.TemporaryDirectory() as work:
-            print(builders[kind](programs, version, architecture, Path(work, kind), arguments.output))
+            products.append(builders[kind](programs, version, architecture, Path(work, kind), arguments.output))
+        print(products[-1])
+    if not arguments.only:
+        print(write_checksums(products, arguments.output))
 
 
 if __name__ == "__main__":

@@ -8,6 +8,8 @@ mod configuration;
 mod drop_in;
 mod external_etcd;
 mod packages;
+mod preflight;
+mod release;
 
 use std::path::Path;
 use std::process::{Command, Output};
