@@ -254,12 +254,7 @@ impl Mainstay {
 
     /// Sends a signal, by name without SIG.
     pub fn signal(&self, name: &str) {
-        let status = Command::new("kill")
-            .arg(format!("-{name}"))
-            .arg(self.child.id().to_string())
-            .status()
-            .expect("kill runs");
-        assert!(status.success(), "kill -{name}");
+        signal(&self.child, name);
     }
 
     /// Stops it with SIGTERM and waits for its exit.
@@ -334,4 +329,25 @@ pub fn deny_io_uring(command: &mut Command) {
     };
     // SAFETY: the closure only makes system calls, which is allowed between fork and exec.
     unsafe { command.pre_exec(install) };
+}
+
+/// Sends the signal `name` to `child`. After STOP, waits until none of its threads can run: the
+/// others go on until the thread that received the signal is scheduled.
+pub(crate) fn signal(child: &Child, name: &str) {
+    let status = Command::new("kill").args([format!("-{name}"), child.id().to_string()]).status();
+    assert!(status.expect("kill runs").success(), "kill -{name}");
+    let deadline = Instant::now() + STOP_TIMEOUT;
+    while name == "STOP" && !is_paused(child) {
+        assert!(Instant::now() < deadline, "process {} still runs after SIGSTOP", child.id());
+        std::thread::sleep(Duration::from_millis(1));
+    }
+}
+
+/// Whether each thread is stopped, has ended or waits for a device.
+fn is_paused(child: &Child) -> bool {
+    let threads = std::fs::read_dir(format!("/proc/{}/task", child.id())).expect("our own child");
+    threads.flatten().all(|thread| {
+        let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
+        stat.rsplit_once(") ").is_none_or(|(_, state)| !state.starts_with(['R', 'S']))
+    })
 }

@@ -155,10 +155,7 @@ impl Member {
     }
 
     pub(super) fn signal(&self, name: &str) {
-        let child = self.child.as_ref().expect("it was started");
-        let command =
-            Command::new("kill").args([format!("-{name}"), child.id().to_string()]).status();
-        assert!(command.expect("kill runs").success(), "kill -{name}");
+        crate::process::signal(self.child.as_ref().expect("it was started"), name);
         match name {
             "STOP" => self.paused.set(true),
             "CONT" => self.paused.set(false),
