@@ -335,6 +335,7 @@ impl Replica {
     pub fn stop(&mut self, out: &mut Output) {
         if let Some(member) = &mut self.member {
             member.end_relaxed_writes();
+            member.persist_commit_index(out);
         }
         self.resume(0, out);
     }

@@ -65,9 +65,7 @@ fn imports_of_one_backup_form_one_cluster_and_other_data_is_refused() {
 #[test]
 fn directory_without_its_identity_or_with_that_of_another_member_is_refused() {
     let mut cluster = start(3);
-    put(cluster.client(0), "a", "after-the-members");
-    // A start recognizes a member's directory by the entries that it knows to be committed.
-    crate::damage::wait_until_committed(cluster.data(2), "after-the-members");
+    cluster.assert_replicas_equal(put(cluster.client(0), "a", "1"));
     cluster.stop(1);
     cluster.stop(2);
     fs::remove_file(cluster.data(2).join("member/identity")).unwrap();

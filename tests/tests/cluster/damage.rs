@@ -65,23 +65,6 @@ fn wait_until_recorded(data: &Path, value: &str) {
     });
 }
 
-/// Waits until a hard state in the WAL commits the entry that holds `value`, so that the next start
-/// applies it without a leader.
-pub(crate) fn wait_until_committed(data: &Path, value: &str) {
-    const HARD_STATE: u8 = 3;
-    let number = |bytes: &[u8], at: usize| u64::from_le_bytes(*bytes[at..].first_chunk().unwrap());
-    wait_for("the commit index is recorded", || {
-        with_extension(data, "log").into_iter().any(|path| {
-            let bytes = fs::read(path).unwrap();
-            let found = bytes.windows(value.len()).position(|one| one == value.as_bytes());
-            let Some(offset) = found else { return false };
-            let index = number(&bytes, offset / BLOCK * BLOCK + 56);
-            let mut frames = bytes.chunks(BLOCK).filter(|block| block.starts_with(b"MSLF"));
-            frames.any(|frame| frame[16] == HARD_STATE && number(frame, 96) >= index)
-        })
-    });
-}
-
 fn key(number: usize) -> String {
     format!("key-{number}")
 }
@@ -230,7 +213,6 @@ fn diverged(flags: &[&str]) -> (Cluster, usize) {
     let (leader, followers) = cluster.roles();
     let revision = write_keys(cluster.client(leader), 3);
     cluster.assert_replicas_equal(revision);
-    wait_until_committed(cluster.data(followers[0]), &marked(1));
     cluster.stop(followers[0]);
     alter(cluster.data(followers[0]), &marked(1), |bytes, offset| {
         bytes[offset..].iter_mut().zip(POLYNOMIAL).for_each(|(byte, bits)| *byte ^= bits);

@@ -301,8 +301,8 @@ impl Member {
         }
     }
 
-    /// Writes the commit index to the log periodically, so that a restart can apply up to it at
-    /// once.
+    /// Writes the commit index to the log periodically and at a stop, so that a restart can apply
+    /// up to it at once.
     pub(crate) fn persist_commit_index(&mut self, out: &mut Output) {
         if self.is_clustered() && self.cluster.commit > self.cluster.persisted_commit {
             self.cluster.persisted_commit = self.cluster.commit;
