@@ -132,6 +132,8 @@ impl Player {
             }
         }
         drop(messages);
+        // Watches stay open for the writes that a slow server has not finished.
+        drop(in_flight.acquire_many(limits::REPLAY_IN_FLIGHT_MAX as u32).await);
         self.watches.take();
         tasks.join_all().await;
         reader.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))

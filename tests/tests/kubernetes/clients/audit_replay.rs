@@ -142,7 +142,7 @@ fn replay(log: &Path, directory: &Path) {
     let (api, json, before) =
         (Api::new(directory), log.with_extension("json"), events(directory).len());
     let output = Command::new(mainstay_bench())
-        .args(["replay", "--speed=20", "--kubeconfig"])
+        .args(["replay", "--speed=10", "--kubeconfig"])
         .args([&directory.join("admin.kubeconfig"), log, Path::new("--json"), &json])
         .output()
         .unwrap();
