@@ -4,11 +4,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::error::{ProposeError, TransferError};
-use crate::messages::Body;
+use crate::messages::{Body, NO_RESPONSE_ROUND};
 use crate::node::Node;
 use crate::progress::{Departure, Progress, State};
 use crate::quorum;
-use crate::replication::NO_RESPONSE_ROUND;
 use crate::types::Role;
 
 /// State that exists only while the node is leader.

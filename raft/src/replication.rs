@@ -3,13 +3,10 @@
 use crate::error::StepError;
 use crate::log::Slice;
 use crate::membership::Membership;
-use crate::messages::Body;
+use crate::messages::{Body, NO_RESPONSE_ROUND};
 use crate::node::Node;
 use crate::progress::State;
 use crate::types::{EntriesWanted, Entry, EntryKind, Role};
-
-/// The round of a heartbeat that needs no response. Other rounds count from 1.
-pub(crate) const NO_RESPONSE_ROUND: u64 = 0;
 
 impl Node {
     /// Sends `peer` the entries that it lacks, within the flow control limits.

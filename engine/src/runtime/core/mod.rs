@@ -245,12 +245,13 @@ impl CoreState {
         if !out.messages.is_empty() {
             out.messages.drain(..).for_each(|(core, message)| self.route(core, message));
         }
+        // Tasks run in the order of their wake-ups, and the leader's flush has a round trip to spare.
+        if !out.peer.is_empty() || out.members.is_some() {
+            self.send_to_peers(take(&mut out.peer), out.members.take().as_deref());
+        }
         if !out.writes.is_empty() {
             let wal = self.wal.as_ref().expect("only core 0 has the log");
             out.writes.drain(..).for_each(|write| wal.write(write));
-        }
-        if !out.peer.is_empty() || out.members.is_some() {
-            self.send_to_peers(take(&mut out.peer), out.members.take().as_deref());
         }
         if !out.entries_wanted.is_empty()
             || !out.snapshots_wanted.is_empty()
