@@ -197,6 +197,10 @@ pub(crate) const PACK_RETRY_MS: u64 = 30_000;
 /// write, because the recovery of older versions takes more frames in flight for damage.
 pub const LOG_FRAMES_IN_FLIGHT: usize = 64;
 
+/// After a write that took this many microseconds, only one is in flight. Such a disk flushes one
+/// thing at a time, so each further write would add a flush to the wait of those behind it.
+pub(crate) const LOG_SLOW_WRITE_US: u64 = 5000;
+
 /// Bytes of frames that share one write and one flush: 2,048 small entries. Core 0 takes a few
 /// milliseconds to copy them. A larger frame is written alone.
 pub(crate) const LOG_WRITE_BYTES: usize = 8 << 20;

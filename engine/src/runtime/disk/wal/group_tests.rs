@@ -32,10 +32,14 @@ fn next_group(log: &Log) -> Option<Group> {
 }
 
 fn write(log: &Log, group: Group) {
+    write_in(log, group, 0);
+}
+
+fn write_in(log: &Log, group: Group, elapsed_us: u64) {
     let mut buffer = AlignedBuffer::default();
     group.copy_to(&mut buffer);
     let result = group.file.write_durably(group.offset(), buffer.bytes());
-    log.writer.shared.complete(group, 0, result);
+    log.writer.shared.complete(group, elapsed_us, result);
 }
 
 /// Writes the backlog and returns the frames of each write.
@@ -85,6 +89,21 @@ fn writes_that_complete_out_of_order_are_acknowledged_in_order() {
     assert_eq!(log.writer.durable_now(), 0);
     write(&log, first);
     assert_eq!(log.writer.durable_now(), 4);
+}
+
+#[test]
+fn slow_disk_has_one_write_in_flight() {
+    let directory = TestDirectory::new();
+    let mut log = with_backlog(&directory, true, 1);
+    write_in(&log, next_group(&log).unwrap(), limits::LOG_SLOW_WRITE_US);
+    let mut append = |index| {
+        log.writer.append(encode(&batch(index, 10))).unwrap();
+        next_group(&log)
+    };
+    let first = append(2).unwrap();
+    assert!(append(3).is_none() && append(4).is_none());
+    write(&log, first);
+    assert_eq!(write_all(&log), [2]);
 }
 
 #[test]

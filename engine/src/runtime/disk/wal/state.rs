@@ -95,6 +95,8 @@ struct InFlight {
 pub(crate) struct State {
     pub(crate) waiting: VecDeque<Waiting>,
     in_flight: VecDeque<InFlight>,
+    /// The most recent write took [`limits::LOG_SLOW_WRITE_US`] or longer.
+    is_slow: bool,
     appender: Appender,
     format: DirectoryFormat,
     /// The segment being appended to.
@@ -178,7 +180,10 @@ impl Shared {
         }
         // Index the keys outside the lock.
         let keys = group.frames.iter().map(Frame::changed_keys).collect();
-        self.update(|state| state.written(group, keys, &self.history));
+        self.update(|state| {
+            state.is_slow = elapsed_us >= limits::LOG_SLOW_WRITE_US;
+            state.written(group, keys, &self.history);
+        });
     }
 
     /// Locks a prepared segment and offers it to the writer.
@@ -257,6 +262,7 @@ impl State {
         State {
             waiting: VecDeque::new(),
             in_flight: VecDeque::new(),
+            is_slow: false,
             appender: Appender::new(start.salt, &start.end, capacity, start.reached)
                 .with_terms(start.terms),
             format: start.format,
@@ -287,9 +293,10 @@ impl State {
     }
 
     /// Whether the writes in flight allow another. Behind a backlog it is better to wait, and to
-    /// write everything at once.
+    /// write everything at once. So it is on a slow disk, unless the start of a write acknowledges it.
     fn may_start_write(&self) -> bool {
-        self.frames_in_flight() < limits::LOG_FRAMES_IN_FLIGHT
+        let may_overlap = !self.is_slow || !self.placed_wakers.is_empty();
+        self.frames_in_flight() < if may_overlap { limits::LOG_FRAMES_IN_FLIGHT } else { 1 }
     }
 
     fn frames_in_flight(&self) -> usize {
@@ -304,7 +311,7 @@ impl State {
         // Versions that do not know format 4 take more frames in flight for damage.
         let is_unlimited = self.format.is_dense();
         let (mut frames, mut length) = (Vec::new(), 0);
-        while (is_unlimited || self.may_start_write())
+        while (is_unlimited || self.frames_in_flight() < limits::LOG_FRAMES_IN_FLIGHT)
             && let Some(frame) = self.next_frame(length)
         {
             length += frame.length();
