@@ -3,7 +3,7 @@
 //!
 //! `scheduler` runs a core on a thread, and the `poller` waits when none of its tasks is runnable.
 //! [`io_backend`] chooses between io_uring and threads, and `simulated` lets a simulator take the
-//! place of both. Modules that are hidden from the documentation serve only the engine.
+//! place of both. Modules that are hidden from the documentation serve only this project's crates.
 
 #[doc(hidden)]
 pub mod affinity;
@@ -17,6 +17,8 @@ pub mod kernel;
 pub mod limits;
 #[doc(hidden)]
 pub mod local;
+#[doc(hidden)]
+pub mod memory;
 pub mod net;
 pub mod peer;
 #[doc(hidden)]
@@ -33,6 +35,8 @@ mod tasks;
 pub mod thread;
 pub mod timer;
 mod timer_queue;
+#[doc(hidden)]
+pub mod watchdog;
 
 pub use tasks::{spawn_local, yield_now};
 pub use thread::{blocking, run_blocking};

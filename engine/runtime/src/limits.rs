@@ -35,3 +35,20 @@ pub(crate) const HANDED_OVER_CONNECTIONS: usize = 64;
 
 /// Timeout for connecting to a peer, including TLS.
 pub const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The memory budget at which caches and buffers have their full size. Together they then take about
+/// a quarter of it. A smaller budget scales them down.
+pub(crate) const FULL_CACHES_BUDGET_BYTES: u64 = 2 << 30;
+
+/// While memory is short, a cache has this fraction of its size.
+pub(crate) const SHRUNK_CACHE_DIVISOR: usize = 4;
+
+/// How often the owner of a cache looks whether it has to shrink.
+pub(crate) const LEVEL_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// CPU milliseconds for which a task may hold an executor before it is reported: half of Raft's
+/// default heartbeat interval.
+pub(crate) const STALL_MS: u64 = 50;
+
+/// How often a busy executor reads its CPU time. A stall is underestimated by at most this much.
+pub(crate) const STALL_BASELINE_MS: u64 = 10;

@@ -15,7 +15,7 @@ use std::{io, ptr};
 
 use rustix::event::{EventfdFlags, eventfd};
 
-use super::{scheduler, simulated};
+use super::{scheduler, simulated, watchdog};
 
 thread_local! {
     static INBOX: OnceCell<Arc<Inbox>> = const { OnceCell::new() };
@@ -174,7 +174,7 @@ pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
             known = Arc::downgrade(&relay);
             relay
         });
-        future.as_mut().poll(&mut Context::from_waker(&relay.into()))
+        watchdog::watch(|| future.as_mut().poll(&mut Context::from_waker(&relay.into())))
     })
 }
 

@@ -1,0 +1,129 @@
+//! The memory budget of the process, and how full it is.
+//!
+//! The server sets the budget at startup and reports its use periodically. Caches and client buffers
+//! size themselves by both. Without a budget nothing is scaled down.
+
+mod limit;
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+pub use limit::system_limit_bytes;
+
+use crate::limits::{FULL_CACHES_BUDGET_BYTES, LEVEL_CHECK_INTERVAL, SHRUNK_CACHE_DIVISOR};
+use crate::timer;
+
+static BUDGET_BYTES: AtomicU64 = AtomicU64::new(u64::MAX);
+static USED_BYTES: AtomicU64 = AtomicU64::new(0);
+
+/// What the server does about its memory use. Each level includes the ones before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Level {
+    Normal,
+    /// Caches shrink.
+    Shrink,
+    /// The clients that hold most lose their stalled streams.
+    Shed,
+    /// Writes that grow the data are refused.
+    Refuse,
+}
+
+impl Level {
+    /// The last tenth is for what is in flight, and for kernel memory, which a cgroup also counts.
+    pub fn of(used_bytes: u64, budget_bytes: u64) -> Level {
+        match used_bytes / (budget_bytes / 100).max(1) {
+            ..75 => Level::Normal,
+            75..82 => Level::Shrink,
+            82..88 => Level::Shed,
+            88.. => Level::Refuse,
+        }
+    }
+}
+
+/// Sets the budget. Call it before the store is opened.
+pub fn set_budget_bytes(bytes: u64) {
+    BUDGET_BYTES.store(bytes, Ordering::Relaxed);
+}
+
+pub fn budget_bytes() -> Option<u64> {
+    Some(BUDGET_BYTES.load(Ordering::Relaxed)).filter(|bytes| *bytes < u64::MAX)
+}
+
+/// Measures the process's anonymous resident memory, which [`level`] then judges. 0 if unknown.
+pub fn measure() -> u64 {
+    let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
+    let bytes = anonymous_pages(&statm).unwrap_or(0) * rustix::param::page_size() as u64;
+    USED_BYTES.store(bytes, Ordering::Relaxed);
+    bytes
+}
+
+/// Resident pages less those of files, which the kernel can drop.
+fn anonymous_pages(statm: &str) -> Option<u64> {
+    let field = |index| statm.split_ascii_whitespace().nth(index)?.parse::<u64>().ok();
+    Some(field(1)?.saturating_sub(field(2)?))
+}
+
+/// The result of the last [`measure`].
+pub fn used_bytes() -> u64 {
+    USED_BYTES.load(Ordering::Relaxed)
+}
+
+pub fn level() -> Level {
+    Level::of(used_bytes(), BUDGET_BYTES.load(Ordering::Relaxed))
+}
+
+/// Resolves when the level is no longer `known`.
+pub async fn level_changed(known: Level) {
+    if budget_bytes().is_none() {
+        return std::future::pending().await;
+    }
+    while level() == known {
+        timer::sleep(LEVEL_CHECK_INTERVAL).await;
+    }
+}
+
+/// The size of a buffer that takes `full_bytes` on a large machine.
+pub fn scaled_bytes(full_bytes: usize) -> usize {
+    scale(full_bytes, BUDGET_BYTES.load(Ordering::Relaxed))
+}
+
+fn scale(full_bytes: usize, budget_bytes: u64) -> usize {
+    if budget_bytes >= FULL_CACHES_BUDGET_BYTES {
+        return full_bytes;
+    }
+    let bytes = full_bytes as u128 * u128::from(budget_bytes);
+    (bytes / u128::from(FULL_CACHES_BUDGET_BYTES)) as usize
+}
+
+/// The present limit of a cache that takes `full_bytes` on a large machine with memory to spare.
+pub fn cache_bytes(full_bytes: usize) -> usize {
+    match level() {
+        Level::Normal => scaled_bytes(full_bytes),
+        _ => scaled_bytes(full_bytes) / SHRUNK_CACHE_DIVISOR,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn caches_shrink_before_clients_are_shed_and_writes_refused() {
+        let levels = [0, 740, 750, 820, 880, 5000].map(|used| Level::of(used, 1000));
+        let (normal, refuse) = (Level::Normal, Level::Refuse);
+        assert_eq!(levels, [normal, normal, Level::Shrink, Level::Shed, refuse, refuse]);
+        assert_eq!(Level::of(1 << 40, u64::MAX), normal);
+    }
+
+    #[test]
+    fn only_a_small_budget_scales_buffers() {
+        let budgets = [FULL_CACHES_BUDGET_BYTES / 4, FULL_CACHES_BUDGET_BYTES, u64::MAX];
+        assert_eq!(budgets.map(|budget| scale(1000, budget)), [250, 1000, 1000]);
+    }
+
+    #[test]
+    fn pages_of_files_are_not_counted() {
+        assert_eq!(anonymous_pages("9000 700 200 10 0 800 0\n"), Some(500));
+        assert_eq!(anonymous_pages(""), None);
+        assert!(measure() > 0);
+    }
+}
