@@ -16,6 +16,8 @@ mod hash_index;
 pub mod lease;
 pub mod limits;
 pub mod log;
+#[doc(hidden)]
+pub mod memory_quota;
 pub mod message;
 pub mod mvcc;
 pub mod peer;

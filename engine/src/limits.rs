@@ -18,7 +18,7 @@ pub const REQUEST_BYTES: usize = 1_572_864;
 /// pending (a batch takes about 0.3 ms), and low enough to bound memory and latency.
 pub const UNCOMMITTED_REVISIONS: i64 = 65_536;
 
-/// The same limit in bytes of keys and values.
+/// The same limit in bytes of keys and values, with a large memory budget.
 pub const UNCOMMITTED_BYTES: usize = 256 << 20;
 
 /// Bytes of encoded effects per log entry. A larger effect (a transaction of 128 large puts) gets
@@ -32,6 +32,10 @@ pub const RING_SLOTS: usize = 512;
 /// Bytes of recent committed batches held in memory, so that watchers can catch up without reading
 /// the log.
 pub const WATCH_RING_BYTES: usize = 64 << 20;
+
+/// Milliseconds after which a batch that is larger than the ring leaves it although no write follows.
+/// Watchers that keep up have read it by then.
+pub(crate) const OVERSIZED_BATCH_MS: u64 = 3_000;
 
 /// Changes that a watcher examines before it yields, about a millisecond of work. Only a watcher
 /// that starts in the past examines changes that it does not match.
@@ -123,6 +127,16 @@ pub const MEMBER_CHANGES: usize = 64;
 
 /// Multi-slice reads in progress per core.
 pub const READS: usize = 16_384;
+
+/// Counts that a core keeps from one page of a range for the next: one for each list in progress.
+pub(crate) const REMEMBERED_COUNTS: usize = 256;
+
+/// The most bytes of keys in one of them. Two Kubernetes keys are far shorter.
+pub(crate) const REMEMBERED_COUNT_KEY_BYTES: usize = 2 << 10;
+
+/// Bytes by which a write may grow existing values at the memory quota: enough to mark an object as
+/// deleted, or to add the conditions of a terminating namespace.
+pub(crate) const SMALL_GROWTH_BYTES: usize = 4 << 10;
 
 /// Requests queued for the coordinator. Each may have the maximum request size.
 pub const COORDINATED_REQUESTS: usize = 1024;

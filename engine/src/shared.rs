@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering}
 use crate::alarms::Alarms;
 use crate::durations::{DurationCounts, Durations};
 use crate::limits;
+use crate::memory_quota::{MemoryQuota, SharedQuota};
 use crate::mvcc::Usage;
 use crate::record::Revision;
 use crate::watch::{PrefixFilter, SharedFilter, Summary};
@@ -32,6 +33,9 @@ pub struct Shared {
     disk_is_stalled: AtomicBool,
     /// The quota on bytes of live keys and values; 0 for none.
     quota_bytes: AtomicU64,
+    memory_quota: SharedQuota,
+    /// The limit on `uncommitted_bytes`.
+    uncommitted_bytes_max: AtomicUsize,
     alarms: Alarms,
     /// The member that leads, as far as this one knows; 0 for none.
     leader: AtomicU64,
@@ -96,6 +100,8 @@ impl Shared {
             disk_is_full: AtomicBool::new(false),
             disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
+            memory_quota: SharedQuota::none(),
+            uncommitted_bytes_max: AtomicUsize::new(limits::UNCOMMITTED_BYTES),
             alarms: Alarms::default(),
             leader: AtomicU64::new(0),
             leader_changes: AtomicU64::new(0),
@@ -190,8 +196,13 @@ impl Shared {
     /// Whether so much waits for the disk that new writes have to be refused.
     pub fn is_overloaded(&self) -> bool {
         let open = self.taken.load(Ordering::Relaxed) - self.committed.load(Ordering::Relaxed);
+        let max_bytes = self.uncommitted_bytes_max.load(Ordering::Relaxed);
         open > limits::UNCOMMITTED_REVISIONS
-            || self.uncommitted_bytes.load(Ordering::Relaxed) > limits::UNCOMMITTED_BYTES
+            || self.uncommitted_bytes.load(Ordering::Relaxed) > max_bytes
+    }
+
+    pub(crate) fn set_uncommitted_bytes_max(&self, bytes: usize) {
+        self.uncommitted_bytes_max.store(bytes, Ordering::Relaxed);
     }
 
     /// Whether the disk is full, so that requests that add data are rejected.
@@ -221,6 +232,15 @@ impl Shared {
 
     pub fn set_quota_bytes(&self, bytes: u64) {
         self.quota_bytes.store(bytes, Ordering::Relaxed);
+    }
+
+    pub(crate) fn set_memory_quota(&self, quota: MemoryQuota) {
+        self.memory_quota.set(quota);
+    }
+
+    /// The memory quota, if the live bytes have reached it.
+    pub(crate) fn reached_memory_quota(&self) -> Option<MemoryQuota> {
+        Some(self.memory_quota.get()).filter(|quota| self.live_bytes() >= quota.bytes)
     }
 
     /// Whether the CORRUPT alarm blocks writes.

@@ -270,9 +270,24 @@ impl<V: View, F: FnOnce() -> Revision> Run<'_, V, F> {
     /// Before the first change the response's revision is unknown and left 0.
     fn range(&mut self, request: &RangeRequest) -> RangeResponse {
         assert!(request.revision <= 0, "older revisions are read before the transaction");
+        if request.count_only {
+            let count = self.count_in(&request.range);
+            return build_response(request, Vec::new(), count, self.revision);
+        }
         let records = self.live_in(&request.range);
         let count = records.len();
         build_response(request, records, count, self.revision)
+    }
+
+    /// The number of live keys in a range after the operations so far.
+    fn count_in(&mut self, range: &KeyRange) -> usize {
+        let (tracked, written) = (self.tracked, &mut self.written);
+        let mut count = written.apply_to(range, Vec::new()).len();
+        tracked.view.newest_in(range, &mut |record| {
+            tracked.note(record);
+            count += usize::from(!record.is_tombstone() && written.newest(record.key()).is_none());
+        });
+        count
     }
 
     fn past(&mut self, past: &Past) -> RangeResponse {

@@ -28,7 +28,9 @@ impl Member {
             Request::Transact(transaction) => {
                 (owner::writes(transaction), owner::adds(transaction) && shared.no_space())
             }
-            Request::LeaseGrant { .. } => (true, shared.no_space()),
+            Request::LeaseGrant { .. } => {
+                (true, shared.no_space() || shared.reached_memory_quota().is_some())
+            }
             // Documents are exempt from the quota, because operators need them to recover, for
             // example to disarm an alarm.
             Request::PutDocument { .. } => (true, shared.disk_is_full()),

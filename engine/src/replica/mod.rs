@@ -30,10 +30,11 @@ use output::Outbox;
 pub use output::{Output, Ticket};
 use owner::Owner;
 use read::barrier::{BarrierWaiter, ReadBarrier};
+use read::counts::Counts;
 use read::driver::PendingLookup;
 use read::historical::PastReads;
 use read::merging::{Gathering, Sum};
-use read::serializable::is_serializable;
+use read::serializable::{is_counting, is_serializable};
 pub(crate) use read::state_hash::StateHash;
 use read::usage::UsageByPrefix;
 use write::collect::Collecting;
@@ -84,6 +85,7 @@ pub struct Replica {
     /// Reads in progress, by a number of their own, which changes when a read restarts.
     reads: ByToken<Gathering>,
     next_read: u64,
+    counts: Counts,
     /// Shard reads, and their cores, that wait for this core's share of a received snapshot.
     deferred_reads: Vec<(usize, Message)>,
     /// Read slices that wait for log lookups.
@@ -141,6 +143,7 @@ impl Replica {
             applied_index,
             reads: ByToken::default(),
             next_read: 1,
+            counts: Counts::default(),
             deferred_reads: Vec::new(),
             looking_up: HashMap::new(),
             looked_for: 0,
@@ -215,6 +218,9 @@ impl Replica {
                 if self.shared.is_clustered() && is_serializable(&transaction) =>
             {
                 self.transact_serializable((token, 1), transaction, out);
+            }
+            Request::Transact(transaction) if is_counting(&transaction) => {
+                self.transact_counting(token, transaction, out);
             }
             Request::Transact(transaction) if self.leads() => {
                 self.transact(token, transaction, out);
@@ -368,8 +374,12 @@ impl Replica {
         }
     }
 
-    /// Time passes: leases expire.
+    /// Time passes: leases expire, and a huge batch leaves memory.
     pub fn tick(&mut self, now_ms: u64, out: &mut Output) {
+        if self.hub.evict_oversized(now_ms) {
+            self.dropping.extend(self.hub.take_gone());
+            out.work = true;
+        }
         if let Some(member) = &mut self.member {
             member.monitor_disk(now_ms, &self.shared);
             member.tick(out);

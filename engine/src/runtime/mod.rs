@@ -41,4 +41,7 @@ pub use mainstay_runtime::{
 };
 
 #[doc(hidden)]
+pub use mainstay_runtime::{memory, watchdog};
+
+#[doc(hidden)]
 pub use crate::compat::runtime::*;

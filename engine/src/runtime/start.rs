@@ -28,7 +28,7 @@ use super::wal::WalHandle;
 use super::{bootstrap, durable_position, random, rejoin, simulated, spawn_local, timer, upgrade};
 use crate::cluster::bootstrap::BootstrapError;
 use crate::cluster::{IDENTITY_DOCUMENT, MEMBER_PREFIX};
-use crate::limits::WATCH_RING_BYTES;
+use crate::limits::{RELAXED_BYTES, UNCOMMITTED_BYTES, WATCH_RING_BYTES};
 use crate::log;
 use crate::log::replay::{Commitment, Reached};
 use crate::message::Request;
@@ -118,6 +118,7 @@ impl CoreSetup {
     /// Applies the operator's settings.
     pub(super) fn configure(&mut self, settings: &Settings) {
         self.shared.set_quota_bytes(settings.quota_bytes);
+        self.shared.set_uncommitted_bytes_max(super::memory::scaled_bytes(UNCOMMITTED_BYTES));
         if let Some(setup) = &mut self.leader {
             setup.leader.set_lease_checkpoint_seconds(settings.lease_checkpoint_seconds);
             setup.leader.set_classes(settings.durability.clone());
@@ -340,7 +341,8 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
     };
     let leads = leader.is_some();
     let compacted = setup.shard.mvcc().compacted_revision();
-    let ring_bytes = simulated::host().map_or(WATCH_RING_BYTES, |host| host.watch_ring_bytes());
+    let ring_bytes = super::memory::scaled_bytes(WATCH_RING_BYTES).max(RELAXED_BYTES);
+    let ring_bytes = simulated::host().map_or(ring_bytes, |host| host.watch_ring_bytes());
     let hub = WatchHub::with_ring_bytes(setup.reached.revision, compacted, ring_bytes);
     let cores = setup.shared.cores();
     let replica = Replica::new(setup.number, cores, setup.shared, setup.shard, hub, leader, index);

@@ -16,6 +16,7 @@ use crate::alarms::AlarmDocument;
 use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
 use crate::error::StoreError;
+use crate::memory_quota::MemoryQuota;
 use crate::message::{Request, Response};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{
@@ -67,7 +68,7 @@ pub struct StoreStatus {
     pub live_bytes: u64,
     /// The limit on live bytes; 0 for none.
     pub quota_bytes: u64,
-    /// Whether writes that add data are rejected because of the quota or a full disk.
+    /// Whether writes that add data are rejected because of a quota or a full disk.
     pub no_space: bool,
     pub keys: u64,
     pub watchers: u64,
@@ -228,6 +229,18 @@ impl Store {
         self.core().shared().set_quota_bytes(bytes);
     }
 
+    /// Sets the live size at which writes that grow the data fail with `NoSpace`, on all cores.
+    #[doc(hidden)]
+    pub fn set_memory_quota(&self, quota: MemoryQuota) {
+        self.core().shared().set_memory_quota(quota);
+    }
+
+    /// Whether the data has reached this member's memory quota.
+    #[doc(hidden)]
+    pub fn memory_is_full(&self) -> bool {
+        self.core().shared().reached_memory_quota().is_some()
+    }
+
     /// Sets whether key writes fail with `Corrupt`. Documents stay writable. Applies to all cores
     /// until shutdown.
     pub fn set_corrupt(&self, corrupt: bool) {
@@ -310,7 +323,7 @@ impl Store {
             leader_changes: self.leader_changes(),
             log_bytes: self.core().history.log_bytes(),
             quota_bytes: shared.quota_bytes(),
-            no_space: shared.no_space(),
+            no_space: shared.no_space() || self.memory_is_full(),
             log_times: shared.log_times(),
             logged_bytes: shared.logged_bytes(),
             uncommitted_revisions: (shared.taken_revision() - shared.committed_revision()).max(0)

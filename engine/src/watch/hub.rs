@@ -233,6 +233,16 @@ impl WatchHub {
         wake
     }
 
+    /// Evicts a batch that exceeds the ring's bound, such as the deletion of all keys, which would
+    /// otherwise stay until the next write. Returns whether it did.
+    pub(crate) fn evict_oversized(&mut self, now_ms: u64) -> bool {
+        let is_due = self.ring.has_stale_oversized_batch(now_ms);
+        if is_due {
+            self.gone.extend(self.ring.clear());
+        }
+        is_due
+    }
+
     /// Takes the deletions evicted from the ring. Dropping one may take long.
     pub fn take_gone(&mut self) -> Vec<Arc<Deleted>> {
         std::mem::take(&mut self.gone)

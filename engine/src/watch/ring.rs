@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use super::page::Page;
 use crate::effect::{Batch, Deleted, Item, Revised, SharedBatch};
-use crate::limits::{WATCH_RING_PAGE_REVISIONS, WATCH_STEP_CHANGES};
+use crate::limits::{
+    ENTRY_BYTES, OVERSIZED_BATCH_MS, WATCH_RING_PAGE_REVISIONS, WATCH_STEP_CHANGES,
+};
 use crate::record::{Record, Revision};
 
 #[derive(Debug)]
@@ -18,6 +20,8 @@ pub(super) struct Ring {
     /// revisions have too many changes to sort in one step.
     pages: BTreeMap<Revision, Option<Page>>,
     page_revisions: Revision,
+    /// When the only batch was first seen to exceed the bound.
+    oversized_ms: Option<u64>,
 }
 
 impl Ring {
@@ -25,7 +29,7 @@ impl Ring {
         // A page is of use only if the ring holds several.
         let page_revisions = (max_bytes >> 10).clamp(4, WATCH_RING_PAGE_REVISIONS) as Revision;
         let (batches, pages) = Default::default();
-        Ring { batches, bytes: 0, max_bytes, pages, page_revisions }
+        Ring { batches, bytes: 0, max_bytes, pages, page_revisions, oversized_ms: None }
     }
 
     /// Adds a batch and evicts the oldest until the bound holds, always keeping the newest. Returns
@@ -36,6 +40,7 @@ impl Ring {
             return gone;
         }
         self.bytes += bytes;
+        self.oversized_ms = None;
         self.batches.push_back((batch, bytes));
         while self.bytes > self.max_bytes && self.batches.len() > 1 {
             let Some((batch, bytes)) = self.batches.pop_front() else { break };
@@ -52,6 +57,12 @@ impl Ring {
             gone.extend(deleted(&batch).cloned());
         }
         gone
+    }
+
+    /// Whether the newest batch has exceeded the bound by itself for long enough.
+    pub(super) fn has_stale_oversized_batch(&mut self, now_ms: u64) -> bool {
+        self.bytes > self.max_bytes.max(ENTRY_BYTES)
+            && now_ms >= *self.oversized_ms.get_or_insert(now_ms) + OVERSIZED_BATCH_MS
     }
 
     /// Removes all batches and returns their deletions.

@@ -8,7 +8,7 @@ use crate::error::StoreError;
 use crate::limits;
 use crate::message::{Message, Outcome, Request, Response, Token};
 use crate::replica::{Output, Replica};
-use crate::request::RangeRequest;
+use crate::request::{RangeRequest, Transaction};
 
 /// Concurrent rounds per core; more would only share the same heartbeats.
 const ROUNDS_MAX: usize = 4;
@@ -19,6 +19,11 @@ pub(crate) enum BarrierWaiter {
     Range {
         token: Token,
         request: Box<RangeRequest>,
+    },
+    /// A transaction that holds only ranges.
+    Ranges {
+        token: Token,
+        transaction: Box<Transaction>,
     },
     /// The response to a request without an effect, which is valid only if this member was still
     /// leader.
@@ -38,6 +43,7 @@ impl BarrierWaiter {
     fn token(&self) -> Token {
         match self {
             BarrierWaiter::Range { token, .. }
+            | BarrierWaiter::Ranges { token, .. }
             | BarrierWaiter::Response { token, .. }
             | BarrierWaiter::Members { token }
             | BarrierWaiter::Nothing { token } => *token,
@@ -108,6 +114,9 @@ impl Replica {
     fn resume_waiter(&mut self, waiter: BarrierWaiter, out: &mut Output) {
         match waiter {
             BarrierWaiter::Range { token, request } => self.range((token, 1), *request, false, out),
+            BarrierWaiter::Ranges { token, transaction } => {
+                self.transact_serializable((token, 1), *transaction, out);
+            }
             BarrierWaiter::Response { token, outcome } => self.respond(token, outcome, out),
             BarrierWaiter::Members { token } => {
                 let request = Request::Members { linearizable: false };

@@ -183,7 +183,7 @@ impl Replica {
             Ok(step) => step.into_iter().collect(),
             Err(error) => return self.end_read(number, error, out),
         };
-        let result = read.advance(&mut steps);
+        let result = read.advance(&mut self.counts, &mut steps);
         let (token, range, revision) = (read.token, read.request.range.clone(), read.revision);
         for step in steps {
             let range = range.clone();

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 
+use super::counts::Counts;
 use super::state_hash::StateHash;
 use super::usage::UsageByPrefix;
 use crate::error::StoreError;
@@ -162,7 +163,11 @@ impl Gathering {
 
     /// Merges the buffered records. Returns the response if it is complete, or else adds the next
     /// steps.
-    pub(crate) fn advance(&mut self, steps: &mut Vec<ReadStep>) -> Option<RangeResponse> {
+    pub(crate) fn advance(
+        &mut self,
+        counts: &mut Counts,
+        steps: &mut Vec<ReadStep>,
+    ) -> Option<RangeResponse> {
         self.merge();
         let enough = self.needed.is_some_and(|needed| self.merged.len() >= needed);
         if !enough && !self.is_exhausted() {
@@ -181,7 +186,10 @@ impl Gathering {
         let count = if self.is_exhausted() && self.needed != Some(0) {
             self.merged.len()
         } else {
-            self.counted(steps)?
+            let known = counts.find(&self.request.range, self.revision, &self.merged);
+            let count = known.filter(|_| self.count.is_none()).or_else(|| self.counted(steps))?;
+            counts.remember(&self.request.range, self.revision, &self.merged, count);
+            count
         };
         let records = std::mem::take(&mut self.merged);
         Some(range::build_response(&self.request, records, count, self.header_revision))

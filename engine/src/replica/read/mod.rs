@@ -2,6 +2,7 @@
 //! reads.
 
 pub(super) mod barrier;
+pub(super) mod counts;
 pub(super) mod direct;
 pub(super) mod driver;
 pub(super) mod historical;

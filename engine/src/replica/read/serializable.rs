@@ -1,15 +1,17 @@
 //! Transactions that hold only serializable ranges. Any member evaluates them by itself, without a
-//! quorum: it reads every compared and requested range at its committed revision.
+//! quorum: it reads every compared and requested range at its committed revision. After the read
+//! barrier, the same serves linearizable transactions that count keys.
 
 use std::collections::VecDeque;
 
+use super::barrier::BarrierWaiter;
 use super::historical::PastReads;
 use crate::error::StoreError;
 use crate::message::{Response, Token};
 use crate::mvcc::{self, Gathered};
 use crate::record::Revision;
 use crate::replica::{Output, Replica};
-use crate::request::{Operation, Past, RangeRequest, RangeResponse, Transaction};
+use crate::request::{KeyRange, Operation, Past, RangeRequest, RangeResponse, Transaction};
 
 /// How often the reads start over because a compaction has passed their revision.
 const ATTEMPTS: u32 = 4;
@@ -28,6 +30,15 @@ pub(crate) fn is_serializable(transaction: &Transaction) -> bool {
         && operations.all(|one| matches!(one, Operation::Range(range) if range.serializable))
 }
 
+/// Whether a transaction holds only ranges, and counts many keys with one. A read counts them in the
+/// index, while an evaluation on the newest state would freeze and collect them all.
+pub(crate) fn is_counting(transaction: &Transaction) -> bool {
+    let counts =
+        |range: &RangeRequest| range.count_only && !matches!(range.range, KeyRange::Single(_));
+    let mut operations = transaction.success.iter().chain(&transaction.failure);
+    operations.all(|one| matches!(one, Operation::Range(_))) && ranges(transaction).any(counts)
+}
+
 fn ranges(transaction: &Transaction) -> impl Iterator<Item = &RangeRequest> {
     transaction.success.iter().chain(&transaction.failure).filter_map(|one| match one {
         Operation::Range(range) => Some(range),
@@ -42,6 +53,19 @@ impl LocalView {
 }
 
 impl Replica {
+    pub(crate) fn transact_counting(
+        &mut self,
+        token: Token,
+        transaction: Transaction,
+        out: &mut Output,
+    ) {
+        if self.shared.is_clustered() {
+            let transaction = Box::new(transaction);
+            return self.await_confirmation(BarrierWaiter::Ranges { token, transaction }, out);
+        }
+        self.transact_serializable((token, 1), transaction, out);
+    }
+
     pub(crate) fn transact_serializable(
         &mut self,
         (token, attempt): (Token, u32),

@@ -4,6 +4,7 @@ use bytes::Bytes;
 
 use crate::message::{Gather, Gathered};
 use crate::record::{Record, Revision};
+use crate::request::KeyRange;
 use crate::shard::Shard;
 
 /// What is being collected, and how far it is.
@@ -18,7 +19,8 @@ pub(crate) struct Collecting {
 }
 
 impl Collecting {
-    pub(crate) fn new(gather: Gather) -> Collecting {
+    pub(crate) fn new(mut gather: Gather) -> Collecting {
+        merge_overlapping(&mut gather.ranges);
         let gathered =
             Gathered { newest: Vec::new(), attached: vec![Vec::new(); gather.leases.len()] };
         Collecting { gather, gathered, list: 0, after: None }
@@ -62,5 +64,53 @@ impl Collecting {
             self.list += 1;
         }
         self.list >= ranges.len() + leases.len()
+    }
+}
+
+/// Replaces ranges by their union, so that each key is collected once.
+fn merge_overlapping(ranges: &mut Vec<KeyRange>) {
+    ranges.retain(|range| range.contains(range.start()));
+    // Of those with the same start, single keys come last.
+    let is_single = |range: &KeyRange| matches!(range, KeyRange::Single(_));
+    ranges.sort_by(|a, b| (a.start(), is_single(a)).cmp(&(b.start(), is_single(b))));
+    ranges.dedup_by(|next, kept| {
+        if !kept.contains(next.start()) {
+            return false;
+        }
+        match (&mut *kept, &*next) {
+            (KeyRange::Interval { end, .. }, KeyRange::Interval { end: other, .. }) => {
+                *end = std::cmp::max(&*end, other).clone();
+            }
+            (KeyRange::Interval { start, .. }, KeyRange::From(_)) => {
+                *kept = KeyRange::From(start.clone());
+            }
+            _ => {}
+        }
+        true
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn merged_ranges_hold_the_same_keys_once() {
+        let key = |number: u8| Bytes::from(vec![number]);
+        let mut all = Vec::new();
+        for start in 0..4 {
+            all.extend([KeyRange::Single(key(start)), KeyRange::From(key(start))]);
+            all.extend((0..4).map(|end| KeyRange::Interval { start: key(start), end: key(end) }));
+        }
+        for choice in 0..all.len().pow(3) {
+            let pick = |place| all[choice / all.len().pow(place) % all.len()].clone();
+            let given: Vec<KeyRange> = (0..3).map(pick).collect();
+            let mut merged = given.clone();
+            merge_overlapping(&mut merged);
+            for key in (0..5).flat_map(|number| [vec![number], vec![number, 0]]) {
+                let holders = |of: &[KeyRange]| of.iter().filter(|one| one.contains(&key)).count();
+                assert_eq!(holders(&merged), holders(&given).min(1), "{given:?} {key:?}");
+            }
+        }
     }
 }

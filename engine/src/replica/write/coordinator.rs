@@ -245,17 +245,27 @@ impl Coordinator {
                 let records: usize = gathered.iter().map(|(_, part)| part.records()).sum();
                 let view = view(Footprint::of(transaction), gathered, leases, shared);
                 let committed = shared.committed_revision();
-                if records > RECORDS_HERE.get() {
+                let quota = shared.reached_memory_quota().filter(|_| owner::adds(transaction));
+                let is_heavy = records > RECORDS_HERE.get();
+                if is_heavy && quota.is_none() {
                     let transaction = std::mem::take(transaction);
                     self.heavy.push_back(Heavy { job, transaction, view, committed });
                     return self.start_heavy(mail);
                 }
-                let Evaluation { result, changes, visible_at } = mvcc::evaluate(
-                    &view.ready(),
-                    committed,
-                    || shared.take_revision(),
-                    transaction,
-                );
+                // Whether a heavy transaction grows the data would take too long to find out.
+                let view = (!is_heavy).then(|| view.ready()).filter(|view| {
+                    quota.is_none_or(|quota| quota.allows(shared.live_bytes(), transaction, view))
+                });
+                let Evaluation { result, changes, visible_at } = match view {
+                    Some(view) => {
+                        mvcc::evaluate(&view, committed, || shared.take_revision(), transaction)
+                    }
+                    None => Evaluation {
+                        result: Err(StoreError::NoSpace),
+                        changes: Vec::new(),
+                        visible_at: 0,
+                    },
+                };
                 let (ticket, outcome) = (*ticket, result.map(Response::Transact));
                 results.finished.push(Finished::Response { ticket, outcome, visible_at });
                 if !changes.is_empty() {

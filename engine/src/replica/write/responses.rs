@@ -32,7 +32,10 @@ impl Replica {
             let done = Done { result: Err(error), effect: None, visible_at: 0 };
             return self.finish_done(ticket, done, out);
         }
-        if self.shared.no_space() && owner::adds(&transaction) {
+        let outgrows_memory = self.shared.reached_memory_quota().is_some_and(|quota| {
+            !quota.allows(self.shared.live_bytes(), &transaction, &self.shard)
+        });
+        if outgrows_memory || (self.shared.no_space() && owner::adds(&transaction)) {
             return self.finish(ticket, shard::Outcome::Refused(StoreError::NoSpace), out);
         }
         let committed = self.shared.committed_revision();

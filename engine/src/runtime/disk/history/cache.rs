@@ -77,6 +77,11 @@ impl HistoryCache {
         HistoryCache { young, old, generation_bytes: max_bytes / 2 }
     }
 
+    /// Changes the limit. What exceeds it leaves as the generations age.
+    pub(super) fn resize(&mut self, max_bytes: usize) {
+        self.generation_bytes = max_bytes / 2;
+    }
+
     pub(super) fn bytes(&self) -> usize {
         self.young.bytes + self.old.bytes
     }

@@ -19,6 +19,7 @@ use crate::log::decode::visit_changes;
 use crate::log::frame::FrameKind;
 use crate::mvcc::Lookup;
 use crate::record::{Record, Revision};
+use crate::runtime::memory::{self, Level};
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 use crate::runtime::{blocking, simulated};
 use crate::watch::Page;
@@ -44,12 +45,16 @@ pub(super) struct SharedReads {
 impl SharedReads {
     pub(super) fn new() -> SharedReads {
         SharedReads {
-            cache: Mutex::new(HistoryCache::new(simulated::at_most(limits::HISTORY_CACHE_BYTES))),
+            cache: Mutex::new(HistoryCache::new(simulated::at_most(cache_bytes()))),
             loading: Mutex::default(),
             overdue: AtomicUsize::new(0),
             disk_bytes: AtomicU64::new(0),
         }
     }
+}
+
+fn cache_bytes() -> usize {
+    memory::cache_bytes(limits::HISTORY_CACHE_BYTES)
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -208,10 +213,15 @@ impl HistoryReader {
         Ok(cached.into_iter().filter_map(|cached| cached.or_else(|| found.next())).collect())
     }
 
-    /// Periodically frees what the cache holds unused. Never returns.
+    /// Frees what the cache holds unused, periodically and when memory gets short. Never returns.
     pub(in crate::runtime) async fn free_unused_cache(self) {
+        let (idle, mut level) =
+            (Duration::from_millis(limits::HISTORY_CACHE_IDLE_MS), Level::Normal);
         loop {
-            sleep(Duration::from_millis(limits::HISTORY_CACHE_IDLE_MS)).await;
+            if timeout(idle, memory::level_changed(level)).await.is_some() {
+                level = memory::level();
+                lock(&self.reads.cache).resize(cache_bytes());
+            }
             if lock(&self.reads.cache).bytes() > 0 {
                 let unused = lock(&self.reads.cache).age();
                 blocking(move || drop(unused)).await;
