@@ -12,7 +12,7 @@ use http::HeaderMap;
 use http_body::{Body, Frame, SizeHint};
 use hyper::body::Incoming;
 
-use super::held::{self, Held, Pressure};
+use super::held::{self, Held};
 use super::http2::ReceivedBody;
 use super::limits::{HELD_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
 use super::pace::Pace;
@@ -301,7 +301,7 @@ where
             return Err(CollectError::TooLarge { limit });
         }
         held.set(length);
-        let is_over_budget = length > HELD_BYTES_ALWAYS && held::pressure() == Pressure::Over;
+        let is_over_budget = length > HELD_BYTES_ALWAYS && held::refuses_input();
         if is_over_budget || held.total() > RECEIVED_BYTES_PER_CORE {
             return Err(CollectError::Busy);
         }

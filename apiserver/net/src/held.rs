@@ -1,18 +1,35 @@
 //! Accounts for the memory held on behalf of clients, so that their total is bounded.
 //!
 //! Each [`Held`] releases its share when dropped. A core sums its shares without synchronization
-//! and reserves from the process-wide budget in chunks.
+//! and reserves from the process-wide budget in chunks. Large buffers, which connections may share,
+//! have a `charge` instead. Both also go to the `account` of a user, and the users that hold most
+//! are refused first.
+
+mod account;
+mod charge;
 
 use std::cell::Cell;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::thread::LocalKey;
 
+#[doc(hidden)]
+pub use account::identify;
+pub(crate) use account::{Account, Name, current_user, is_dismissed};
+pub(crate) use charge::Charge;
+#[doc(hidden)]
+pub use charge::charged;
+use mainstay_runtime::memory::{self, Level};
+
 use super::limits;
+use crate::metrics::Encoder;
 
 /// Bytes reserved by all cores.
 static RESERVED: AtomicUsize = AtomicUsize::new(0);
 /// Bytes that may be reserved before load is shed.
 static BUDGET: AtomicUsize = AtomicUsize::new(limits::HELD_BYTES);
+/// Responses that were ended to stay within the budget.
+static SHED: AtomicU64 = AtomicU64::new(0);
 
 thread_local! {
     /// Bytes of requests that are still being received.
@@ -38,7 +55,7 @@ pub enum Pressure {
     Low,
     /// More than half: buffer less per client.
     High,
-    /// All of it: refuse anything that would add to it.
+    /// All that this client may use: refuse anything that would add to it.
     Over,
 }
 
@@ -47,16 +64,80 @@ pub fn set_budget(bytes: usize) {
     BUDGET.store(bytes, Ordering::Relaxed);
 }
 
-/// The budget usage across all cores.
+/// How much of the budget may be in use before a client is refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Standing {
+    /// Its user holds a large part of the budget, and at least half as much as any other.
+    Largest,
+    Ordinary,
+    /// It may use the reserve.
+    Reserved,
+}
+
+impl Standing {
+    fn limit_bytes(self, budget: usize, memory: Level) -> usize {
+        match self {
+            Standing::Largest if memory >= Level::Shed => budget / 8,
+            Standing::Largest => budget - budget / 4,
+            Standing::Ordinary => budget - budget / 8,
+            Standing::Reserved => budget,
+        }
+    }
+}
+
+fn budget() -> usize {
+    BUDGET.load(Ordering::Relaxed)
+}
+
+/// Whether a client must be refused. Its standing is asked for only if that matters.
+fn is_over(standing: impl FnOnce() -> Standing) -> bool {
+    let (reserved, budget) = (RESERVED.load(Ordering::Relaxed), budget());
+    let exceeds = |standing: Standing| reserved >= standing.limit_bytes(budget, memory::level());
+    reserved >= budget / 8 && exceeds(Standing::Largest) && exceeds(standing())
+}
+
+/// The pressure on the user of the connection that is being served. Outside a connection, the budget
+/// usage across all cores.
 pub fn pressure() -> Pressure {
-    let (reserved, budget) = (RESERVED.load(Ordering::Relaxed), BUDGET.load(Ordering::Relaxed));
-    if reserved >= budget {
+    let standing = || account::with_current(|account| account.standing(budget()));
+    if is_over(|| standing().unwrap_or(Standing::Reserved)) {
         Pressure::Over
-    } else if reserved > budget / 2 {
+    } else if RESERVED.load(Ordering::Relaxed) > budget() / 2 {
         Pressure::High
     } else {
         Pressure::Low
     }
+}
+
+/// Whether large requests are refused. A privileged user may send them from the reserve, whatever its
+/// other connections hold.
+pub(crate) fn refuses_input() -> bool {
+    let is_privileged = || account::with_current(|account| account.is_privileged()) == Some(true);
+    pressure() == Pressure::Over && (is_over(|| Standing::Reserved) || !is_privileged())
+}
+
+/// Whether only the reserve is left.
+pub(crate) fn is_in_reserve() -> bool {
+    is_over(|| Standing::Ordinary)
+}
+
+/// Counts and logs a response of the current connection that was ended to stay within the budget.
+pub(crate) fn note_shed() {
+    SHED.fetch_add(1, Ordering::Relaxed);
+    tracing::warn!(
+        user = current_user(),
+        "ended a response that the client was slow to read, because the memory for clients \
+         (--max-held-bytes) is nearly used up"
+    );
+}
+
+pub(crate) fn encode_metrics(encoder: &mut Encoder) {
+    let help = "Bytes held for clients: requests, unsent responses, streams and connections.";
+    encoder.gauge("mainstay_held_bytes", help, RESERVED.load(Ordering::Relaxed) as u64);
+    let help = "The limit on bytes held for clients.";
+    encoder.gauge("mainstay_held_limit_bytes", help, budget() as u64);
+    let help = "Responses that were ended because their user held too much memory.";
+    encoder.counter("mainstay_shed_responses_total", help, SHED.load(Ordering::Relaxed));
 }
 
 /// One owner's share of this core's total, released on drop.
@@ -64,17 +145,22 @@ pub fn pressure() -> Pressure {
 pub struct Held {
     total: &'static LocalKey<Cell<usize>>,
     bytes: usize,
+    account: Option<Arc<Account>>,
 }
 
 impl Held {
     /// A share for a request that is being received.
     pub fn received() -> Held {
-        Held { total: &RECEIVED, bytes: 0 }
+        Held::of(&RECEIVED)
     }
 
     /// A share for everything that a connection holds.
     pub fn connection() -> Held {
-        Held { total: &CONNECTIONS, bytes: 0 }
+        Held::of(&CONNECTIONS)
+    }
+
+    fn of(total: &'static LocalKey<Cell<usize>>) -> Held {
+        Held { total, bytes: 0, account: account::with_current(Arc::clone) }
     }
 
     /// Sets the size of this share.
@@ -84,6 +170,7 @@ impl Held {
         }
         // No underflow: the total includes this share.
         self.total.set(self.total.get() - self.bytes + bytes);
+        self.account.iter().for_each(|account| account.change(self.bytes, bytes));
         self.bytes = bytes;
         reserve(RECEIVED.get() + CONNECTIONS.get());
     }
@@ -124,23 +211,10 @@ fn reserve(bytes: usize) {
     });
 }
 
-/// A quarter of the memory available to this process; the rest is for keys and values.
+/// A quarter of the process's memory budget; the rest is for keys, values and caches.
 pub fn default_budget() -> usize {
-    let limit =
-        |path: &str| -> Option<usize> { std::fs::read_to_string(path).ok()?.trim().parse().ok() };
-    let machine = std::fs::read_to_string("/proc/meminfo").ok().and_then(|text| memory_of(&text));
-    // The cgroup v2 and v1 limits.
-    let group = limit("/sys/fs/cgroup/memory.max");
-    let older = limit("/sys/fs/cgroup/memory/memory.limit_in_bytes");
-    let memory = [machine, group, older].into_iter().flatten().min();
-    memory.map_or(limits::HELD_BYTES, |memory| (memory / 4).max(limits::HELD_BYTES_MIN))
-}
-
-/// Parses the total memory from `/proc/meminfo`.
-fn memory_of(table: &str) -> Option<usize> {
-    let line = table.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;
-    let kilobytes: usize = line.trim().strip_suffix("kB")?.trim().parse().ok()?;
-    kilobytes.checked_mul(1024)
+    let memory = memory::budget_bytes().or_else(memory::system_limit_bytes);
+    memory.map_or(limits::HELD_BYTES, |memory| (memory as usize / 4).max(limits::HELD_BYTES_LEAST))
 }
 
 #[cfg(test)]
@@ -183,14 +257,12 @@ mod tests {
     }
 
     #[test]
-    fn the_machines_memory_is_read() {
-        for (table, expected) in [
-            ("MemTotal:       16318416 kB\nMemFree: 1 kB\n", Some(16_318_416 * 1024)),
-            ("MemFree: 1 kB\n", None),
-            ("MemTotal: much kB\n", None),
-        ] {
-            assert_eq!(memory_of(table), expected);
-        }
-        assert!(default_budget() >= limits::HELD_BYTES_MIN);
+    fn the_largest_user_is_refused_first_and_the_reserve_is_used_last() {
+        let limits = |memory| {
+            [Standing::Largest, Standing::Ordinary, Standing::Reserved]
+                .map(|standing| standing.limit_bytes(800, memory))
+        };
+        assert_eq!(limits(Level::Shrink), [600, 700, 800]);
+        assert_eq!(limits(Level::Shed), [100, 700, 800]);
     }
 }

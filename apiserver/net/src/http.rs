@@ -25,15 +25,16 @@ use hyper::service::service_fn;
 use mainstay_runtime::net::Batching;
 use mainstay_runtime::signal::Shutdown;
 use mainstay_runtime::timer;
+use mainstay_runtime::watchdog::{self, Activity};
 use rustls::pki_types::CertificateDer;
 
-use super::body::{BoxedBody, RequestBody};
+use super::body::{BoxedBody, GoAway, RequestBody};
 use super::http2::PREFACE;
 use super::http2::driver::{self, DriveError, World};
 use super::raw::Takeover;
 use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
-use super::{Bounds, http1, limits};
+use super::{Bounds, held, http1, limits};
 
 /// Facts about a connection's client, shared by all its requests.
 #[derive(Debug, Clone, Default)]
@@ -151,7 +152,11 @@ impl Server {
                 .await
                 .ok_or(ConnectionError::Silent)??,
         };
-        let handler = move |request, info| catch_panic(handler(request, info));
+        let handler = move |request: Request<RequestBody>, info| {
+            let (method, path) =
+                (request.method().clone(), request.uri().path_and_query().cloned());
+            Attributed { response: catch_panic(handler(request, info)), method, path }
+        };
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
             Protocol::Http2 => {
@@ -246,6 +251,34 @@ impl Server {
             // so no failed write would detect the disconnect.
             .half_close(false);
         builder
+    }
+}
+
+pin_project_lite::pin_project! {
+    /// A handler's future, which tells the watchdog its route and user.
+    struct Attributed<F> {
+        #[pin]
+        response: F,
+        method: http::Method,
+        path: Option<http::uri::PathAndQuery>,
+    }
+}
+
+impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
+    type Output = Response<BoxedBody>;
+
+    fn poll(self: Pin<&mut Self>, context: &mut std::task::Context<'_>) -> Poll<Self::Output> {
+        let this = self.project();
+        let describe = || Activity {
+            route: format!("{} {}", this.method, this.path.as_ref().map_or("", |one| one.path())),
+            user: held::current_user(),
+        };
+        watchdog::attribute(|| this.response.poll(context), describe).map(|mut response| {
+            if held::is_dismissed() {
+                response.extensions_mut().insert(GoAway);
+            }
+            response
+        })
     }
 }
 

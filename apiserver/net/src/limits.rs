@@ -190,8 +190,25 @@ pub const CONNECTION_BYTES: usize = 16 << 10;
 /// The memory budget for all clients, if none is configured and the machine's memory is unknown.
 pub const HELD_BYTES: usize = 1 << 30;
 
-/// The minimum budget: sixteen of the largest requests on each of four cores.
+/// A budget for sixteen of the largest requests on each of four cores: the default with 512 MiB.
 pub const HELD_BYTES_MIN: usize = 128 << 20;
+
+/// The smallest default budget, whose reserve still holds one of the largest requests.
+pub(crate) const HELD_BYTES_LEAST: usize = 32 << 20;
+
+/// The unit in which a connection's memory is added to its user's, which all cores share.
+pub(crate) const ACCOUNT_PIECE_BYTES: usize = 16 << 10;
+
+/// A user who holds this fraction of the budget has no claim to the reserve, and may be refused
+/// before the others.
+pub(crate) const HEAVY_USER_SHARE: usize = 16;
+
+/// Milliseconds between searches for the user who holds most. One reads every user's total.
+pub(crate) const LARGEST_USER_MS: u64 = 100;
+
+/// How long a new connection of a user who is being refused stays open: enough for a probe or the
+/// renewal of a Lease.
+pub(crate) const DISMISSED_GRACE: Duration = Duration::from_secs(2);
 
 /// The chunk size in which cores reserve from the budget, so that they rarely touch the shared
 /// counter.

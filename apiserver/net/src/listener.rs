@@ -17,6 +17,7 @@ use mainstay_runtime::net::{Listener, Stream};
 use mainstay_runtime::{spawn_local, timer};
 
 use super::body::{BoxedBody, RequestBody};
+use super::held::{Account, Name};
 use super::http::{ConnectionInfo, Server};
 use super::limits;
 pub use super::refuse::ConnectionLimiter;
@@ -121,7 +122,10 @@ async fn accept<H, F>(
         };
         match accepted {
             Ok(stream) => {
-                let Some(admitted) = limiter.enter() else {
+                let ip = stream.peer_address().map(|peer| peer.ip());
+                let listener = Arc::as_ptr(&limiter).addr();
+                let account = Account::new(Name::Address { listener, ip });
+                let Some(admitted) = account.enter(|| limiter.enter()) else {
                     limiter.log_refusal(timer::monotonic_ms());
                     refuse(stream, acceptor.is_some(), &refusing, server.buffer());
                     continue;
@@ -131,8 +135,9 @@ async fn accept<H, F>(
                     (server.clone(), acceptor.clone(), handler.clone());
                 spawn_local(async move {
                     // A panic in a streamed response closes only its own connection.
-                    let connection = connection(server, stream, acceptor, handler);
-                    let _panicked = AssertUnwindSafe(connection).catch_unwind().await;
+                    let connection =
+                        AssertUnwindSafe(connection(server, stream, acceptor, handler));
+                    account.serve(pin!(connection.catch_unwind())).await;
                     drop(guard);
                 });
             }

@@ -47,7 +47,7 @@ impl ConnectionLimiter {
         })
     }
 
-    /// Admits a connection; `None` if the limit or the memory budget is reached.
+    /// Admits a connection; `None` if the limit is reached, or the current account may hold no more.
     pub(super) fn enter(self: &Arc<ConnectionLimiter>) -> Option<Admitted> {
         let open = self.open.fetch_add(1, Ordering::Relaxed);
         let admitted = Admitted(self.clone());

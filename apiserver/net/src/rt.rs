@@ -14,6 +14,7 @@ use bytes::{Buf, Bytes};
 use futures_util::io::{AsyncRead, AsyncWrite};
 use mainstay_runtime::{spawn_local, timer};
 
+use super::held::{self, Charge, Held, Pressure};
 use super::limits;
 use super::raw::{Duplex, Prefixed, RawStream};
 use super::request_line::RequestLines;
@@ -31,8 +32,12 @@ pub(super) struct HyperStream<S> {
     prefix: Bytes,
     buffer: ReadBuffer,
     timer: CoreTimer,
-    /// The timeout that runs while writes are blocked.
-    stalled: Option<Pin<Box<dyn hyper::rt::Sleep>>>,
+    /// While writes are blocked: the timer of the next check, and the number of checks so far.
+    stalled: Option<(Pin<Box<dyn hyper::rt::Sleep>>, u32)>,
+    /// The connection itself, and the small buffers of a blocked write.
+    held: Held,
+    /// The large ones.
+    charges: Vec<Charge>,
     lines: RequestLines,
 }
 
@@ -45,7 +50,61 @@ impl<S> HyperStream<S> {
         mut lines: RequestLines,
     ) -> HyperStream<S> {
         let prefix = lines.rewrite(&prefix).unwrap_or(prefix);
-        HyperStream { stream, prefix, buffer, timer, stalled: None, lines }
+        let mut held = Held::connection();
+        held.set(limits::CONNECTION_BYTES);
+        HyperStream {
+            stream,
+            prefix,
+            buffer,
+            timer,
+            stalled: None,
+            held,
+            charges: Vec::new(),
+            lines,
+        }
+    }
+
+    /// Accounts for the buffers that wait for the socket. Returns the bytes of the large ones that
+    /// nobody held before.
+    fn hold(&mut self, buffers: &[io::IoSlice<'_>]) -> usize {
+        let (mut charges, mut small_bytes, mut new_bytes) = (Vec::new(), 0, 0);
+        for buffer in buffers {
+            if buffer.len() <= limits::HELD_BYTES_ALWAYS {
+                small_bytes += buffer.len();
+                continue;
+            }
+            let charge = Charge::of(buffer, buffer.len());
+            new_bytes += if charge.is_first() { buffer.len() } else { 0 };
+            charges.push(charge);
+        }
+        self.charges = charges;
+        self.held.set(limits::CONNECTION_BYTES + small_bytes);
+        new_bytes
+    }
+
+    /// Waits while a write of `buffers` is blocked. Resolves when the connection has to end.
+    fn poll_blocked(
+        &mut self,
+        context: &mut Context<'_>,
+        buffers: &[io::IoSlice<'_>],
+    ) -> Poll<io::Error> {
+        let stopped = || io::Error::new(io::ErrorKind::TimedOut, "the peer stopped reading");
+        let mut is_wasteful = self.hold(buffers) > limits::STREAM_SEND_BUFFER_BYTES;
+        loop {
+            if is_wasteful && held::pressure() == Pressure::Over {
+                held::note_shed();
+                return Poll::Ready(stopped());
+            }
+            let sleep = || hyper::rt::Timer::sleep(&self.timer, limits::CHECK_INTERVAL);
+            let (check, checks) = self.stalled.get_or_insert_with(|| (sleep(), 0));
+            std::task::ready!(check.as_mut().poll(context));
+            (*check, *checks) = (sleep(), *checks + 1);
+            if *checks >= limits::STALLED_CHECKS {
+                return Poll::Ready(stopped());
+            }
+            let bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
+            is_wasteful = bytes > limits::HELD_BYTES_ALWAYS;
+        }
     }
 
     /// Returns the stream after an upgrade; `read` is input that hyper buffered but did not
@@ -118,16 +177,15 @@ impl<S: AsyncWrite + Unpin> hyper::rt::Write for HyperStream<S> {
     ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
         let written = Pin::new(&mut this.stream).poll_write_vectored(context, buffers);
-        if written.is_ready() {
-            this.stalled = None;
-            return written;
+        let Poll::Ready(written) = written else {
+            return this.poll_blocked(context, buffers).map(Err);
+        };
+        this.stalled = None;
+        let offered: usize = buffers.iter().map(|buffer| buffer.len()).sum();
+        if written.as_ref().is_ok_and(|written| *written == offered) {
+            this.hold(&[]);
         }
-        let stalled = this.stalled.get_or_insert_with(|| {
-            let checks = limits::CHECK_INTERVAL * limits::STALLED_CHECKS;
-            hyper::rt::Timer::sleep(&this.timer, checks)
-        });
-        let text = "the peer stopped reading";
-        stalled.as_mut().poll(context).map(|()| Err(io::Error::new(io::ErrorKind::TimedOut, text)))
+        Poll::Ready(written)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {

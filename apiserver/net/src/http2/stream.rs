@@ -149,6 +149,8 @@ pub(super) enum Room {
 /// A queued chunk of a response body.
 #[derive(Debug)]
 pub(super) struct Waiting {
+    /// Of a large chunk, which other connections may be sending too.
+    pub(super) charge: Option<crate::held::Charge>,
     /// The unsent remainder.
     pub(super) data: Bytes,
     /// The original length.

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use mainstay_runtime::{busy_time, io_backend};
+use mainstay_runtime::{busy_time, io_backend, memory, watchdog};
 
 use super::{Encoder, MetricType};
 
@@ -61,6 +61,21 @@ pub fn encode(encoder: &mut Encoder) {
     encoder.family("mainstay_build_info", MetricType::Gauge, "Which build of Mainstay is running.");
     let commit = crate::build_info::commit();
     encoder.sample(&[("version", env!("CARGO_PKG_VERSION")), ("commit", commit)], 1);
+    if let Some(bytes) = memory::budget_bytes() {
+        encoder.gauge(
+            "mainstay_memory_budget_bytes",
+            "The memory that the process may use.",
+            bytes,
+        );
+        let help = "Anonymous resident memory, which the budget limits.";
+        encoder.gauge("mainstay_memory_used_bytes", help, memory::used_bytes());
+    }
+    crate::held::encode_metrics(encoder);
+    let (stalls, longest_ms) = watchdog::stalls();
+    let help = "Times that a task held an executor for more than 50 ms of CPU time.";
+    encoder.counter("mainstay_executor_stalls_total", help, stalls);
+    let help = "The CPU time of the longest of them.";
+    encoder.gauge("mainstay_executor_longest_stall_seconds", help, longest_ms as f64 / 1000.0);
     let help = "The I/O back end in use: io_uring or threads.";
     encoder.family("mainstay_io_backend", MetricType::Gauge, help);
     encoder.sample(&[("backend", io_backend::current().name())], 1);

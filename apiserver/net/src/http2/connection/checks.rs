@@ -1,7 +1,7 @@
 //! Memory accounting and progress checks for a connection, run every [`limits::CHECK_INTERVAL`].
 
 use super::{Closed, Connection, ErrorCode, Fault, StreamKey, frame};
-use crate::held::Pressure;
+use crate::held::{Charge, Pressure};
 use crate::{held, limits};
 
 impl Connection {
@@ -10,7 +10,7 @@ impl Connection {
         let block = self.block.as_ref().map_or(0, |block| block.bytes.len());
         self.held.set(
             limits::CONNECTION_BYTES
-                + self.pending
+                + (self.pending - self.pending_charged)
                 + self.output.len()
                 + self.partial.len()
                 + block
@@ -91,6 +91,9 @@ impl Connection {
             frame::write_reset(self.output.tail(), key.id, ErrorCode::ENHANCE_YOUR_CALM);
             self.close(key, Closed::ResetByUs);
             dropped.push(key);
+            if over {
+                held::note_shed();
+            }
         }
         dropped
     }
@@ -119,9 +122,28 @@ impl Connection {
             return true;
         }
         match held::pressure() {
-            Pressure::Over => self.pending + bytes <= limits::PENDING_BYTES_FREE,
+            Pressure::Over => {
+                self.pending + bytes <= limits::PENDING_BYTES_FREE && !held::is_in_reserve()
+            }
             Pressure::Low | Pressure::High => self.pending <= self.pending_limit(),
         }
+    }
+
+    /// Resets the stream if its next chunk would have to wait in memory that its user may not have.
+    /// Returns whether it did.
+    pub(crate) fn shed(&mut self, key: StreamKey, chunk: &[u8]) -> bool {
+        if chunk.len() <= limits::HELD_BYTES_ALWAYS || held::pressure() != Pressure::Over {
+            return false;
+        }
+        let window = self.streams.get(key).map_or(0, |stream| stream.send_window.available());
+        let would_wait = chunk.len() > window.min(self.send_window.available())
+            || self.pending + chunk.len() > limits::STREAM_SEND_BUFFER_BYTES;
+        let is_shed = would_wait && Charge::of(chunk, chunk.len()).is_first();
+        if is_shed {
+            self.reset(key, ErrorCode::ENHANCE_YOUR_CALM);
+            held::note_shed();
+        }
+        is_shed
     }
 
     /// Whether to stop polling streamed bodies: the budget is exhausted and this client holds a

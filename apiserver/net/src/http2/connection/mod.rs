@@ -77,6 +77,8 @@ pub struct Connection {
     scratch: BytesMut,
     /// Response bytes blocked by flow control.
     pending: usize,
+    /// Those of them that have a charge of their own.
+    pending_charged: usize,
     /// Response bytes sent since the last check, and in the interval before it.
     sent: usize,
     sent_before: usize,
@@ -138,6 +140,7 @@ impl Connection {
             output,
             scratch: BytesMut::new(),
             pending: 0,
+            pending_charged: 0,
             sent: 0,
             sent_before: 0,
             held: Held::connection(),
@@ -205,11 +208,17 @@ impl Connection {
     }
 
     fn close(&mut self, stream: StreamKey, closed: Closed) {
-        if let Some(stream) = self.streams.get(stream) {
-            self.pending -= stream.pending_bytes();
-        }
-        if self.streams.remove(stream) {
+        if self.remove(stream) {
             self.recently_closed.push(stream.id, closed);
         }
+    }
+
+    /// Drops a stream and its unsent data. Returns whether it was open.
+    fn remove(&mut self, stream: StreamKey) -> bool {
+        for waiting in self.streams.get(stream).iter().flat_map(|stream| &stream.pending) {
+            self.pending -= waiting.data.len();
+            self.pending_charged -= waiting.charge.as_ref().map_or(0, |_| waiting.data.len());
+        }
+        self.streams.remove(stream)
     }
 }

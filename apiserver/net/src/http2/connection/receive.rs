@@ -5,7 +5,6 @@ use std::mem;
 use bytes::Bytes;
 
 use super::{Closed, Connection, DRAIN_PING, ErrorCode, Event, Fault, StreamKey};
-use crate::held::Pressure;
 use crate::http2::frame::{FRAME_BYTES, HEAD_BYTES, Head, flag, kind};
 use crate::http2::{PREFACE, frame};
 use crate::{held, limits};
@@ -142,9 +141,7 @@ impl Connection {
             self.consume_of_connection(length);
             return self.stream_error(key, code);
         }
-        if self.receive_window.held() > limits::HELD_BYTES_ALWAYS
-            && held::pressure() == Pressure::Over
-        {
+        if self.receive_window.held() > limits::HELD_BYTES_ALWAYS && held::refuses_input() {
             self.consume_of_connection(length);
             return self.stream_error(key, ErrorCode::ENHANCE_YOUR_CALM);
         }
@@ -316,10 +313,7 @@ impl Connection {
 
     /// Resets a stream because of a client error.
     pub(super) fn stream_error(&mut self, stream: StreamKey, code: ErrorCode) -> Received {
-        if let Some(stream) = self.streams.get(stream) {
-            self.pending -= stream.pending_bytes();
-        }
-        self.streams.remove(stream);
+        self.remove(stream);
         self.refuse(stream.id, code)?;
         Ok(Some(Event::Reset { stream, code }))
     }

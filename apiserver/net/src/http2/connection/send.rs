@@ -5,6 +5,7 @@ use http::header::{CONTENT_LENGTH, DATE, HeaderValue};
 use http::{HeaderMap, StatusCode, response};
 
 use super::{Closed, Connection, ErrorCode, StreamKey};
+use crate::held::Charge;
 use crate::http2::frame;
 use crate::http2::frame::{FRAME_BYTES, Head, flag, kind};
 use crate::http2::hpack::Encoder;
@@ -110,7 +111,10 @@ impl Connection {
         debug_assert!(stream.ending.is_none(), "nothing follows the end");
         if !data.is_empty() {
             self.pending += data.len();
-            stream.pending.push_back(Waiting { whole: data.len(), data });
+            let whole = data.len();
+            let charge = (whole > limits::HELD_BYTES_ALWAYS).then(|| Charge::of(&data, whole));
+            self.pending_charged += charge.as_ref().map_or(0, |_| whole);
+            stream.pending.push_back(Waiting { charge, whole, data });
         }
         if end {
             stream.ending = Some(Ending::Data);
@@ -246,12 +250,13 @@ impl Connection {
     fn send_frame(&mut self, key: StreamKey) {
         let room = self.room_for_a_frame(key);
         let Some(stream) = self.streams.get(key) else { return };
-        let Some(Waiting { data, whole }) = stream.pending.front_mut() else { return };
+        let Some(Waiting { data, whole, charge }) = stream.pending.front_mut() else { return };
         let length = data.len().min(room);
         if length == 0 {
             return;
         }
         let (part, whole) = (data.split_to(length), *whole);
+        self.pending_charged -= charge.as_ref().map_or(0, |_| length);
         if data.is_empty() {
             stream.pending.pop_front();
         }

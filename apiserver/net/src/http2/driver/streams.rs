@@ -195,6 +195,7 @@ where
                 Poll::Ready(None) => self.connection.send_data(key, Bytes::new(), true),
                 Poll::Ready(Some(Err(_))) => self.connection.reset(key, ErrorCode::INTERNAL_ERROR),
                 Poll::Ready(Some(Ok(frame))) => match frame.into_data() {
+                    Ok(data) if self.connection.shed(key, &data) => {}
                     Ok(data) => {
                         let end = body.is_end_stream();
                         self.connection.send_data(key, data, end);

@@ -70,7 +70,8 @@ fn a_client_that_does_not_read_cannot_open_streams() {
     assert!(connection.keeps(RESPONSE));
     connection.account();
     let total = Held::connection();
-    assert!(total.total() > limits::PENDING_BYTES);
+    assert_eq!(connection.pending_charged, connection.pending, "large chunks are charged apart");
+    assert!((limits::CONNECTION_BYTES..RESPONSE).contains(&total.total()));
     drop(connection);
     assert_eq!(total.total(), 0);
 }

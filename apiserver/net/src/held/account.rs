@@ -1,0 +1,261 @@
+//! Whom held memory is charged to.
+//!
+//! Each connection has an [`Account`], which is current while its task runs. Accounts add up by
+//! [`User`] across all cores: at first the client's address, and then whom the server has
+//! authenticated.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::future::poll_fn;
+use std::net::IpAddr;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::task::Poll;
+
+use futures_util::FutureExt as _;
+use futures_util::future::LocalBoxFuture;
+use mainstay_runtime::timer;
+use mainstay_runtime::watchdog::{self, Activity};
+
+use super::{Pressure, Standing};
+use crate::limits;
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(crate) enum Name {
+    /// A client that is not authenticated. `None` is a Unix socket.
+    Address {
+        listener: usize,
+        ip: Option<IpAddr>,
+    },
+    Authenticated(Box<str>),
+}
+
+/// The connections of one name.
+#[derive(Debug)]
+pub(super) struct User {
+    name: Name,
+    pub(super) bytes: AtomicUsize,
+}
+
+#[derive(Default)]
+struct Users {
+    by_name: HashMap<Name, Arc<User>>,
+    /// The size at which users without connections are removed.
+    sweep_at: usize,
+    /// The most that one user held at the last search, and when that expires.
+    largest: (usize, u64),
+}
+
+static USERS: LazyLock<Mutex<Users>> = LazyLock::new(Mutex::default);
+
+pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl User {
+    fn named(name: Name) -> Arc<User> {
+        let mut users = lock(&USERS);
+        if users.by_name.len() >= users.sweep_at {
+            users.by_name.retain(|_, user| Arc::strong_count(user) > 1);
+            users.sweep_at = 2 * users.by_name.len() + 1;
+        }
+        let new = |name: &Name| Arc::new(User { name: name.clone(), bytes: AtomicUsize::new(0) });
+        users.by_name.entry(name).or_insert_with_key(new).clone()
+    }
+
+    fn bytes(&self) -> usize {
+        self.bytes.load(Ordering::Relaxed)
+    }
+
+    fn describe(&self) -> String {
+        match &self.name {
+            Name::Address { ip: Some(ip), .. } => ip.to_string(),
+            Name::Address { ip: None, .. } => "unix".to_owned(),
+            Name::Authenticated(name) => (**name).to_owned(),
+        }
+    }
+}
+
+/// The most that one user holds, as of a moment ago.
+fn largest_bytes() -> usize {
+    let (mut users, now_ms) = (lock(&USERS), timer::monotonic_ms());
+    if now_ms >= users.largest.1 {
+        let bytes = users.by_name.values().map(|user| user.bytes()).max().unwrap_or(0);
+        users.largest = (bytes, now_ms + limits::LARGEST_USER_MS);
+    }
+    users.largest.0
+}
+
+/// What one connection holds. Only its core changes it.
+#[derive(Debug)]
+pub(crate) struct Account {
+    user: Mutex<Arc<User>>,
+    bytes: AtomicUsize,
+    /// What the user is charged: `bytes` rounded up, so that small requests leave it alone.
+    charged: AtomicUsize,
+    /// The user may use the reserve, as may a client that is yet to authenticate.
+    has_reserve: AtomicBool,
+    /// It was opened while clients were being refused.
+    is_late: bool,
+    /// It is late and its user holds too much, so it is closed soon.
+    is_dismissed: AtomicBool,
+}
+
+thread_local! {
+    static CURRENT: RefCell<Option<Arc<Account>>> = const { RefCell::new(None) };
+}
+
+/// Calls `read` with the account of the connection that is being served, if any.
+pub(super) fn with_current<T>(read: impl FnOnce(&Arc<Account>) -> T) -> Option<T> {
+    CURRENT.with_borrow(|current| current.as_ref().map(read))
+}
+
+impl Account {
+    pub(crate) fn new(name: Name) -> Arc<Account> {
+        Arc::new(Account {
+            user: Mutex::new(User::named(name)),
+            bytes: AtomicUsize::new(0),
+            charged: AtomicUsize::new(0),
+            has_reserve: AtomicBool::new(true),
+            is_late: super::is_over(|| Standing::Largest),
+            is_dismissed: AtomicBool::new(false),
+        })
+    }
+
+    /// Runs `work` with this account as the current one.
+    pub(crate) fn enter<T>(self: &Arc<Account>, work: impl FnOnce() -> T) -> T {
+        let outer = CURRENT.replace(Some(self.clone()));
+        let result = work();
+        CURRENT.set(outer);
+        result
+    }
+
+    /// Runs the connection's task, which must not panic, until it ends or is dismissed.
+    pub(crate) async fn serve(self: Arc<Account>, mut connection: Pin<&mut impl Future>) {
+        let mut grace: Option<LocalBoxFuture<'static, ()>> = None;
+        let describe = || Activity { user: self.user().describe(), ..Activity::default() };
+        poll_fn(|context| {
+            let poll = || self.enter(|| connection.as_mut().poll(context));
+            if watchdog::attribute(poll, describe).is_ready() {
+                return Poll::Ready(());
+            }
+            if !self.is_dismissed.load(Ordering::Relaxed) {
+                return Poll::Pending;
+            }
+            let begin = || timer::sleep(limits::DISMISSED_GRACE).boxed_local();
+            std::task::ready!(grace.get_or_insert_with(begin).poll_unpin(context));
+            grace = None;
+            self.is_dismissed.store(false, Ordering::Relaxed);
+            if self.enter(super::pressure) == Pressure::Over {
+                Poll::Ready(())
+            } else {
+                Poll::Pending
+            }
+        })
+        .await;
+    }
+
+    pub(super) fn user(&self) -> Arc<User> {
+        lock(&self.user).clone()
+    }
+
+    /// Replaces a share of `before` bytes by one of `after`.
+    pub(super) fn change(&self, before: usize, after: usize) {
+        let piece = limits::ACCOUNT_PIECE_BYTES;
+        let bytes = self.bytes.load(Ordering::Relaxed) - before + after;
+        self.bytes.store(bytes, Ordering::Relaxed);
+        let charged = self.charged.load(Ordering::Relaxed);
+        if bytes > charged || charged - bytes >= 2 * piece {
+            let rounded = bytes.next_multiple_of(piece);
+            self.charged.store(rounded, Ordering::Relaxed);
+            lock(&self.user).bytes.fetch_add(rounded.wrapping_sub(charged), Ordering::Relaxed);
+        }
+    }
+
+    pub(super) fn standing(&self, budget: usize) -> Standing {
+        let bytes = lock(&self.user).bytes();
+        let is_heavy = bytes >= budget / limits::HEAVY_USER_SHARE;
+        if is_heavy && 2 * bytes >= largest_bytes() {
+            Standing::Largest
+        } else if !is_heavy && self.has_reserve.load(Ordering::Relaxed) {
+            Standing::Reserved
+        } else {
+            Standing::Ordinary
+        }
+    }
+
+    /// Whether the server has authenticated a user who may use the reserve.
+    pub(super) fn is_privileged(&self) -> bool {
+        self.has_reserve.load(Ordering::Relaxed)
+            && matches!(lock(&self.user).name, Name::Authenticated(_))
+    }
+
+    fn identify(&self, name: &str, has_reserve: bool) {
+        self.has_reserve.store(has_reserve, Ordering::Relaxed);
+        let mut user = lock(&self.user);
+        if !matches!(&user.name, Name::Authenticated(known) if **known == *name) {
+            let charged = self.charged.load(Ordering::Relaxed);
+            user.bytes.fetch_sub(charged, Ordering::Relaxed);
+            *user = User::named(Name::Authenticated(name.into()));
+            user.bytes.fetch_add(charged, Ordering::Relaxed);
+        }
+    }
+}
+
+impl Drop for Account {
+    fn drop(&mut self) {
+        lock(&self.user).bytes.fetch_sub(*self.charged.get_mut(), Ordering::Relaxed);
+    }
+}
+
+/// Charges the connection that is being served to `name` from now on, and returns the pressure on
+/// that user.
+#[doc(hidden)]
+pub fn identify(name: &str, has_reserve: bool) -> Pressure {
+    with_current(|account| account.identify(name, has_reserve));
+    let pressure = super::pressure();
+    if pressure == Pressure::Over {
+        with_current(|account| account.is_dismissed.store(account.is_late, Ordering::Relaxed));
+    }
+    pressure
+}
+
+/// Whether the connection that is being served is about to be closed.
+pub(crate) fn is_dismissed() -> bool {
+    with_current(|account| account.is_dismissed.load(Ordering::Relaxed)).unwrap_or(false)
+}
+
+/// The user of the connection that is being served, for log lines.
+pub(crate) fn current_user() -> String {
+    with_current(|account| account.user().describe()).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::held::{Charge, Held};
+
+    #[test]
+    fn connections_add_up_by_user_and_shared_bytes_count_once() {
+        let piece = limits::ACCOUNT_PIECE_BYTES;
+        let address = Name::Address { listener: 1, ip: None };
+        let user = || User::named(Name::Authenticated("adds up".into())).bytes();
+        let event = vec![0; 100 * piece];
+        let open = || {
+            let account = Account::new(address.clone());
+            let mut held = account.enter(Held::connection);
+            held.set(piece + 1);
+            assert_eq!(User::named(address.clone()).bytes(), 2 * piece);
+            account.identify("adds up", false);
+            (held, account.enter(|| Charge::of(&event[piece..], event.len())))
+        };
+        let (first, second) = (open(), open());
+        assert_eq!((user(), User::named(address.clone()).bytes()), (104 * piece, 0));
+        assert!(first.1.is_first() && !second.1.is_first());
+        drop(first);
+        assert_eq!(user(), 102 * piece);
+        drop(second);
+        assert_eq!(user(), 0);
+    }
+}

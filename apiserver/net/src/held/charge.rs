@@ -1,0 +1,91 @@
+//! Charges a large buffer once, however many connections wait to send it.
+//!
+//! A watch event is encoded once for all watchers. Its unsent rest ends at the same address for each
+//! of them, which identifies the buffer for as long as one holds it.
+
+use std::collections::HashMap;
+use std::collections::hash_map::Entry;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, LazyLock, Mutex};
+
+use bytes::Bytes;
+
+use super::RESERVED;
+use super::account::{self, User, lock};
+use crate::limits;
+
+/// A buffer's end, and the address of a total that it is charged to.
+type Key = (usize, usize);
+
+/// The number of holders and the charged bytes of each buffer.
+static BUFFERS: LazyLock<Mutex<HashMap<Key, (usize, usize)>>> = LazyLock::new(Mutex::default);
+
+/// One holder of a buffer. It may be dropped on any thread.
+#[derive(Debug)]
+pub(crate) struct Charge {
+    end: usize,
+    user: Option<Arc<User>>,
+    is_first: bool,
+}
+
+impl Charge {
+    /// Charges the buffer of `bytes` that ends with `rest` to the budget and to the current user.
+    pub(crate) fn of(rest: &[u8], bytes: usize) -> Charge {
+        let user = account::with_current(|account| account.user());
+        let mut charge = Charge { end: rest.as_ptr_range().end.addr(), user, is_first: false };
+        let mut buffers = lock(&BUFFERS);
+        let mut hold = |(key, total): (Key, &AtomicUsize)| {
+            let (holders, _) = buffers.entry(key).or_insert_with(|| {
+                total.fetch_add(bytes, Ordering::Relaxed);
+                (0, bytes)
+            });
+            *holders += 1;
+            *holders
+        };
+        let most_holders = charge.totals().map(&mut hold).max();
+        charge.is_first = most_holders == Some(1);
+        charge
+    }
+
+    /// Whether nobody held the buffer before, so that it adds to the memory in use.
+    pub(crate) fn is_first(&self) -> bool {
+        self.is_first
+    }
+
+    fn totals(&self) -> impl Iterator<Item = (Key, &AtomicUsize)> {
+        let totals = std::iter::once(&RESERVED).chain(self.user.as_ref().map(|user| &user.bytes));
+        totals.map(|total| ((self.end, std::ptr::from_ref(total).addr()), total))
+    }
+}
+
+impl Drop for Charge {
+    fn drop(&mut self) {
+        let mut buffers = lock(&BUFFERS);
+        for (key, total) in self.totals() {
+            let Entry::Occupied(mut entry) = buffers.entry(key) else { continue };
+            entry.get_mut().0 -= 1;
+            if entry.get().0 == 0 {
+                total.fetch_sub(entry.remove().1, Ordering::Relaxed);
+            }
+        }
+    }
+}
+
+/// Keeps a large request body charged until its last slice is dropped.
+#[doc(hidden)]
+pub fn charged(body: Bytes) -> Bytes {
+    struct Charged {
+        // Declared first, so that it is released before the address can be reused.
+        _charge: Charge,
+        body: Bytes,
+    }
+    impl AsRef<[u8]> for Charged {
+        fn as_ref(&self) -> &[u8] {
+            &self.body
+        }
+    }
+    if body.len() <= limits::HELD_BYTES_ALWAYS {
+        return body;
+    }
+    Bytes::from_owner(Charged { _charge: Charge::of(&body, body.len()), body })
+}
