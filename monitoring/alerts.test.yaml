@@ -17,6 +17,10 @@ tests:
         values: '0x70'
       - series: 'etcd_debugging_server_alarms{job="mainstay",instance="a",alarm_type="NOSPACE"}'
         values: '0x70'
+      - series: 'mainstay_memory_used_bytes{job="mainstay",instance="a"}'
+        values: '50x70'
+      - series: 'mainstay_memory_budget_bytes{job="mainstay",instance="a"}'
+        values: '100x70'
       - series: 'mainstay_store_live_bytes{job="mainstay",instance="a"}'
         values: '50x70'
       - series: 'etcd_server_quota_backend_bytes{job="mainstay",instance="a"}'
@@ -68,6 +72,10 @@ tests:
         values: '1x70'
       - series: 'etcd_debugging_server_alarms{job="mainstay",instance="a",alarm_type="NOSPACE"}'
         values: '0x70'
+      - series: 'mainstay_memory_used_bytes{job="mainstay",instance="a"}'
+        values: '85x70'
+      - series: 'mainstay_memory_budget_bytes{job="mainstay",instance="a"}'
+        values: '100x70'
       - series: 'mainstay_store_live_bytes{job="mainstay",instance="a"}'
         values: '95x70'
       - series: 'etcd_server_quota_backend_bytes{job="mainstay",instance="a"}'
@@ -110,6 +118,7 @@ tests:
           - {labels: '{alertname="MainstayPeerUnreachable"}', value: 1}
           - {labels: '{alertname="MainstayWritesRefused"}', value: 1}
           - {labels: '{alertname="MainstayQuotaNearlyReached"}', value: 1}
+          - {labels: '{alertname="MainstayMemoryNearlyFull"}', value: 1}
           - {labels: '{alertname="MainstayDiskFilling"}', value: 1}
           - {labels: '{alertname="MainstayBackupOverdue"}', value: 1}
           - {labels: '{alertname="MainstaySlowDisk"}', value: 1}

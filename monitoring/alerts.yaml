@@ -42,6 +42,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses over 90% of its quota."
+      - alert: MainstayMemoryNearlyFull
+        expr: mainstay_memory_used_bytes{job="mainstay"} / mainstay_memory_budget_bytes{job="mainstay"} > 0.82
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses over 82% of its memory budget, and refuses to grow at 88%."
       - alert: MainstayDiskFilling
         expr: predict_linear(mainstay_disk_available_bytes{job="mainstay"}[1h], 4 * 3600) < 0
         for: 30m

@@ -19,8 +19,10 @@ unsafe extern "C" {
 }
 
 /// Returns free memory to the kernel. mimalloc otherwise does so only while it allocates, so an
-/// idle server would keep the buffers of its recovery.
+/// idle server would keep the buffers of its recovery, and the data that was deleted.
 pub(crate) fn release_free_memory() {
+    // The call does nothing on a thread that has never allocated.
+    drop(std::hint::black_box(Box::new(0_u8)));
     mi_collect(true);
 }
 

@@ -144,6 +144,10 @@ pub(crate) struct StoreConfig {
     /// mask and the cgroup quota allow, between 1 and 8
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) cores: usize,
+    /// Memory that the process may use, in bytes; 0 for the least that its cgroup, its resource
+    /// limits and the machine allow. See docs/memory.md
+    #[arg(long, value_name = "BYTES", default_value_t = 0, value_parser = bounds::parse_memory_bytes)]
+    pub(crate) max_memory_bytes: u64,
     /// Comma-separated Kubernetes feature gates; see docs/features.md. Of etcd's, only
     /// InitialCorruptCheck and CompactHashCheck have an effect
     #[arg(long, value_name = "NAME=BOOL", value_delimiter = ',')]

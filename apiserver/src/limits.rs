@@ -1,4 +1,6 @@
-//! Limits of the command line and of startup.
+//! Limits of the command line, of startup and of the memory budget.
+
+use std::time::Duration;
 
 /// The largest `--config-file`.
 pub(crate) const CONFIG_FILE_BYTES: u64 = 1 << 20;
@@ -11,4 +13,22 @@ pub(crate) const TRANSACTION_OPERATIONS: usize = 1 << 20;
 pub(crate) const AUDIT_WAITING_BYTES: usize = 128 << 20;
 
 /// The pause before a starting API server asks its external etcd again.
-pub(crate) const ETCD_STARTUP_RETRY: std::time::Duration = std::time::Duration::from_millis(500);
+pub(crate) const ETCD_STARTUP_RETRY: Duration = Duration::from_millis(500);
+
+/// The smallest `--max-memory-bytes`: twice what an idle server uses.
+pub(crate) const MEMORY_BUDGET_BYTES_MIN: u64 = 64 << 20;
+
+/// The part of the memory budget that is never data: the program's own, and the buffers and caches
+/// of a small server under load.
+pub(crate) const MEMORY_BASE_BYTES: u64 = 160 << 20;
+
+/// The shortest and the longest interval between measurements of the memory use. It is the time in
+/// which the budget would fill at the following rate, which is more than clients can send.
+pub(crate) const MEMORY_CHECK_INTERVAL: [Duration; 2] =
+    [Duration::from_millis(50), Duration::from_secs(1)];
+pub(crate) const MEMORY_GROWTH_BYTES_PER_MS: u64 = 2 << 20;
+
+/// How often free memory may be returned to the kernel, and the use below which that is not worth a
+/// thread's wake-up.
+pub(crate) const MEMORY_RELEASE_INTERVAL: Duration = Duration::from_secs(2);
+pub(crate) const MEMORY_RELEASE_BYTES: u64 = 48 << 20;

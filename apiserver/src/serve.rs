@@ -6,6 +6,7 @@ mod cluster;
 mod corruption;
 mod credentials;
 mod kubernetes;
+mod memory;
 mod notify;
 mod outbound;
 mod per_core;
@@ -36,7 +37,7 @@ use mainstay_net::listener::PortError;
 use mainstay_net::peers::PeerNetworkError;
 use mainstay_net::pki::PkiError;
 use mainstay_net::tls::TlsError;
-use mainstay_net::{held, log, open_files};
+use mainstay_net::{log, open_files};
 use mainstay_resources::address_range::AddressRangeError;
 use per_core::{CoreConfig, open};
 use plan::Plan;
@@ -136,7 +137,7 @@ fn run(
     let kubernetes = kubernetes.map(credentials::complete).transpose()?;
     let kubernetes = kubernetes.as_ref();
     open_files::raise_limit();
-    held::set_budget(flags.bounds.held_bytes());
+    memory::set_budget(flags);
     flags.io.select()?;
     let mut flags = flags.clone();
     let etcd = &mut flags.etcd;
@@ -293,6 +294,8 @@ fn etcd_options(flags: &StoreConfig, is_clustered: bool) -> Result<EtcdServerOpt
         is_clustered,
     );
     let election = Duration::from_millis(flags.cluster.election_timeout);
+    let default_quota =
+        memory::default_quota_bytes().filter(|_| flags.storage.quota_backend_bytes == 0);
     Ok(EtcdServerOptions {
         name: flags.name.clone(),
         client_urls: client_urls(flags),
@@ -300,7 +303,7 @@ fn etcd_options(flags: &StoreConfig, is_clustered: bool) -> Result<EtcdServerOpt
         election: is_clustered.then_some(election),
         progress_interval: flags.etcd.watch_progress_notify_interval,
         transaction_operations: flags.etcd.max_txn_ops,
-        alarms: Arc::new(Alarms::new(flags.storage.quota())),
+        alarms: Arc::new(Alarms::new(flags.storage.quota()).with_default_quota(default_quota)),
         request_bytes: flags.bounds.max_request_bytes,
         auth: Arc::new(auth.map_err(ServeError::AuthToken)?),
     })

@@ -3,6 +3,8 @@
 pub mod api;
 pub mod cluster;
 mod compat;
+#[doc(hidden)]
+pub mod cpu_time;
 pub mod etcd;
 pub mod etcdctl;
 pub mod extension;

@@ -148,7 +148,7 @@ impl EtcdServer {
                 let prefixes: Vec<_> = usage.into_iter().map(prefix).collect();
                 let body = json!({
                     "bytes": self.store.live_bytes(),
-                    "quotaBytes": self.options.alarms.quota().bytes(),
+                    "quotaBytes": self.options.alarms.reported_quota_bytes(),
                     "prefixes": prefixes,
                 });
                 respond(StatusCode::OK, JSON, format!("{body}\n"))

@@ -37,7 +37,7 @@ pub(super) async fn status(
         is_learner: status.is_learner,
         storage_version: ETCD_CLUSTER_VERSION.to_owned(),
         // 0 means no quota.
-        db_size_quota: server.options.alarms.quota().bytes() as i64,
+        db_size_quota: server.options.alarms.reported_quota_bytes() as i64,
         downgrade_info: Some(DowngradeInfo::default()),
     })
 }

@@ -6,6 +6,8 @@ use clap::Args;
 use mainstay_duration as duration;
 use mainstay_net::{Bounds, held, limits};
 
+use crate::limits::MEMORY_BUDGET_BYTES_MIN;
+
 /// Configurable client limits.
 #[derive(Debug, Clone, Args)]
 pub struct BoundFlags {
@@ -18,7 +20,7 @@ pub struct BoundFlags {
           value_parser = clap::value_parser!(u32).range(1..))]
     pub max_concurrent_streams: u32,
     /// Maximum bytes buffered for all clients together: incoming requests, unsent responses and
-    /// streams. 0 for a quarter of the memory
+    /// streams. 0 for a quarter of --max-memory-bytes
     #[arg(long, value_name = "BYTES", default_value_t = 0)]
     pub max_held_bytes: usize,
     /// Maximum size of an etcd write request, in bytes
@@ -43,6 +45,13 @@ fn parse_request_bytes(text: &str) -> Result<usize, String> {
     match text.parse() {
         Ok(bytes @ 1..=REQUEST_BYTES_MAX) => Ok(bytes),
         _ => Err(format!("must be a number of bytes, at most {REQUEST_BYTES_MAX}")),
+    }
+}
+
+pub(super) fn parse_memory_bytes(text: &str) -> Result<u64, String> {
+    match text.parse() {
+        Ok(bytes @ (0 | MEMORY_BUDGET_BYTES_MIN..)) => Ok(bytes),
+        _ => Err(format!("must be 0, or a number of bytes of at least {MEMORY_BUDGET_BYTES_MIN}")),
     }
 }
 

@@ -63,6 +63,7 @@ pub(super) const SHARED_FLAGS: &[&str] = &[
     "max-connections",
     "max-concurrent-streams",
     "max-held-bytes",
+    "max-memory-bytes",
     "cipher-suites",
     "tls-min-version",
     "tls-max-version",

@@ -22,7 +22,7 @@ pub(crate) struct StorageFlags {
           value_parser = Classes::parse)]
     pub(crate) durability: Classes,
     /// Size of live keys and values, in bytes, above which writes are refused until space is freed.
-    /// 0 means no limit (in etcd, 2 GiB)
+    /// 0 derives it from --max-memory-bytes (in etcd, 2 GiB), and a negative number means no limit
     #[arg(long, value_name = "BYTES", default_value_t = 0, allow_negative_numbers = true)]
     pub(crate) quota_backend_bytes: i64,
     /// Unit of --auto-compaction-retention: periodic (time) or revision

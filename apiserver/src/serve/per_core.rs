@@ -19,7 +19,7 @@ use mainstay_net::{Bounds, Server, listener};
 use super::banner::Banner;
 use super::plan::Plan;
 use super::ports::{Endpoint, Serves};
-use super::{cluster, corruption, credentials, requests};
+use super::{cluster, corruption, credentials, memory, requests};
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
@@ -120,6 +120,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         config
             .banner
             .core_is_ready(core.cores, &made.banner, || config.plan.started(&core.shutdown));
+        runtime::watchdog::start();
     };
     join(ready, join_all(serving)).await;
     if let Some(kube) = kube {
@@ -149,6 +150,7 @@ fn start_shared_background(core: &Core, config: &CoreConfig) {
 
 /// Background tasks that core 0 runs for the etcd API.
 fn start_etcd_background(core: &Core, config: &CoreConfig) {
+    memory::start(Some((core.store.clone(), config.plan.flags.storage.quota_backend_bytes)));
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
     let alarms = config.options.alarms.clone();
     runtime::spawn_local(async move { alarms.watch_quota(&store, &shutdown).await });

@@ -18,7 +18,7 @@ use mainstay_kube::{Kube, compaction};
 use mainstay_machinery::schema::Schema;
 use mainstay_net::client::{Calls, Route, TlsFiles, TlsOptions, TlsPaths};
 use mainstay_net::listen_url::ListenAddress;
-use mainstay_net::{Bounds, Server, held, listener, open_files, pki};
+use mainstay_net::{Bounds, Server, listener, open_files, pki};
 use time::OffsetDateTime;
 
 use super::banner::{Banner, banner_end};
@@ -59,7 +59,7 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
     super::start_log(&serve.store)?;
     log_notices(&serve.store);
     open_files::raise_limit();
-    held::set_budget(serve.store.bounds.held_bytes());
+    super::memory::set_budget(&serve.store);
     serve.store.io.select()?;
     // There is no etcd listener for the generated certificate to name.
     serve.store.etcd.listen_client_urls.clear();
@@ -211,6 +211,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     kube.start_informers(post.number == 0);
     if post.number == 0 {
         kube.start_background();
+        super::memory::start(None);
         runtime::spawn_local(credentials::maintain(config.certificates, config.monitored));
     }
     let served = kube.clone();
@@ -226,6 +227,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
             wait_for_bootstrap(&kube).await;
         }
         config.banner.core_is_ready(post.cores, &config.text, || None);
+        runtime::watchdog::start();
     };
     join(ready, pin!(serving)).await;
     if post.number == 0 {

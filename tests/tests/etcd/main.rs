@@ -13,6 +13,7 @@ mod etcdctl;
 mod gateway;
 mod http;
 mod http1;
+mod limits;
 mod listeners;
 mod locks;
 mod log;

@@ -45,7 +45,8 @@ fn standalone_member_maintenance() {
         let client = Client::connect(&server.etcd).await;
         let own = status(&client).await;
         let member = own.header.expect("a header").member_id;
-        assert_eq!((own.leader, own.is_learner, own.db_size_quota), (member, false, 0));
+        assert_eq!((own.leader, own.is_learner), (member, false));
+        assert!(own.db_size_quota > 0, "the memory budget gives a quota");
         assert!(own.version.starts_with("3.6.") && own.storage_version == "3.6.0");
         assert!(own.db_size > 0 && own.raft_index == own.raft_applied_index && own.raft_term > 0);
 

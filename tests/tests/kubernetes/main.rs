@@ -7,6 +7,7 @@ mod auth;
 mod clients;
 mod comparison;
 mod extensions;
+mod limits;
 mod reads;
 mod resources;
 mod server;

@@ -42,6 +42,8 @@ const EDIT_WAIT: Duration = Duration::from_millis(2);
 #[derive(Debug)]
 pub struct Alarms {
     quota: Quota,
+    /// What clients are told: `quota`, or else the memory quota that the store enforces.
+    reported_quota_bytes: u64,
     state: Mutex<State>,
     /// Copies of `state` that every request can read without the lock.
     no_space: AtomicBool,
@@ -60,14 +62,24 @@ impl Alarms {
         metrics::server().quota_bytes.set(quota.bytes());
         Alarms {
             quota,
+            reported_quota_bytes: quota.bytes(),
             state: Mutex::default(),
             no_space: AtomicBool::new(false),
             corrupt: AtomicBool::new(false),
         }
     }
 
-    pub(super) fn quota(&self) -> Quota {
-        self.quota
+    /// Reports `bytes`, if any, as the quota.
+    #[doc(hidden)]
+    pub fn with_default_quota(self, bytes: Option<u64>) -> Alarms {
+        let reported_quota_bytes = bytes.unwrap_or(self.reported_quota_bytes);
+        metrics::server().quota_bytes.set(reported_quota_bytes);
+        Alarms { reported_quota_bytes, ..self }
+    }
+
+    /// 0 for none.
+    pub(super) fn reported_quota_bytes(&self) -> u64 {
+        self.reported_quota_bytes
     }
 
     /// Loads the alarms persisted by an earlier run or by other members, and has the store enforce
@@ -109,11 +121,11 @@ impl Alarms {
         }
     }
 
-    /// The alarms of one type, or all for `None`. While this member's disk is full they include its
-    /// NOSPACE alarm, which is not persisted and so ends as soon as there is space.
+    /// The alarms of one type, or all for `None`. While this member's disk or memory is full they
+    /// include its NOSPACE alarm, which is not persisted and so ends as soon as there is space.
     pub(super) fn list(&self, store: &Store, kind: AlarmType) -> Vec<AlarmMember> {
         let mut set = self.state.lock().expect("no panic while held").set.clone();
-        if store.disk_is_full() {
+        if store.disk_is_full() || store.memory_is_full() {
             let alarm = AlarmType::NoSpace.into();
             set.raise(AlarmMember { member_id: store.member_id(), alarm }, false);
         }

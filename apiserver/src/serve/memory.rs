@@ -1,0 +1,162 @@
+//! Keeps the process within its memory budget.
+//!
+//! A fixed share of the budget is the quota on data. Everything else, including what no counter
+//! knows of, shows in the measured use: as that rises, caches shrink, clients are shed, and at last
+//! the quota is lowered to the data that is there.
+
+use std::time::Duration;
+
+use mainstay_engine::Store;
+use mainstay_engine::memory_quota::MemoryQuota;
+use mainstay_engine::runtime::memory::{self, Level};
+use mainstay_engine::runtime::{blocking, busy_time, spawn_local, timer};
+use mainstay_net::held;
+
+use crate::allocator::release_free_memory;
+use crate::cli::StoreConfig;
+use crate::limits::{
+    MEMORY_BASE_BYTES, MEMORY_CHECK_INTERVAL, MEMORY_GROWTH_BYTES_PER_MS, MEMORY_RELEASE_BYTES,
+    MEMORY_RELEASE_INTERVAL,
+};
+
+/// Sets the budgets of the process and of its clients.
+pub(super) fn set_budget(flags: &StoreConfig) {
+    let given = Some(flags.max_memory_bytes).filter(|bytes| *bytes > 0);
+    given.or_else(memory::system_limit_bytes).into_iter().for_each(memory::set_budget_bytes);
+    held::set_budget(flags.bounds.held_bytes());
+}
+
+/// The quota that applies without `--quota-backend-bytes`. The last third is for the index, caches
+/// and clients, and for a restart, which may replay half of the data over a snapshot.
+pub(super) fn default_quota_bytes() -> Option<u64> {
+    memory::budget_bytes().map(share_for_data)
+}
+
+fn share_for_data(budget_bytes: u64) -> u64 {
+    (budget_bytes.saturating_sub(MEMORY_BASE_BYTES) / 3 * 2).max(budget_bytes / 8)
+}
+
+/// Starts the background tasks, on one core. `data` is the store with its `--quota-backend-bytes`.
+pub(super) fn start(data: Option<(Store, i64)>) {
+    let Some(budget_bytes) = memory::budget_bytes() else { return };
+    let data = data.and_then(|(store, flag)| {
+        let most_bytes = match flag {
+            ..0 => return None,
+            0 => share_for_data(budget_bytes),
+            // The operator has chosen the quota, so only the measured use limits it further.
+            1.. => u64::MAX,
+        };
+        Some((store, QuotaPolicy::new(budget_bytes, most_bytes)))
+    });
+    spawn_local(enforce(budget_bytes, data));
+    spawn_local(release_when_idle());
+}
+
+async fn enforce(budget_bytes: u64, mut data: Option<(Store, QuotaPolicy)>) {
+    loop {
+        let used_bytes = memory::measure();
+        if let Some((store, policy)) = &mut data {
+            let (was_reached, live_bytes) = (policy.is_reached, store.live_bytes());
+            store.set_memory_quota(policy.update(used_bytes, live_bytes));
+            match (was_reached, policy.is_reached) {
+                (false, true) => tracing::error!(
+                    live_bytes,
+                    used_bytes,
+                    budget_bytes,
+                    "the memory budget is full: writes that grow the data are refused. Delete keys \
+                     and compact, or give the process more memory (see --max-memory-bytes)"
+                ),
+                (true, false) => tracing::warn!(live_bytes, "writes are accepted again"),
+                _ => {}
+            }
+        }
+        let room_ms = budget_bytes.saturating_sub(used_bytes) / MEMORY_GROWTH_BYTES_PER_MS;
+        let [shortest, longest] = MEMORY_CHECK_INTERVAL;
+        timer::sleep(Duration::from_millis(room_ms).clamp(shortest, longest)).await;
+    }
+}
+
+/// Returns free memory to the kernel while it is short, or the server is nearly idle. A busy server
+/// would need it again at once.
+async fn release_when_idle() {
+    let busy = || busy_time::per_core().into_iter().sum::<Duration>();
+    loop {
+        let before = busy();
+        timer::sleep(MEMORY_RELEASE_INTERVAL).await;
+        let is_idle = busy().saturating_sub(before) < MEMORY_RELEASE_INTERVAL / 10;
+        if memory::level() > Level::Normal
+            || (is_idle && memory::used_bytes() > MEMORY_RELEASE_BYTES)
+        {
+            blocking(release_free_memory).await;
+        }
+    }
+}
+
+/// Derives the store's memory quota from the measured use.
+#[derive(Debug)]
+struct QuotaPolicy {
+    budget_bytes: u64,
+    /// The quota while memory is not short.
+    most_bytes: u64,
+    quota: MemoryQuota,
+    /// The use at which the quota was last lowered, or 0.
+    lowered_at_bytes: u64,
+    is_reached: bool,
+}
+
+impl QuotaPolicy {
+    fn new(budget_bytes: u64, most_bytes: u64) -> QuotaPolicy {
+        let quota = MemoryQuota { bytes: most_bytes, ..MemoryQuota::NONE };
+        QuotaPolicy { budget_bytes, most_bytes, quota, lowered_at_bytes: 0, is_reached: false }
+    }
+
+    fn update(&mut self, used_bytes: u64, live_bytes: u64) -> MemoryQuota {
+        let level = Level::of(used_bytes, self.budget_bytes);
+        // Deleted data leaves holes that only new data can fill. So the quota falls again only if the
+        // use has risen again.
+        let has_risen = used_bytes > self.lowered_at_bytes + self.budget_bytes / 100;
+        if level == Level::Refuse && has_risen {
+            (self.quota.bytes, self.lowered_at_bytes) =
+                (self.quota.bytes.min(live_bytes), used_bytes);
+        } else if level < Level::Shed {
+            (self.quota.bytes, self.lowered_at_bytes) = (self.most_bytes, 0);
+        }
+        // Data that is above the quota from the start also has room to be marked as deleted.
+        if !self.is_reached || live_bytes < self.quota.bytes {
+            let bytes = self.quota.bytes.max(live_bytes);
+            self.quota.ceiling_bytes = bytes.saturating_add(self.budget_bytes / 64);
+        }
+        self.is_reached = live_bytes >= self.quota.bytes;
+        self.quota
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn data_gets_a_larger_share_of_a_larger_budget() {
+        let mebibytes =
+            [128, 256, 512, 2048, 16_384].map(|budget| share_for_data(budget << 20) >> 20);
+        assert_eq!(mebibytes, [16, 64, 234, 1258, 10_816]);
+    }
+
+    #[test]
+    fn the_quota_follows_the_measured_use() {
+        let mut policy = QuotaPolicy::new(6400, 4000);
+        for (step, used, live, expected) in [
+            ("there is room", 1000, 500, (4000, 4100)),
+            ("small keys fill the memory", 5700, 900, (900, 1000)),
+            ("deletions make room for as much", 5700, 600, (900, 1000)),
+            ("the use rises all the same", 5900, 700, (700, 800)),
+            ("it falls a little", 5400, 700, (700, 800)),
+            ("it falls enough", 5000, 700, (4000, 4100)),
+            ("data from before is above the quota", 5000, 4500, (4000, 4600)),
+            ("the ceiling does not move with it", 5000, 4590, (4000, 4600)),
+        ] {
+            let quota = policy.update(used, live);
+            assert_eq!((quota.bytes, quota.ceiling_bytes), expected, "{step}");
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! The memory budget, and reads whose cost must grow no faster than the data.
+
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use mainstay_proto::kv::*;
+use mainstay_tests::cpu_time::{cpu_time_of, wait_until_idle};
+use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::process::{Directory, Mainstay};
+
+use crate::support::{DELETE, RANGE, failure, put, status};
+
+const TXN: &str = "/etcdserverpb.KV/Txn";
+const MIB: usize = 1 << 20;
+
+fn operation(request: Request) -> RequestOp {
+    RequestOp { request: Some(request) }
+}
+
+/// The keys that start with a letter.
+fn keys_of(letter: u8) -> RangeRequest {
+    RangeRequest {
+        key: vec![letter].into(),
+        range_end: vec![letter + 1].into(),
+        ..Default::default()
+    }
+}
+
+/// Writes a multiple of 100 keys, and returns the last revision.
+async fn fill(client: &Client, letter: u8, keys: usize, value_bytes: usize) -> i64 {
+    let (value, mut revision) = (Bytes::from(vec![7; value_bytes]), 0);
+    for first in (0..keys).step_by(100) {
+        let put = |number| {
+            let key = format!("{}{number:08}", char::from(letter)).into();
+            operation(Request::Put(PutRequest { key, value: value.clone(), ..Default::default() }))
+        };
+        let request =
+            TxnRequest { success: (first..first + 100).map(put).collect(), ..Default::default() };
+        let response: TxnResponse = client.unary(TXN, &request).await.expect("written");
+        revision = response.header.expect("a header").revision;
+    }
+    revision
+}
+
+async fn delete_all(client: &Client, letter: u8) -> usize {
+    let RangeRequest { key, range_end, .. } = keys_of(letter);
+    let request = DeleteRangeRequest { key, range_end, ..Default::default() };
+    client.unary::<_, DeleteRangeResponse>(DELETE, &request).await.expect("deleted").deleted
+        as usize
+}
+
+#[test]
+fn the_pages_of_deleted_keys_cost_in_proportion_to_their_number() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=2"]);
+    let sizes = [(b'a', 1000), (b'b', 10_000)];
+    let revision = block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        fill(&client, b'a', 1000, 10).await;
+        let revision = fill(&client, b'b', 10_000, 10).await;
+        for (letter, keys) in sizes {
+            assert_eq!(delete_all(&client, letter).await, keys);
+        }
+        revision
+    });
+    // After a restart only the WAL has the deleted versions.
+    server.stop();
+    let server = Mainstay::store(directory.path(), &["--cores=2"]);
+    wait_until_idle(server.pid());
+    let list = async |letter, keys: usize| {
+        let client = Client::connect(&server.etcd).await;
+        let mut request = RangeRequest { revision, limit: 50, ..keys_of(letter) };
+        for left in (50..=keys).rev().step_by(50) {
+            let page: RangeResponse = client.unary(RANGE, &request).await.expect("a page");
+            assert_eq!((page.count as usize, page.kvs.len(), page.more), (left, 50, left > 50));
+            request.key = [&page.kvs[49].key[..], b"\0"].concat().into();
+        }
+    };
+    let [few, many] =
+        sizes.map(|(letter, keys)| cpu_time_of(server.pid(), || block_on(list(letter, keys))));
+    assert!(many < 30 * few, "{few:?} for 1,000 keys, and {many:?} for 10,000");
+}
+
+#[test]
+fn a_transaction_counts_keys_as_cheaply_as_a_range() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=2"]);
+    block_on(async { fill(&Client::connect(&server.etcd).await, b'a', 20_000, 1).await });
+    let count = RangeRequest { count_only: true, ..keys_of(b'a') };
+    let counted = |success: Vec<RequestOp>| -> Vec<i64> {
+        let request = TxnRequest { success, ..Default::default() };
+        let response: TxnResponse =
+            block_on(async { Client::connect(&server.etcd).await.unary(TXN, &request).await })
+                .expect("done");
+        let count_of = |one: ResponseOp| match one.response {
+            Some(Response::Range(range)) => Some(range.count),
+            _ => None,
+        };
+        response.responses.into_iter().filter_map(count_of).collect()
+    };
+    let counting = operation(Request::Range(count.clone()));
+    wait_until_idle(server.pid());
+    let apart = cpu_time_of(server.pid(), || {
+        block_on(async {
+            let client = Client::connect(&server.etcd).await;
+            for _ in 0..100 {
+                let response: RangeResponse = client.unary(RANGE, &count).await.expect("counted");
+                assert_eq!(response.count, 20_000);
+            }
+        });
+    });
+    let together = || assert_eq!(counted(vec![counting.clone(); 100]), [20_000; 100]);
+    let together = (0..3).map(|_| cpu_time_of(server.pid(), together)).min().expect("three");
+    assert!(together < 3 * apart, "{together:?} in a transaction, and {apart:?} one by one");
+
+    // A count sees the writes before it.
+    let put = |key: &'static str| {
+        operation(Request::Put(PutRequest { key: key.into(), ..Default::default() }))
+    };
+    let delete = DeleteRangeRequest { key: "a00000001".into(), ..Default::default() };
+    let writes = [put("a00000000"), put("a-new"), operation(Request::DeleteRange(delete))];
+    let operations = writes.into_iter().flat_map(|write| [write, counting.clone()]).collect();
+    assert_eq!(counted(operations), [20_000, 20_001, 20_000]);
+}
+
+#[test]
+fn the_measured_memory_limits_a_quota_that_is_too_large() {
+    let directory = Directory::new();
+    let budget = format!("--max-memory-bytes={}", 96 * MIB);
+    let flags = ["--cores=2", &budget, "--quota-backend-bytes=8589934592"];
+    let server = Mainstay::store(directory.path(), &flags);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        let mut keys = 0;
+        let refused = loop {
+            match put(&client, &format!("a{keys}"), 100_000).await {
+                Ok(_) => keys += 1,
+                Err(refused) => break refused,
+            }
+            assert!(keys < 3000, "three times the budget was accepted");
+        };
+        assert_eq!(refused, failure(8, "etcdserver: mvcc: database space exceeded"));
+        assert!(keys > 100, "refused after {keys} keys");
+        assert_eq!(status(&client).await.db_size_quota, 8 << 30);
+        put(&client, "a0", 100_000).await.expect("this write does not grow the data");
+        assert_eq!(delete_all(&client, b'a').await, keys);
+    });
+}
+
+#[test]
+fn data_above_the_budget_opens_and_its_memory_is_returned() {
+    let directory = Directory::new();
+    let budget = format!("--max-memory-bytes={}", 64 * MIB);
+    let server =
+        Mainstay::store(directory.path(), &["--cores=2", &budget, "--quota-backend-bytes=-1"]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        assert_eq!(status(&client).await.db_size_quota, 0);
+        fill(&client, b'a', 12_000, 10_000).await;
+    });
+    server.stop();
+    let server = Mainstay::store(directory.path(), &["--cores=2", &budget]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        let own = status(&client).await;
+        assert_eq!(own.db_size_quota as usize, 8 * MIB);
+        assert!(own.errors[0].contains("NOSPACE"), "{:?}", own.errors);
+        assert!(put(&client, "b", 1).await.is_err());
+        let full = server.memory_bytes();
+        assert_eq!(delete_all(&client, b'a').await, 12_000);
+        let deadline = Instant::now() + Duration::from_secs(60);
+        while server.memory_bytes() > full - 80 * MIB {
+            assert!(
+                Instant::now() < deadline,
+                "{} of {full} bytes are kept",
+                server.memory_bytes()
+            );
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        while put(&client, "b", 1).await.is_err() {
+            assert!(Instant::now() < deadline, "writes stay refused");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    });
+}

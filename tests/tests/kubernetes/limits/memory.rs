@@ -1,0 +1,82 @@
+//! A server whose memory is capped refuses growth, and nothing else.
+
+use std::process::Command;
+
+use mainstay_tests::api::{ApiServer, Connection};
+use mainstay_tests::http;
+use mainstay_tests::process::{Directory, Mainstay, binary};
+use serde_json::json;
+
+use super::{MAPS, config_map, metric};
+use crate::support::{MERGE, Server, patch, until};
+
+const CAP_KIB: usize = 300 << 10;
+const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+
+fn start_capped(directory: Directory) -> Server {
+    let mut command = Command::new("sh");
+    command.arg("-c").arg(format!("ulimit -d {CAP_KIB} && exec \"$0\" \"$@\"")).arg(binary());
+    command.args([
+        "serve",
+        "--cores=2",
+        "--secure-port=0",
+        "--listen-client-urls=http://127.0.0.1:0",
+    ]);
+    command.arg("--data-dir").arg(directory.path());
+    let process = Mainstay::spawn(command);
+    Server { api: ApiServer::of(&process, directory.path()), process, directory }
+}
+
+#[track_caller]
+fn renew(client: &mut Connection, second: usize) {
+    let path = format!("{LEASES}/node");
+    let mut lease = client.get(&path).json();
+    lease["spec"]["renewTime"] = format!("2030-01-01T00:00:{second:02}.000000Z").into();
+    let response = client.put(&path, &lease);
+    assert_eq!(response.status, 200, "{}", response.text());
+}
+
+#[test]
+fn a_capped_server_refuses_growth_and_restarts_and_recovers() {
+    let server = start_capped(Directory::new());
+    let mut client = server.api.connect();
+    let spec = json!({"holderIdentity": "node", "renewTime": "2030-01-01T00:00:00.000000Z"});
+    client.create(LEASES, &json!({"metadata": {"name": "node"}, "spec": spec}));
+    client
+        .create(MAPS, &json!({"metadata": {"name": "final", "finalizers": ["example.com/keep"]}}));
+    let mut created = 0;
+    let refusal = loop {
+        let response = client.post(MAPS, &config_map(&format!("map-{created}"), 500_000));
+        if response.status != 201 {
+            break response.text();
+        }
+        created += 1;
+    };
+    assert!(refusal.contains("database space exceeded"), "{refusal}");
+    let quota = metric(&server, "etcd_server_quota_backend_bytes");
+    assert!(quota < metric(&server, "mainstay_memory_budget_bytes"));
+    assert!(metric(&server, "mainstay_memory_budget_bytes") < (CAP_KIB << 10) as f64);
+    assert!(metric(&server, "mainstay_store_live_bytes") >= quota, "after {created} objects");
+    assert!(http::get(&server.process.etcd, "/health").body.contains("NOSPACE"));
+    renew(&mut client, 1);
+    let grown = patch(&mut client, &format!("{MAPS}/final"), MERGE, &config_map("final", 100_000));
+    assert!(grown.text().contains("database space exceeded"), "{}", grown.status);
+    // This deletion first makes the object larger.
+    assert_eq!(client.ask("DELETE", &format!("{MAPS}/final"), "", None).status, 200);
+    let released = json!({"metadata": {"finalizers": null}});
+    assert_eq!(patch(&mut client, &format!("{MAPS}/final"), MERGE, &released).status, 200);
+
+    let Server { process, directory, .. } = server;
+    process.kill();
+    let server = start_capped(directory);
+    let mut client = server.api.connect();
+    until("the server is ready", || client.get("/readyz").status == 200);
+    renew(&mut client, 2);
+    assert_ne!(client.post(MAPS, &config_map("more", 1)).status, 201);
+    for number in 0..4 {
+        assert_eq!(client.get(&format!("{MAPS}/map-{number}")).status, 200);
+        assert_eq!(client.ask("DELETE", &format!("{MAPS}/map-{number}"), "", None).status, 200);
+    }
+    client.create(MAPS, &config_map("more", 1));
+    assert_eq!(metric(&server, "mainstay_store_no_space"), 0.0);
+}
