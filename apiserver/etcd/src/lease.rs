@@ -29,7 +29,7 @@ pub(super) async fn grant(
         return Err(errors::LEASE_TTL_TOO_LARGE.into());
     }
     server.check_write(alarm::lease_cost()).await?;
-    let ttl = request.ttl.max(limits::LEASE_TTL_MIN);
+    let ttl = request.ttl.max(server.lease_ttl_min.get());
     let (id, ttl) = server.store.lease_grant(ttl, request.id).await.map_err(from_store)?;
     server.metrics.lease_granted_total.add(1);
     let header = Some(server.header(server.store.revision()));
@@ -82,16 +82,16 @@ pub(super) async fn leases(
     })
 }
 
-/// Serves a stream of keep-alives in order. As in etcd, anyone who knows a lease ID may renew it,
-/// because a permission error would end the renewals of all leases on the stream.
+/// Serves a stream of keep-alives in order. Each is authorized, and as in etcd a refusal ends the
+/// stream.
 pub(super) fn keep_alive(
     server: Rc<EtcdServer>,
-    caller: &Caller,
+    caller: &Rc<Caller>,
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
     let requests = Messages::new(body, limits::MESSAGE_BYTES);
-    let stream = KeepAlive { server: server.clone(), requests, call };
+    let stream = KeepAlive { server: server.clone(), caller: caller.clone(), requests, call };
     let messages = stream::unfold(Some(stream), |stream| async {
         let mut stream = stream?;
         match stream.next().await {
@@ -114,6 +114,7 @@ pub(super) fn keep_alive(
 
 struct KeepAlive {
     server: Rc<EtcdServer>,
+    caller: Rc<Caller>,
     requests: Messages<RequestBody>,
     call: CallGuard,
 }
@@ -129,7 +130,9 @@ impl KeepAlive {
         };
         let Some(bytes) = received else { return Ok(None) };
         self.call.received(bytes.len());
-        let LeaseKeepAliveRequest { id } = grpc::decode(bytes)?;
+        let request: LeaseKeepAliveRequest = grpc::decode(bytes)?;
+        self.server.auth.admit(&self.caller, &request).await?;
+        let id = request.id;
         // etcd reports a missing lease with a TTL of 0.
         let ttl = match self.server.store.lease_keep_alive(id).await {
             Ok(ttl) => {

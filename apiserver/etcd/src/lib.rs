@@ -103,6 +103,8 @@ pub struct EtcdServer {
     auth: Rc<Auth>,
     /// Present on a member that can be without a leader.
     leaderless: Option<Rc<Leaderless>>,
+    /// In seconds.
+    lease_ttl_min: Cell<i64>,
     /// Watch streams opened so far.
     streams: Cell<u32>,
     recent_events: RefCell<watch::Recent>,
@@ -135,7 +137,9 @@ impl EtcdServer {
             leaderless
         });
         let (streams, recent_events) = (Cell::new(0), RefCell::default());
+        let election_timeout = options.election.unwrap_or(limits::ELECTION_TIMEOUT);
         Rc::new(EtcdServer {
+            lease_ttl_min: Cell::new(limits::lease_ttl_min(election_timeout)),
             store,
             options,
             access,
@@ -146,6 +150,13 @@ impl EtcdServer {
             streams,
             recent_events,
         })
+    }
+
+    /// Derives the minimum lease TTL from `--election-timeout`, which the options of a standalone
+    /// member lack.
+    #[doc(hidden)]
+    pub fn set_election_timeout(&self, timeout: Duration) {
+        self.lease_ttl_min.set(limits::lease_ttl_min(timeout));
     }
 
     /// Returns the number of a new watch stream.

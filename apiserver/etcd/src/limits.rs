@@ -73,9 +73,14 @@ pub(super) fn watch_batch_bytes() -> usize {
     }
 }
 
-/// The minimum lease TTL in seconds. etcd derives the same value from its default election timeout
-/// (1.5 x 1 s, rounded up).
-pub(super) const LEASE_TTL_MIN: i64 = 2;
+/// The default of `--election-timeout`, as in etcd.
+pub(super) const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The minimum lease TTL in seconds: one and a half election timeouts, as in etcd, so that a lease
+/// outlasts an election.
+pub(super) fn lease_ttl_min(election_timeout: Duration) -> i64 {
+    (election_timeout.as_secs_f64() * 1.5).ceil().max(1.0) as i64
+}
 
 /// The TTL in seconds of the lease created for a lock or candidate without one, as in etcd's client
 /// library.

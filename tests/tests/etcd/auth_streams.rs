@@ -24,6 +24,11 @@ async fn add_watch(stream: &mut WatchStream, from: &str, to: &str) -> watch::Wat
     stream.next().await.expect("a response")
 }
 
+/// A cancel reason as etcd words it.
+fn reason(code: &str, text: &str) -> String {
+    format!("rpc error: code = {code} desc = {text}")
+}
+
 #[test]
 fn watches_end_when_read_permission_is_revoked() {
     let directory = Directory::new();
@@ -35,22 +40,22 @@ fn watches_end_when_read_permission_is_revoked() {
         let (nobody, root, bob) = clients(&server).await;
         // A watch opened anonymously ends when authentication is enabled.
         let end = before.next().await.expect("an end");
-        assert!(end.canceled && end.cancel_reason == NOBODY, "{end:?}");
+        assert!(end.canceled && end.cancel_reason == reason("InvalidArgument", NOBODY), "{end:?}");
 
-        for (client, from, to, reason) in [
-            (&nobody, "b", "", NOBODY),
-            (&nobody.with_token("nonsense"), "b", "", BAD_TOKEN),
-            (&bob, "z", "", DENIED),
-            (&bob, "a", "n", DENIED),
-            (&bob, "a", "\0", DENIED),
-            (&bob, "", "\0", DENIED),
+        for (client, from, to, code, text) in [
+            (&nobody, "b", "", "InvalidArgument", NOBODY),
+            (&nobody.with_token("nonsense"), "b", "", "Unauthenticated", BAD_TOKEN),
+            (&bob, "z", "", "PermissionDenied", DENIED),
+            (&bob, "a", "n", "PermissionDenied", DENIED),
+            (&bob, "a", "\0", "PermissionDenied", DENIED),
+            (&bob, "", "\0", "PermissionDenied", DENIED),
         ] {
             let (_stream, response) = open_watch(client, from, to).await;
             assert!(
                 response.created && response.canceled && response.watch_id == -1,
                 "{response:?}"
             );
-            assert_eq!(response.cancel_reason, reason, "{from:?} {to:?}");
+            assert_eq!(response.cancel_reason, reason(code, text), "{from:?} {to:?}");
         }
 
         auth(&root, "RoleGrantPermission", &permission(0, "x", "")).await.expect("granted");
@@ -68,7 +73,7 @@ fn watches_end_when_read_permission_is_revoked() {
         for stream in [&mut idle, &mut busy] {
             let end = stream.next().await.expect("an end");
             assert!(end.canceled && end.events.is_empty(), "{end:?}");
-            assert_eq!(end.cancel_reason, DENIED);
+            assert_eq!(end.cancel_reason, reason("PermissionDenied", DENIED));
         }
         // The stream continues with its remaining watcher.
         write(&root, "x").await.expect("written");
@@ -79,11 +84,11 @@ fn watches_end_when_read_permission_is_revoked() {
 }
 
 #[test]
-fn revocation_ends_observe_but_not_keep_alive() {
+fn revocation_ends_observe_and_keep_alive() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &FLAGS);
     block_on(async {
-        let (nobody, root, bob) = clients(&server).await;
+        let (_, root, bob) = clients(&server).await;
         let path = "etcdserverpb.Lease/LeaseGrant";
         let grant = lease::LeaseGrantRequest { ttl: 100, id: 9 };
         let _: lease::LeaseGrantResponse = call(&bob, path, grant).await.expect("a lease");
@@ -109,18 +114,18 @@ fn revocation_ends_observe_but_not_keep_alive() {
         assert!(leaders.next().await.expect("a leader").kv.is_some());
 
         auth(&root, "RoleRevokePermission", &revocation("a", "m")).await.expect("revoked");
-        // As in etcd, renewing a lease needs only its ID, so the stream continues.
         lives.send(&lease::LeaseKeepAliveRequest { id: 9 });
-        assert_eq!(lives.next().await.expect("a response").ttl, 100);
+        assert_eq!(lives.end().await.expect("a failure").message, DENIED);
         let proclaimed = read(&root, "e", "f").await.expect("the leader").kvs[0].clone();
         let rewrite = kv::PutRequest { key: proclaimed.key, value: key("2"), ..Default::default() };
         let _: kv::PutResponse =
             call(&root, "etcdserverpb.KV/Put", rewrite).await.expect("written");
         assert_eq!(leaders.end().await.expect("a failure").message, DENIED);
-        let mut without: KeepAlive = nobody.stream(keep_alive).await;
-        for (id, ttl) in [(9, 100), (10, 0)] {
-            without.send(&lease::LeaseKeepAliveRequest { id });
-            assert_eq!(without.next().await.expect("a response").ttl, ttl);
+        // A missing lease has no keys to protect.
+        for (client, id, ttl) in [(&root, 9, 100), (&bob, 10, 0)] {
+            let mut lives: KeepAlive = client.stream(keep_alive).await;
+            lives.send(&lease::LeaseKeepAliveRequest { id });
+            assert_eq!(lives.next().await.expect("a response").ttl, ttl);
         }
     });
     assert!(server.stop().success());

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod access;
+mod advisories;
 mod alarms;
 mod auth;
 mod auth_methods;
@@ -10,6 +11,7 @@ mod auth_streams;
 mod certificates;
 mod client_crate;
 mod etcdctl;
+mod flag_effects;
 mod gateway;
 mod http;
 mod http1;

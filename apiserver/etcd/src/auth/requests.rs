@@ -109,6 +109,13 @@ impl Guarded for lease::LeaseRevokeRequest {
     }
 }
 
+/// A renewal keeps the lease's keys, so it requires what writing them does.
+impl Guarded for lease::LeaseKeepAliveRequest {
+    fn need(&self) -> Result<Need, Status> {
+        Ok(Need::who(Who::User).lease(Access::Write, self.id))
+    }
+}
+
 impl Guarded for lease::LeaseTimeToLiveRequest {
     const READS: bool = true;
 

@@ -71,11 +71,12 @@ fn changed(auth: &Rc<Auth>, since: u64) -> LocalBoxFuture<'static, ()> {
     Box::pin(async move { auth.changed(since).await })
 }
 
-/// etcd's cancel reason for an auth error. Any other error ends the stream.
+/// etcd's cancel reason for an auth error: the text of grpc-go's error, which clients compare to decide
+/// whether to log in again. Any other error ends the stream.
 fn reason(status: Status) -> Result<String, Status> {
     match status.code {
         Code::PermissionDenied | Code::Unauthenticated | Code::InvalidArgument => {
-            Ok(status.message)
+            Ok(format!("rpc error: code = {:?} desc = {}", status.code, status.message))
         }
         _ => Err(status),
     }

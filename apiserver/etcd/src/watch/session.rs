@@ -375,8 +375,9 @@ impl Session {
             self.held.set(self.held.bytes() + message.len());
             self.outgoing.push_back(message);
         };
-        if entry.fragment && message::may_exceed(&batch.events, limits::MESSAGE_BYTES) {
-            let parts = message::fragments(header, watch_id, &batch.events, limits::MESSAGE_BYTES);
+        let limit = limits::message_bytes(self.server.options.request_bytes);
+        if entry.fragment && message::may_exceed(&batch.events, limit) {
+            let parts = message::fragments(header, watch_id, &batch.events, limit);
             parts.into_iter().for_each(send);
         } else {
             send(self.server.recent_events.borrow_mut().events(header, watch_id, batch.events));
