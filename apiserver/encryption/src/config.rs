@@ -107,6 +107,8 @@ impl Plan {
 
 const KIND: &str = "EncryptionConfiguration";
 const VERSION: &str = "apiserver.config.k8s.io/v1";
+/// The earlier name of the same format, which kube-apiserver still reads.
+const LEGACY: (&str, &str) = ("v1", "EncryptionConfig");
 
 impl EncryptionConfiguration {
     /// Builds the providers.
@@ -141,7 +143,7 @@ impl EncryptionConfiguration {
 
     fn problems(&self) -> Vec<String> {
         let mut errors = Vec::new();
-        if self.kind != KIND || self.api_version != VERSION {
+        if ![(VERSION, KIND), LEGACY].contains(&(self.api_version.as_str(), self.kind.as_str())) {
             let (version, kind) = (&self.api_version, &self.kind);
             errors.push(format!("it is a {version:?} {kind:?}, not a {VERSION:?} {KIND:?}"));
             return errors;
@@ -392,6 +394,17 @@ mod tests {
     }
 
     const SECRET: &str = "AAECAwQFBgcICQoLDA0ODw==";
+
+    #[test]
+    fn the_legacy_kind_is_read_in_its_own_version() {
+        let of = |api_version: &str| EncryptionConfiguration {
+            api_version: api_version.to_owned(),
+            kind: "EncryptionConfig".to_owned(),
+            ..configuration(json!([{"resources": ["secrets"], "providers": keys(SECRET)}]))
+        };
+        assert!(of("v1").plan().is_ok());
+        assert!(of(VERSION).plan().is_err());
+    }
 
     #[test]
     fn resources_get_the_nearest_providers() {
