@@ -237,6 +237,7 @@ fn object(schema: &Json, name: &str, is_resource: bool) -> Option<Declared> {
         let map = Declared::simple(of, Reading::Map, max, 2);
         return Some(Declared { elements: Some(Arc::new(values)), ..map });
     }
+    let is_resource = is_resource && !declares_resource_fields(schema);
     let properties = schema["properties"].as_object();
     let required: Vec<&str> =
         schema["required"].as_array().into_iter().flatten().filter_map(Json::as_str).collect();
@@ -264,6 +265,17 @@ fn object(schema: &Json, name: &str, is_resource: bool) -> Option<Declared> {
 
 /// Fields that every object has.
 const RESOURCE_FIELDS: [&str; 3] = ["apiVersion", "kind", "metadata"];
+
+/// A schema that declares all of [`resource_fields`] is used as it is, with any further metadata.
+fn declares_resource_fields(schema: &Json) -> bool {
+    let is_text = |parent: &Json, name: &str| parent["properties"][name]["type"] == "string";
+    let metadata = &schema["properties"]["metadata"];
+    is_text(schema, "apiVersion")
+        && is_text(schema, "kind")
+        && metadata["type"] == "object"
+        && is_text(metadata, "name")
+        && is_text(metadata, "generateName")
+}
 
 fn resource_fields(name: &str) -> [Field; 3] {
     let field = |key: &str, declared| Field { name: key.to_owned(), key: key.to_owned(), declared };

@@ -135,7 +135,7 @@ fn operation(call: &Call) -> Result<Operation, String> {
         "_?._" => Operation::OptionalField,
         "or" | "orValue" => Operation::Otherwise,
         name => {
-            let function = library::function(name);
+            let function = library::overloaded(call).or_else(|| library::function(name));
             let function = function.ok_or_else(|| format!("no such function: {name}"))?;
             Operation::Function(function, Price::new(call))
         }

@@ -6,6 +6,7 @@ use super::operators::{add, contains};
 use super::{Function, failed, int, strings, wrong};
 use crate::error::EvaluationError;
 use crate::evaluate::Tools;
+use crate::types::Type;
 use crate::value::{List, Outcome, Value, compare, equal};
 
 pub(super) fn function(name: &str) -> Option<Function> {
@@ -19,7 +20,7 @@ pub(super) fn function(name: &str) -> Option<Function> {
             }
             Ok(Value::Bool(true))
         },
-        "sum" => sum,
+        "sum" => |tools, arguments| sum(tools, arguments, Value::Int(0)),
         "max" => |_, arguments| extreme(arguments, "max", Ordering::Less),
         "min" => |_, arguments| extreme(arguments, "min", Ordering::Greater),
         "indexOf" => |tools, arguments| match arguments.first() {
@@ -99,7 +100,17 @@ fn has_all<'a>(
     Ok(true)
 }
 
-fn sum<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
+/// `sum` for elements that are not integers. That of an empty list has their type.
+pub(super) fn sum_of(element: &Type) -> Option<Function> {
+    Some(match element {
+        Type::Uint => |tools, arguments| sum(tools, arguments, Value::Uint(0)),
+        Type::Double => |tools, arguments| sum(tools, arguments, Value::Double(0.0)),
+        Type::Duration => |tools, arguments| sum(tools, arguments, Value::Duration(0)),
+        _ => return None,
+    })
+}
+
+fn sum<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>], zero: Value<'a>) -> Outcome<'a> {
     let mut sum: Option<Value<'a>> = None;
     for value in list(arguments, 0)?.iter() {
         let value = value?;
@@ -108,7 +119,7 @@ fn sum<'a>(tools: &mut Tools<'_>, arguments: &[Value<'a>]) -> Outcome<'a> {
             None => value,
         });
     }
-    Ok(sum.unwrap_or(Value::Int(0)))
+    Ok(sum.unwrap_or(zero))
 }
 
 fn extreme<'a>(arguments: &[Value<'a>], name: &str, worse: Ordering) -> Outcome<'a> {

@@ -15,6 +15,7 @@ mod strings;
 pub(crate) mod time;
 pub(crate) mod url;
 
+use crate::ast::Call;
 use crate::error::EvaluationError;
 use crate::evaluate::Tools;
 use crate::value::{Outcome, Text, Value};
@@ -40,6 +41,14 @@ pub(crate) fn function(name: &str) -> Option<Function> {
     ]
     .iter()
     .find_map(|family| family(name))
+}
+
+/// The function for a call whose result depends on the checked type, not only on the values.
+pub(crate) fn overloaded(call: &Call) -> Option<Function> {
+    match (&*call.function, call.overloads.as_slice()) {
+        ("sum", [only]) => lists::sum_of(&only.result),
+        _ => None,
+    }
 }
 
 fn wrong<'a>() -> Outcome<'a> {

@@ -47,7 +47,7 @@ fn part<'a>(
 ) -> Outcome<'a> {
     let at = match (arguments, unit) {
         ([Value::Duration(length)], Some(unit)) => return Ok(Value::Int(length / unit)),
-        ([Value::Timestamp(at)], _) => *at,
+        ([Value::Timestamp(at)], _) => at.to_offset(UtcOffset::UTC),
         ([Value::Timestamp(at), Value::String(zone)], _) => {
             let offset = offset(*at, zone)?;
             match at.checked_to_offset(offset) {
@@ -105,13 +105,17 @@ pub(super) fn later<'a>(at: OffsetDateTime, length: i64) -> Outcome<'a> {
     }
 }
 
-/// Reads RFC 3339 as strictly as Go does.
+/// Reads RFC 3339 as strictly as Go does, and keeps the offset.
 pub(crate) fn parse_timestamp(text: &str) -> Option<OffsetDateTime> {
     let has_signs = text.as_bytes().get(10) == Some(&b'T') && !text.ends_with('z');
     let is_leap = text.get(17..19) == Some("60");
     let at = OffsetDateTime::parse(text, &Rfc3339).ok().filter(|_| has_signs && !is_leap)?;
-    let at = at.checked_to_offset(UtcOffset::UTC)?;
     (FIRST_SECOND..=LAST_SECOND).contains(&at.unix_timestamp()).then_some(at)
+}
+
+/// Whether it is Go's zero time.
+pub(crate) fn is_zero(at: OffsetDateTime) -> bool {
+    at.unix_timestamp() == FIRST_SECOND && at.nanosecond() == 0
 }
 
 pub(crate) fn show_timestamp(at: OffsetDateTime) -> String {
@@ -162,7 +166,7 @@ mod tests {
     #[test]
     fn timestamps() {
         for (text, expected) in [
-            ("2020-01-01T00:00:00+02:00", Some("2019-12-31T22:00:00Z")),
+            ("2020-01-01T00:00:00+02:00", Some("2020-01-01T00:00:00+02:00")),
             ("2020-01-01T00:00:00.5Z", Some("2020-01-01T00:00:00.5Z")),
             ("0001-01-01T00:00:00Z", Some("0001-01-01T00:00:00Z")),
             ("0000-01-01T00:00:00Z", None),

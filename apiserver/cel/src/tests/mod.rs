@@ -49,7 +49,8 @@ fn show(value: &Value<'_>) -> String {
             bytes.iter().fold("b".to_owned(), |all, byte| format!("{all}{byte:02x}"))
         }
         Value::Timestamp(at) => {
-            format!("timestamp({})", crate::library::time::show_timestamp(*at))
+            let at = at.to_offset(time::UtcOffset::UTC);
+            format!("timestamp({})", crate::library::time::show_timestamp(at))
         }
         Value::Duration(length) => format!("duration({})", go_duration(*length)),
         Value::Optional(None) => "optional.none()".to_owned(),
@@ -153,6 +154,21 @@ fn results_and_costs_match_cel_go() {
     }
     assert!(lines > 400, "the tables are there");
     assert!(wrong.is_empty(), "{} of {lines}:\n{}", wrong.len(), wrong.join("\n"));
+}
+
+#[test]
+fn empty_sums_offsets_and_the_zero_time_are_as_in_kube_apiserver() {
+    for source in [
+        "string([duration('1s')].filter(d, false).sum()) == '0s'",
+        "[1.0].filter(n, false).sum() + 0.5 == 0.5",
+        "[1u].filter(n, false).sum() + 1u == 1u",
+        "string(timestamp('2020-01-01T10:00:00+02:00') + duration('1h')) == '2020-01-01T11:00:00+02:00'",
+        "timestamp('2020-01-01T10:00:00+02:00').getHours() == 8",
+        "!optional.ofNonZeroValue(timestamp('0001-01-01T00:00:00Z')).hasValue()",
+        "optional.ofNonZeroValue(timestamp(0)).hasValue()",
+    ] {
+        assert_eq!(run(source).split('\t').next(), Some("true"), "{source}");
+    }
 }
 
 #[test]

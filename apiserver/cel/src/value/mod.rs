@@ -176,6 +176,7 @@ impl<'a> Value<'a> {
             Value::Bool(value) => !value,
             Value::Int(value) | Value::Duration(value) => *value == 0,
             Value::Uint(value) => *value == 0,
+            Value::Timestamp(at) => crate::library::time::is_zero(*at),
             Value::Double(value) => *value == 0.0,
             Value::String(text) => text.is_empty(),
             Value::Bytes(bytes) => bytes.is_empty(),
