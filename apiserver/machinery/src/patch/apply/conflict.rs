@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::field_set::FieldSet;
 use super::managed::{Entry, ManagerKey};
+use super::versions::Changes;
 
 /// One field and its owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,11 +35,12 @@ impl Conflicts {
     /// Intersects each entry with the changed fields.
     pub(super) fn between<'a>(
         entries: impl Iterator<Item = (&'a ManagerKey, &'a Entry)>,
-        changed: &FieldSet,
+        changes: &Changes<'_>,
     ) -> Conflicts {
         let owners = entries
-            .filter(|(_, entry)| entry.set.intersects(changed))
-            .map(|(key, entry)| (key.to_string(), entry.set.intersection(changed)));
+            .map(|(key, entry)| (key, entry, &changes.seen_in(&entry.api_version).written))
+            .filter(|(_, entry, written)| entry.set.intersects(written))
+            .map(|(key, entry, written)| (key.to_string(), entry.set.intersection(written)));
         Conflicts { owners: owners.collect() }
     }
 

@@ -198,6 +198,10 @@ impl Managed {
         }
     }
 
+    pub(super) fn has_version(&self, api_version: &str) -> bool {
+        self.entries.values().any(|entry| entry.api_version == api_version)
+    }
+
     pub(super) fn drop_empty(&mut self) {
         self.entries.retain(|_, entry| !entry.set.is_empty());
     }

@@ -1,8 +1,8 @@
 //! Server-side apply and field ownership (`metadata.managedFields`).
 //!
 //! `path`, `field_set`, `fields_v1` and `owned` implement sets of paths; `shape`, `compare`, `merge` and
-//! `validate` walk values by the schema table; `managed`, `update` and `conflict` maintain the
-//! entries. The caller handles defaulting, admission and the strategy's resets: call [`apply`]
+//! `validate` walk values by the schema table; `managed`, `update`, `prune` and `conflict` maintain the
+//! entries, across API `versions`. The caller handles defaulting, admission and the strategy's resets: call [`apply`]
 //! before defaulting, and [`update_managed_fields`] after defaulting and before admission.
 
 mod compare;
@@ -15,17 +15,19 @@ mod managed;
 mod merge;
 mod owned;
 mod path;
+mod prune;
 mod shape;
 mod update;
 mod validate;
 mod value;
+mod versions;
 
 use std::sync::OnceLock;
 
 use mainstay_json::{Map, Value};
 use thiserror::Error;
 
-use self::compare::{compare, field_set_of, with_named_fields};
+use self::compare::{compare, field_set_of};
 pub use self::configuration::merge_unowned;
 pub use self::conflict::{Conflict, Conflicts};
 pub use self::field_set::{FieldFilter, FieldSet};
@@ -34,7 +36,12 @@ use self::managed::{Entry, Managed, ManagerKey};
 pub use self::managed::{Operation, check_managed_fields, manager_of_user_agent};
 pub use self::path::PathElement;
 use self::shape::Types;
+#[doc(hidden)]
+pub use self::update::update_across_versions;
 pub use self::update::{keep_times_when_unchanged, same_but_for_times, update_managed_fields};
+use self::versions::Changes;
+#[doc(hidden)]
+pub use self::versions::{Conversion, Version, Versions};
 use crate::codec::normalize;
 use crate::schema::{FieldKind, Schema, TypeId};
 
@@ -58,7 +65,11 @@ pub struct Request<'a> {
     pub filter: &'a FieldFilter,
 }
 
-impl Request<'_> {
+impl<'a> Request<'a> {
+    fn version(&self) -> Version<'a> {
+        Version { api_version: self.api_version, schema: self.schema, type_id: self.type_id }
+    }
+
     /// Entries for the `scale` subresource have no time: upstream derives them from the entries of
     /// a `Scale`, which have none.
     fn has_time(&self) -> bool {
@@ -92,6 +103,18 @@ pub fn apply(
     applied: &Value,
     force: bool,
 ) -> Result<Map, ApplyError> {
+    apply_across_versions(request, &Versions::default(), live, applied, force)
+}
+
+/// Like [`apply`], for an object with managers in other versions.
+#[doc(hidden)]
+pub fn apply_across_versions(
+    request: &Request<'_>,
+    versions: &Versions<'_>,
+    live: Option<&Map>,
+    applied: &Value,
+    force: bool,
+) -> Result<Map, ApplyError> {
     let mut managed =
         Managed::decode(live.and_then(managed::managed_fields_of)).map_err(|error| {
             ApplyError::Internal(format!("failed to decode managed fields: {error}"))
@@ -105,14 +128,14 @@ pub fn apply(
         assign_existing_fields(request, &mut managed, &empty(), &before)?;
     }
 
-    let mut outcome = attempt(request, &before, applied, managed.clone(), force);
+    let mut outcome = attempt(request, versions, &before, applied, managed.clone(), force);
     if let Err(Refusal::Conflicts(conflicts)) = &outcome
         && request.manager == last_applied::MANAGER
         && let Some(allowed) = last_applied::allowed_changes(request, &before)
     {
         let left = conflicts.without(&allowed);
         outcome = match left.is_empty() {
-            true => attempt(request, &before, applied, managed, true),
+            true => attempt(request, versions, &before, applied, managed, true),
             false => Err(Refusal::Conflicts(left)),
         };
     }
@@ -184,7 +207,7 @@ fn assign_existing_fields(
         request.api_version,
         request.subresource,
     );
-    update::record_update(managed, key, request, changes);
+    update::record_update(managed, key, request, changes.into());
     Ok(())
 }
 
@@ -205,6 +228,7 @@ impl From<Refusal> for ApplyError {
 /// Merges, prunes and updates ownership. The object is `None` if it is unchanged.
 fn attempt(
     request: &Request<'_>,
+    versions: &Versions<'_>,
     live: &Map,
     applied: &Value,
     mut managed: Managed,
@@ -226,21 +250,29 @@ fn attempt(
         request.subresource,
     );
     let previous = managed.entries.remove(&key);
-    let entry = Entry {
-        api_version: request.api_version.into(),
-        time: previous.as_ref().and_then(|entry| entry.time.clone()),
-        set: set.into(),
-    };
+    let time = previous.as_ref().and_then(|entry| entry.time.clone());
+    let to_prune = previous.filter(|last| {
+        versions.resolve(request, &last.api_version).api_version != request.api_version
+            || !last.set.is_subset(&set)
+    });
+    let entry = Entry { api_version: request.api_version.into(), time, set: set.into() };
     managed.entries.insert(key.clone(), entry);
-    let last_set = previous.map(|entry| entry.set).unwrap_or_default();
-    let new = prune(types, kind, merged, &managed, &key, &last_set);
+    let new = match to_prune {
+        None => merged,
+        Some(last) => prune::prune(request, versions, &into_map(merged), &managed, &last)
+            .map(Value::Object)
+            .map_err(|error| internal("failed to prune fields", error))?,
+    };
 
     let changed = !value::equal(&live_value, &new);
     let new = into_map(new);
     let mut changes = compare(request.schema, request.type_id, live, &new)
         .map_err(|error| internal("failed to compare objects", error))?;
     changes.filter(request.filter);
-    transfer_ownership(&mut managed, &key, changes, force)?;
+    let changes = versions
+        .changes(request, &managed, [live, &new], changes)
+        .map_err(|error| internal("failed to compare objects", error))?;
+    transfer_ownership(&mut managed, &key, &changes, force)?;
     if let Some(entry) = managed.entries.get_mut(&key) {
         entry.set.subtract(never_owned());
         if changed {
@@ -255,58 +287,25 @@ fn attempt(
 fn transfer_ownership(
     managed: &mut Managed,
     key: &ManagerKey,
-    changes: compare::Comparison,
+    changes: &Changes<'_>,
     force: bool,
 ) -> Result<(), Refusal> {
-    let mut changed_fields = changes.added;
-    changed_fields.merge(changes.modified);
     let others = || managed.entries.iter().filter(|(other, _)| *other != key);
     if !force {
-        let conflicts = Conflicts::between(others(), &changed_fields);
+        let conflicts = Conflicts::between(others(), changes);
         if !conflicts.is_empty() {
             return Err(Refusal::Conflicts(conflicts));
         }
     }
     for (other, entry) in &mut managed.entries {
         if other != key {
-            entry.set.subtract(&changed_fields);
-            entry.set.subtract(&changes.removed);
+            let paths = changes.seen_in(&entry.api_version);
+            entry.set.subtract(&paths.written);
+            entry.set.subtract(&paths.removed);
         }
     }
     managed.drop_empty();
     Ok(())
-}
-
-/// Removes the fields that the manager applied last time, omits now, and shares with nobody.
-fn prune(
-    types: Types<'_>,
-    kind: &FieldKind,
-    merged: Value,
-    managed: &Managed,
-    key: &ManagerKey,
-    last_set: &FieldSet,
-) -> Value {
-    if managed.entries.get(key).is_some_and(|entry| last_set.is_subset(&entry.set)) {
-        return merged;
-    }
-    let named = |set: &FieldSet| with_named_fields(types, kind, set);
-    let set_of = |value: &Value| named(&field_set_of(types, kind, value));
-    let last_set = named(last_set);
-    let merged_set = set_of(&merged);
-
-    // Remove everything that was applied last time.
-    let pruned = merge::remove(types, kind, &merged, &last_set);
-    // Add back what any manager still owns.
-    let mut removed = merged_set.clone();
-    removed.subtract(&set_of(&pruned));
-    for entry in managed.entries.values() {
-        removed.subtract(&named(&entry.set));
-    }
-    let pruned = merge::remove(types, kind, &merged, &removed);
-    // Add back fields that were removed only with their parent and never belonged to the manager.
-    let mut removed = merged_set;
-    removed.subtract(&set_of(&pruned));
-    merge::remove(types, kind, &merged, &removed.intersection(&last_set))
 }
 
 /// Fields that are never in managedFields: the server sets them, or they name the object.

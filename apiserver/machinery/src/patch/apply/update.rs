@@ -7,6 +7,7 @@ use super::managed::{
     Entry, Managed, ManagerKey, Operation, managed_fields_of, set_managed_fields,
 };
 use super::owned::Owned;
+use super::versions::{Changes, Versions};
 use super::{Request, empty_object, fields_v1};
 use crate::patch::limits::MAX_UPDATE_MANAGERS;
 
@@ -20,6 +21,17 @@ use crate::patch::limits::MAX_UPDATE_MANAGERS;
 /// Never fails: if the objects cannot be compared (a list item lacks its key), the list of `live`
 /// is kept.
 pub fn update_managed_fields(request: &Request<'_>, live: Option<&Map>, new: &mut Map) {
+    update_across_versions(request, &Versions::default(), live, new);
+}
+
+/// Like [`update_managed_fields`], for an object with managers in other versions.
+#[doc(hidden)]
+pub fn update_across_versions(
+    request: &Request<'_>,
+    versions: &Versions<'_>,
+    live: Option<&Map>,
+    new: &mut Map,
+) {
     let empty;
     let before = match live {
         Some(live) => live,
@@ -28,7 +40,7 @@ pub fn update_managed_fields(request: &Request<'_>, live: Option<&Map>, new: &mu
             &empty
         }
     };
-    let list = updated_list(request, live.is_none(), before, new)
+    let list = updated_list(request, versions, live.is_none(), before, new)
         .unwrap_or_else(|_| live.and_then(managed_fields_of).cloned());
     set_managed_fields(new, list);
 }
@@ -45,6 +57,7 @@ pub fn keep_times_when_unchanged(live: &Map, new: &mut Map) -> bool {
 
 fn updated_list(
     request: &Request<'_>,
+    versions: &Versions<'_>,
     creating: bool,
     live: &Map,
     new: &Map,
@@ -68,6 +81,7 @@ fn updated_list(
     let mut changes = compare(request.schema, request.type_id, live, new)?;
     changes.filter(request.filter);
     if start == of_live
+        && versions.others().is_empty()
         && let Some(list) = start
         && let Some(quick) = quick_update(request, list, &changes)
     {
@@ -84,6 +98,7 @@ fn updated_list(
         request.api_version,
         request.subresource,
     );
+    let changes = versions.changes(request, &managed, [live, new], changes)?;
     record_update(&mut managed, key, request, changes);
     managed.cap_updaters();
     Ok(managed.encode())
@@ -111,20 +126,19 @@ pub(super) fn record_update(
     managed: &mut Managed,
     key: ManagerKey,
     request: &Request<'_>,
-    changes: Comparison,
+    changes: Changes<'_>,
 ) {
-    let Comparison { mut added, modified, removed } = changes;
-    added.merge(modified);
     for (other, entry) in &mut managed.entries {
+        let paths = changes.seen_in(&entry.api_version);
         // The manager gets its changed fields back below, except for those that nobody owns.
         match *other == key && request.has_time() {
-            true => entry.set.subtract(&added.intersection(super::never_owned())),
-            false => entry.set.subtract(&added),
+            true => entry.set.subtract(&paths.written.intersection(super::never_owned())),
+            false => entry.set.subtract(&paths.written),
         }
-        entry.set.subtract(&removed);
+        entry.set.subtract(&paths.removed);
     }
     managed.drop_empty();
-    let mut own = added;
+    let mut own = changes.own.written;
     own.subtract(super::never_owned());
     if own.is_empty() {
         return;

@@ -135,7 +135,7 @@ proptest! {
             let value = Value::Object(object.clone());
             let types = Types::new(&world.schema);
             let there = field_set_of(types, &kind, &value);
-            let there = with_named_fields(types, &kind, &there);
+            let there = compare::with_named_fields(types, &kind, &there);
             let managed = Managed::decode(managed::managed_fields_of(&object)).expect("readable");
             for (key, entry) in managed.entries {
                 let mut absent = FieldSet::clone(&entry.set);
@@ -167,7 +167,7 @@ proptest! {
         let mut managed = Managed::decode(managed::managed_fields_of(&live)).expect("readable");
         let changes = compare(&world.schema, request.type_id, &live, &quick).expect("comparable");
         let key = ManagerKey::new("e", Operation::Update, "v1", "");
-        update::record_update(&mut managed, key, &request, changes);
+        update::record_update(&mut managed, key, &request, changes.into());
         prop_assert_eq!(managed::managed_fields_of(&quick).cloned(), managed.encode());
     }
 }
