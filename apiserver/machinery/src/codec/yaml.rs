@@ -67,6 +67,21 @@ pub fn parse_patch(bytes: &[u8]) -> Result<(Value, Option<String>), DecodeError>
     Ok((document.node.into_value(), strict_error))
 }
 
+/// Whether any node has an explicit tag, such as `!!binary`.
+#[doc(hidden)]
+pub fn has_tag(bytes: &[u8]) -> bool {
+    let Ok(text) = decode_text(bytes) else { return false };
+    let events = Parser::new_from_str(&text).map_while(Result::ok);
+    events.take(2 * YAML_NODES).any(|(event, _)| {
+        matches!(
+            event,
+            Event::Scalar(.., Some(_))
+                | Event::SequenceStart(.., Some(_))
+                | Event::MappingStart(.., Some(_))
+        )
+    })
+}
+
 /// Fast path for JSON that means the same as YAML, which is what client-go sends for apply. The two
 /// differ in non-ASCII characters, surrogates and out-of-range numbers.
 fn as_json(bytes: &[u8]) -> Option<Value> {

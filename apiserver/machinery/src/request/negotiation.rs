@@ -211,7 +211,10 @@ fn choose<'a>(
 /// The conversion that a media range requests; `None` if it is unknown.
 fn shape(range: &MediaRange<'_>, offer: Offer) -> Option<Shape> {
     let parameter = |name| range.parameters.iter().find(|(n, _)| *n == name).map(|(_, v)| *v);
-    let Some(name) = parameter("as") else { return Some(Shape::Object) };
+    let Some(name) = parameter("as") else {
+        // A group without a kind names no conversion.
+        return (offer == Offer::Document || parameter("g").is_none()).then_some(Shape::Object);
+    };
     if offer == Offer::Document || parameter("g") != Some("meta.k8s.io") {
         return None;
     }

@@ -310,7 +310,7 @@ fn unknown_patch_type(directive: &Value, patch: &Map) -> StrategicError {
 }
 
 fn no_merge_key(element: &Value, merge_key: &str) -> StrategicError {
-    StrategicError::Internal(format!(
+    StrategicError::BadRequest(format!(
         "map: {} does not contain declared merge key: {merge_key}",
         go_value(element)
     ))

@@ -184,7 +184,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
             "keyless": [{"name": "a"}]
         })
     };
-    use StrategicError::{BadRequest, Internal};
+    use StrategicError::BadRequest;
     for (patch, expected) in [
         (
             json!([]),
@@ -196,11 +196,11 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"items": [{"image": "x"}]}}),
-            Internal("map: map[image:x] does not contain declared merge key: name".into()),
+            BadRequest("map: map[image:x] does not contain declared merge key: name".into()),
         ),
         (
             json!({"spec": {"items": [{"$patch": "delete"}]}}),
-            Internal("map: map[$patch:delete] does not contain declared merge key: name".into()),
+            BadRequest("map: map[$patch:delete] does not contain declared merge key: name".into()),
         ),
         (
             json!({"spec": {"items": [{"$patch": "merge", "name": "a"}]}}),
@@ -208,7 +208,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"$setElementOrder/items": [{"name": "a"}], "items": [{"name": "zz", "image": "z"}]}}),
-            Internal(
+            BadRequest(
                 "The order in patch list:\n[map[image:z name:zz]]\n doesn't match $setElementOrder list:\n[map[name:a]]\n"
                     .into(),
             ),
