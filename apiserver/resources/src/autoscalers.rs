@@ -58,7 +58,16 @@ pub(super) fn drop_status_annotations(new: &mut Object) {
 
 /// Restores the part of the status that `v1` holds in annotations, which an update cannot change.
 pub(super) fn keep_status_annotations(new: &mut Object, old: &Object) {
-    for name in [CURRENT_METRICS, CONDITIONS] {
+    keep_annotations(new, old, [CURRENT_METRICS, CONDITIONS]);
+}
+
+/// Restores the part of the spec that `v1` holds in annotations, which a status write cannot change.
+pub(super) fn keep_spec_annotations(new: &mut Object, old: &Object) {
+    keep_annotations(new, old, [METRICS, BEHAVIOR]);
+}
+
+fn keep_annotations(new: &mut Object, old: &Object, names: [&str; 2]) {
+    for name in names {
         let path = ["metadata", "annotations", name];
         let stored = object::at(old, &path);
         if object::at(new, &path) == stored {

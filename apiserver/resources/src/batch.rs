@@ -13,7 +13,12 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         "jobs" => Strategy {
             defaults: default_job,
             prepare_create: |job| {
+                let shares_labels = has_labels_of_template(job);
                 generate_selector(job);
+                if shares_labels {
+                    object::metadata_mut(job).remove("labels");
+                    default_labels(job);
+                }
                 disabled::drop_from_template(job, &JOB_TEMPLATE);
             },
             prepare_update: |new, old| disabled::drop_from_updated(new, old, &JOB_TEMPLATE),
@@ -62,6 +67,14 @@ pub(super) fn default_labels(job: &mut Object) {
     {
         metadata.insert("labels", labels);
     }
+}
+
+/// Whether the Job's labels come from [`default_labels`], and are not merely equal to the template's.
+/// Only then do they include the generated ones, as in kube-apiserver.
+fn has_labels_of_template(job: &Object) -> bool {
+    let of_template = object::at(job, &["spec", "template", "metadata", "labels"]);
+    let own = object::at(job, &["metadata", "labels"]);
+    own.zip(of_template).is_some_and(|(own, of_template)| own.is_identical(of_template))
 }
 
 fn default_failure_policy(spec: &mut Object) {

@@ -33,6 +33,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
             defaults: autoscalers::default,
             prepare_create: autoscalers::drop_status_annotations,
             prepare_update: autoscalers::keep_status_annotations,
+            prepare_status_update: autoscalers::keep_spec_annotations,
             ..base
         },
         // The spec of a CertificateSigningRequest, including its requester, is immutable.
