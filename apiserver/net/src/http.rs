@@ -91,6 +91,8 @@ pub struct Server {
     timer: CoreTimer,
     buffer: ReadBuffer,
     shutdown: Shutdown,
+    /// The signal at which the listener closes.
+    pub(super) closing: Shutdown,
     bounds: Bounds,
 }
 
@@ -119,7 +121,14 @@ impl Server {
     /// Creates the server for one core and listener. Connections drain once `shutdown` is
     /// requested.
     pub fn new(shutdown: Shutdown, bounds: Bounds) -> Server {
-        Server { timer: CoreTimer::default(), buffer: read_buffer(), shutdown, bounds }
+        let closing = shutdown.clone();
+        Server { timer: CoreTimer::default(), buffer: read_buffer(), shutdown, closing, bounds }
+    }
+
+    /// Closes the listener at an earlier signal. Open connections continue until shutdown.
+    #[doc(hidden)]
+    pub fn accepting_until(self, closing: Shutdown) -> Server {
+        Server { closing, ..self }
     }
 
     /// The read buffer shared by its connections.

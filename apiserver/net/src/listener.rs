@@ -95,7 +95,9 @@ pub async fn serve<H, F>(
     F: Future<Output = Response<BoxedBody>> + 'static,
 {
     let open = Rc::new(Cell::new(0));
+    let shutdown = server.shutdown().clone();
     accept(server, listener, limiter, acceptor, handler, &open).await;
+    shutdown.requested().await;
     drain(&open).await;
 }
 
@@ -115,7 +117,7 @@ async fn accept<H, F>(
     loop {
         let accepted = {
             let accept = pin!(listener.accept());
-            match select(accept, pin!(server.shutdown().requested())).await {
+            match select(accept, pin!(server.closing.requested())).await {
                 Either::Left((accepted, _)) => accepted,
                 Either::Right(_) => return,
             }

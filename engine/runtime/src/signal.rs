@@ -8,7 +8,7 @@ use std::mem::MaybeUninit;
 use std::os::fd::{FromRawFd, OwnedFd};
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -35,6 +35,8 @@ struct State {
     finishing: AtomicBool,
     /// Work in progress, counted only if shutdown waits for it.
     working: AtomicUsize,
+    /// See [`Shutdown::draining`].
+    draining: OnceLock<Shutdown>,
     requested: AtomicBool,
     waiting: Mutex<Waiting>,
 }
@@ -129,6 +131,13 @@ impl Shutdown {
         (!self.0.finishing.load(Ordering::SeqCst)).then_some(Some(work))
     }
 
+    /// A signal that comes before this one: when the delay is over and [`work`](Self::work) begins to
+    /// drain, or else together with it.
+    #[doc(hidden)]
+    pub fn draining(&self) -> &Shutdown {
+        self.0.draining.get_or_init(Shutdown::default)
+    }
+
     /// Drains work in progress.
     async fn finish(&self) {
         let timeout = Duration::from_millis(self.0.drain_timeout_ms.load(Ordering::Relaxed));
@@ -136,6 +145,7 @@ impl Shutdown {
             return;
         }
         self.0.finishing.store(true, Ordering::SeqCst);
+        self.draining().raise();
         let ended = async {
             while self.0.working.load(Ordering::SeqCst) > 0 {
                 timer::sleep(POLL_INTERVAL).await;
@@ -151,6 +161,11 @@ impl Shutdown {
 
     /// Asks all cores to stop.
     pub fn request(&self) {
+        self.draining().raise();
+        self.raise();
+    }
+
+    fn raise(&self) {
         self.0.requested.store(true, Ordering::SeqCst);
         let wakers = std::mem::take(&mut self.0.lock().wakers);
         for waker in wakers.into_values() {
