@@ -235,6 +235,13 @@ mod tests {
     }
 
     #[test]
+    fn the_audit_log_rotates_by_default() {
+        let audit = parse_serve(&["mainstay".into()]).unwrap().audit;
+        let limits = (audit.audit_log_maxsize, audit.audit_log_maxbackup, audit.audit_log_maxage);
+        assert_eq!(limits, (100, 100, 366));
+    }
+
+    #[test]
     fn bad_flags_are_refused_with_a_hint() {
         for (flags, expected) in [
             (&["--data-dri", "x"][..], "--data-dir"),

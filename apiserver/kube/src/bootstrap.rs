@@ -1,5 +1,6 @@
 //! Creates the objects that every cluster starts with: system namespaces, RBAC roles, priority
-//! classes, flow control objects and the `kubernetes` Service.
+//! classes, flow control objects and the `kubernetes` Service. Those that every pod or extension server
+//! depends on are created again if they are deleted.
 
 mod trust;
 
@@ -19,6 +20,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::authn::User;
 use super::authz::reconcile::Step;
+use super::limits::SYSTEM_OBJECTS_INTERVAL;
 use super::registry::context::WriteContext;
 use super::registry::{Registry, Target};
 use super::server::KubeOptions;
@@ -61,13 +63,37 @@ pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown
     }
 }
 
-async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
-    // Namespaces come first, because namespaced objects need them.
-    try_join_all(NAMESPACES.map(|name| {
+/// Restores the system namespaces, the `kubernetes` Service, the default ServiceCIDR and the published
+/// client CAs until shutdown. As in kube-apiserver, roles and priority classes wait for the next start.
+pub(crate) async fn keep(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown) {
+    let mut was_failing = false;
+    while timer::timeout(SYSTEM_OBJECTS_INTERVAL, shutdown.requested()).await.is_none() {
+        // One object that cannot be restored must not hold up the others.
+        let results = [
+            create_namespaces(registry).await,
+            create_service_cidr(registry, options).await,
+            create_service(registry, options).await,
+            publish_client_authentication(registry, &options.told_to_others, Publish::Add).await,
+        ];
+        let error = results.into_iter().find_map(Result::err);
+        if let Some(error) = error.as_ref().filter(|_| !was_failing) {
+            tracing::warn!(%error, "cannot check or restore the system objects, retrying");
+        }
+        was_failing = error.is_some();
+    }
+}
+
+async fn create_namespaces(registry: &Registry) -> Result<(), ApiError> {
+    let all = NAMESPACES.map(|name| {
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
         create(registry, "namespaces", "", name, object)
-    }))
-    .await?;
+    });
+    try_join_all(all).await.map(drop)
+}
+
+async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+    // Namespaces come first, because namespaced objects need them.
+    create_namespaces(registry).await?;
     let access = authz::bootstrap_objects().into_iter().map(|object| reconcile(registry, object));
     let access = stream::iter(access).buffer_unordered(RBAC_CONCURRENCY).try_collect::<()>();
     let priorities = try_join_all(PRIORITIES.map(|(name, value, text)| {
@@ -77,19 +103,26 @@ async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), Ap
         });
         create_in(registry, "scheduling.k8s.io", "priorityclasses", "", name, class)
     }));
+    // The members of a cluster share their CAs. Servers on an external etcd need not.
+    let publish = if registry.storage.is_embedded() { Publish::Replace } else { Publish::Add };
+    let service = async {
+        create_service(registry, options).await?;
+        let mut observer = endpoint_reconciler::LeaseObserver::default();
+        endpoint_reconciler::announce(registry, options.advertise_address, &mut observer).await
+    };
     // These mostly wait for the disk, so they run concurrently.
     let (access, priorities, flows, published, service, range) = join!(
         access,
         priorities,
         fairness::bootstrap::ensure(registry),
-        publish_client_authentication(registry, &options.told_to_others),
-        create_service(registry, options),
+        publish_client_authentication(registry, &options.told_to_others, publish),
+        service,
         create_service_cidr(registry, options),
     );
     priorities.and(access).and(flows).and(published).and(service).and(range)
 }
 
-/// Creates the `kubernetes` Service and its endpoints.
+/// Creates the `kubernetes` Service.
 async fn create_service(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
     let address = options.service_addresses.first.address(0).to_string();
     let mut service = json!({
@@ -110,9 +143,7 @@ async fn create_service(registry: &Registry, options: &KubeOptions) -> Result<()
         service["spec"]["type"] = "NodePort".into();
         service["spec"]["ports"][0]["nodePort"] = port.into();
     }
-    create(registry, "services", "default", "kubernetes", service).await?;
-    let mut watch = endpoint_reconciler::LeaseObserver::default();
-    endpoint_reconciler::announce(registry, options.advertise_address, &mut watch).await
+    create(registry, "services", "default", "kubernetes", service).await
 }
 
 async fn create_service_cidr(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
@@ -124,13 +155,22 @@ async fn create_service_cidr(registry: &Registry, options: &KubeOptions) -> Resu
         "spec": {"cidrs": ranges},
     });
     create_in(registry, "networking.k8s.io", "servicecidrs", "", "kubernetes", range).await?;
-    mark_service_cidr_ready(registry).await
+    complete_service_cidr(registry, &ranges).await
 }
 
-/// Publishes the client CAs on every start, since they may have changed.
+/// What happens to the CAs and names that are published already.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Publish {
+    Replace,
+    /// They stay, since another server may have other flags.
+    Add,
+}
+
+/// Publishes the client CAs, which may have changed since the last start.
 async fn publish_client_authentication(
     registry: &Registry,
     published: &[(&'static str, String)],
+    publish: Publish,
 ) -> Result<(), ApiError> {
     let entry =
         registry.catalog.entry("", "v1", "configmaps").ok_or_else(ApiError::no_such_path)?;
@@ -151,8 +191,8 @@ async fn publish_client_authentication(
         create(registry, "configmaps", "kube-system", AUTHENTICATION, object).await?;
     }
     let (mut existing, _) = registry.load(&target).await?;
-    // The members of a cluster share their CAs. Servers on an external etcd need not.
-    let data = match object::map(&existing, "data").filter(|_| !registry.storage.is_embedded()) {
+    let others = object::map(&existing, "data").filter(|stored| **stored != data);
+    let data = match others.filter(|_| publish == Publish::Add) {
         Some(others) => trust::merged(others, &data, Now::new(timer::wall_clock())),
         None => data,
     };
@@ -163,8 +203,9 @@ async fn publish_client_authentication(
     registry.update(&target, existing, &server_context()).await.map(drop)
 }
 
-/// Sets the `Ready` condition of the default ServiceCIDR, as its controller would.
-async fn mark_service_cidr_ready(registry: &Registry) -> Result<(), ApiError> {
+/// Adds a second IP family that `ranges` has gained to the default ServiceCIDR, and sets its `Ready`
+/// condition, as kube-apiserver does.
+async fn complete_service_cidr(registry: &Registry, ranges: &[String]) -> Result<(), ApiError> {
     let entry = registry.catalog.entry("networking.k8s.io", "v1", "servicecidrs");
     let target = Target {
         entry: entry.ok_or_else(ApiError::no_such_path)?.clone(),
@@ -172,9 +213,19 @@ async fn mark_service_cidr_ready(registry: &Registry) -> Result<(), ApiError> {
         name: "kubernetes".into(),
         subresource: "status".into(),
     };
-    if let Some((range, _)) = registry.find(&target).await?
-        && !object::list_at(&range, &["status", "conditions"]).is_empty()
+    let found = registry.find(&target).await?;
+    let Some((mut range, _)) = found.filter(|(range, _)| !object::is_being_deleted(range)) else {
+        return Ok(());
+    };
+    let has_condition = !object::list_at(&range, &["status", "conditions"]).is_empty();
+    if let ([stored], [first, _]) = (object::list_at(&range, &["spec", "cidrs"]), ranges)
+        && stored == first.as_str()
     {
+        range.insert("spec", json!({"cidrs": ranges}));
+        let whole = Target { subresource: "".into(), ..target.clone() };
+        registry.update(&whole, range, &server_context()).await?;
+    }
+    if has_condition {
         return Ok(());
     }
     let now = Now::new(timer::wall_clock());

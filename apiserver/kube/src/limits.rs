@@ -271,6 +271,20 @@ pub(crate) const REPAIR_INTERVAL: Duration = Duration::from_secs(180);
 /// allocates first and can take [`WRITE_RETRY_MS`] to store the Service.
 pub(crate) const REPAIR_GRACE: Duration = Duration::from_millis(WRITE_RETRY_MS + 1000);
 
+/// How often the server's own objects are checked, as kube-apiserver does for its Service.
+pub(crate) const SYSTEM_OBJECTS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Conversions that one write may need for each version that has a field manager: two to compare and up
+/// to four to prune, and those twice for a kubectl that takes over from a client-side apply.
+pub(crate) const CONVERSIONS_PER_VERSION: usize = 12;
+
+/// How often a stopping core looks whether its requests have finished.
+pub(crate) const DRAIN_POLL: Duration = Duration::from_millis(10);
+
+/// The lowest rate at which a stopping server ends watches, as in kube-apiserver, so that a few do
+/// not take the whole grace period.
+pub(crate) const WATCH_ENDS_PER_SECOND: u32 = 200;
+
 /// The pause after a failed repair.
 pub(crate) const REPAIR_BACKOFF: Duration = Duration::from_secs(3);
 

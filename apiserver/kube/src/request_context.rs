@@ -4,11 +4,11 @@ use http::HeaderValue;
 use http::request::Parts;
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::request::field_selector::FieldSelector;
-use mainstay_machinery::request::negotiation::{Offer, Representation};
+use mainstay_machinery::request::negotiation::{Offer, Representation, Shape};
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::request::query::Query;
 use mainstay_machinery::request::{negotiation, path};
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_net::ConnectionInfo;
 
 use super::audit::AuditContext;
@@ -85,6 +85,15 @@ impl RequestContext {
     pub fn representation(&self, offer: Offer) -> Result<Representation, ApiError> {
         let mut representation = negotiation::representation(self.accept(), offer, self.gates())?;
         representation.pretty = self.wants_pretty();
+        if let Shape::Table(_) = representation.shape {
+            let include = self.query.text("includeObject");
+            if !matches!(include, "" | "Metadata" | "Object" | "None") {
+                return Err(ApiError::bad_request(format!(
+                    "Unable to convert to Table as requested: includeObject: Invalid value: {}: must be 'Metadata', 'Object', 'None', or empty",
+                    quoted(include)
+                )));
+            }
+        }
         Ok(representation)
     }
 

@@ -1,5 +1,6 @@
 //! The Kubernetes API server of one core: its options and parts.
 
+pub(crate) mod drain;
 mod leaderless;
 mod tasks;
 
@@ -16,6 +17,9 @@ use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::schema::Schema;
 use mainstay_resources::address_range::ServiceRanges;
 
+use self::drain::Drain;
+#[doc(hidden)]
+pub use self::drain::DrainOptions;
 use super::aggregation::{self, AggregationOptions, Remote, Remotes, Table};
 use super::audit::Auditor;
 use super::authn::{Authentication, Settings};
@@ -100,6 +104,7 @@ pub struct Kube {
     pub shutdown: Shutdown,
     /// Requested at shutdown, and when a cluster member has lost its leader.
     end_of_watches: RefCell<Shutdown>,
+    pub(crate) drain: Drain,
     /// Writes in flight, including those whose client has disconnected.
     pub writes_in_flight: Cell<usize>,
     /// This core's flow control.
@@ -181,6 +186,7 @@ impl Kube {
             deregistration: RefCell::default(),
             end_of_watches: RefCell::new(shutdown.clone()),
             shutdown,
+            drain: Drain::default(),
             writes_in_flight: Cell::new(0),
         })
     }

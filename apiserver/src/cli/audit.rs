@@ -28,13 +28,13 @@ pub struct AuditFlags {
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     pub audit_log_batch_buffer_size: usize,
     /// Size in megabytes at which the audit log is rotated; 0 disables rotation
-    #[arg(long, value_name = "MB", default_value_t = 0)]
+    #[arg(long, value_name = "MB", default_value_t = 100)]
     pub audit_log_maxsize: u64,
     /// Number of rotated audit logs to retain; 0 retains all
-    #[arg(long, value_name = "N", default_value_t = 0)]
+    #[arg(long, value_name = "N", default_value_t = 100)]
     pub audit_log_maxbackup: usize,
     /// Days to retain rotated audit logs; 0 for no limit
-    #[arg(long, value_name = "DAYS", default_value_t = 0)]
+    #[arg(long, value_name = "DAYS", default_value_t = 366)]
     pub audit_log_maxage: u64,
     /// Compress rotated audit logs with gzip
     #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,

@@ -37,6 +37,10 @@ pub(crate) struct KubernetesApiFlags {
     /// History to retain for reads at old resource versions and for resumed watches; 0 retains all
     #[arg(long, value_name = "DURATION", default_value = "5m0s", value_parser = duration::parse)]
     pub(crate) etcd_compaction_interval: Duration,
+    /// At shutdown, spread the ending of watches over at most this time, so that their clients do not
+    /// all reconnect at once
+    #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
+    pub(crate) shutdown_watch_termination_grace_period: Duration,
     /// Prefix of all keys in an external etcd
     #[arg(long, value_name = "PREFIX", default_value = "/registry")]
     pub(crate) etcd_prefix: String,
@@ -101,7 +105,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("send-retry-after-while-not-ready-once", Switch, "it listens once it is ready"),
     ("service-account-lookup", Switch, "whether the account of a token exists is always looked up"),
     ("show-hidden-metrics-for-version", Value, ALL_METRICS),
-    ("shutdown-watch-termination-grace-period", Value, "watches end at once, and resume elsewhere"),
     ("storage-backend", Value, "there is only one storage backend"),
     ("storage-initialization-timeout", Value, "it listens once the store is there"),
     ("storage-media-type", Value, "objects are written as JSON, and read in either form"),

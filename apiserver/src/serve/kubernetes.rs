@@ -90,7 +90,8 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
     };
     let gate = ConnectionLimiter::new(flags.store.bounds.max_connections);
     let (api, _) = api_options(flags)?;
-    Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options, api })
+    let stop = requests::GracefulStop::of(flags);
+    Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options, api, stop })
 }
 
 fn controllers(

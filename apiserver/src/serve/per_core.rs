@@ -2,6 +2,7 @@
 
 use std::pin::Pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::{join, join_all};
 use mainstay_engine::runtime::net::Listener;
@@ -19,7 +20,7 @@ use mainstay_net::{Bounds, Server, listener};
 use super::banner::Banner;
 use super::plan::Plan;
 use super::ports::{Endpoint, Serves};
-use super::{cluster, corruption, credentials, memory, requests};
+use super::{cluster, corruption, credentials, memory};
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
@@ -36,9 +37,6 @@ pub(super) struct CoreConfig {
 
 /// Starts the listeners on one core and serves until shutdown.
 pub(super) async fn open(core: Core, config: CoreConfig) {
-    if let Some(flags) = &config.plan.kubernetes {
-        requests::configure_shutdown(&core.shutdown, &flags.requests);
-    }
     let mut serving = Vec::new();
     let mut bootstrapping = None;
     config.options.alarms.load(&core.store).await;
@@ -58,6 +56,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             core.shutdown.clone(),
             metrics::of_core(core.number),
         );
+        etcd.set_election_timeout(Duration::from_millis(
+            config.plan.flags.cluster.election_timeout,
+        ));
         let serve = listener::serve(
             Server::new(core.shutdown.clone(), config.etcd_bounds),
             listener,
@@ -99,7 +100,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         }
         bootstrapping = Some(kube.clone()).filter(|_| core.number == 0);
         serving.push(Box::pin(listener::serve(
-            Server::new(core.shutdown.clone(), config.kubernetes_bounds),
+            port.stop.server(&kube, config.kubernetes_bounds, core.cores),
             listener,
             port.gate,
             Some(port.tls),

@@ -27,6 +27,7 @@ pub(super) struct KubePort {
     pub(super) tls: Acceptor,
     pub(super) options: KubeOptions,
     pub(super) api: ApiOptions,
+    pub(super) stop: super::requests::GracefulStop,
 }
 
 /// One etcd API listener.

@@ -18,7 +18,7 @@ use mainstay_kube::{Kube, compaction};
 use mainstay_machinery::schema::Schema;
 use mainstay_net::client::{Calls, Route, TlsFiles, TlsOptions, TlsPaths};
 use mainstay_net::listen_url::ListenAddress;
-use mainstay_net::{Bounds, Server, listener, open_files, pki};
+use mainstay_net::{Bounds, listener, open_files, pki};
 use time::OffsetDateTime;
 
 use super::banner::{Banner, banner_end};
@@ -216,7 +216,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     }
     let served = kube.clone();
     let serving = listener::serve(
-        Server::new(shutdown.clone(), config.bounds),
+        config.port.stop.server(&kube, config.bounds, post.cores),
         listener,
         config.port.gate,
         Some(config.port.tls),

@@ -1,9 +1,9 @@
 //! Builds the request handling, audit and encryption settings from flags.
 
+use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
-use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_kube::audit;
 use mainstay_kube::audit::log::Log;
 use mainstay_kube::audit::policy::Policy;
 use mainstay_kube::audit::webhook::Webhook;
@@ -11,7 +11,10 @@ use mainstay_kube::audit::{Auditor, waiting};
 use mainstay_kube::cors::CorsPolicy;
 use mainstay_kube::fairness::shared::{Settings, Shared};
 use mainstay_kube::options::ServingOptions;
+use mainstay_kube::server::DrainOptions;
 use mainstay_kube::storage::encryption::reload::Configured;
+use mainstay_kube::{Kube, audit};
+use mainstay_net::{Bounds, Server};
 
 use super::ServeError;
 use crate::cli::{AuditFlags, EncryptionFlags, RequestFlags, ServeConfig};
@@ -30,11 +33,27 @@ pub(super) fn terms(all: &ServeConfig) -> Result<Arc<ServingOptions>, ServeError
     }))
 }
 
-/// Configures graceful shutdown.
-pub(super) fn configure_shutdown(shutdown: &Shutdown, flags: &RequestFlags) {
-    shutdown.set_delay(flags.shutdown_delay_duration);
-    if flags.shutdown_send_retry_after {
-        shutdown.finish_work(flags.request_timeout);
+/// How the Kubernetes API stops.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct GracefulStop {
+    delay: Duration,
+    drain: DrainOptions,
+}
+
+impl GracefulStop {
+    pub(super) fn of(flags: &ServeConfig) -> GracefulStop {
+        let drain = DrainOptions {
+            sends_retry_after: flags.requests.shutdown_send_retry_after,
+            watch_grace: flags.api.shutdown_watch_termination_grace_period,
+        };
+        GracefulStop { delay: flags.requests.shutdown_delay_duration, drain }
+    }
+
+    /// The HTTP server of one of the `cores`.
+    pub(super) fn server(self, kube: &Rc<Kube>, bounds: Bounds, cores: usize) -> Server {
+        kube.shutdown.set_delay(self.delay);
+        let closing = kube.drain_on_stop(self.drain, cores);
+        Server::new(kube.shutdown.clone(), bounds).accepting_until(closing)
     }
 }
 

@@ -106,6 +106,8 @@ pub(super) async fn create_unstored(
     object: &mut Object,
     context: &WriteContext,
 ) -> Result<(), ApiError> {
+    let name = if target.name.is_empty() { object::name(object) } else { target.name.as_str() };
+    let target = &Target { name: name.into(), ..target.clone() };
     let mut rounds = Rounds::default();
     change(registry, target, object, None, context, &mut rounds).await?;
     if rounds.wants_second {

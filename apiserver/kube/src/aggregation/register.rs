@@ -1,5 +1,5 @@
-//! Auto-registers `APIService` objects for local APIs: once at start for built-in group versions,
-//! and continuously for custom resources.
+//! Auto-registers `APIService` objects for local APIs. A missing one is created. Its spec is corrected
+//! once at start for a built-in group version, and continuously for custom resources.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,12 +79,11 @@ impl Registered {
             found.iter().map(|one| (object::name(one), one)).collect();
         let mut steps = Vec::new();
         for (name, object) in desired {
-            // An object that an administrator deleted stays deleted until the next start.
             let is_done = managed(object) == AT_START && self.settled.contains(name);
             self.settled.insert(name.clone());
             match by_name.get(name.as_str()) {
-                _ if is_done => {}
                 None => steps.push(Step::Create(object.clone())),
+                Some(_) if is_done => {}
                 // A user has replaced it with an aggregated server.
                 Some(found) if managed(found).is_empty() => {}
                 Some(found) if managed(found) == AT_START && !at_start.contains(name) => {}
@@ -135,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn built_in_objects_are_created_once_and_custom_ones_maintained() {
+    fn missing_objects_are_created_and_replaced_ones_left_alone() {
         let all = [("v1.apps", AT_START), ("v1.a", ALWAYS), ("v2.apps", AT_START)];
         let desired: BTreeMap<String, Object> =
             all.map(|(name, managed)| (name.to_owned(), service(name, managed, 1))).into();
@@ -148,12 +147,9 @@ mod tests {
         ];
         let steps = registered.steps(&desired, &found);
         assert_eq!(names(&steps), ["+v1.a", "=v1.apps", "+v2.apps", "-v1.old", "-v1.gone"]);
-        assert_eq!(
-            names(&registered.steps(&desired, &[])),
-            ["+v1.a"],
-            "the others were there once"
-        );
-        let replaced = [service("v1.a", "", 7)];
+        assert_eq!(names(&registered.steps(&desired, &[])), ["+v1.a", "+v1.apps", "+v2.apps"]);
+        let replaced =
+            [service("v1.a", "", 7), service("v1.apps", "", 7), service("v2.apps", AT_START, 7)];
         assert!(registered.steps(&desired, &replaced).is_empty(), "another server has its place");
     }
 

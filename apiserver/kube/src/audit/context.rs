@@ -21,11 +21,12 @@ use mainstay_machinery::value::PROTOBUF_PREFIX;
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo};
 
 use super::Auditor;
-use super::event::{Constraint, Event, Person, Reference, Status, timestamp};
+use super::event::{Annotations, Constraint, Event, Person, Reference, Status, timestamp};
 use super::policy::{Level, Ruling, Stage};
 use crate::authn::User;
 use crate::authz::authorizers::Decision;
 use crate::fairness::is_long_running;
+use crate::registry::context::Warnings;
 use crate::request_context::RequestContext;
 use crate::response;
 use crate::response::{HttpResponse, encoding};
@@ -44,6 +45,7 @@ struct Record {
     auditor: Arc<Auditor>,
     ruling: Ruling,
     event: Box<Event>,
+    annotations: Annotations,
     ended: Cell<bool>,
 }
 
@@ -84,7 +86,7 @@ impl Record {
             ..Event::default()
         };
         let (auditor, ended) = (auditor.clone(), Cell::new(false));
-        Record { auditor, ruling, event: Box::new(event), ended }
+        Record { auditor, ruling, event: Box::new(event), annotations: Annotations::new(), ended }
     }
 
     fn omits(&self, stage: Stage) -> bool {
@@ -92,12 +94,12 @@ impl Record {
     }
 
     async fn write(&mut self, stage: Stage) -> bool {
-        self.omits(stage) || self.auditor.write(&mut self.event, stage).await
+        self.omits(stage) || self.auditor.write(&mut self.event, &self.annotations, stage).await
     }
 
     fn send(&mut self, stage: Stage) {
         if !self.omits(stage) {
-            self.auditor.send(&mut self.event, stage);
+            self.auditor.send(&mut self.event, &self.annotations, stage);
         }
     }
 
@@ -258,6 +260,17 @@ impl AuditContext {
         });
     }
 
+    /// Records the annotations that admission and the handlers have collected so far.
+    pub(crate) fn annotate(&self, notes: &Warnings) {
+        self.change(|record| {
+            for (key, annotation) in notes.take_annotations() {
+                if !annotation.of_request || record.ruling.level >= Level::Request {
+                    record.annotations.entry(key).or_insert(annotation.value);
+                }
+            }
+        });
+    }
+
     /// Records the request object. `complete` applies its defaults.
     pub fn requested(&self, sent: &Object, complete: impl FnOnce(Object) -> Object) {
         self.change(|record| {
@@ -299,6 +312,7 @@ impl AuditContext {
         response: HttpResponse,
     ) -> HttpResponse {
         let Some(auditor) = auditor else { return response };
+        self.annotate(&call.warnings);
         let code = response.status().as_u16();
         let Some(mut record) = self.0.take() else {
             // The request was not authenticated, so only its rejection is recorded.

@@ -47,6 +47,18 @@ pub struct Event {
     pub annotations: BTreeMap<&'static str, String>,
 }
 
+/// Annotations whose keys come from policies and webhooks, which [`Event`] cannot hold.
+pub(super) type Annotations = BTreeMap<String, String>;
+
+/// An event whose annotations have been taken out, with all annotations.
+#[derive(Serialize)]
+struct Annotated<'a> {
+    #[serde(flatten)]
+    event: &'a Event,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    annotations: BTreeMap<&'a str, &'a String>,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
 pub struct Person {
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -152,24 +164,49 @@ const TRUNCATED: &str = "audit.k8s.io/truncated";
 impl Event {
     /// Serializes the event at a stage as one line.
     pub fn line(&mut self, stage: Stage, now: SystemTime) -> String {
-        self.stage = stage.text();
-        self.stage_timestamp = match stage {
-            Stage::RequestReceived => self.request_received_timestamp.clone(),
-            _ => timestamp(now),
-        };
-        escaped(&serde_json::to_string(self).expect("an event is JSON")) + "\n"
+        self.line_with(&Annotations::new(), stage, now)
     }
 
     /// Like [`line`](Self::line), dropping the objects to fit `most` bytes. Returns `None` if it
     /// still does not fit.
     pub fn short_line(&mut self, stage: Stage, now: SystemTime, most: usize) -> Option<String> {
-        let line = self.line(stage, now);
+        self.short_line_with(&Annotations::new(), stage, now, most)
+    }
+
+    /// The event's own annotations take precedence over `more`.
+    pub(super) fn line_with(
+        &mut self,
+        more: &Annotations,
+        stage: Stage,
+        now: SystemTime,
+    ) -> String {
+        self.stage = stage.text();
+        self.stage_timestamp = match stage {
+            Stage::RequestReceived => self.request_received_timestamp.clone(),
+            _ => timestamp(now),
+        };
+        let own = std::mem::take(&mut self.annotations);
+        let more = more.iter().map(|(key, value)| (key.as_str(), value));
+        let annotations = more.chain(own.iter().map(|(key, value)| (*key, value))).collect();
+        let json = serde_json::to_string(&Annotated { event: self, annotations });
+        self.annotations = own;
+        escaped(&json.expect("an event is JSON")) + "\n"
+    }
+
+    pub(super) fn short_line_with(
+        &mut self,
+        more: &Annotations,
+        stage: Stage,
+        now: SystemTime,
+        most: usize,
+    ) -> Option<String> {
+        let line = self.line_with(more, stage, now);
         if line.len() <= most {
             return Some(line);
         }
         let mut short = Event { request_object: None, response_object: None, ..self.clone() };
         short.annotations.insert(TRUNCATED, "true".to_owned());
-        Some(short.line(stage, now)).filter(|line| line.len() <= most)
+        Some(short.line_with(more, stage, now)).filter(|line| line.len() <= most)
     }
 }
 

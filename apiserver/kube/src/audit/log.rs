@@ -163,20 +163,32 @@ fn open(path: &Path) -> io::Result<File> {
 }
 
 impl LogFile {
-    fn open(settings: Settings) -> io::Result<LogFile> {
+    fn open(mut settings: Settings) -> io::Result<LogFile> {
         if settings.path == Path::new("-") {
             return Ok(LogFile { settings, file: None, bytes: 0, backups: None });
         }
         let file = open(&settings.path)?;
-        let bytes = file.metadata()?.len();
-        Ok(LogFile { settings, file: Some(file), bytes, backups: None })
+        let metadata = file.metadata()?;
+        // A pipe or device cannot be rotated, nor a name for a descriptor, whatever that leads to.
+        let descriptors = ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"];
+        if !metadata.is_file() || descriptors.iter().any(|name| settings.path.starts_with(name)) {
+            settings.most_bytes = 0;
+        }
+        Ok(LogFile { settings, file: Some(file), bytes: metadata.len(), backups: None })
     }
 
     fn write(&mut self, text: &str) -> io::Result<()> {
         let length = text.len() as u64;
         let most = self.settings.most_bytes;
-        if self.file.is_some() && most > 0 && self.bytes > 0 && self.bytes + length > most {
-            self.rotate(SystemTime::now())?;
+        let is_full = most > 0 && self.bytes > 0 && self.bytes + length > most;
+        if is_full
+            && self.file.is_some()
+            && let Err(error) = self.rotate(SystemTime::now())
+        {
+            // A long file is better than lost events. The next attempt is as far away as after a success.
+            let path = self.settings.path.display();
+            tracing::error!("--audit-log-path: cannot rotate {path}, so it keeps growing: {error}");
+            self.bytes = 0;
         }
         match &mut self.file {
             Some(file) => file.write_all(text.as_bytes())?,
@@ -188,7 +200,11 @@ impl LogFile {
 
     fn rotate(&mut self, now: SystemTime) -> io::Result<()> {
         let path = &self.settings.path;
-        fs::rename(path, backup_path(path, now)?)?;
+        match fs::rename(path, backup_path(path, now)?) {
+            // Another program has moved it away.
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            result => result?,
+        }
         self.file = Some(open(path)?);
         self.bytes = 0;
         let backups = match &mut self.backups {
@@ -215,6 +231,28 @@ mod tests {
             fs::create_dir_all(&path).unwrap();
             Folder(path)
         }
+    }
+
+    #[test]
+    fn a_failed_rotation_loses_no_event() {
+        let folder = Folder::new("stuck");
+        // The name of a rotated file is longer, and exceeds the file system's limit.
+        let path = folder.0.join("a".repeat(250));
+        let (mode, compress) = (Mode::Blocking, false);
+        let settings = Settings {
+            path: path.clone(),
+            mode,
+            most_bytes: 4,
+            backups: 0,
+            days: 0,
+            compress,
+            waiting: 1,
+        };
+        let mut file = LogFile::open(settings.clone()).unwrap();
+        ["one\n", "two\n", "three\n"].into_iter().for_each(|line| file.write(line).unwrap());
+        assert_eq!(fs::read_to_string(&path).unwrap(), "one\ntwo\nthree\n");
+        let device = LogFile::open(Settings { path: "/dev/null".into(), ..settings }).unwrap();
+        assert_eq!(device.settings.most_bytes, 0);
     }
 
     impl Drop for Folder {

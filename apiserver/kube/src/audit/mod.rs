@@ -16,7 +16,7 @@ pub use context::AuditContext;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
 
-use self::event::Event;
+use self::event::{Annotations, Event};
 use self::log::Log;
 use self::policy::{Policy, Stage};
 use self::webhook::Webhook;
@@ -40,11 +40,11 @@ struct Lines {
 }
 
 impl Auditor {
-    fn lines(&self, event: &mut Event, stage: Stage) -> Lines {
+    fn lines(&self, event: &mut Event, more: &Annotations, stage: Stage) -> Lines {
         let now = timer::wall_clock();
         let mut line = |most| match most {
-            0 => Some(event.line(stage, now)),
-            most => event.short_line(stage, now, most),
+            0 => Some(event.line_with(more, stage, now)),
+            most => event.short_line_with(more, stage, now, most),
         };
         let logged = self.log.as_ref().and_then(|_| line(self.logged_bytes));
         let sent = match &self.webhook {
@@ -56,8 +56,8 @@ impl Auditor {
     }
 
     /// Writes an event and returns whether the request may continue.
-    async fn write(&self, event: &mut Event, stage: Stage) -> bool {
-        let lines = self.lines(event, stage);
+    async fn write(&self, event: &mut Event, more: &Annotations, stage: Stage) -> bool {
+        let lines = self.lines(event, more, stage);
         let mut may_go_on = true;
         if let (Some(line), Some(log)) = (lines.logged, &self.log) {
             may_go_on &= log.write(line).await || log.mode != Mode::BlockingStrict;
@@ -69,8 +69,8 @@ impl Auditor {
     }
 
     /// Queues an event without waiting.
-    fn send(&self, event: &mut Event, stage: Stage) {
-        let lines = self.lines(event, stage);
+    fn send(&self, event: &mut Event, more: &Annotations, stage: Stage) {
+        let lines = self.lines(event, more, stage);
         if let (Some(line), Some(log)) = (lines.logged, &self.log) {
             log.send(line);
         }

@@ -70,12 +70,17 @@ pub async fn request_token(
         }
     }
     let end = now + if is_extended { EXTENDED_SECONDS } else { seconds };
+    let id = registry.random.uuid();
     let claims = json!({
         "aud": request["spec"]["audiences"], "exp": end, "iat": now, "nbf": now,
-        "iss": issuer.name(), "jti": registry.random.uuid(), "kubernetes.io": private,
+        "iss": issuer.name(), "jti": id, "kubernetes.io": private,
         "sub": format!("{SERVICE_ACCOUNT_PREFIX}{}:{}", account.namespace, account.name),
     });
     let token = issuer.sign(&claims).ok_or_else(|| ApiError::internal("no random bytes"))?;
+    // Links the audit events of the token's use to that of its issue.
+    context
+        .warnings
+        .annotate("authentication.kubernetes.io/issued-credential-id", format!("JTI={id}"));
     let metadata = object::metadata_mut(&mut request);
     metadata.insert("uid", object::uid(&owner).into());
     metadata.insert("creationTimestamp", context.now.seconds().into());

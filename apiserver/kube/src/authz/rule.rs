@@ -76,12 +76,14 @@ impl Rule {
             && (self.names.is_empty() || self.names.iter().any(|name| name == attributes.name))
     }
 
+    /// Rules are compared with the joined name, so a review may name `pods/log` as its resource.
     fn has_resource(&self, resource: &str, subresource: &str) -> bool {
-        self.resources.iter().any(|own| match own.split_once('/') {
-            None => own == ALL || (subresource.is_empty() && own == resource),
-            Some((owner, part)) => {
-                !part.is_empty() && part == subresource && (owner == ALL || owner == resource)
-            }
+        self.resources.iter().any(|own| {
+            let owner = match subresource {
+                "" => return own == ALL || own == resource,
+                part => own.strip_suffix(part).and_then(|rest| rest.strip_suffix('/')),
+            };
+            own == ALL || owner.is_some_and(|owner| owner == ALL || owner == resource)
         })
     }
 
@@ -171,6 +173,7 @@ mod tests {
         let scales = json!({"verbs": ["*"], "apiGroups": ["*"], "resources": ["*/scale"]});
         let named = json!({"verbs": ["get"], "apiGroups": [""], "resources": ["pods"], "resourceNames": ["a"]});
         let paths = json!({"verbs": ["get"], "nonResourceURLs": ["/apis/*"]});
+        let logs = json!({"verbs": ["get"], "apiGroups": [""], "resources": ["pods/log"]});
         let base = Attributes { verb: "get", resource: "pods", ..Attributes::default() };
         for (value, attributes, expected) in [
             (&pods, base, true),
@@ -179,6 +182,11 @@ mod tests {
             (&pods, Attributes { group: "apps", ..base }, false),
             (&scales, Attributes { subresource: "scale", ..base }, true),
             (&scales, base, false),
+            (&scales, Attributes { resource: "pods/scale", ..base }, false),
+            (&logs, Attributes { resource: "pods/log", ..base }, true),
+            (&logs, Attributes { subresource: "log", ..base }, true),
+            (&logs, Attributes { subresource: "og", ..base }, false),
+            (&pods, Attributes { resource: "pods/log", ..base }, false),
             (&named, Attributes { name: "a", ..base }, true),
             (&named, base, false),
             (&paths, Attributes { path: "/apis/x", resource: "", ..base }, true),

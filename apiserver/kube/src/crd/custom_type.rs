@@ -4,7 +4,7 @@ use super::columns::Column;
 use super::conversion::Conversion;
 use super::json_path::JsonPath;
 use super::schema::CustomSchema;
-use super::{cel, defaults, embedded, validate};
+use super::{cel, embedded, validate};
 use crate::registry::context::Warnings;
 use mainstay_cel::Budget;
 use mainstay_cel::limits::COST_PER_OBJECT;
@@ -49,7 +49,7 @@ pub struct Row {
 impl CustomType {
     /// Applies the schema's defaults.
     pub fn complete(&self, object: &mut Object) {
-        defaults::apply_to_fields(object, self.schema.value());
+        self.apply_defaults(object, self.schema.value());
     }
 
     /// Validates an object against the schema, ratcheting against `old`.

@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
+use mainstay_resources::validation::field_ref::FieldRef;
 
 use super::conditions::{condition, set_condition};
+use super::rules::bad_ca_bundle;
 use super::str_field;
 
 /// Computes a CRD's accepted names and conditions, given the other CRDs of its group.
@@ -23,6 +25,10 @@ pub fn status(definition: &Object, others: &[&Object], now: &str) -> Object {
         before.iter().any(|one| one["type"] == "Established" && one["status"] == "True");
     let established = match conflict {
         _ if was_established => None,
+        None if bad_ca_bundle(&FieldRef::of(definition, "spec")).is_some() => {
+            let message = "The conversion webhook CABundle is invalid";
+            Some(condition("Established", false, "InvalidCABundle", message))
+        }
         None => Some(condition(
             "Established",
             true,

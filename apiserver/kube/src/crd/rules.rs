@@ -62,7 +62,7 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-fn bad_ca_bundle(spec: &FieldRef<'_>) -> Option<FieldError> {
+pub(super) fn bad_ca_bundle(spec: &FieldRef<'_>) -> Option<FieldError> {
     let bundle = spec.descend(&["conversion", "webhook", "clientConfig", "caBundle"]);
     let pem = STANDARD.decode(bundle.text()).ok().filter(|pem| !pem.is_empty())?;
     let has_certificate = CertificateDer::pem_slice_iter(&pem)

@@ -9,12 +9,15 @@ use mainstay_machinery::object::{self, Object};
 use super::{CustomType, defaults, prune};
 
 impl CustomType {
-    /// Converts a stored object to this version, whose name is `api_version`.
-    pub(crate) fn read_stored(&self, object: &mut Object, api_version: &str) {
+    /// Converts a stored object to this version, whose name is `api_version`. One that `is_complete` got
+    /// the defaults of its own version before a webhook converted it, and gets no others.
+    pub(crate) fn read_stored(&self, object: &mut Object, api_version: &str, is_complete: bool) {
         let stored = self.schema.value_of(object::text(object, "apiVersion"));
         let schema = stored.unwrap_or_else(|| self.schema.value());
         self.prune(object, schema);
-        defaults::apply_to_fields(object, schema);
+        if !is_complete {
+            self.apply_defaults(object, schema);
+        }
         if !std::ptr::eq(schema, self.schema.value()) {
             self.prune(object, self.schema.value());
         }
@@ -25,7 +28,7 @@ impl CustomType {
     pub(crate) fn complete_stored(&self, object: &mut Object) {
         if let Some(schema) = self.schema.value_of(object::text(object, "apiVersion")) {
             self.prune(object, schema);
-            defaults::apply_to_fields(object, schema);
+            self.apply_defaults(object, schema);
         }
     }
 
@@ -42,6 +45,17 @@ impl CustomType {
     /// [`read_stored`]: Self::read_stored
     pub(crate) fn is_served_as_stored(&self) -> bool {
         !self.has_defaults && !self.schema.has_changed()
+    }
+
+    pub(super) fn apply_defaults(&self, object: &mut Object, schema: &Value) {
+        defaults::apply_to_fields(object, schema);
+        // Only in the metadata of an embedded resource may a default have unknown fields.
+        if self.has_defaults
+            && self.schema.has_embedded()
+            && !self.schema.preserves_unknown_fields()
+        {
+            prune::prune_root(object, schema, &mut Vec::new());
+        }
     }
 
     fn prune(&self, object: &mut Object, schema: &Value) {

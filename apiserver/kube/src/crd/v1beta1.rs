@@ -26,7 +26,8 @@ pub(crate) fn upgrade(definition: &mut Object) {
     let spec = object::map_mut(definition, "spec");
     // kube-apiserver always writes `version`. Data directories of this server can hold CRDs in the
     // form of v1 under the name v1beta1.
-    if !spec.contains_key("version") {
+    if !spec.contains_key("version") && !SHARED_FIELDS.iter().any(|(_, old)| spec.contains_key(old))
+    {
         return;
     }
     object::default_text(spec, "scope", "Namespaced");
@@ -78,6 +79,14 @@ fn conversion(conversion: &mut Map) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_shared_schema_marks_the_old_form_even_without_a_version() {
+        let spec =
+            upgraded(json!({"versions": [{"name": "v1"}], "validation": {"openAPIV3Schema": {}}}));
+        assert_eq!(spec["preserveUnknownFields"], true);
+        assert_eq!(spec["versions"][0]["schema"], json!({"openAPIV3Schema": {}}));
+    }
 
     fn upgraded(spec: Value) -> Value {
         let mut definition = Object::new();

@@ -69,8 +69,8 @@ where
     let begun_us = timer::monotonic_us();
     let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";
     let running = (!is_long).then(|| Running::short(is_write(&call.info)));
-    let Some(work) = shutdown::begin(&kube.shutdown, &call, is_long) else {
-        return shutdown::rejection(&call);
+    let Some(work) = shutdown::begin(&kube, &call) else {
+        return shutdown::rejection(&kube, &call);
     };
     let terms = &kube.options.terms;
     let (attributes, cors_headers) =

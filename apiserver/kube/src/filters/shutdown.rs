@@ -1,38 +1,41 @@
-//! Request handling during graceful shutdown (`--shutdown-send-retry-after`).
+//! Request handling during graceful shutdown.
 
 use http::header::{CONNECTION, RETRY_AFTER};
 use http::{HeaderValue, StatusCode, Version};
-use mainstay_engine::runtime::signal::{Shutdown, Work};
+use mainstay_machinery::status::ApiError;
 use mainstay_net::GoAway;
 
+use crate::fairness::is_long_running;
 use crate::request_context::RequestContext;
 use crate::response;
 use crate::response::HttpResponse;
+use crate::server::Kube;
+use crate::server::drain::InFlight;
 
 /// Health and metrics paths are served until the process exits.
 const EXEMPT: [&str; 4] = ["/readyz", "/livez", "/healthz", "/metrics"];
 
 /// Registers a request that shutdown waits for. Returns `None` if new requests are being rejected.
-pub(super) fn begin(
-    shutdown: &Shutdown,
-    call: &RequestContext,
-    is_long: bool,
-) -> Option<Option<Work>> {
-    let is_exempt = EXEMPT.iter().any(|prefix| call.info.path.starts_with(prefix));
-    if is_exempt {
-        return Some(None);
+pub(super) fn begin(kube: &Kube, call: &RequestContext) -> Option<Option<InFlight>> {
+    if kube.shutdown.draining().is_requested() {
+        return EXEMPT.iter().any(|prefix| call.info.path.starts_with(prefix)).then_some(None);
     }
-    let work = shutdown.work()?;
     // Shutdown does not wait for long-running requests.
-    Some(work.filter(|_| !is_long))
+    Some((!is_long_running(&call.info)).then(|| kube.drain.request()))
 }
 
-/// A 429 that closes the connection, so that the client retries at another server behind the same
-/// address.
-pub(super) fn rejection(call: &RequestContext) -> HttpResponse {
-    let text = "The apiserver is shutting down, please try again later.\n";
-    let mut response = response::text(StatusCode::TOO_MANY_REQUESTS, text);
-    response.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("5"));
+/// A 429 or 503 that closes the connection, so that the client retries at another server behind the
+/// same address.
+pub(super) fn rejection(kube: &Kube, call: &RequestContext) -> HttpResponse {
+    let (mut response, seconds) = if kube.drain.sends_retry_after() {
+        let text = "The apiserver is shutting down, please try again later.\n";
+        (response::text(StatusCode::TOO_MANY_REQUESTS, text), "5")
+    } else {
+        let code = StatusCode::SERVICE_UNAVAILABLE;
+        let error = ApiError::new(code, "ServiceUnavailable", "apiserver is shutting down");
+        (response::error(&error, call.error_representation()), "1")
+    };
+    response.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static(seconds));
     match call.head.version {
         Version::HTTP_2 => drop(response.extensions_mut().insert(GoAway)),
         _ => drop(response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"))),

@@ -21,8 +21,7 @@ impl ResourceRequest<'_> {
         let context = self.context(options);
         let object = self.decode_any_size(body, &context).await?;
         let created = self.kube.registry.create(&self.target, object, &context).await;
-        self.pass_on_warnings(&context);
-        self.saved(created?)
+        self.saved(created?, &context).await
     }
 
     pub(super) fn is_bindings(&self) -> bool {
@@ -70,9 +69,7 @@ impl ResourceRequest<'_> {
         admission::evict(&self.kube.registry, &self.target, &self.user).await?;
         admission::admit_unstored(&self.kube.registry, &self.target, &mut eviction, &context)
             .await?;
-        let evicted = self.kube.registry.evict(&self.target, &eviction, options, &context).await;
-        self.pass_on_warnings(&context);
-        evicted?;
+        self.kube.registry.evict(&self.target, &eviction, options, &context).await?;
         self.plain(StatusCode::CREATED, created())
     }
 
@@ -85,7 +82,6 @@ impl ResourceRequest<'_> {
         admission::admit_unstored(registry, &self.target, &mut request, &context).await?;
         let response =
             token_request::request_token(registry, settings, &self.target, request, &context).await;
-        self.pass_on_warnings(&context);
         self.plain(StatusCode::CREATED, response?)
     }
 

@@ -15,7 +15,7 @@ use crate::response::{HttpResponse, encoding, lists};
 
 impl ResourceRequest<'_> {
     pub(super) async fn delete(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let options = self.delete_options(body)?;
+        let (options, orphan_dependents) = self.delete_options(body)?;
         self.warn_of_orphans(&options);
         admission::delete(&self.kube.registry, &self.target, &self.user).await?;
         let deletion =
@@ -28,6 +28,10 @@ impl ResourceRequest<'_> {
             Deleted::Gone(object) if !self.target.entry.strategy.returns_deleted => {
                 self.plain(StatusCode::OK, success_status(&self.target, &object))
             }
+            // Only the deprecated way to ask for a cascade tells that the deletion is pending.
+            Deleted::Marked(object) if orphan_dependents == Some(false) => {
+                self.response(StatusCode::ACCEPTED, object)
+            }
             Deleted::Gone(object) | Deleted::Marked(object) => {
                 self.response(StatusCode::OK, object)
             }
@@ -35,7 +39,7 @@ impl ResourceRequest<'_> {
     }
 
     pub(super) async fn delete_collection(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let options = self.delete_options(body)?;
+        let (options, _) = self.delete_options(body)?;
         let list = ListOptions::read(&self.call.query, false)?;
         let representation = self.call.representation(self.offer())?;
         let registry = &self.kube.registry;
@@ -55,14 +59,16 @@ impl ResourceRequest<'_> {
         lists::from_reader(registry, &self.target.entry, &head, reader, style).await
     }
 
-    fn delete_options(&self, body: &Bytes) -> Result<DeleteOptions, ApiError> {
+    /// The options, and `orphanDependents` as it was sent.
+    fn delete_options(&self, body: &Bytes) -> Result<(DeleteOptions, Option<bool>), ApiError> {
         if body.is_empty() {
-            return DeleteOptions::from_query(&self.call.query);
+            let query = &self.call.query;
+            return Ok((DeleteOptions::from_query(query)?, query.boolean("orphanDependents")));
         }
         self.call.trail.sent(body);
         let format = self.body_format()?;
         let value = encoding::decode_delete_options(body, format)?;
-        DeleteOptions::from_body(&value)
+        Ok((DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool()))
     }
 
     /// Warns that deleting a Job orphans its pods by default.

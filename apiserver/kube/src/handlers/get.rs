@@ -10,6 +10,10 @@ impl ResourceRequest<'_> {
     pub(super) async fn get(&self) -> Result<HttpResponse, ApiError> {
         // Negotiation fails before storage is read.
         let representation = self.call.representation(self.offer())?;
+        if self.call.query.boolean("export") == Some(true) {
+            let reason = "the export parameter, deprecated since v1.14, is no longer supported";
+            return Err(ApiError::bad_request(reason));
+        }
         let version = read_resource_version(self.call.query.text("resourceVersion"))?;
         let stored = self.kube.registry.get_stored(&self.target, version).await?;
         self.stored(&stored, representation)

@@ -14,6 +14,7 @@ mod target;
 mod update;
 mod watch;
 
+use std::ops::Deref;
 use std::rc::Rc;
 
 use bytes::Bytes;
@@ -27,7 +28,7 @@ use mainstay_machinery::status::ApiError;
 use self::target::find_target;
 use crate::authn::User;
 use crate::registry::Target;
-use crate::registry::context::WriteContext;
+use crate::registry::context::{Warnings, WriteContext};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
@@ -80,7 +81,11 @@ pub(crate) async fn begin_write<G: 'static>(
     let (working, waiting) = detached::detach(async move {
         let _guard = guard;
         let request = ResourceRequest { kube: &kube, call: &call, target, user };
-        crate::storage::with_deadline(deadline_ms, std::pin::pin!(route(request, body))).await
+        let response =
+            crate::storage::with_deadline(deadline_ms, std::pin::pin!(route(request, body))).await;
+        // A client that has disconnected gets no response, but its audit event is still complete.
+        call.trail.annotate(&call.warnings);
+        response
     });
     spawn_local(working);
     Ok(Box::pin(waiting))
@@ -103,12 +108,10 @@ pub async fn heartbeat(
 
 async fn route(handler: ResourceRequest<'_>, body: Bytes) -> Result<HttpResponse, ApiError> {
     let ResourceRequest { call, target, .. } = &handler;
-    if let Some(warning) = deprecation(target) {
+    let of_custom = || target.entry.custom.as_ref()?.deprecation.as_deref();
+    if let Some(warning) = deprecation(target).or_else(of_custom) {
         call.warnings.add(warning);
-    }
-    let custom = target.entry.custom.as_ref();
-    if let Some(warning) = custom.and_then(|custom| custom.deprecation.as_ref()) {
-        call.warnings.add(warning.as_str());
+        call.warnings.annotate("k8s.io/deprecated", "true");
     }
 
     // Large futures are boxed to keep the future of a read small.
@@ -148,19 +151,36 @@ impl ResourceRequest<'_> {
         Now::new(timer::wall_clock())
     }
 
-    fn context(&self, options: WriteOptions) -> WriteContext {
-        WriteContext {
+    fn context(&self, options: WriteOptions) -> Write<'_> {
+        let context = WriteContext {
             field_manager: options.field_manager_or_agent(&self.call.head.headers),
             options,
             now: self.now(),
             warnings: Default::default(),
             user: self.user.clone(),
-        }
+        };
+        Write { context, of_request: &self.call.warnings }
     }
+}
 
-    /// Copies the write's warnings to the response.
-    fn pass_on_warnings(&self, context: &WriteContext) {
-        self.call.warnings.absorb(&context.warnings);
+/// The context of a request's write. However the write ends, its warnings reach the response, and its
+/// annotations the audit event.
+struct Write<'a> {
+    context: WriteContext,
+    of_request: &'a Warnings,
+}
+
+impl Deref for Write<'_> {
+    type Target = WriteContext;
+
+    fn deref(&self) -> &WriteContext {
+        &self.context
+    }
+}
+
+impl Drop for Write<'_> {
+    fn drop(&mut self) {
+        self.of_request.absorb(&self.context.warnings);
     }
 }
 

@@ -28,15 +28,13 @@ impl ResourceRequest<'_> {
         let registry = &self.kube.registry;
         if self.target.subresource == "scale" {
             let scale = Box::pin(registry.patch_scale(&self.target, kind, body, &context)).await;
-            self.pass_on_warnings(&context);
             return self.scale(scale?);
         }
         if let Some(stored) = registry.renew_by_patch(&self.target, kind, body, &context).await? {
             return self.stored(&stored, self.call.representation(self.offer())?);
         }
         let saved = registry.patch(&self.target, kind, body, &context).await;
-        self.pass_on_warnings(&context);
-        self.saved(saved?)
+        self.saved(saved?, &context).await
     }
 }
 

@@ -8,6 +8,7 @@ use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
+use crate::registry::context::WriteContext;
 use crate::registry::update::Saved;
 use crate::response;
 use crate::response::shape::IncludeObject;
@@ -83,10 +84,17 @@ impl ResourceRequest<'_> {
     }
 
     /// Responds with an object that was just written.
-    pub(super) fn saved(&self, saved: Saved) -> Result<HttpResponse, ApiError> {
+    pub(super) async fn saved(
+        &self,
+        mut saved: Saved,
+        context: &WriteContext,
+    ) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
         let (registry, entry) = (&self.kube.registry, &self.target.entry);
+        if entry.is_converted_to_store() {
+            saved = Box::pin(registry.read_back(entry, saved, context.options.dry_run)).await?;
+        }
         Ok(lists::saved(registry, entry, saved, representation, include, self.now()))
     }
 

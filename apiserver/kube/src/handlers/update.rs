@@ -93,7 +93,6 @@ impl ResourceRequest<'_> {
         if self.target.subresource == "scale" {
             let scale = self.decode_subresource(body, &context)?;
             let scale = Box::pin(registry.update_scale(&self.target, scale, &context)).await;
-            self.pass_on_warnings(&context);
             return self.scale(scale?);
         }
         let format = self.body_format()?.into();
@@ -106,8 +105,7 @@ impl ResourceRequest<'_> {
             None => self.decode_any_size(body, &context).await?,
         };
         let saved = Box::pin(registry.update(&self.target, object, &context)).await;
-        self.pass_on_warnings(&context);
-        self.saved(saved?)
+        self.saved(saved?, &context).await
     }
 
     /// Decodes the body if the audit record needs it, even where the heartbeat fast path does not.

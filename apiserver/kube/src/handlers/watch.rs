@@ -4,9 +4,11 @@ use futures_util::StreamExt as _;
 use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::BoxedBody;
 
 use super::ResourceRequest;
 use crate::metrics::{Labels, Running};
+use crate::registry::storage_error;
 use crate::response::HttpResponse;
 use crate::response::shape::IncludeObject;
 use crate::watch::WatchRequest;
@@ -15,8 +17,17 @@ use crate::{response, watch};
 impl ResourceRequest<'_> {
     pub(super) async fn watch(&self) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(Offer::Watch)?;
-        let options = ListOptions::read(&self.call.query, true)?;
+        let mut options = ListOptions::read(&self.call.query, true)?;
         let end = self.kube.admit_watch()?;
+        if self.call.query.boolean("sendInitialEvents") == Some(false)
+            && options.resource_version.unwrap_or(0) == 0
+        {
+            // Without a version and without the state, the watch starts at the present.
+            let directory = self.target.entry.directory("");
+            let newest = self.kube.registry.storage.newest_revision(directory.as_bytes()).await;
+            options.resource_version = Some(newest.map_err(storage_error)?);
+        }
+        let turn_to_end = self.kube.turn_to_end();
         let request = WatchRequest {
             target: self.target.clone(),
             options,
@@ -33,7 +44,10 @@ impl ResourceRequest<'_> {
             let _open = &running;
             event
         });
-        let body = mainstay_net::BoxedBody::stream(events);
+        let body = match turn_to_end {
+            Some(turn) => BoxedBody::stream(events.take_until(turn)),
+            None => BoxedBody::stream(events),
+        };
         Ok(response::streamed(representation.encoding.stream_content_type(), body))
     }
 }

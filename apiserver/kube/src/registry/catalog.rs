@@ -132,6 +132,12 @@ impl Entry {
         &self.stored_api_version
     }
 
+    /// Whether it is a custom resource in another version than the stored one, whose schema may prune
+    /// and default other fields.
+    pub(crate) fn is_converted_to_store(&self) -> bool {
+        self.custom.is_some() && self.api_version != self.stored_api_version
+    }
+
     /// The types of its objects.
     pub fn schema(&self) -> &Schema {
         match &self.custom {
@@ -234,6 +240,9 @@ impl Entry {
     /// Like [`canonicalize`](Self::canonicalize), for an object that is about to be stored.
     pub fn canonicalize_to_store(&self, object: &mut Object) {
         match &self.custom {
+            // The request's own fields have their defaults already. Those that the server restored or
+            // dropped, such as the spec of a status write, must get none that a read would not add.
+            Some(_) if self.is_converted_to_store() => {}
             Some(custom) => custom.complete(object),
             None => {
                 let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
@@ -297,7 +306,8 @@ impl Entry {
     /// Converts from the storage version to the served version.
     pub fn from_stored(&self, mut object: Object) -> Object {
         if let Some(custom) = &self.custom {
-            custom.read_stored(&mut object, &self.api_version);
+            let is_complete = custom.conversion.is_some() && self.is_converted_to_store();
+            custom.read_stored(&mut object, &self.api_version, is_complete);
             return object;
         }
         let found = object::text(&object, "apiVersion");

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::patch::apply::Versions;
 use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::context::WriteContext;
@@ -52,7 +53,7 @@ impl Edit {
         })
     }
 
-    fn is_large(&self) -> bool {
+    pub(super) fn is_large(&self) -> bool {
         match self {
             Edit::Replace(_) => false,
             Edit::Patch(patch) => is_large_value(&patch.value),
@@ -125,33 +126,45 @@ impl Registry {
         stored: &Stored,
         context: &WriteContext,
     ) -> Result<Option<Saved>, ApiError> {
+        let others = self.versions_of_managers(&target.entry, old);
         let change = match target.subresource.as_str() {
             "scale" => self.scaled(target, edit, old, context)?,
-            _ if matches!(edit, Edit::Replace(_)) => Registry::changed(target, edit, old, context)?,
-            _ => {
-                let shared = edit.clone();
-                let changed = self.compute(
-                    target,
-                    context,
-                    edit.is_large(),
-                    [old],
-                    move |target, context, [old]| Registry::changed(target, &shared, old, context),
-                );
-                changed.await?
+            _ if others.is_empty() => {
+                self.changed_in_one_version(target, edit, old, context).await?
             }
+            _ => Box::pin(self.changed_across(target, &others, edit, old, context)).await?,
         };
         let verb = if matches!(edit, Edit::Replace(_)) { "update" } else { "patch" };
         self.try_save(target, verb, change, old, stored, context).await
     }
 
-    /// The result of an edit of `old`, if its preconditions hold.
-    fn changed(
+    /// [`changed`](Self::changed), on another thread if that is much work.
+    pub(super) async fn changed_in_one_version(
+        &self,
         target: &Target,
         edit: &Edit,
         old: &Object,
         context: &WriteContext,
     ) -> Result<Change, ApiError> {
-        let new = Registry::edited(target, edit, old, context)?;
+        if matches!(edit, Edit::Replace(_)) {
+            return Registry::changed(target, &Versions::default(), edit, old, context);
+        }
+        let shared = edit.clone();
+        self.compute(target, context, edit.is_large(), [old], move |target, context, [old]| {
+            Registry::changed(target, &Versions::default(), &shared, old, context)
+        })
+        .await
+    }
+
+    /// The result of an edit of `old`, if its preconditions hold.
+    pub(super) fn changed(
+        target: &Target,
+        versions: &Versions<'_>,
+        edit: &Edit,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Change, ApiError> {
+        let new = Registry::edited(target, versions, edit, old, context)?;
         match edit {
             Edit::Replace(_) => check_preconditions(target, &new, old, context)?,
             _ => check_version(target, requested_version(&new)?, old)?,
@@ -162,6 +175,7 @@ impl Registry {
     /// The decoded result of an edit of `old`. Only an apply updates the managed fields.
     pub(super) fn edited(
         target: &Target,
+        versions: &Versions<'_>,
         edit: &Edit,
         old: &Object,
         context: &WriteContext,
@@ -169,7 +183,9 @@ impl Registry {
         let mut new = match edit {
             Edit::Replace(object) => return Ok(object.clone()),
             Edit::Patch(patch) => Registry::patched(target, patch, old, context)?,
-            Edit::Apply(applied) => Registry::applied(target, Some(old), applied, context)?,
+            Edit::Apply(applied) => {
+                Registry::applied(target, versions, Some(old), applied, context)?
+            }
         };
         dedup_owners_after_admission(&mut new, context);
         check_name(target, &new)?;
@@ -178,11 +194,13 @@ impl Registry {
 
     fn applied(
         target: &Target,
+        versions: &Versions<'_>,
         live: Option<&Object>,
         applied: &Value,
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        let merged = managed::apply(target.entry.schema(), target, live, applied, context)?;
+        let merged =
+            managed::apply_across(target.entry.schema(), target, versions, live, applied, context)?;
         Registry::read_applied(target, merged, context)
     }
 
@@ -210,7 +228,9 @@ impl Registry {
                     context,
                     edit.is_large(),
                     [],
-                    move |target, context, []| Registry::applied(target, None, &applied, context),
+                    move |target, context, []| {
+                        Registry::applied(target, &Versions::default(), None, &applied, context)
+                    },
                 );
                 let mut new = merged.await?;
                 check_new(target, &mut new)?;

@@ -8,7 +8,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::patch::apply;
 use mainstay_machinery::patch::apply::{
-    ApplyError, Conflict, FieldFilter, Request, update_managed_fields,
+    ApplyError, Conflict, FieldFilter, Request, Versions, update_managed_fields,
 };
 use mainstay_machinery::schema::{Schema, TypeId};
 use mainstay_machinery::status::ApiError;
@@ -67,6 +67,19 @@ pub fn track_update(
     with_request(schema, target, context, |request| update_managed_fields(request, old, new));
 }
 
+/// Like [`track_update`], for an object with managers in other versions.
+pub(crate) fn track_across(
+    target: &Target,
+    versions: &Versions<'_>,
+    old: &Object,
+    new: &mut Object,
+    context: &WriteContext,
+) {
+    with_request(target.entry.schema(), target, context, |request| {
+        apply::update_across_versions(request, versions, Some(old), new);
+    });
+}
+
 /// Records the manager of a subresource's request object, which is not stored.
 pub fn track_request(
     schema: &Schema,
@@ -97,9 +110,21 @@ pub fn apply(
     applied: &Value,
     context: &WriteContext,
 ) -> Result<Object, ApiError> {
+    apply_across(schema, target, &Versions::default(), live, applied, context)
+}
+
+/// Like [`apply()`], for an object that may have managers in other versions.
+pub(crate) fn apply_across(
+    schema: &Schema,
+    target: &Target,
+    versions: &Versions<'_>,
+    live: Option<&Object>,
+    applied: &Value,
+    context: &WriteContext,
+) -> Result<Object, ApiError> {
     let force = context.options.force;
     let result = with_request(schema, target, context, |request| {
-        apply::apply(request, live, applied, force)
+        apply::apply_across_versions(request, versions, live, applied, force)
     });
     result.map_err(apply_error)
 }

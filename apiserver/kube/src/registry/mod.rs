@@ -1,6 +1,7 @@
 //! The verbs common to all resources: create, get, list, update, patch and delete. Behaviour
 //! specific to a kind is in its [`Strategy`](mainstay_resources::Strategy).
 
+mod across_versions;
 pub mod admin_access;
 mod cache;
 pub mod catalog;
@@ -27,6 +28,7 @@ pub(crate) mod offload;
 pub mod patch;
 mod patched;
 mod read;
+mod read_back;
 #[cfg(test)]
 pub(crate) mod round_trip_tests;
 pub mod selectable;

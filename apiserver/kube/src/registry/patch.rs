@@ -53,7 +53,12 @@ impl Registry {
             }
             false => Edit::patch(kind, body, context)?,
         };
-        self.modify(target, &edit, context).await
+        match self.modify(target, &edit, context).await {
+            Err(error) if edit.is_apply() && is_misfit(&error) && yaml::has_tag(body) => {
+                Err(ApiError::bad_request(error.status().message.clone()))
+            }
+            result => result,
+        }
     }
 
     /// Server-side apply: creates the object or merges the manager's configuration into it.
@@ -86,6 +91,12 @@ impl Registry {
         }
         Ok(target.entry.completed_for(&target.subresource, into_object(decoded.value)))
     }
+}
+
+/// Whether a configuration does not fit the schema. That gets 500, as from kube-apiserver, unless YAML
+/// tags chose the types of its values.
+fn is_misfit(error: &ApiError) -> bool {
+    error.status().message.starts_with("failed to create typed patch object")
 }
 
 /// Parses the body of an apply. Duplicate keys are handled according to `fieldValidation`.

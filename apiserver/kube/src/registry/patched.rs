@@ -2,6 +2,7 @@
 
 use http::StatusCode;
 use mainstay_json::Value;
+use mainstay_json::node::Node;
 use mainstay_machinery::codec::json_text;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::patch::json::{JsonPatchError, UNPROCESSABLE_MESSAGE};
@@ -9,23 +10,25 @@ use mainstay_machinery::patch::strategic::StrategicError;
 use mainstay_machinery::patch::{go_value, json, merge, repeated_keys, strategic};
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
-use mainstay_machinery::status::{ApiError, FieldError, Named};
+use mainstay_machinery::status::{ApiError, FieldError, Named, quoted};
 
 use super::context::WriteContext;
 use super::patch::PatchKind;
 use super::{Registry, Target};
+use crate::limits::WARNINGS_PER_REQUEST;
 
 /// A parsed patch.
 pub(super) struct Patch {
     kind: PatchKind,
     pub(super) value: Value,
-    /// Messages about duplicate fields.
+    /// Messages about duplicate and unknown fields.
     problems: Vec<String>,
 }
 
 impl Patch {
     pub(super) fn read(kind: PatchKind, body: &[u8]) -> Result<Patch, ApiError> {
-        if let Some(value) = mainstay_json::parser::parse_exact(body, None) {
+        let is_plain = |value: &Value| kind != PatchKind::Json || has_only_known_fields(value);
+        if let Some(value) = mainstay_json::parser::parse_exact(body, None).filter(is_plain) {
             return Ok(Patch { kind, value, problems: Vec::new() });
         }
         let node = mainstay_json::parser::parse(body).map_err(|error| {
@@ -33,12 +36,36 @@ impl Patch {
             if kind == PatchKind::Merge { error.prefixed("error decoding patch") } else { error }
         })?;
         let mut problems = Vec::new();
-        repeated_keys(&node, "", &mut problems);
-        if kind == PatchKind::Json {
-            problems.iter_mut().for_each(|problem| problem.insert_str(0, "json patch "));
+        match &node {
+            Node::List(operations) if kind == PatchKind::Json => {
+                for (index, operation) in operations.iter().enumerate() {
+                    check_operation(operation, &format!("[{index}]"), &mut problems);
+                }
+                problems.iter_mut().for_each(|problem| problem.insert_str(0, "json patch "));
+            }
+            _ => repeated_keys(&node, "", &mut problems),
         }
         Ok(Patch { kind, value: node.into_value(), problems })
     }
+}
+
+/// The fields of an operation of a JSON patch.
+const OPERATION_FIELDS: [&str; 4] = ["op", "path", "from", "value"];
+
+fn has_only_known_fields(patch: &Value) -> bool {
+    let operations = patch.as_array().into_iter().flatten().filter_map(Value::as_object);
+    operations.flat_map(Object::keys).all(|name| OPERATION_FIELDS.contains(&name.as_str()))
+}
+
+/// Lists the unknown and duplicate fields of an operation.
+fn check_operation(operation: &Node<'_>, path: &str, problems: &mut Vec<String>) {
+    if let Node::Object(members) = operation {
+        let unknown = members.iter().filter(|(name, _)| !OPERATION_FIELDS.contains(&&**name));
+        let room = WARNINGS_PER_REQUEST.saturating_sub(problems.len());
+        let text = |name| format!("unknown field {}", quoted(&format!("{path}.{name}")));
+        problems.extend(unknown.take(room).map(|(name, _)| text(name)));
+    }
+    repeated_keys(operation, path, problems);
 }
 
 impl Registry {

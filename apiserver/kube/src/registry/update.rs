@@ -193,10 +193,7 @@ impl Registry {
             Change::Untracked(new) => (new, false),
             Change::Tracked(new) => (new, true),
         };
-        separate_status(target, &mut new, old);
-        if target.subresource == "status" {
-            crate::registry::subresources::status::restore_metadata(entry, &mut new, old);
-        }
+        confine(target, &mut new, old);
         if !tracked {
             managed::track_update(entry.schema(), target, Some(old), &mut new, context);
         }
@@ -311,6 +308,14 @@ pub(super) fn check_name(target: &Target, object: &Object) -> Result<(), ApiErro
             "the name of the object ({own}) does not match the name on the URL ({})",
             target.name
         ))),
+    }
+}
+
+/// Restores what a write to this resource or subresource cannot change.
+pub(super) fn confine(target: &Target, new: &mut Object, old: &Object) {
+    separate_status(target, new, old);
+    if target.subresource == "status" {
+        crate::registry::subresources::status::restore_metadata(&target.entry, new, old);
     }
 }
 

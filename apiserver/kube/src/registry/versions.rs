@@ -19,9 +19,10 @@ impl Registry {
     pub async fn bring_to_version(
         &self,
         entry: &Entry,
-        values: Vec<&mut Bytes>,
+        mut values: Vec<&mut Bytes>,
     ) -> Result<(), ApiError> {
         let Some(conversion) = entry.conversion() else { return Ok(()) };
+        values.iter_mut().try_for_each(|stored| complete_unconverted(entry, stored))?;
         let mut waiting: Vec<(&mut Bytes, Object)> = Vec::new();
         let mut bytes = 0;
         let as_it_is = format!(
@@ -100,6 +101,21 @@ impl Registry {
             _ => Ok(to.from_stored(from.to_stored(object))),
         }
     }
+
+    /// Like [`convert`](Self::convert), but a field that was removed stays absent.
+    pub(super) async fn convert_without_defaults(
+        &self,
+        from: &Entry,
+        to: &Entry,
+        object: &Object,
+    ) -> Result<Object, ApiError> {
+        let (Some(conversion), Some(custom)) = (from.conversion(), &from.custom) else {
+            return self.convert(from, to, object.clone()).await;
+        };
+        let mut converted = convert_one(self, conversion, object.clone(), &to.api_version).await?;
+        custom.write_stored(&mut converted, &to.api_version);
+        Ok(converted)
+    }
 }
 
 async fn convert_one(
@@ -124,6 +140,23 @@ async fn convert_stored(
     let converted = Box::pin(converting).await?;
     for (slot, object) in slots.into_iter().zip(converted) {
         *slot = value::encode(&object);
+    }
+    Ok(())
+}
+
+/// Defaults an object that is still stored in the requested version, although that is no longer the
+/// storage version. Decoding cannot tell it from one that a webhook has converted.
+fn complete_unconverted(entry: &Entry, stored: &mut Bytes) -> Result<(), ApiError> {
+    let Some(custom) = entry.custom.as_ref().filter(|custom| custom.has_defaults) else {
+        return Ok(());
+    };
+    if entry.is_converted_to_store() && is_in_other_version(entry, stored) {
+        let decoded = value::decode(b"", stored, 0);
+        let mut object = decoded.map_err(|error| ApiError::internal(error.to_string()))?;
+        if object::text(&object, "apiVersion") == entry.api_version {
+            custom.complete_stored(&mut object);
+            *stored = value::encode(&object);
+        }
     }
     Ok(())
 }

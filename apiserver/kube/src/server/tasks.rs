@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::select;
+use futures_util::future::{join, select};
 use mainstay_engine::runtime::{spawn_local, timer};
 
 use super::Kube;
@@ -120,7 +120,11 @@ impl Kube {
         let kube = self.clone();
         spawn_local(async move {
             bootstrap::run(&kube.registry, &kube.options, &kube.shutdown).await;
-            fairness::bootstrap::keep(&kube.registry, &kube.shutdown).await;
+            join(
+                bootstrap::keep(&kube.registry, &kube.options, &kube.shutdown),
+                fairness::bootstrap::keep(&kube.registry, &kube.shutdown),
+            )
+            .await;
         });
         let kube = self.clone();
         spawn_local(async move { kube.registry.kept.forms.run_sweeps(&kube.shutdown).await });
@@ -129,7 +133,7 @@ impl Kube {
         let kube = self.clone();
         let (announcing, deregistration) = detached::detach(async move {
             let address = kube.options.advertise_address;
-            endpoint_reconciler::run(&kube.registry, address, &kube.shutdown).await;
+            endpoint_reconciler::run(&kube.registry, address, kube.shutdown.draining()).await;
         });
         spawn_local(announcing);
         self.deregistration.replace(Some(Box::pin(deregistration)));

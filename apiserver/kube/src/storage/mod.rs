@@ -26,7 +26,7 @@ use crate::limits::LIST_CHUNK_RECORDS;
 
 pub use self::transaction::SideWrite;
 pub use self::write_queue::WriteQueues;
-pub(crate) use self::write_queue::{Attempts, with_deadline};
+pub(crate) use self::write_queue::{Attempts, time_left, with_deadline};
 
 /// A boxed future that stays on one core.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;

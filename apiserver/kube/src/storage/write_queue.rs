@@ -11,6 +11,7 @@ use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
@@ -163,6 +164,11 @@ pub(crate) fn with_deadline<F: Future>(
         let _restore = Restore(REQUEST_DEADLINE_MS.replace(deadline_ms));
         work.as_mut().poll(context)
     })
+}
+
+/// The time until the deadline of the request that is being polled.
+pub(crate) fn time_left() -> Duration {
+    Duration::from_millis(REQUEST_DEADLINE_MS.get().saturating_sub(timer::monotonic_ms()))
 }
 
 /// Paces the attempts of one read-modify-write.

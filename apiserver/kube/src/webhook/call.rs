@@ -11,12 +11,13 @@ use mainstay_net::client::{Bounds, Route};
 use super::{Callee, CalleeLocation, ServiceAddress, resolve, response};
 use crate::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
 use crate::registry::Registry;
+use crate::storage::time_left;
 
 const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
 
 impl Callee {
-    /// Sends a review and returns the response. With `sends_timeout`, the timeout is also passed in
-    /// the query.
+    /// Sends a review and returns the response. With `sends_timeout`, the query tells the webhook
+    /// how long it has: the timeout, or less if the request's deadline comes first.
     ///
     /// # Errors
     /// There is no response, or it is not JSON.
@@ -28,7 +29,10 @@ impl Callee {
         sends_timeout: bool,
     ) -> Result<Value, String> {
         let query = match sends_timeout {
-            true => format!("?timeout={}s", timeout.as_secs()),
+            true => {
+                let seconds = timeout.min(time_left()).as_millis().div_ceil(1000).max(1);
+                format!("?timeout={seconds}s")
+            }
             false => String::new(),
         };
         let display_url = self.url(&query);

@@ -1,6 +1,7 @@
 //! Authentication, authorization and audit.
 
 mod access;
+mod advisories;
 mod audit;
 mod claim_status;
 mod node_restriction;

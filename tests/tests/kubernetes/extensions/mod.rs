@@ -1,5 +1,6 @@
 //! Custom resources and aggregated API servers.
 
+mod across_versions;
 mod aggregation;
 mod conversion;
 pub(crate) mod custom_resources;

@@ -10,3 +10,4 @@ mod network;
 mod simulated_cluster;
 mod startup;
 mod stop;
+mod system_objects;

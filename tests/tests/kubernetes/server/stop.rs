@@ -9,6 +9,8 @@ use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::raw::{self, flag, kind};
 use serde_json::json;
 
+use crate::support::{Server, read_events, until};
+
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -76,6 +78,75 @@ fn graceful_shutdown_drains_requests() {
     writer.send(rest).expect("sent");
     assert_eq!(writer.answer().expect("a response").status, 201);
     assert!(server.end().success());
+}
+
+/// Stops a server while a request waits for the rest of its body.
+fn assert_running_request_finishes(server: Mainstay, api: &ApiServer) {
+    let (mut writer, mut reader) = (api.connect(), api.connect());
+    let map = json!({"metadata": {"name": "slow"}}).to_string();
+    let lines = "Content-Type: application/json\r\nExpect: 100-continue\r\n";
+    writer.begin("POST", MAPS, lines, map.len()).unwrap();
+    writer.send("").unwrap();
+    assert_eq!(writer.answer().unwrap().status, 100, "the request is running");
+    assert_eq!(reader.get(MAPS).status, 200);
+    let address = reader.peer_address();
+
+    server.signal("TERM");
+    until("the listener is closed", || TcpStream::connect(address).is_err());
+    let refused = reader.get(MAPS);
+    assert_eq!((refused.status, refused.header("retry-after").as_deref()), (503, Some("1")));
+    // Longer than the three seconds that connections get at the very end.
+    std::thread::sleep(Duration::from_millis(3500));
+    writer.send(&map).unwrap();
+    assert_eq!(writer.answer().unwrap().status, 201);
+    assert!(server.end().success());
+}
+
+#[test]
+fn a_stop_signal_lets_running_requests_finish() {
+    let server = Server::start(&["--cores=2"]);
+    assert_running_request_finishes(server.process, &server.api);
+}
+
+#[test]
+fn a_server_on_an_external_etcd_lets_running_requests_finish() {
+    let (data, directory) = (Directory::new(), Directory::new());
+    let store = Mainstay::store(data.path(), &["--cores=1"]);
+    let server = Mainstay::apiserver(directory.path(), &store.etcd, &["--cores=1"]);
+    let api = ApiServer::of(&server, directory.path());
+    assert_running_request_finishes(server, &api);
+}
+
+#[test]
+fn a_request_that_never_finishes_delays_a_stop_only_until_its_timeout() {
+    let server = Server::start(&["--cores=1", "--request-timeout=2s"]);
+    let mut writer = server.api.connect();
+    writer.begin("POST", MAPS, "Content-Type: application/json\r\n", 100).unwrap();
+    writer.send("{").unwrap();
+    assert!(server.process.stop().success());
+}
+
+#[test]
+fn watches_end_one_after_another_within_the_grace_period() {
+    const WATCHES: u32 = 100;
+    let server = Server::start(&["--cores=1", "--shutdown-watch-termination-grace-period=10m"]);
+    let open = |_| {
+        let mut watch = server.api.connect();
+        let path = "/api/v1/namespaces?watch=1&fieldSelector=metadata.name%3Ddefault";
+        watch.begin("GET", path, "", 0).unwrap();
+        watch.send("").unwrap();
+        read_events(&mut watch, 1);
+        watch
+    };
+    let watches: Vec<Connection> = (0..WATCHES).map(open).collect();
+    let begun = Instant::now();
+    server.process.signal("TERM");
+    for mut watch in watches {
+        assert_eq!(watch.receive(5).unwrap(), b"0\r\n\r\n", "it ends cleanly");
+    }
+    // They end at 200 a second, and the server does not wait for the rest of the period.
+    assert!(begun.elapsed() >= Duration::from_millis(5) * (WATCHES - 1), "{:?}", begun.elapsed());
+    assert!(server.process.end().success());
 }
 
 /// Reads one HTTP/2 frame: type, flags and payload.

@@ -38,9 +38,6 @@ impl Extensions {
         old: Option<&Object>,
         rounds: &mut Rounds,
     ) -> Result<bool, ApiError> {
-        if is_exempt(request) {
-            return Ok(false);
-        }
         let mut has_changed = false;
         if is_on(request, Plugin::MutatingAdmissionPolicy) {
             let policies = self.mutating_policies.bound.get(request).await?;
@@ -59,9 +56,6 @@ impl Extensions {
         request: &Attributes<'_>,
         objects: Objects<'_>,
     ) -> Result<(), ApiError> {
-        if is_exempt(request) {
-            return Ok(());
-        }
         if is_on(request, Plugin::ValidatingAdmissionPolicy) {
             let policies = self.validating_policies.bound.get(request).await?;
             policy::validating::run(&policies, request, objects).await?;
@@ -75,13 +69,25 @@ impl Extensions {
 }
 
 fn is_on(request: &Attributes<'_>, plugin: Plugin) -> bool {
-    request.registry.admission.enabled.has(plugin)
+    let row = &request.target.entry.resource;
+    let is_exempt = match plugin {
+        Plugin::MutatingAdmissionPolicy | Plugin::ValidatingAdmissionPolicy => {
+            is_exempt_from_policies(&row.group, &row.plural)
+        }
+        // A broken webhook must not prevent its own repair.
+        _ => row.group == GROUP,
+    };
+    !is_exempt && request.registry.admission.enabled.has(plugin)
 }
 
-/// Requests for the admission configuration itself are exempt, so that a broken one can be
-/// repaired.
-fn is_exempt(request: &Attributes<'_>) -> bool {
-    request.target.entry.resource.group == GROUP
+/// Policies guard webhook configurations, but not themselves. Nor do they see token and access reviews,
+/// on which the authentication and authorization of other servers depend.
+fn is_exempt_from_policies(group: &str, plural: &str) -> bool {
+    match group {
+        GROUP => !plural.ends_with("webhookconfigurations"),
+        "authentication.k8s.io" | "authorization.k8s.io" => plural.ends_with("reviews"),
+        _ => false,
+    }
 }
 
 impl<T> ConfigCache<T> {

@@ -63,10 +63,14 @@ pub(super) async fn work(manager: &ControllerManager, name: &str) -> Result<Next
 }
 
 /// Deletes a namespace's contents and returns what remains. A failure of one kind does not stop the
-/// others.
+/// others, but the pods must be gone first, so that none outlives its network policies (CVE-2024-7598).
 async fn empty(registry: &Rc<Registry>, name: &str) -> Remaining {
     let mut remaining = Remaining::default();
-    for entry in &registry.catalog.all() {
+    let is_pods =
+        |entry: &Entry| entry.resource.group.is_empty() && entry.resource.plural == "pods";
+    let mut entries = registry.catalog.all();
+    entries.sort_by_key(|entry| !is_pods(entry));
+    for entry in &entries {
         let row = &entry.resource;
         // Of a custom resource the stored version may be one that is not served.
         let is_known = row.gvk() == row.stored_as || entry.custom.is_some();
@@ -75,6 +79,9 @@ async fn empty(registry: &Rc<Registry>, name: &str) -> Remaining {
         }
         if let Err(error) = empty_of(registry, entry, name, &mut remaining).await {
             remaining.errors.push(error.to_string());
+        }
+        if is_pods(entry) && !remaining.is_nothing() {
+            break;
         }
     }
     remaining

@@ -112,13 +112,7 @@ pub fn saved(
             return response::encoded(code, bytes, representation.encoding);
         }
     }
-    // The storage version's schema may have pruned or defaulted fields.
-    let is_converted = entry.custom.is_some()
-        && entry.conversion().is_none()
-        && entry.api_version != entry.stored_api_version();
-    let stored = saved.stored.filter(|_| is_converted);
-    let decoded = stored.and_then(|stored| registry.decode(entry, &stored).ok());
-    one(entry, code, decoded.unwrap_or(saved.object), representation, include, now)
+    one(entry, code, saved.object, representation, include, now)
 }
 
 /// Encodes straight from the stored bytes, if the representation allows it.

@@ -85,7 +85,8 @@ impl Registry {
             object::map_mut(&mut old_scale, "spec").insert("replicas", UNSET.into());
         }
         ownership::copy_to_scale(old, &path, &mut old_scale);
-        let mut scale = Registry::edited(&of_scale, edit, &old_scale, context)?;
+        let mut scale =
+            Registry::edited(&of_scale, &Default::default(), edit, &old_scale, context)?;
         match edit {
             Edit::Replace(_) if entry.custom.is_none() => check_uid(target, &scale, old, context)?,
             _ => check_edited_uid(target, &scale, old)?,

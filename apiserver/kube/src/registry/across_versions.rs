@@ -1,0 +1,107 @@
+//! Field management for an object whose managers wrote through other API versions: supplies the
+//! conversions that it asks for.
+
+use std::rc::Rc;
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::patch::apply::{Conversion, Version, Versions};
+use mainstay_machinery::status::ApiError;
+
+use super::catalog::Entry;
+use super::context::WriteContext;
+use super::edit::Edit;
+use super::update::{Change, confine};
+use super::{Registry, Target, managed};
+use crate::limits::CONVERSIONS_PER_VERSION;
+
+impl Registry {
+    /// The served versions, other than that of `entry`, in which `old` has a manager whose paths may
+    /// differ. Without a webhook, all versions of a custom resource have the same paths.
+    pub(super) fn versions_of_managers(&self, entry: &Entry, old: &Object) -> Vec<Rc<Entry>> {
+        let managers = object::list_at(old, &["metadata", "managedFields"]);
+        let has_one_shape = entry.custom.is_some() && entry.conversion().is_none();
+        if has_one_shape
+            || managers.iter().all(|one| one["apiVersion"] == entry.api_version.as_str())
+        {
+            return Vec::new();
+        }
+        let mut others = self.catalog.equivalents(entry);
+        others.retain(|other| {
+            managers.iter().any(|one| one["apiVersion"] == other.api_version.as_str())
+        });
+        others
+    }
+
+    /// Like [`changed`](Self::changed), with the managed fields updated in the `others` versions too.
+    pub(super) async fn changed_across(
+        &self,
+        target: &Target,
+        others: &[Rc<Entry>],
+        edit: &Edit,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Change, ApiError> {
+        let mut converted: Vec<(Conversion, Object)> = Vec::new();
+        for _ in 0..CONVERSIONS_PER_VERSION * (others.len() + 1) {
+            let entries: Vec<Entry> = others.iter().map(|other| other.detached()).collect();
+            let (shared, known) = (edit.clone(), converted.clone());
+            let round = self.compute(
+                target,
+                context,
+                edit.is_large(),
+                [old],
+                move |target, context, [old]| {
+                    let others: Vec<Version<'_>> = entries.iter().map(version_of).collect();
+                    Versions::run(&others, &known, |versions| {
+                        tracked(target, versions, &shared, old, context)
+                    })
+                },
+            );
+            let needed = match round.await {
+                Ok(change) => return change,
+                Err(needed) => needed,
+            };
+            let entry = |api_version: &str| {
+                let found = others.iter().find(|other| other.api_version == api_version);
+                found.unwrap_or(&target.entry)
+            };
+            let from = entry(object::text(&needed.object, "apiVersion"));
+            match self
+                .convert_without_defaults(from, entry(&needed.api_version), &needed.object)
+                .await
+            {
+                Ok(result) => converted.push((needed, result)),
+                Err(error) if edit.is_apply() => return Err(error),
+                // As in kube-apiserver, an update does not fail for the sake of its managed fields.
+                Err(_) => return self.changed_in_one_version(target, edit, old, context).await,
+            }
+        }
+        Err(ApiError::internal("the managed fields need too many conversions"))
+    }
+}
+
+fn version_of(entry: &Entry) -> Version<'_> {
+    Version {
+        api_version: &entry.api_version,
+        schema: entry.schema(),
+        type_id: entry.resource.type_id,
+    }
+}
+
+fn tracked(
+    target: &Target,
+    versions: &Versions<'_>,
+    edit: &Edit,
+    old: &Object,
+    context: &WriteContext,
+) -> Result<Change, ApiError> {
+    match Registry::changed(target, versions, edit, old, context)? {
+        Change::Untracked(mut new) => {
+            confine(target, &mut new, old);
+            managed::track_across(target, versions, old, &mut new, context);
+            Ok(Change::Tracked(new))
+        }
+        tracked => Ok(tracked),
+    }
+}
