@@ -165,6 +165,20 @@ pub(crate) const WRITTEN_OBJECT_BYTES: usize = 64 * 1024;
 /// again do so sooner, and others should not cost memory.
 pub(crate) const FORM_SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 
+/// Bytes of decrypted, normalized and converted objects cached per process: 50,000 typical Secrets, or a
+/// thousand Helm releases. Beyond them a version is made again when it is read.
+pub(crate) const CACHED_VERSION_BYTES: usize = 256 << 20;
+
+/// Like [`FORM_SWEEP_INTERVAL`], for those. A conversion costs far more than an encoding.
+pub(crate) const VERSION_SWEEP_INTERVAL: Duration = Duration::from_secs(300);
+
+/// How long a read waits for another one's conversion of the same object before it calls the webhook itself.
+pub(crate) const CONVERSION_WAIT: Duration = Duration::from_secs(5);
+
+/// The unreadable objects that readiness keeps track of, and how often their decryption is tried again.
+pub(crate) const UNREADABLE_KEYS: usize = 1024;
+pub(crate) const UNREADABLE_RETRY: Duration = Duration::from_secs(10);
+
 // Watches
 
 /// Election timeouts without a leader after which a member ends its watches: etcd's number.
@@ -311,6 +325,14 @@ pub(crate) const REMOTE_JSON_BYTES: usize = 1408 << 10;
 /// minute.
 pub(crate) const REMOTE_PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
+/// The first pause before a progress request that a list waits for is repeated. It doubles.
+pub(crate) const REMOTE_PROGRESS_RETRY: Duration = Duration::from_millis(5);
+
+/// The largest page of an informer's list of an external etcd: kube-apiserver's number, and the bytes that it
+/// is expected to have.
+pub(crate) const REMOTE_PAGE_RECORDS: usize = 10_000;
+pub(crate) const REMOTE_PAGE_BYTES: usize = 16 << 20;
+
 /// How often each member of an external etcd is probed, and how long a probe may take.
 pub(crate) const REMOTE_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const REMOTE_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -335,7 +357,17 @@ pub(crate) const CACHE_RETRY: Duration = Duration::from_secs(30);
 /// How long a read waits for this process's own write to arrive in the cache before it asks etcd.
 pub(crate) const CACHE_WRITE_WAIT: Duration = Duration::from_millis(100);
 
-/// The bytes of replaced objects, and the revisions, that a cached resource keeps for the later pages of
-/// lists: about a second of a busy cluster's pods. Beyond them a list continues in etcd.
+/// How long a consistent list waits for the cache to reach etcd's revision before it reads etcd.
+pub(crate) const CACHE_PROGRESS_WAIT: Duration = Duration::from_secs(1);
+
+/// How long a list of a whole resource waits for the cache to be filled before it reads etcd. The largest
+/// resource takes about as long.
+pub(crate) const CACHE_FILL_WAIT: Duration = Duration::from_secs(20);
+
+/// The bytes of replaced objects that a cached resource keeps for the later pages of lists: about a second of
+/// a busy cluster's pods, or this fraction of its own bytes. Beyond them a list continues in etcd.
 pub(crate) const CACHE_UNDO_BYTES: usize = 4 << 20;
+pub(crate) const CACHE_UNDO_SHARE: usize = 16;
+
+/// The latest pages of a cached resource that remember how many objects follow them.
 pub(crate) const CACHE_OPEN_LISTS: usize = 256;

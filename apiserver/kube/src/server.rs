@@ -33,12 +33,14 @@ use super::options::{ApiOptions, RegistryOptions, ServingOptions};
 use super::proxy::{KubeletOptions, Kubelets};
 use super::registry::catalog::Catalog;
 use super::registry::index::Indexes;
+use super::registry::normalize::normalizer;
 use super::registry::{ObjectCache, Registry};
 use super::shared_caches::SharedCaches;
 use super::slices::Slices;
-use super::storage::Storage;
+use super::storage::cache::Versions;
 use super::storage::embedded::Embedded;
-use super::storage::encryption::{self, Encrypted};
+use super::storage::encryption::{self, Transformer};
+use super::storage::{Codec, Storage};
 use super::watch::Feeds;
 use super::{admission, authz};
 use crate::random::Random;
@@ -111,12 +113,18 @@ pub struct Kube {
     pub fairness: Rc<Fairness>,
 }
 
-/// Wraps the storage in encryption if it is configured.
-fn encrypted(plain: Rc<dyn Storage>, options: &KubeOptions, schema: &Schema) -> Rc<dyn Storage> {
-    match &options.encryption {
-        None => plain,
-        Some(configured) => Rc::new(Encrypted::new(plain, configured.encryption.clone(), schema)),
-    }
+/// Wraps the storage so that it returns values as they are served.
+fn decoded(
+    raw: Rc<dyn Storage>,
+    options: &KubeOptions,
+    catalog: &Catalog,
+    versions: Arc<Versions>,
+) -> Rc<dyn Storage> {
+    let configured = options.encryption.as_ref();
+    let transformer =
+        configured.map(|one| Transformer::new(one.encryption.clone(), catalog.schema));
+    let normalize = normalizer(catalog, options.service_addresses.first.family());
+    Rc::new(Codec::wrap(raw, transformer, Some(normalize), versions))
 }
 
 impl Kube {
@@ -146,10 +154,12 @@ impl Kube {
         api: ApiOptions,
     ) -> Rc<Kube> {
         let schema = Schema::builtin();
-        let SharedCaches { forms, feeds, indexes } = SharedCaches::of(&options.bootstrapped);
+        let SharedCaches { forms, versions, feeds, indexes } =
+            SharedCaches::of(&options.bootstrapped);
+        let catalog = Catalog::with_options(schema, &api);
         let registry = Rc::new_cyclic(|registry| Registry {
-            storage: encrypted(storage, &options, schema),
-            catalog: Catalog::with_options(schema, &api),
+            storage: decoded(storage, &options, &catalog, versions),
+            catalog,
             random: Random::default(),
             service_addresses: options.service_addresses,
             choices: options.choices,
@@ -161,9 +171,7 @@ impl Kube {
             vouched: Default::default(),
             kept: ObjectCache::sharing(forms),
             feeds: Feeds::sharing(feeds, store.is_some()),
-            by_node: store
-                .is_some()
-                .then(|| Indexes::sharing(indexes, registry.clone(), shutdown.clone())),
+            by_node: Some(Indexes::sharing(indexes, registry.clone(), shutdown.clone())),
             slices: Slices::of_a_core(),
         });
         registry.extensions.routes_to_endpoints.set(options.aggregation.to_endpoints);

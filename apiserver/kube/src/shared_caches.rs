@@ -5,11 +5,13 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use crate::registry::form_cache::FormCache;
 use crate::registry::index::IndexTable;
+use crate::storage::cache::Versions;
 use crate::watch::FeedTable;
 
 #[derive(Clone, Default)]
 pub(crate) struct SharedCaches {
     pub(crate) forms: Arc<FormCache>,
+    pub(crate) versions: Arc<Versions>,
     pub(crate) feeds: Arc<FeedTable>,
     pub(crate) indexes: Arc<IndexTable>,
 }

@@ -1,7 +1,7 @@
 //! Estimates a request's seats from object counts and watchers.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use mainstay_engine::Store;
@@ -14,7 +14,9 @@ use mainstay_machinery::request::path::RequestInfo;
 use super::counts::{FlowCounts, WATCHERS};
 use super::shared::{Shared, Watched};
 use crate::registry::Registry;
+use crate::registry::catalog::Catalog;
 use crate::request_context::RequestContext;
+use crate::storage::Storage;
 
 /// How often what is stored is counted.
 const COUNT_INTERVAL: Duration = Duration::from_secs(60);
@@ -105,6 +107,30 @@ pub async fn keep_counting(store: &Store, shared: &Shared, shutdown: &Shutdown) 
                 .collect();
             shared.set_sizes(sizes);
         }
+        if timer::timeout(COUNT_INTERVAL, shutdown.requested()).await.is_some() {
+            return;
+        }
+    }
+}
+
+/// Like [`keep_counting`], for a store that is asked resource by resource.
+pub(super) async fn keep_measuring(
+    storage: &dyn Storage,
+    catalog: &Catalog,
+    shared: &Shared,
+    shutdown: &Shutdown,
+) {
+    loop {
+        let stored = catalog.all().into_iter().filter(|entry| entry.resource.stored);
+        let directories: BTreeSet<String> = stored.map(|entry| entry.directory("")).collect();
+        let mut sizes = BTreeMap::<String, Stored>::new();
+        for directory in directories.iter().take_while(|_| !shutdown.is_requested()) {
+            let Ok(usage) = storage.usage(directory.as_bytes()).await else { continue };
+            let size = sizes.entry(folder(directory).to_owned()).or_default();
+            size.objects += usage.objects as u64;
+            size.bytes += usage.bytes as u64;
+        }
+        shared.set_sizes(sizes);
         if timer::timeout(COUNT_INTERVAL, shutdown.requested()).await.is_some() {
             return;
         }

@@ -330,6 +330,16 @@ impl Fairness {
         estimate::keep_counting(store, &self.shared, shutdown).await;
     }
 
+    /// Like [`keep_counting`](Self::keep_counting), for an external etcd.
+    pub(crate) async fn keep_measuring(
+        &self,
+        storage: &dyn crate::storage::Storage,
+        catalog: &crate::registry::catalog::Catalog,
+        shutdown: &Shutdown,
+    ) {
+        estimate::keep_measuring(storage, catalog, &self.shared, shutdown).await;
+    }
+
     /// Publishes this core's report on request.
     pub async fn serve_reports(&self) {
         loop {

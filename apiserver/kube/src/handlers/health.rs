@@ -5,7 +5,7 @@ use mainstay_machinery::request::query::Query;
 
 use crate::limits::STORAGE_CHECK_TIMEOUT;
 use crate::registry::Registry;
-use crate::storage::encryption::Encryption;
+use crate::storage::cache::Fault;
 use crate::storage::{Storage, StorageError};
 
 /// The endpoints that include a check.
@@ -116,10 +116,10 @@ async fn in_time<T>(reading: impl Future<Output = Result<T, StorageError>>) -> R
 }
 
 /// The readiness of each store of `--etcd-servers-overrides`, and a failure if an object cannot be
-/// decrypted. `runs` says whether the request includes a check.
+/// decrypted or decoded. `runs` says whether the request includes a check.
 pub(super) async fn storage_readiness(
     storage: &dyn Storage,
-    encryption: Option<&Encryption>,
+    is_encrypted: bool,
     runs: impl Fn(&str) -> bool,
 ) -> Vec<Check> {
     let check = |name: String, result: Result<(), String>| Check {
@@ -137,12 +137,12 @@ pub(super) async fn storage_readiness(
             check(name, result)
         });
     let mut checks = futures_util::future::join_all(overrides).await;
-    if let Some(encryption) = encryption {
-        let result = match runs("decryption") {
-            true => in_time(encryption.check_unreadable(storage)).await,
-            false => Ok(()),
+    for fault in is_encrypted.then_some(Fault::Decryption).into_iter().chain([Fault::Decoding]) {
+        let result = match storage.versions().filter(|_| runs(fault.check_name())) {
+            Some(versions) => in_time(versions.check(storage, fault)).await,
+            None => Ok(()),
         };
-        checks.push(check("decryption".to_owned(), result));
+        checks.push(check(fault.check_name().to_owned(), result));
     }
     checks
 }

@@ -311,8 +311,8 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
     };
     let mut checks = facts.checks();
     if call.info.path.starts_with("/readyz") {
-        let encryption = kube.options.encryption.as_ref().map(|configured| &*configured.encryption);
-        checks.extend(health::storage_readiness(&*kube.registry.storage, encryption, runs).await);
+        let is_encrypted = kube.options.encryption.is_some();
+        checks.extend(health::storage_readiness(&*kube.registry.storage, is_encrypted, runs).await);
     }
     if let Some(configured) = &kube.options.encryption
         && !call.info.path.starts_with("/livez")

@@ -88,6 +88,12 @@ impl ListReader {
             finished: false,
             allows_stale: options.resource_version == Some(0),
         };
+        let has_token = !options.continue_token.is_empty();
+        if start.revision > 0 {
+            let storage = &reader.registry.storage;
+            let checking = storage.check_history(reader.directory.as_bytes(), start.revision);
+            checking.await.map_err(|error| reader.first_error(error, has_token))?;
+        }
         let terms = if one { Vec::new() } else { reader.selection.index_terms() };
         let freshness = match start.revision {
             0 if reader.allows_stale => Freshness::Local,
@@ -99,19 +105,22 @@ impl ListReader {
         if is_indexed && reader.read_index(&terms, freshness).await? {
             return Ok(reader);
         }
-        let chunk = match reader.read_chunk().await {
-            Ok(chunk) => chunk,
-            Err(StorageError::Compacted { .. }) if !options.continue_token.is_empty() => {
-                return Err(reader.continue_expired());
-            }
-            Err(error) => return Err(storage_error(error)),
-        };
+        let chunk = reader.read_chunk().await;
+        let chunk = chunk.map_err(|error| reader.first_error(error, has_token))?;
         let needs_index =
             !is_indexed && start.revision == 0 && chunk.items.len() + chunk.remaining > BY_NODE_FEW;
         if !(needs_index && reader.read_index(&terms, freshness).await?) {
             reader.first = Some(reader.in_version(chunk).await?);
         }
         Ok(reader)
+    }
+
+    /// The response to a failure of the first read.
+    fn first_error(&self, error: StorageError, has_token: bool) -> ApiError {
+        match error {
+            StorageError::Compacted { .. } if has_token => self.continue_expired(),
+            error => storage_error(error),
+        }
     }
 
     /// Takes the list's candidates from an index. Returns false if none can serve it.
@@ -248,7 +257,7 @@ impl ListReader {
         }
         let storage = &self.registry.storage;
         let (prefix, start, revision) = (self.prefix.as_bytes(), &self.next_key, self.revision);
-        if self.is_single && revision == 0 && start[..] <= *prefix && storage.is_embedded() {
+        if self.is_single && revision == 0 && start[..] <= *prefix {
             let (found, revision) = match self.allows_stale {
                 true => storage.get_recent(prefix).await?,
                 false => storage.get(prefix).await?,

@@ -24,6 +24,7 @@ pub mod list;
 mod lister;
 pub mod managed;
 pub mod new_object;
+pub(crate) mod normalize;
 pub(crate) mod offload;
 pub mod patch;
 mod patched;
@@ -93,8 +94,7 @@ pub struct Registry {
     pub kept: ObjectCache,
     /// The change feeds that all watches share.
     pub feeds: Feeds,
-    /// The label and field indexes. Only with the embedded store: an external etcd is too slow to
-    /// report a watch's progress.
+    /// The label and field indexes.
     pub by_node: Option<index::Indexes>,
     /// Time slicing for long work.
     pub slices: Slices,

@@ -23,16 +23,32 @@ impl Registry {
     ) -> Result<(), ApiError> {
         let Some(conversion) = entry.conversion() else { return Ok(()) };
         values.iter_mut().try_for_each(|stored| complete_unconverted(entry, stored))?;
-        let mut waiting: Vec<(&mut Bytes, Object)> = Vec::new();
-        let mut bytes = 0;
         let as_it_is = format!(
             "{{\"kind\":\"{}\",\"apiVersion\":\"{}\",",
             entry.resource.kind, entry.api_version
         );
+        let values = values.into_iter().filter(|stored| !stored.starts_with(as_it_is.as_bytes()));
+        let Some(versions) = self.storage.versions() else {
+            return self.convert_values(conversion, entry, values).await;
+        };
+        let uid = |value: &[u8]| {
+            Bytes::copy_from_slice(glance_at_text(value, ["metadata", "uid"]).unwrap_or(value))
+        };
+        let values = values.map(|value| (uid(value), value)).collect();
+        let convert =
+            async |values: &mut [Bytes]| self.convert_values(conversion, entry, values).await;
+        Box::pin(versions.convert(versions.recipe(entry.identity()), values, convert)).await
+    }
+
+    async fn convert_values(
+        &self,
+        conversion: &Conversion,
+        entry: &Entry,
+        values: impl IntoIterator<Item = &mut Bytes>,
+    ) -> Result<(), ApiError> {
+        let mut waiting: Vec<(&mut Bytes, Object)> = Vec::new();
+        let mut bytes = 0;
         for stored in values {
-            if stored.starts_with(as_it_is.as_bytes()) {
-                continue;
-            }
             let decoded = value::decode(b"", stored, 0);
             let mut object = decoded.map_err(|error| ApiError::internal(error.to_string()))?;
             object::metadata_mut(&mut object).remove("resourceVersion");

@@ -62,13 +62,19 @@ impl Kube {
         spawn_local(async move {
             select(pin!(kube.fairness.serve_reports()), pin!(kube.shutdown.requested())).await;
         });
-        // With an external etcd, objects are not counted and lists get a default cost.
-        if let Some(store) = self.store.clone().filter(|_| first) {
+        if first {
             let kube = self.clone();
             spawn_local(async move {
                 // Counting scans all keys and would delay startup.
                 kube.wait_for_bootstrap().await;
-                kube.fairness.keep_counting(&store, &kube.shutdown).await;
+                let (fairness, registry) = (&kube.fairness, &kube.registry);
+                match &kube.store {
+                    Some(store) => fairness.keep_counting(store, &kube.shutdown).await,
+                    None => {
+                        let (storage, catalog) = (&*registry.storage, &registry.catalog);
+                        fairness.keep_measuring(storage, catalog, &kube.shutdown).await;
+                    }
+                }
             });
         }
     }
@@ -128,6 +134,12 @@ impl Kube {
         });
         let kube = self.clone();
         spawn_local(async move { kube.registry.kept.forms.run_sweeps(&kube.shutdown).await });
+        let (storage, shutdown) = (self.registry.storage.clone(), self.shutdown.clone());
+        spawn_local(async move {
+            if let Some(versions) = storage.versions() {
+                versions.maintain(&*storage, &shutdown).await;
+            }
+        });
         let kube = self.clone();
         spawn_local(async move { allocator::repair::run(&kube.registry, &kube.shutdown).await });
         let kube = self.clone();

@@ -7,7 +7,7 @@ use mainstay_engine::runtime::timer;
 
 use super::{Change, ChangeStream, LocalFuture, Page, Storage, StorageError, Stored};
 use crate::backoff::Backoff;
-use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF};
+use crate::limits::{LIST_CHUNK_RECORDS, RELIST_BACKOFF, REMOTE_PAGE_BYTES, REMOTE_PAGE_RECORDS};
 
 /// What an [`Informer`] delivers: `Listing`, any number of `Listed`, `Synced`, and then `Changed` until
 /// an error starts the sequence again.
@@ -26,6 +26,7 @@ pub(crate) struct Informer {
     storage: Rc<dyn Storage>,
     prefix: Rc<str>,
     skipped: &'static [&'static str],
+    reports_progress: bool,
     /// Everything up to this revision was delivered. 0 until the first page is read.
     revision: i64,
     state: State,
@@ -47,6 +48,7 @@ impl Informer {
             storage: storage.clone(),
             prefix: prefix.into(),
             skipped: &[],
+            reports_progress: false,
             revision: 0,
             state,
             backoff: Backoff::new(RELIST_BACKOFF),
@@ -56,6 +58,11 @@ impl Informer {
     /// Leaves out the keys with these prefixes, which must end in a slash.
     pub(crate) fn skipping(self, skipped: &'static [&'static str]) -> Informer {
         Informer { skipped, ..self }
+    }
+
+    /// Also delivers an empty `Changed` when an external etcd reports progress.
+    pub(super) fn reporting_progress(self) -> Informer {
+        Informer { reports_progress: true, ..self }
     }
 
     /// The revision up to which everything was delivered, or `None` while listing.
@@ -91,7 +98,7 @@ impl Informer {
             State::Starting(pause) => {
                 pause.await;
                 self.revision = 0;
-                self.state = self.list_from(self.prefix.as_bytes().to_vec());
+                self.state = self.list_from(self.prefix.as_bytes().to_vec(), LIST_CHUNK_RECORDS);
                 Ok(Event::Listing)
             }
             State::Listing(page) => {
@@ -100,7 +107,9 @@ impl Informer {
                     self.revision = revision;
                 }
                 self.state = match items.last().filter(|_| remaining > 0) {
-                    Some(last) => self.list_from(self.key_after(&last.key)),
+                    Some(last) => {
+                        self.list_from(self.key_after(&last.key), self.limit_after(&items))
+                    }
                     None => self.connect(),
                 };
                 items.retain(|stored| self.skipped_prefix(&stored.key).is_none());
@@ -109,6 +118,9 @@ impl Informer {
             State::Connecting(changes) => {
                 let mut changes = changes.await?;
                 changes.pass_over(self.skipped);
+                if self.reports_progress {
+                    changes.report_progress();
+                }
                 self.state = State::Watching(changes);
                 self.backoff.reset();
                 Ok(Event::Synced)
@@ -135,11 +147,21 @@ impl Informer {
         }
     }
 
-    fn list_from(&self, start: Vec<u8>) -> State {
+    /// The size of the next page. etcd counts all remaining keys for each one, so its pages grow.
+    fn limit_after(&self, page: &[Stored]) -> usize {
+        if self.storage.is_embedded() {
+            return LIST_CHUNK_RECORDS;
+        }
+        let bytes: usize = page.iter().map(|stored| stored.value.len()).sum();
+        let fitting = REMOTE_PAGE_BYTES.saturating_mul(page.len()) / bytes.max(1);
+        fitting.min(4 * page.len()).clamp(LIST_CHUNK_RECORDS, REMOTE_PAGE_RECORDS)
+    }
+
+    fn list_from(&self, start: Vec<u8>, limit: usize) -> State {
         let (storage, prefix, revision) =
             (self.storage.clone(), self.prefix.clone(), self.revision);
         State::Listing(Box::pin(async move {
-            storage.range(prefix.as_bytes(), &start, LIST_CHUNK_RECORDS, revision).await
+            storage.range(prefix.as_bytes(), &start, limit, revision).await
         }))
     }
 
@@ -184,5 +206,17 @@ mod tests {
         create("/r/later".to_owned());
         assert_eq!(page(), ["/r/events0", "/r/z"]);
         assert_eq!(informer.synced_revision(), None);
+    }
+
+    #[test]
+    fn pages_of_an_external_store_grow_up_to_a_size() {
+        let informer = Informer::new(&(Rc::new(Memory::default()) as Rc<dyn Storage>), "/r/");
+        for (count, bytes, expected) in
+            [(500, 100, 2000), (8000, 100, 10_000), (2000, 4096, 4096), (500, 1 << 20, 500)]
+        {
+            let value = vec![0; bytes].into();
+            let stored = Stored { key: "k".into(), value, revision: 1, stale: false, first: false };
+            assert_eq!(informer.limit_after(&vec![stored; count]), expected);
+        }
     }
 }

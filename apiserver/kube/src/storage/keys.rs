@@ -43,6 +43,13 @@ pub(crate) fn resource_prefix_len(root: &str, key: &[u8]) -> usize {
         .map_or(key.len(), |slash| root.len() + slash + 1)
 }
 
+/// The first key after all those with a prefix, if there is one.
+pub(super) fn end_of(prefix: &[u8]) -> Option<Vec<u8>> {
+    let mut end = prefix[..=prefix.iter().rposition(|byte| *byte < u8::MAX)?].to_vec();
+    *end.last_mut()? += 1;
+    Some(end)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

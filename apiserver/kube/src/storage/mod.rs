@@ -1,9 +1,11 @@
 //! Object storage: a small trait (get, range, write, watch), the key layout and the value encoding.
 //! It is implemented by the embedded store (`embedded`), an external etcd (`remote`) and a router
-//! over several of those (`prefix_router`).
+//! over several of those (`prefix_router`). Above them, `codec` turns stored values into served ones, and
+//! `cache` holds what is not in this process's memory otherwise.
 
 #[doc(hidden)]
 pub mod cache;
+mod codec;
 pub mod continue_token;
 pub mod embedded;
 pub mod encryption;
@@ -15,6 +17,7 @@ pub mod prefix_router;
 pub mod prefixed;
 pub mod remote;
 mod transaction;
+mod transform;
 mod write_queue;
 
 use std::future::Future;
@@ -24,6 +27,8 @@ use bytes::Bytes;
 
 use crate::limits::LIST_CHUNK_RECORDS;
 
+use self::cache::Versions;
+pub(crate) use self::codec::{Codec, Normalize};
 pub use self::transaction::SideWrite;
 pub use self::write_queue::WriteQueues;
 pub(crate) use self::write_queue::{Attempts, time_left, with_deadline};
@@ -53,6 +58,14 @@ pub struct Page {
     pub items: Vec<Stored>,
     /// How many keys the range holds beyond `items`.
     pub remaining: usize,
+}
+
+/// The size of a resource.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy)]
+pub struct Usage {
+    pub(crate) objects: usize,
+    pub(crate) bytes: usize,
 }
 
 /// A compare-and-swap on one key.
@@ -119,10 +132,20 @@ pub trait ChangeStream {
 
     /// Allows the stream to omit keys with these prefixes.
     fn pass_over(&mut self, _prefixes: &'static [&'static str]) {}
+
+    /// Asks for an empty batch whenever the stream advances without a change.
+    #[doc(hidden)]
+    fn report_progress(&mut self) {}
 }
 
 /// A versioned key-value store for objects.
 pub trait Storage {
+    /// The storage that this one wraps, and whose properties it has by default.
+    #[doc(hidden)]
+    fn inner(&self) -> Option<&dyn Storage> {
+        None
+    }
+
     fn get<'a>(
         &'a self,
         key: &'a [u8],
@@ -135,6 +158,19 @@ pub trait Storage {
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         self.get(key)
+    }
+
+    /// Like [`get`](Storage::get), but may only count a record that has not changed after `revision`.
+    #[doc(hidden)]
+    fn get_newer<'a>(
+        &'a self,
+        key: &'a [u8],
+        _revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        Box::pin(async move {
+            let (found, revision) = self.get(key).await?;
+            Ok(Page { revision, items: Vec::from_iter(found), remaining: 0 })
+        })
     }
 
     /// At most `limit` (0 for all) objects with keys from `start` on that begin with `prefix`, at
@@ -172,7 +208,7 @@ pub trait Storage {
 
     /// Where the writers of a contended key queue. Without queues they retry at once.
     fn write_queues(&self) -> Option<&WriteQueues> {
-        None
+        self.inner()?.write_queues()
     }
 
     /// Changes of keys that begin with `prefix` (or of that one key, when `single`), from
@@ -192,22 +228,57 @@ pub trait Storage {
         Box::pin(std::future::ready(Ok(self.revision(key))))
     }
 
+    /// Makes the watches of a key's resource reach a committed revision soon, even if the resource does not
+    /// change. Returns false if it cannot.
+    #[doc(hidden)]
+    fn request_progress(&self, _key: &[u8], _revision: i64) -> bool {
+        self.is_embedded()
+    }
+
+    /// Fails if a revision that a client named is compacted, and a range would not notice because it is
+    /// served from a cache.
+    #[doc(hidden)]
+    fn check_history<'a>(
+        &'a self,
+        _key: &'a [u8],
+        _revision: i64,
+    ) -> LocalFuture<'a, Result<(), StorageError>> {
+        Box::pin(std::future::ready(Ok(())))
+    }
+
+    /// The recent size of a resource. By default its first object stands for all.
+    #[doc(hidden)]
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> LocalFuture<'a, Result<Usage, StorageError>> {
+        Box::pin(async move {
+            let page = self.range_recent(directory, directory, 1, 0).await?;
+            let objects = page.items.len() + page.remaining;
+            let each = page.items.first().map_or(0, |first| first.value.len());
+            Ok(Usage { objects, bytes: objects * each })
+        })
+    }
+
+    /// The process's cache of decrypted, normalized and converted objects.
+    #[doc(hidden)]
+    fn versions(&self) -> Option<&Versions> {
+        None
+    }
+
     /// Compacts history up to `revision`. A router compacts only its default store.
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>>;
 
     /// The key prefixes that are in other stores than the default one.
     fn separate_prefixes(&self) -> Vec<&str> {
-        Vec::new()
+        self.inner().map(Storage::separate_prefixes).unwrap_or_default()
     }
 
     /// Whether the store is in this process, with all current objects in its memory.
     fn is_embedded(&self) -> bool {
-        false
+        self.inner().is_some_and(Storage::is_embedded)
     }
 
     /// Whether the store is in this process and its disk does not complete writes.
     fn disk_is_stalled(&self) -> bool {
-        false
+        self.inner().is_some_and(Storage::disk_is_stalled)
     }
 }
 

@@ -6,7 +6,7 @@
 use std::rc::Rc;
 
 use super::{ChangeStream, LocalFuture, Page, Storage, StorageError, Stored, Write, Written};
-use super::{SideWrite, WriteQueues, transaction};
+use super::{SideWrite, Usage, transaction};
 
 /// A default store, and other stores by key prefix.
 pub struct PrefixRouter {
@@ -27,6 +27,10 @@ impl PrefixRouter {
 }
 
 impl Storage for PrefixRouter {
+    fn inner(&self) -> Option<&dyn Storage> {
+        Some(&*self.rest)
+    }
+
     fn get<'a>(
         &'a self,
         key: &'a [u8],
@@ -77,10 +81,6 @@ impl Storage for PrefixRouter {
         }
     }
 
-    fn write_queues(&self) -> Option<&WriteQueues> {
-        self.rest.write_queues()
-    }
-
     fn watch<'a>(
         &'a self,
         prefix: &'a [u8],
@@ -98,16 +98,28 @@ impl Storage for PrefixRouter {
         self.of(key).newest_revision(key)
     }
 
+    fn request_progress(&self, key: &[u8], revision: i64) -> bool {
+        self.of(key).request_progress(key, revision)
+    }
+
+    fn check_history<'a>(
+        &'a self,
+        key: &'a [u8],
+        revision: i64,
+    ) -> LocalFuture<'a, Result<(), StorageError>> {
+        self.of(key).check_history(key, revision)
+    }
+
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> LocalFuture<'a, Result<Usage, StorageError>> {
+        self.of(directory).usage(directory)
+    }
+
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
         self.rest.compact(revision)
     }
 
     fn separate_prefixes(&self) -> Vec<&str> {
         self.parts.iter().map(|(directory, _)| directory.as_str()).collect()
-    }
-
-    fn disk_is_stalled(&self) -> bool {
-        self.rest.disk_is_stalled()
     }
 }
 

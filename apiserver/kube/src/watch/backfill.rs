@@ -11,7 +11,7 @@ use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
 
-use super::event::Event;
+use super::event::{Event, convert_changes};
 use super::feed::{Feed, Gap};
 use crate::limits::FEED_BACKFILL_TIMEOUT;
 use crate::metrics::watch_cache::{self, CHANGES};
@@ -60,12 +60,14 @@ async fn read(feed: &Feed, registry: &Registry, gap: &Gap) -> Option<Vec<Event>>
         if batch.is_none() {
             batch = timer::timeout(interval, changes.next()).await;
         }
-        let Some(batch) = batch.transpose().ok()? else {
+        let Some(mut batch) = batch.transpose().ok()? else {
             interval *= 2;
             continue;
         };
         revision = batch.revision;
-        for change in batch.changes.into_iter().take_while(|change| change.revision <= gap.until) {
+        batch.changes.retain(|change| change.revision <= gap.until);
+        convert_changes(registry, &feed.entry, &mut batch.changes, true).await.ok()?;
+        for change in batch.changes {
             let event = Event::new(change);
             bytes += event.size();
             events.push(event);

@@ -13,6 +13,27 @@ use crate::registry::selectable::SelectableFields;
 use crate::registry::selection::Selector;
 use crate::storage::Change;
 
+/// Converts changes to the version of `entry` if that needs a webhook. The previous value of an update
+/// matters only `for_selectors`.
+pub(super) async fn convert_changes(
+    registry: &Registry,
+    entry: &Entry,
+    changes: &mut [Change],
+    for_selectors: bool,
+) -> Result<(), ApiError> {
+    if entry.conversion().is_none() {
+        return Ok(());
+    }
+    let mut values = Vec::new();
+    for change in changes {
+        if for_selectors || change.value.is_none() {
+            values.extend(change.previous.as_mut());
+        }
+        values.extend(change.value.as_mut());
+    }
+    Box::pin(registry.bring_to_version(entry, values)).await
+}
+
 /// One change of one object, in the version of one resource.
 #[derive(Debug)]
 pub(super) struct Event {

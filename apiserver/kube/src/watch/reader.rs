@@ -9,6 +9,7 @@ use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
 
+use super::event::convert_changes;
 use super::feed::SharedFeed;
 use crate::limits::{
     FEED_BACKFILL_WINDOW_MS, FEED_IDLE_INTERVAL, FEED_LINGER_MS, FEED_SLICE, FEED_WAKE_UPS,
@@ -67,7 +68,12 @@ impl Reader {
                 feed.close_backfill();
             }
             match happened {
-                Some(Ok(batch)) => take(feed, entry, registry, batch).await,
+                Some(Ok(mut batch)) => {
+                    if convert_changes(registry, entry, &mut batch.changes, true).await.is_err() {
+                        return;
+                    }
+                    take(feed, entry, registry, batch).await;
+                }
                 Some(Err(_)) => return,
                 None => {
                     if let Some(revision) = changes.synced_revision() {

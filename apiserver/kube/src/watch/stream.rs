@@ -22,7 +22,7 @@ use mainstay_net::BoxError;
 
 use super::backfill;
 use super::bookmarks::Bookmarks;
-use super::event::Event;
+use super::event::{Event, convert_changes};
 use super::events::{EventWriter, write_error};
 use super::feed::{Feed, Interest, Step, Subscription};
 use crate::fairness::Held;
@@ -80,7 +80,7 @@ struct Watch {
 /// Where changes come from.
 enum Source {
     Nothing,
-    /// Its own cursor, while it is behind the feed or needs a conversion webhook.
+    /// Its own cursor, while it is behind the feed.
     Own(Box<dyn ChangeStream>),
     /// The resource's shared feed.
     Shared(Subscription),
@@ -263,7 +263,10 @@ impl Watch {
             }
             match happened {
                 Happened::Changes(Ok(mut batch)) => {
-                    Box::pin(self.bring_to_version(&mut batch)).await?;
+                    let (entry, selects) =
+                        (&self.request.target.entry, !self.selection.selects_all());
+                    Box::pin(convert_changes(&self.registry, entry, &mut batch.changes, selects))
+                        .await?;
                     self.write_changes(batch, &mut out)?;
                 }
                 Happened::Changes(Err(error)) => return Err(self.watch_error(error)),
@@ -342,7 +345,7 @@ impl Watch {
     /// with.
     async fn resume(&mut self) {
         let (registry, entry) = (&self.registry, &self.request.target.entry);
-        if !registry.feeds.can_backfill() || entry.conversion().is_some() {
+        if !registry.feeds.can_backfill() {
             return;
         }
         let after = self.start_revision - 1;
@@ -356,10 +359,7 @@ impl Watch {
     fn share(&mut self) {
         let Source::Own(changes) = &self.source else { return };
         let (registry, entry) = (&self.registry, &self.request.target.entry);
-        let Some(revision) = changes.synced_revision().filter(|_| entry.conversion().is_none())
-        else {
-            return;
-        };
+        let Some(revision) = changes.synced_revision() else { return };
         // The client's resourceVersion may be ahead of this member.
         let known = revision.min(registry.storage.revision(entry.directory("").as_bytes()));
         let feed = registry.feeds.of(registry, entry, known, &self.shutdown);
@@ -376,23 +376,6 @@ impl Watch {
         if let Some(subscription) = feed.join(interest, after, &self.registry) {
             self.source = Source::Shared(subscription);
         }
-    }
-
-    /// Converts changes to the watched version if that needs a webhook.
-    async fn bring_to_version(&self, batch: &mut Changes) -> Result<(), ApiError> {
-        let entry = &self.request.target.entry;
-        if entry.conversion().is_none() {
-            return Ok(());
-        }
-        let mut values = Vec::new();
-        for change in &mut batch.changes {
-            // The previous value is needed only for selectors and deletions.
-            if change.value.is_none() || !self.selection.selects_all() {
-                values.extend(change.previous.as_mut());
-            }
-            values.extend(change.value.as_mut());
-        }
-        self.registry.bring_to_version(entry, values).await
     }
 
     fn write_changes(&mut self, batch: Changes, out: &mut Vec<Bytes>) -> Result<(), ApiError> {

@@ -145,7 +145,13 @@ impl Indexes {
         // An empty read gives the revision that the index must reach, or fails if that is compacted.
         let (storage, nothing) = (&registry.storage, entry.key("", "/").into_bytes());
         let revision = match freshness {
-            Freshness::Local => storage.revision(&nothing),
+            Freshness::Local if storage.is_embedded() => storage.revision(&nothing),
+            Freshness::Local => {
+                // The cache first waits for this process's writes below the prefix.
+                let (prefix, end) =
+                    (scope.prefix.as_bytes(), [scope.prefix.as_bytes(), b"\xff"].concat());
+                storage.range_recent(prefix, &end, 1, 0).await?.revision
+            }
             Freshness::Linearizable => storage.range(&nothing, &nothing, 1, 0).await?.revision,
             Freshness::Exactly(revision) => {
                 match storage.range_recent(&nothing, &nothing, 1, revision).await {
@@ -154,6 +160,9 @@ impl Indexes {
                 }
             }
         };
+        if !storage.request_progress(&nothing, revision) {
+            return Ok(None);
+        }
         let is_exact = matches!(freshness, Freshness::Exactly(_));
         let limits = [LIST_CHUNK_RECORDS, INDEXED_OBJECTS];
         for limit in limits.into_iter().skip(usize::from(terms.len() == 1)) {

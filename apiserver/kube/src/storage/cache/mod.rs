@@ -1,11 +1,15 @@
-//! The object cache in front of an external etcd, one for the whole process.
+//! The object cache, one for the whole process. It has two parts.
 //!
-//! It serves the reads that need no quorum: listers, `resourceVersion=0`, and the object that a write
-//! starts from. A resource is listed and watched from its first such read on, and read from etcd until
-//! the list is complete. The embedded store needs no cache, since it holds the objects in memory.
+//! Which objects exist at which revision is in the embedded store's memory. For an external etcd,
+//! [`Cached`] holds that: a resource is listed and watched from its first list or local read on. A
+//! consistent read checks etcd's revision, and is then served from here.
+//!
+//! Where the stored bytes of a version are not the served ones, [`Versions`] holds those.
 
+pub(crate) mod forms;
 mod objects;
 mod resource;
+mod versions;
 
 use std::collections::HashMap;
 use std::rc::Rc;
@@ -14,11 +18,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use mainstay_engine::runtime::spawn_local;
 
+use self::objects::Objects;
 use self::resource::Resource;
+pub use self::versions::Versions;
+pub(crate) use self::versions::{Fault, Recipe};
 use super::{
-    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
+    ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Usage, Write,
     Written, keys,
 };
+use crate::limits::CACHE_PROGRESS_WAIT;
 
 /// Events are many, short-lived and rarely read. kube-apiserver does not cache them either.
 const EVENTS: &[u8] = b"/registry/events/";
@@ -76,14 +84,76 @@ impl Cached {
         });
         Some(resource)
     }
+
+    /// The cache for a range. Reading a whole resource from etcd takes as long as filling the cache, so
+    /// that is waited for.
+    async fn start_for(&self, prefix: &[u8]) -> Option<Arc<Resource>> {
+        let resource = self.start(prefix)?;
+        if prefix == directory_of(prefix) {
+            resource.wait_for_list().await;
+        }
+        Some(resource)
+    }
+
+    /// Whether etcd has gone back from a revision that was `known`, as after a restore from a backup. That
+    /// ends all caches.
+    fn has_gone_back(&self, known: i64, current: i64) -> bool {
+        if current < known {
+            let all: Vec<_> = self.resources.lock().values().cloned().collect();
+            all.iter().for_each(|resource| resource.end());
+        }
+        current < known
+    }
+
+    /// A linearizable range, if the cache can serve it.
+    async fn current_range(
+        &self,
+        prefix: &[u8],
+        start: &[u8],
+        limit: usize,
+    ) -> Result<Option<Page>, StorageError> {
+        // A range of one key is a count, which does not merit a cache.
+        let resource =
+            if limit == 1 { self.resources.of(prefix) } else { self.start_for(prefix).await };
+        let Some(resource) = resource.filter(|resource| resource.read_now(|_| ()).is_some()) else {
+            return Ok(None);
+        };
+        let known = self.store.revision(prefix);
+        let revision = self.store.newest_revision(prefix).await?;
+        let is_current = !self.has_gone_back(known, revision)
+            && self.store.request_progress(prefix, revision)
+            && resource.reach(revision, CACHE_PROGRESS_WAIT).await.is_some();
+        let range = |objects: &mut Objects| objects.range(prefix, start, limit, 0);
+        Ok(is_current.then(|| resource.read_now(range)).flatten().flatten())
+    }
+
+    /// A range at a given revision, if the cache still has that.
+    fn past_range(&self, prefix: &[u8], start: &[u8], limit: usize, revision: i64) -> Option<Page> {
+        self.resources
+            .of(prefix)?
+            .read_now(|objects| objects.range(prefix, start, limit, revision))?
+    }
 }
 
 impl Storage for Cached {
+    fn inner(&self) -> Option<&dyn Storage> {
+        Some(&*self.store)
+    }
+
     fn get<'a>(
         &'a self,
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        self.store.get(key)
+        let cached = self.resources.of(key).and_then(|one| one.read_now(|all| all.get(key))?);
+        let Some(cached) = cached else { return self.store.get(key) };
+        Box::pin(async move {
+            let known = self.store.revision(key);
+            let mut page = self.store.get_newer(key, cached.revision).await?;
+            if self.has_gone_back(known.max(cached.revision), page.revision) {
+                return self.store.get(key).await;
+            }
+            Ok((page.items.pop().or((page.remaining > 0).then_some(cached)), page.revision))
+        })
     }
 
     fn get_recent<'a>(
@@ -108,7 +178,16 @@ impl Storage for Cached {
         limit: usize,
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        self.store.range(prefix, start, limit, revision)
+        Box::pin(async move {
+            let page = match revision {
+                0 => self.current_range(prefix, start, limit).await?,
+                _ => self.past_range(prefix, start, limit, revision),
+            };
+            match page {
+                Some(page) => Ok(page),
+                None => self.store.range(prefix, start, limit, revision).await,
+            }
+        })
     }
 
     fn range_recent<'a>(
@@ -119,17 +198,13 @@ impl Storage for Cached {
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>> {
         Box::pin(async move {
-            let range =
-                |objects: &mut objects::Objects| objects.range(prefix, start, limit, revision);
+            let range = |objects: &mut Objects| objects.range(prefix, start, limit, 0);
             let page = match revision {
-                0 => match self.start(prefix) {
+                0 => match self.start_for(prefix).await {
                     Some(resource) => resource.read(prefix, range).await.flatten(),
                     None => None,
                 },
-                _ => self
-                    .resources
-                    .of(prefix)
-                    .and_then(|resource| resource.read_now(range).flatten()),
+                _ => self.past_range(prefix, start, limit, revision),
             };
             match page {
                 Some(page) => Ok(page),
@@ -152,22 +227,17 @@ impl Storage for Cached {
                 side_writes.iter().map(|side| &side.key).chain([&write.key]).cloned().collect();
             let known = self.store.revision(&write.key);
             let written = self.store.transact(write, side_writes).await?;
-            if let Written::Done(revision) = written {
+            if let Written::Done(revision) = written
+                && !self.has_gone_back(known, revision)
+            {
                 for key in keys {
-                    match self.resources.of(&key) {
-                        // The store was restored from a backup, and its watches wait for later revisions.
-                        Some(resource) if revision <= known => resource.end(),
-                        Some(resource) => resource.wrote(key, revision),
-                        None => {}
+                    if let Some(resource) = self.resources.of(&key) {
+                        resource.wrote(key, revision);
                     }
                 }
             }
             Ok(written)
         })
-    }
-
-    fn write_queues(&self) -> Option<&WriteQueues> {
-        self.store.write_queues()
     }
 
     fn watch<'a>(
@@ -185,6 +255,36 @@ impl Storage for Cached {
 
     fn newest_revision<'a>(&'a self, key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
         self.store.newest_revision(key)
+    }
+
+    fn request_progress(&self, key: &[u8], revision: i64) -> bool {
+        self.resources.of(key).is_some_and(|resource| resource.usage().is_some())
+            && self.store.request_progress(key, revision)
+    }
+
+    fn check_history<'a>(
+        &'a self,
+        key: &'a [u8],
+        revision: i64,
+    ) -> LocalFuture<'a, Result<(), StorageError>> {
+        Box::pin(async move {
+            if self.resources.of(key).is_none() {
+                return Ok(());
+            }
+            let nothing = [directory_of(key), b"/"].concat();
+            match self.store.range_recent(&nothing, &nothing, 1, revision).await {
+                Err(compacted @ StorageError::Compacted { .. }) => Err(compacted),
+                // The cache does not depend on etcd otherwise.
+                _ => Ok(()),
+            }
+        })
+    }
+
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> LocalFuture<'a, Result<Usage, StorageError>> {
+        match self.resources.of(directory).and_then(|resource| resource.usage()) {
+            Some(usage) => Box::pin(std::future::ready(Ok(usage))),
+            None => self.store.usage(directory),
+        }
     }
 
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {

@@ -5,8 +5,8 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use crate::limits::{CACHE_OPEN_LISTS, CACHE_UNDO_BYTES};
-use crate::storage::{Change, Page, Stored};
+use crate::limits::{CACHE_OPEN_LISTS, CACHE_UNDO_BYTES, CACHE_UNDO_SHARE};
+use crate::storage::{Change, Page, Stored, Usage, keys};
 
 /// The bytes of a record beyond its key and value.
 const RECORD_BYTES: usize = 160;
@@ -22,9 +22,15 @@ pub(super) struct Objects {
     undo_bytes: usize,
     /// `undo` has all changes after this revision.
     undo_floor: i64,
-    /// The revisions of the latest lists that need more pages. Only the store knows whether another past
-    /// revision is compacted.
-    open_lists: VecDeque<i64>,
+    /// Where the latest pages ended, so that a list counts its objects once.
+    page_ends: VecDeque<PageEnd>,
+}
+
+struct PageEnd {
+    revision: i64,
+    prefix: Vec<u8>,
+    last_key: Bytes,
+    remaining: usize,
 }
 
 struct Undo {
@@ -52,13 +58,26 @@ impl Objects {
         self.revision
     }
 
-    /// Adds or replaces a record. Its bytes are copied, since they are slices of a whole response.
-    pub(super) fn insert(&mut self, stored: Stored) -> Option<Stored> {
-        let (key, value) =
-            (Bytes::copy_from_slice(&stored.key), Bytes::copy_from_slice(&stored.value));
-        let previous = self.remove(&key);
+    pub(super) fn usage(&self) -> Usage {
+        let objects = self.by_key.len();
+        Usage { objects, bytes: self.bytes - objects * RECORD_BYTES }
+    }
+
+    /// Adds a record of the first list. Its bytes are copied, since they are slices of a whole response.
+    pub(super) fn insert_listed(&mut self, stored: &Stored) {
+        let [key, value] = [&stored.key, &stored.value].map(|bytes| Bytes::copy_from_slice(bytes));
+        self.insert(Stored { key, value, ..*stored });
+    }
+
+    /// Declares the first list complete at a revision.
+    pub(super) fn set_complete(&mut self, revision: i64) {
+        (self.revision, self.undo_floor) = (revision, revision);
+    }
+
+    fn insert(&mut self, stored: Stored) -> Option<Stored> {
+        let previous = self.remove(&stored.key);
         self.bytes += bytes_of(&stored);
-        self.by_key.insert(key.clone(), Stored { key, value, ..stored });
+        self.by_key.insert(stored.key.clone(), stored);
         previous
     }
 
@@ -76,12 +95,12 @@ impl Objects {
                 }
                 None => self.remove(&key),
             };
-            let undo = Undo { revision, key: Bytes::copy_from_slice(&key), previous };
+            let undo = Undo { revision, key, previous };
             self.undo_bytes += undo.bytes();
             self.undo.push_back(undo);
         }
         self.revision = self.revision.max(revision);
-        while self.undo_bytes > CACHE_UNDO_BYTES
+        while self.undo_bytes > CACHE_UNDO_BYTES.max(self.bytes / CACHE_UNDO_SHARE)
             && let Some(oldest) = self.undo.pop_front()
         {
             self.undo_bytes -= oldest.bytes();
@@ -103,10 +122,13 @@ impl Objects {
     ) -> Option<Page> {
         let at = match revision {
             0 => self.revision,
-            _ if revision >= self.undo_floor && self.open_lists.contains(&revision) => revision,
+            _ if (self.undo_floor..=self.revision).contains(&revision) => revision,
             _ => return None,
         };
         let (start, limit) = (start.max(prefix), if limit == 0 { usize::MAX } else { limit });
+        if !start.starts_with(prefix) {
+            return Some(Page { revision: self.revision, ..Page::default() });
+        }
         // Of several changes of a key, the oldest is inserted last.
         let mut earlier = BTreeMap::new();
         for undo in self.undo.iter().rev().take_while(|undo| undo.revision > at) {
@@ -114,18 +136,29 @@ impl Objects {
                 earlier.insert(&undo.key, undo.previous.as_ref());
             }
         }
-        let current = self.by_key.range::<[u8], _>((Bound::Included(start), Bound::Unbounded));
-        let current = current.take_while(|(key, _)| key.starts_with(prefix));
+        let end = keys::end_of(prefix);
+        let end = end.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
+        let current = self.by_key.range::<[u8], _>((Bound::Included(start), end));
         let mut unchanged =
             current.filter(|(key, _)| !earlier.contains_key(key)).map(|(_, stored)| stored);
         let mut found: Vec<&Stored> = unchanged.by_ref().take(limit).collect();
         found.extend(earlier.values().flatten());
         found.sort_by_key(|stored| &stored.key);
-        let remaining = unchanged.count() + found.len().saturating_sub(limit);
-        let items = found.into_iter().take(limit).cloned().collect();
-        if remaining > 0 && !self.open_lists.contains(&at) {
-            self.open_lists.truncate(CACHE_OPEN_LISTS - 1);
-            self.open_lists.push_front(at);
+        let continues = |end: &&PageEnd| {
+            end.revision == at
+                && start.strip_suffix(b"\0") == Some(&end.last_key[..])
+                && end.prefix == prefix
+        };
+        let total = match self.page_ends.iter().find(continues) {
+            Some(end) => end.remaining,
+            None => found.len() + unchanged.count(),
+        };
+        let items: Vec<Stored> = found.into_iter().take(limit).cloned().collect();
+        let remaining = total - items.len();
+        if let Some(last) = items.last().filter(|_| remaining > 0) {
+            let (prefix, last_key) = (prefix.to_vec(), last.key.clone());
+            self.page_ends.truncate(CACHE_OPEN_LISTS - 1);
+            self.page_ends.push_front(PageEnd { revision: at, prefix, last_key, remaining });
         }
         Some(Page { revision: self.revision, items, remaining })
     }
@@ -141,7 +174,7 @@ mod tests {
     use crate::storage::{Storage as _, Write};
 
     proptest! {
-        /// Each step changes a key, starts a list, and reads a page of an earlier one.
+        /// Each step changes a key, starts a list, and reads the pages of an earlier one.
         #[test]
         fn pages_equal_those_of_the_store(
             steps in prop::collection::vec((0..12_u8, any::<bool>(), 0..12_u8, 0..4_usize, 0..9_i64), 1..80),
@@ -156,9 +189,13 @@ mod tests {
                 let first = objects.range(b"/r/", b"", 1, 0);
                 prop_assert_eq!(first, done(store.range(b"/r/", b"", 1, 0)).ok());
                 let (start, past) = (key_of(start), (revision - age).max(1));
-                let is_open = done(store.range(b"/r/", b"", 1, past)).unwrap().remaining > 0;
-                let expected = done(store.range(b"/r/1/", &start, limit, past)).ok().filter(|_| is_open);
-                prop_assert_eq!(objects.range(b"/r/1/", &start, limit, past), expected);
+                let mut start = start.to_vec();
+                loop {
+                    let page = done(store.range(b"/r/1/", &start, limit, past)).unwrap();
+                    prop_assert_eq!(objects.range(b"/r/1/", &start, limit, past), Some(page.clone()));
+                    let Some(last) = page.items.last() else { break };
+                    start = [&last.key[..], b"\0"].concat();
+                }
             }
             prop_assert_eq!(objects.bytes(), objects.by_key.values().map(bytes_of).sum::<usize>());
         }
@@ -171,7 +208,6 @@ mod tests {
             let value = Some(vec![0; CACHE_UNDO_BYTES / 3].into());
             objects
                 .apply(vec![Change { key: key.into(), revision, value, previous: None }], revision);
-            objects.range(b"", b"", 1, 0);
             objects.range(b"", b"b", 1, 2).map(|page| page.items[0].revision)
         };
         assert_eq!(

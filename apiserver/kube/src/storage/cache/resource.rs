@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_channel::oneshot;
@@ -10,10 +11,11 @@ use mainstay_engine::runtime::timer;
 
 use super::objects::Objects;
 use crate::limits::{
-    CACHE_IDLE_MS, CACHE_RESOURCE_BYTES, CACHE_RETRY, CACHE_WRITE_WAIT, FEED_IDLE_INTERVAL,
+    CACHE_FILL_WAIT, CACHE_IDLE_MS, CACHE_RESOURCE_BYTES, CACHE_RETRY, CACHE_WRITE_WAIT,
+    FEED_IDLE_INTERVAL,
 };
 use crate::storage::informer::{Event, Informer};
-use crate::storage::{Change, Storage, StorageError};
+use crate::storage::{Change, Storage, StorageError, Usage};
 
 #[derive(Default)]
 pub(super) struct Resource(Mutex<State>);
@@ -62,7 +64,7 @@ impl Resource {
         prefix: &[u8],
         read: impl FnOnce(&mut Objects) -> T,
     ) -> Option<T> {
-        let arrival = {
+        let revision = {
             let state = &mut *self.lock();
             state.is_used = true;
             let objects = state.objects.as_mut()?;
@@ -70,17 +72,44 @@ impl Resource {
             let Some(revision) = unseen.map(|(_, revision)| *revision).max() else {
                 return Some(read(objects));
             };
+            revision
+        };
+        self.reach(revision, CACHE_WRITE_WAIT).await?;
+        self.read_now(read)
+    }
+
+    /// Waits until the first list is complete or has failed.
+    pub(super) async fn wait_for_list(&self) {
+        self.reach(0, CACHE_FILL_WAIT).await;
+    }
+
+    /// Waits until the objects are there and have reached a revision. `None` if they do not.
+    pub(super) async fn reach(&self, revision: i64, timeout: Duration) -> Option<()> {
+        let arrival = {
+            let state = &mut *self.lock();
+            if state.objects.as_ref().is_some_and(|objects| objects.revision() >= revision) {
+                return Some(());
+            }
+            if state.has_ended {
+                return None;
+            }
             let (sender, arrival) = oneshot::channel();
             state.waiting.retain(|(_, other)| !other.is_canceled());
             state.waiting.push((revision, sender));
             arrival
         };
-        timer::timeout(CACHE_WRITE_WAIT, arrival).await?.ok()?;
-        self.read_now(read)
+        timer::timeout(timeout, arrival).await?.ok()
     }
 
     pub(super) fn read_now<T>(&self, read: impl FnOnce(&mut Objects) -> T) -> Option<T> {
-        self.lock().objects.as_mut().map(read)
+        let mut state = self.lock();
+        state.is_used = true;
+        state.objects.as_mut().map(read)
+    }
+
+    /// Unlike a read, this does not keep the resource cached.
+    pub(super) fn usage(&self) -> Option<Usage> {
+        self.lock().objects.as_ref().map(Objects::usage)
     }
 
     /// Sends all further reads to the store, and ends the task.
@@ -93,7 +122,7 @@ impl Resource {
 
     /// Follows the store until nobody reads the resource. Returns when a read may start it again.
     pub(super) async fn fill(&self, storage: &Rc<dyn Storage>, directory: &str) {
-        let result = self.follow(Informer::new(storage, directory)).await;
+        let result = self.follow(Informer::new(storage, directory).reporting_progress()).await;
         self.end();
         if let Err(failure) = result {
             tracing::warn!("reading {directory} from etcd instead of memory: {failure}");
@@ -110,7 +139,7 @@ impl Resource {
             let is_complete = matches!(event, Some(Event::Synced));
             match event {
                 Some(Event::Listed(items)) => {
-                    items.into_iter().for_each(|stored| drop(listed.insert(stored)))
+                    items.iter().for_each(|one| listed.insert_listed(one))
                 }
                 Some(Event::Changed(batch)) => changes = batch,
                 Some(Event::Listing | Event::Synced) | None => {}
@@ -122,10 +151,11 @@ impl Resource {
             if state.has_ended || now_ms >= used_ms + CACHE_IDLE_MS {
                 return Ok(());
             }
-            if is_complete {
-                state.objects = Some(std::mem::take(&mut listed));
-            }
             if let Some(revision) = informer.synced_revision() {
+                if is_complete {
+                    listed.set_complete(revision);
+                    state.objects = Some(std::mem::take(&mut listed));
+                }
                 state.apply(changes, revision);
             }
             if state.objects.as_ref().unwrap_or(&listed).bytes() > CACHE_RESOURCE_BYTES {

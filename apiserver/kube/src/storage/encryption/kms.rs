@@ -153,5 +153,7 @@ async fn apply_status(
     }
     let EncryptResponse { ciphertext, key_id, annotations } = response;
     let encrypted = Encrypted { ciphertext, key_id, annotations };
-    service.kms.renew(&seed, encrypted, timer::monotonic_ms())
+    service.kms.renew(&seed, encrypted, timer::monotonic_ms())?;
+    super::keys_have_changed();
+    Ok(())
 }

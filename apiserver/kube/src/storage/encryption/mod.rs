@@ -9,33 +9,43 @@ pub mod reload;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use bytes::Bytes;
 use mainstay_encryption::CipherError;
 use mainstay_encryption::config::{Plan, Service};
-use mainstay_encryption::providers::{Opened, Providers};
+use mainstay_encryption::providers::{ENCRYPTED, Opened, Providers};
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::schema::Schema;
 
 use super::keys::ROOT;
-use super::prefixed;
-use super::{
-    Change, ChangeStream, Changes, LocalFuture, Page, Storage, StorageError, Stored, Write, Written,
-};
-use super::{SideWrite, WriteQueues};
+use super::transform::Transformed;
+use super::{Codec, Storage, StorageError, prefixed};
 use crate::random::Random;
 
 /// Attempts to decrypt a value. The first may have to fetch its key from the KMS plugin.
 const DECRYPT_ATTEMPTS: usize = 2;
 
+/// Grows after a configuration or a KMS plugin's key has changed. Only then can one stored value become
+/// stale or unreadable.
+static KEY_GENERATION: AtomicU64 = AtomicU64::new(0);
+
+pub(super) fn key_generation() -> u64 {
+    KEY_GENERATION.load(Ordering::Acquire)
+}
+
+fn keys_have_changed() {
+    KEY_GENERATION.fetch_add(1, Ordering::Release);
+}
+
 /// The current encryption plan. Shared by all cores and replaced when the file changes.
 #[derive(Debug, Default)]
-pub struct Encryption(Mutex<Arc<Plan>>, OnceLock<String>, Mutex<Option<Bytes>>);
+pub struct Encryption(Mutex<Arc<Plan>>, OnceLock<String>);
 
 impl Encryption {
     pub fn new(plan: Plan) -> Encryption {
-        Encryption(Mutex::new(Arc::new(plan)), OnceLock::new(), Mutex::default())
+        Encryption(Mutex::new(Arc::new(plan)), OnceLock::new())
     }
 
     /// Declares that keys are stored below `root`; see [`prefixed`].
@@ -45,20 +55,7 @@ impl Encryption {
 
     /// The key as it is stored, which the ciphers authenticate.
     fn stored_key<'a>(&self, key: &'a [u8]) -> Cow<'a, [u8]> {
-        self.1.get().map_or(key.into(), |root| prefixed::relocate(key, ROOT, root).to_vec().into())
-    }
-
-    /// The key of the last current value that could not be decrypted.
-    fn unreadable(&self) -> std::sync::MutexGuard<'_, Option<Bytes>> {
-        self.2.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Reads that key again, and fails for as long as it cannot be decrypted.
-    pub(crate) async fn check_unreadable(&self, storage: &dyn Storage) -> Result<(), StorageError> {
-        let Some(key) = self.unreadable().clone() else { return Ok(()) };
-        storage.get_recent(&key).await?;
-        self.unreadable().take_if(|last| *last == key);
-        Ok(())
+        self.1.get().map_or(key.into(), |root| prefixed::relocate(key, ROOT, root))
     }
 
     fn plan(&self) -> Arc<Plan> {
@@ -67,6 +64,7 @@ impl Encryption {
 
     fn replace(&self, plan: Plan) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(plan);
+        keys_have_changed();
     }
 }
 
@@ -104,54 +102,19 @@ impl Folders {
 }
 
 /// Wraps a storage and encrypts its values.
-pub struct Encrypted {
-    inner: Rc<dyn Storage>,
-    transformer: Rc<Transformer>,
+pub type Encrypted = Transformed<Rc<dyn Storage>, Codec>;
+
+impl Encrypted {
+    pub fn new(inner: Rc<dyn Storage>, encryption: Arc<Encryption>, schema: &Schema) -> Encrypted {
+        Codec::wrap(inner, Some(Transformer::new(encryption, schema)), None, Arc::default())
+    }
 }
 
 /// Encrypts and decrypts values on one core.
-struct Transformer {
+pub(crate) struct Transformer {
     encryption: Arc<Encryption>,
     folders: Folders,
     random: Random,
-}
-
-impl Encrypted {
-    async fn opened(
-        &self,
-        (mut stored, revision): (Option<Stored>, i64),
-    ) -> Result<(Option<Stored>, i64), StorageError> {
-        if let Some(stored) = &mut stored {
-            self.transformer.open_stored(stored).await?;
-        }
-        Ok((stored, revision))
-    }
-
-    async fn opened_page(&self, mut page: Page) -> Result<Page, StorageError> {
-        for stored in &mut page.items {
-            self.transformer.open_stored(stored).await?;
-        }
-        Ok(page)
-    }
-
-    async fn opened_result(&self, mut written: Written) -> Result<Written, StorageError> {
-        if let Written::Lost(Some(stored)) = &mut written {
-            self.transformer.open_stored(stored).await?;
-        }
-        Ok(written)
-    }
-
-    fn sealed(&self, write: Write) -> Result<Write, StorageError> {
-        let value =
-            write.value.map(|value| self.transformer.seal(&write.key, value)).transpose()?;
-        Ok(Write { value, ..write })
-    }
-
-    pub fn new(inner: Rc<dyn Storage>, encryption: Arc<Encryption>, schema: &Schema) -> Encrypted {
-        let transformer =
-            Transformer { encryption, folders: Folders::new(schema), random: Random::default() };
-        Encrypted { inner, transformer: Rc::new(transformer) }
-    }
 }
 
 fn transform_error(key: &[u8], error: &CipherError) -> StorageError {
@@ -160,12 +123,21 @@ fn transform_error(key: &[u8], error: &CipherError) -> StorageError {
 }
 
 impl Transformer {
+    pub(crate) fn new(encryption: Arc<Encryption>, schema: &Schema) -> Transformer {
+        Transformer { encryption, folders: Folders::new(schema), random: Random::default() }
+    }
+
+    /// Whether a value is not encrypted, and need not be.
+    pub(super) fn leaves_alone(&self, key: &[u8], value: &[u8]) -> bool {
+        !value.starts_with(ENCRYPTED) && self.providers(&self.encryption.plan(), key).is_none()
+    }
+
     fn providers(&self, plan: &Plan, key: &[u8]) -> Option<Arc<Providers>> {
         let (group, resource) = self.folders.resource(std::str::from_utf8(key).ok()?)?;
         plan.providers(group, resource).cloned()
     }
 
-    fn seal(&self, key: &[u8], value: Bytes) -> Result<Bytes, StorageError> {
+    pub(super) fn seal(&self, key: &[u8], value: Bytes) -> Result<Bytes, StorageError> {
         let plan = self.encryption.plan();
         let Some(providers) = self.providers(&plan, key) else { return Ok(value) };
         let fill_random = |bytes: &mut [u8]| self.random.fill(bytes);
@@ -180,7 +152,11 @@ impl Transformer {
     }
 
     /// Decrypts a value and returns whether it is stale and should be rewritten.
-    async fn open(&self, key: &[u8], stored: Bytes) -> Result<(Bytes, bool), StorageError> {
+    pub(super) async fn open(
+        &self,
+        key: &[u8],
+        stored: Bytes,
+    ) -> Result<(Bytes, bool), StorageError> {
         let plan = self.encryption.plan();
         let providers = self.providers(&plan, key).unwrap_or_default();
         let key = &*self.encryption.stored_key(key);
@@ -204,162 +180,6 @@ impl Transformer {
         );
         Err(transform_error(key, &error))
     }
-
-    async fn open_stored(&self, stored: &mut Stored) -> Result<(), StorageError> {
-        let value = std::mem::take(&mut stored.value);
-        let note = |_: &StorageError| {
-            *self.encryption.unreadable() = Some(Bytes::copy_from_slice(&stored.key))
-        };
-        (stored.value, stored.stale) = self.open(&stored.key, value).await.inspect_err(note)?;
-        Ok(())
-    }
-
-    async fn open_change(&self, change: &mut Change) -> Result<(), StorageError> {
-        for value in [&mut change.value, &mut change.previous].into_iter().flatten() {
-            *value = self.open(&change.key, value.clone()).await?.0;
-        }
-        Ok(())
-    }
-}
-
-impl Storage for Encrypted {
-    fn get<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(async move { self.opened(self.inner.get(key).await?).await })
-    }
-
-    fn get_recent<'a>(
-        &'a self,
-        key: &'a [u8],
-    ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        Box::pin(async move { self.opened(self.inner.get_recent(key).await?).await })
-    }
-
-    fn range<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(async move {
-            self.opened_page(self.inner.range(prefix, start, limit, revision).await?).await
-        })
-    }
-
-    fn range_recent<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        start: &'a [u8],
-        limit: usize,
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(async move {
-            self.opened_page(self.inner.range_recent(prefix, start, limit, revision).await?).await
-        })
-    }
-
-    fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
-        Box::pin(
-            async move { self.opened_result(self.inner.write(self.sealed(write)?).await?).await },
-        )
-    }
-
-    fn transact(
-        &self,
-        write: Write,
-        side_writes: Vec<SideWrite>,
-    ) -> LocalFuture<'_, Result<Written, StorageError>> {
-        Box::pin(async move {
-            let mut side_writes = side_writes;
-            for side in &mut side_writes {
-                for value in [&mut side.value, &mut side.previous].into_iter().flatten() {
-                    *value = self.transformer.seal(&side.key, value.clone())?;
-                }
-            }
-            self.opened_result(self.inner.transact(self.sealed(write)?, side_writes).await?).await
-        })
-    }
-
-    fn write_queues(&self) -> Option<&WriteQueues> {
-        self.inner.write_queues()
-    }
-
-    fn watch<'a>(
-        &'a self,
-        prefix: &'a [u8],
-        single: bool,
-        start_revision: i64,
-    ) -> LocalFuture<'a, Result<Box<dyn ChangeStream>, StorageError>> {
-        Box::pin(async move {
-            let inner = self.inner.watch(prefix, single, start_revision).await?;
-            let transformer = self.transformer.clone();
-            let opened = OpenedChanges { inner, transformer, batch: None, opened: 0 };
-            Ok(Box::new(opened) as Box<dyn ChangeStream>)
-        })
-    }
-
-    fn newest_revision<'a>(&'a self, key: &'a [u8]) -> LocalFuture<'a, Result<i64, StorageError>> {
-        self.inner.newest_revision(key)
-    }
-
-    fn revision(&self, key: &[u8]) -> i64 {
-        self.inner.revision(key)
-    }
-
-    fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
-        self.inner.compact(revision)
-    }
-
-    fn separate_prefixes(&self) -> Vec<&str> {
-        self.inner.separate_prefixes()
-    }
-
-    fn is_embedded(&self) -> bool {
-        self.inner.is_embedded()
-    }
-
-    fn disk_is_stalled(&self) -> bool {
-        self.inner.disk_is_stalled()
-    }
-}
-
-/// A stream that decrypts changes one by one. A cancelled call resumes where it stopped.
-struct OpenedChanges {
-    inner: Box<dyn ChangeStream>,
-    transformer: Rc<Transformer>,
-    batch: Option<Changes>,
-    /// How many changes of the batch are decrypted.
-    opened: usize,
-}
-
-impl ChangeStream for OpenedChanges {
-    fn next(&mut self) -> LocalFuture<'_, Result<Changes, StorageError>> {
-        Box::pin(async move {
-            if self.batch.is_none() {
-                self.batch = Some(self.inner.next().await?);
-                self.opened = 0;
-            }
-            let batch = self.batch.as_mut().expect("it is there since just now");
-            while let Some(change) = batch.changes.get_mut(self.opened) {
-                let mut opened = change.clone();
-                self.transformer.open_change(&mut opened).await?;
-                *change = opened;
-                self.opened += 1;
-            }
-            Ok(self.batch.take().expect("it is still there"))
-        })
-    }
-
-    fn synced_revision(&self) -> Option<i64> {
-        self.inner.synced_revision().filter(|_| self.batch.is_none())
-    }
-
-    fn pass_over(&mut self, prefixes: &'static [&'static str]) {
-        self.inner.pass_over(prefixes);
-    }
 }
 
 #[cfg(test)]
@@ -367,6 +187,7 @@ mod tests {
     use futures_util::FutureExt as _;
     use mainstay_json::json;
 
+    use super::super::Write;
     use super::super::memory::Memory;
     use super::*;
 
@@ -409,6 +230,7 @@ mod tests {
             encryption.replace(plan(&keys));
             let found = read(&storage, secret);
             assert_eq!((&found.value[..], found.stale), (&b"{}"[..], stale));
+            assert_eq!(read(&storage, secret).value.as_ptr(), found.value.as_ptr(), "one copy");
         }
         encryption.replace(plan(&[TWO]));
         assert!(storage.get(secret.as_bytes()).now_or_never().unwrap().is_err());

@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::rc::Rc;
-use std::sync::atomic::AtomicI64;
+use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll, Waker};
 
@@ -21,6 +21,7 @@ use mainstay_engine::runtime::{spawn_local, yield_now};
 use super::changes::EtcdWatch;
 use super::endpoints::Endpoints;
 use super::history::{History, Read, Scope};
+use super::progress::Progress;
 use crate::limits::{REMOTE_CATCH_UP_HISTORIES, REMOTE_HISTORY_BYTES};
 use crate::storage::{ChangeStream, Changes, LocalFuture, StorageError, keys};
 
@@ -30,6 +31,8 @@ pub struct SharedWatches {
     histories: Mutex<Histories>,
     /// The latest revision that any response has reported.
     pub(super) latest_revision: Arc<AtomicI64>,
+    /// The member of the latest watch can be asked for progress.
+    reports_progress: Arc<AtomicBool>,
 }
 
 /// By the key prefix of their resource.
@@ -40,7 +43,7 @@ struct Histories {
 }
 
 impl Histories {
-    fn live(&self, resource: &Bytes) -> Option<Arc<SharedHistory>> {
+    fn live(&self, resource: &[u8]) -> Option<Arc<SharedHistory>> {
         self.live.get(resource)?.upgrade().filter(|live| live.lock().is_open())
     }
 }
@@ -56,6 +59,7 @@ pub(super) struct WatchCache {
 struct SharedHistory {
     history: Mutex<History>,
     is_live: bool,
+    progress: Arc<Progress>,
     /// Dropping it stops the task that fills the history.
     _running: oneshot::Sender<()>,
 }
@@ -99,7 +103,27 @@ impl WatchCache {
     pub(super) fn watch(self: &Rc<Self>, scope: Scope, from: i64) -> Result<Cursor, StorageError> {
         let resource = scope.key.slice(..keys::resource_prefix_len(&self.root, &scope.key));
         let subscription = self.subscribe(&resource, &scope, from)?;
-        Ok(Cursor { cache: self.clone(), resource, scope, subscription })
+        Ok(Cursor { cache: self.clone(), resource, scope, subscription, reported: None })
+    }
+
+    /// See [`Storage::request_progress`](crate::storage::Storage::request_progress).
+    pub(super) fn request_progress(&self, key: &[u8], revision: i64) -> bool {
+        let resource = &key[..keys::resource_prefix_len(&self.root, key)];
+        let Some(live) = self.histories().live(resource) else { return false };
+        if live.lock().revision() >= revision {
+            return true;
+        }
+        live.progress.want(revision);
+        self.shared.reports_progress.load(Ordering::Relaxed)
+    }
+
+    /// Makes all watchers list again.
+    pub(super) fn close_all(&self) {
+        let Histories { live, catching_up } = std::mem::take(&mut *self.histories());
+        let all = live.into_iter().chain(catching_up).filter_map(|(_, shared)| shared.upgrade());
+        for shared in all {
+            shared.append(Err(StorageError::Compacted { oldest: 0 }));
+        }
     }
 
     /// Subscribes to the live history, or else to a catch-up history. When there are too many of
@@ -140,8 +164,16 @@ impl WatchCache {
     fn start(&self, resource: &Bytes, from: i64, is_live: bool) -> Arc<SharedHistory> {
         let (running, stopped) = oneshot::channel();
         let history = Mutex::new(History::new(from));
-        let shared = Arc::new(SharedHistory { history, is_live, _running: running });
-        let watch = EtcdWatch::new(self.endpoints.clone(), resource.clone(), from);
+        let progress = Arc::new(Progress::default());
+        let reports = self.shared.reports_progress.clone();
+        let watch = EtcdWatch::new(
+            self.endpoints.clone(),
+            resource.clone(),
+            from,
+            progress.clone(),
+            reports,
+        );
+        let shared = Arc::new(SharedHistory { history, is_live, progress, _running: running });
         let weak = Arc::downgrade(&shared);
         spawn_local(async move {
             select(pin!(fill(watch, weak)), stopped).await;
@@ -170,6 +202,9 @@ impl SharedHistory {
     /// Returns whether the history is still open.
     fn append(&self, batch: Result<Changes, StorageError>) -> bool {
         let mut history = self.lock();
+        if !history.is_open() {
+            return false;
+        }
         if self.is_live {
             history.evict(REMOTE_HISTORY_BYTES);
         }
@@ -197,6 +232,8 @@ pub(super) struct Cursor {
     resource: Bytes,
     scope: Scope,
     subscription: Subscription,
+    /// If it reports progress, the revision of its last batch.
+    reported: Option<i64>,
 }
 
 impl Cursor {
@@ -208,9 +245,21 @@ impl Cursor {
             let has_caught_up = !shared.is_live
                 && self.cache.histories().live(&self.resource).is_some_and(is_covered);
             if !has_caught_up {
-                let read = shared.lock().read(*slot, context.waker());
+                let mut history = shared.lock();
+                let mut read = history.read(*slot, context.waker());
+                if let (Read::Pending, Some(reported)) = (&read, self.reported) {
+                    match history.position(*slot) - 1 {
+                        revision if revision > reported => {
+                            read = Read::Changes(Changes { revision, changes: Vec::new() });
+                        }
+                        _ => history.wake_at_progress(context.waker()),
+                    }
+                }
                 match read {
-                    Read::Changes(changes) => return Poll::Ready(Ok(changes)),
+                    Read::Changes(changes) => {
+                        self.reported = self.reported.and(Some(changes.revision));
+                        return Poll::Ready(Ok(changes));
+                    }
                     Read::Failed(error) => return Poll::Ready(Err(error)),
                     Read::Pending => return Poll::Pending,
                     Read::Gone => {}
@@ -231,5 +280,9 @@ impl ChangeStream for Cursor {
         let Subscription { shared, slot } = &self.subscription;
         let history = shared.lock();
         (!history.has_pending(*slot)).then(|| history.position(*slot) - 1)
+    }
+
+    fn report_progress(&mut self) {
+        self.reported = Some(0);
     }
 }

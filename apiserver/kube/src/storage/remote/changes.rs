@@ -1,9 +1,11 @@
 //! A watch on an external etcd. It requires a leader, and resumes at another member after a failure.
 
 use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use futures_util::stream;
+use futures_util::{StreamExt as _, stream};
 use mainstay_engine::runtime::timer;
 use mainstay_net::grpc::{Code, Replies, Status};
 use mainstay_net::{BoxedBody, grpc};
@@ -15,11 +17,10 @@ use mainstay_proto::{Event, EventType};
 use prost::Message as _;
 
 use super::endpoints::{Endpoints, Member, is_transient};
+use super::progress::{Progress, Requested};
 use super::{COMPACTED, end_of, to_storage_error};
 use crate::backoff::Backoff;
-use crate::limits::{
-    REMOTE_BACKOFF, REMOTE_PROGRESS_INTERVAL, REMOTE_TIMEOUT, REMOTE_WATCH_RETRY_MS,
-};
+use crate::limits::{REMOTE_BACKOFF, REMOTE_TIMEOUT, REMOTE_WATCH_RETRY_MS};
 use crate::storage::{Change, Changes, StorageError};
 
 /// A watch of a key prefix.
@@ -27,14 +28,23 @@ pub(super) struct EtcdWatch {
     endpoints: Rc<Endpoints>,
     prefix: Bytes,
     assembler: Assembler,
+    progress: Arc<Progress>,
+    /// Set to whether the member that it connects to can be asked for progress.
+    reports_progress: Arc<AtomicBool>,
     /// The open stream, and the index of its member.
     stream: Option<(usize, Replies)>,
 }
 
 impl EtcdWatch {
-    pub(super) fn new(endpoints: Rc<Endpoints>, prefix: Bytes, from: i64) -> EtcdWatch {
+    pub(super) fn new(
+        endpoints: Rc<Endpoints>,
+        prefix: Bytes,
+        from: i64,
+        progress: Arc<Progress>,
+        reports_progress: Arc<AtomicBool>,
+    ) -> EtcdWatch {
         let assembler = Assembler { next: from, partial: Vec::new() };
-        EtcdWatch { endpoints, prefix, assembler, stream: None }
+        EtcdWatch { endpoints, prefix, assembler, progress, reports_progress, stream: None }
     }
 
     /// The next complete revisions. The batch is empty if it only reports progress.
@@ -42,7 +52,10 @@ impl EtcdWatch {
         let (mut backoff, mut paused_ms) = (Backoff::new(REMOTE_BACKOFF), 0);
         loop {
             match self.receive().await {
-                Ok(Some(changes)) => return Ok(changes),
+                Ok(Some(changes)) => {
+                    self.progress.reach(changes.revision);
+                    return Ok(changes);
+                }
                 Ok(None) => (backoff, paused_ms) = (Backoff::new(REMOTE_BACKOFF), 0),
                 Err(status) if is_transient(&status) && paused_ms < REMOTE_WATCH_RETRY_MS => {
                     let pause = backoff.next_pause();
@@ -94,7 +107,8 @@ impl EtcdWatch {
             progress_notify: true,
             ..Default::default()
         };
-        let requests = requests(create, requests_progress);
+        self.reports_progress.store(requests_progress, Ordering::Relaxed);
+        let requests = requests(create, requests_progress.then(|| self.progress.clone()));
         let mut replies = member.with_leader.stream("/etcdserverpb.Watch/Watch", requests).await?;
         next_message(&mut replies).await?;
         Ok(replies)
@@ -109,20 +123,18 @@ fn orders_progress_after_events(version: &str) -> bool {
     version >= [3, 5, 13] || ([3, 4, 31]..[3, 5, 0]).contains(&version)
 }
 
-/// The watch's request stream: its creation, then periodic progress requests for bookmarks.
-fn requests(create: WatchCreateRequest, requests_progress: bool) -> BoxedBody {
-    let messages = stream::unfold(Some(create), move |create| async move {
-        let union = match create {
-            Some(create) => WatchRequestUnion::Create(create),
-            None if requests_progress => {
-                timer::sleep(REMOTE_PROGRESS_INTERVAL).await;
-                WatchRequestUnion::Progress(WatchProgressRequest {})
-            }
-            None => std::future::pending().await,
-        };
-        Some((Ok(grpc::encode(&WatchRequest { request_union: Some(union) })), None))
+/// The watch's request stream: its creation, and then progress requests.
+fn requests(create: WatchCreateRequest, progress: Option<Arc<Progress>>) -> BoxedBody {
+    let progress_requests = stream::unfold(Requested::default(), move |last| {
+        let progress = progress.clone();
+        async move {
+            let Some(progress) = progress else { return std::future::pending().await };
+            let request = WatchRequestUnion::Progress(WatchProgressRequest {});
+            Some((request, progress.next_request(last).await))
+        }
     });
-    BoxedBody::stream(messages)
+    let all = stream::iter([WatchRequestUnion::Create(create)]).chain(progress_requests);
+    BoxedBody::stream(all.map(|one| Ok(grpc::encode(&WatchRequest { request_union: Some(one) }))))
 }
 
 /// Fails if the watch has ended, or was cancelled or compacted.
@@ -181,11 +193,12 @@ fn change(event: Event) -> Result<Change, Status> {
     if had_previous && event.prev_kv.is_none() {
         return Err(Status::new(Code::OutOfRange, COMPACTED));
     }
+    // The object cache and the indexes keep these bytes, which are slices of a whole response.
     Ok(Change {
-        key: pair.key,
+        key: Bytes::copy_from_slice(&pair.key),
         revision: pair.mod_revision,
-        value: (!is_delete).then_some(pair.value),
-        previous: event.prev_kv.map(|previous| previous.value),
+        value: (!is_delete).then(|| Bytes::copy_from_slice(&pair.value)),
+        previous: event.prev_kv.map(|previous| Bytes::copy_from_slice(&previous.value)),
     })
 }
 

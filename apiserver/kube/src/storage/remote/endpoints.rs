@@ -67,6 +67,11 @@ impl Endpoints {
         self.latest_revision.load(Ordering::Relaxed)
     }
 
+    /// Records a revision that is lower than the latest one.
+    pub(super) fn go_back_to(&self, revision: i64) {
+        self.latest_revision.store(revision, Ordering::Relaxed);
+    }
+
     /// Records a response header's revision and returns it.
     pub(super) fn observe(&self, header: Option<&ResponseHeader>) -> i64 {
         let revision = header.map_or(0, |header| header.revision);

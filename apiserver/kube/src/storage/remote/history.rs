@@ -43,6 +43,8 @@ pub(super) struct History {
     end: Option<Result<(), StorageError>>,
     watchers: Slab<Watcher>,
     index: HashMap<Bytes, BTreeSet<usize>>,
+    /// Woken by the next batch, whatever it has.
+    progress_wakers: Vec<Waker>,
 }
 
 #[derive(Debug)]
@@ -81,11 +83,22 @@ impl History {
             end: None,
             watchers: Slab::new(),
             index: HashMap::new(),
+            progress_wakers: Vec::new(),
         }
     }
 
     pub(super) fn bytes(&self) -> usize {
         self.bytes
+    }
+
+    pub(super) fn revision(&self) -> i64 {
+        self.revision
+    }
+
+    pub(super) fn wake_at_progress(&mut self, waker: &Waker) {
+        if !self.progress_wakers.iter().any(|known| known.will_wake(waker)) {
+            self.progress_wakers.push(waker.clone());
+        }
     }
 
     pub(super) fn is_open(&self) -> bool {
@@ -99,7 +112,7 @@ impl History {
 
     /// Appends the changes of whole revisions. Returns the wakers of the watchers that they concern.
     pub(super) fn append(&mut self, batch: Changes) -> Vec<Waker> {
-        let mut woken = Vec::new();
+        let mut woken = std::mem::take(&mut self.progress_wakers);
         for change in batch.changes {
             let key = &change.key[..];
             let directories = memchr::memchr_iter(b'/', key).map(|slash| slash + 1);

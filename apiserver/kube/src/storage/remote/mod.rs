@@ -5,6 +5,7 @@ mod cache;
 mod changes;
 mod endpoints;
 mod history;
+mod progress;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -14,13 +15,13 @@ use bytes::Bytes;
 use mainstay_engine::runtime::timer;
 use mainstay_net::client::Calls;
 use mainstay_net::grpc::{Code, Status};
-use mainstay_proto::KeyValue;
 use mainstay_proto::kv::{
     CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget,
     DeleteRangeRequest, PutRequest, RangeRequest, RangeResponse, Request, RequestOp, Response,
     TargetUnion, TxnRequest, TxnResponse,
 };
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
+use mainstay_proto::{KeyValue, ResponseHeader};
 
 use self::cache::WatchCache;
 use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
@@ -28,7 +29,7 @@ use self::history::Scope;
 use super::leases::{SharedLease, granted_seconds};
 use super::{
     ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
-    Written,
+    Written, keys,
 };
 use crate::backoff::Backoff;
 use crate::limits::{REMOTE_BACKOFF, REMOTE_PROBE_TIMEOUT, REMOTE_RETRY_MS};
@@ -49,7 +50,7 @@ pub struct Remote {
 
 impl Remote {
     pub fn new(calls: Calls) -> Remote {
-        Remote::with_root(calls, super::keys::ROOT, Arc::default())
+        Remote::with_root(calls, keys::ROOT, Arc::default())
     }
 
     /// For a cluster that holds the objects below `root` (`--etcd-prefix`). All cores pass the same
@@ -91,7 +92,9 @@ impl Remote {
             result.map_err(|status| self.error(&status, request.revision))?;
         // A member that lags may lack this process's own writes. Without a quorum, its state has to do.
         let lags = response.header.as_ref().is_some_and(|header| header.revision < known);
-        if lags && request.serializable && request.revision == 0 {
+        if !request.serializable {
+            self.notice_restore(known, response.header.as_ref());
+        } else if lags && request.revision == 0 {
             let request = RangeRequest { serializable: false, ..request };
             let reading =
                 timer::timeout(REMOTE_PROBE_TIMEOUT, self.endpoints.call(RANGE, &request, true));
@@ -101,6 +104,18 @@ impl Remote {
         let items: Vec<Stored> = response.kvs.into_iter().map(stored).collect();
         let count = usize::try_from(response.count).unwrap_or(0);
         Ok(Page { revision, remaining: count.saturating_sub(items.len()), items })
+    }
+
+    /// Ends all watches if the quorum's revision is lower than one that was `known` before the request. They
+    /// would wait for revisions that are now in the future, and miss all changes until then.
+    fn notice_restore(&self, known: i64, header: Option<&ResponseHeader>) {
+        if let Some(revision) = header.map(|header| header.revision).filter(|now| *now < known) {
+            tracing::warn!(
+                "etcd has gone back from revision {known} to {revision}, as after a restore from a backup; reading all objects again"
+            );
+            self.endpoints.go_back_to(revision);
+            self.watches.close_all();
+        }
     }
 
     async fn read_one(
@@ -129,8 +144,12 @@ impl Remote {
     /// Applies a transaction at most once. If its outcome is unknown the caller gets an error, as with
     /// kube-apiserver.
     async fn commit(&self, request: &TxnRequest) -> Result<Written, Status> {
+        let known = self.endpoints.latest_revision();
         let response: TxnResponse =
             self.call("/etcdserverpb.KV/Txn", request, true, had_no_effect).await?;
+        if response.succeeded {
+            self.notice_restore(known, response.header.as_ref());
+        }
         let revision = self.endpoints.observe(response.header.as_ref());
         Ok(written(response, revision))
     }
@@ -182,6 +201,16 @@ impl Storage for Remote {
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         Box::pin(self.read_one(key, true))
+    }
+
+    fn get_newer<'a>(
+        &'a self,
+        key: &'a [u8],
+        revision: i64,
+    ) -> LocalFuture<'a, Result<Page, StorageError>> {
+        // etcd counts keys before it filters them.
+        let (key, min_mod_revision) = (Bytes::copy_from_slice(key), revision + 1);
+        Box::pin(self.read(RangeRequest { key, min_mod_revision, ..Default::default() }))
     }
 
     fn range<'a>(
@@ -251,6 +280,10 @@ impl Storage for Remote {
         )
     }
 
+    fn request_progress(&self, key: &[u8], revision: i64) -> bool {
+        self.watches.request_progress(key, revision)
+    }
+
     fn compact(&self, revision: i64) -> LocalFuture<'_, Result<(), StorageError>> {
         Box::pin(async move {
             let request = CompactionRequest { revision, physical: false };
@@ -273,14 +306,7 @@ fn range_request(prefix: &[u8], start: &[u8], limit: usize, revision: i64) -> Ra
 
 /// The range end of a prefix. A zero byte means the end of the key space.
 fn end_of(prefix: &[u8]) -> Bytes {
-    let mut end = prefix.to_vec();
-    while let Some(last) = end.pop() {
-        if last < u8::MAX {
-            end.push(last + 1);
-            return end.into();
-        }
-    }
-    Bytes::from_static(b"\0")
+    keys::end_of(prefix).map_or(Bytes::from_static(b"\0"), Bytes::from)
 }
 
 fn stored(pair: KeyValue) -> Stored {

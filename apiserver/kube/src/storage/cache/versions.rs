@@ -1,0 +1,270 @@
+//! The versions of objects whose served bytes are not their stored ones: decrypted, normalized or
+//! converted by a webhook. Each is made once, for all cores.
+
+use std::collections::{BTreeMap, HashMap};
+use std::hash::{BuildHasher, Hash, RandomState};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use bytes::Bytes;
+use futures_channel::oneshot;
+use futures_util::FutureExt as _;
+use futures_util::future::{Shared, join};
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::forms::{FormCache, FormId, Version};
+use crate::limits::{
+    CACHED_VERSION_BYTES, CONVERSION_WAIT, UNREADABLE_KEYS, UNREADABLE_RETRY,
+    VERSION_SWEEP_INTERVAL,
+};
+use crate::storage::{Storage, StorageError};
+
+/// Holds the two latest versions of an object, since a change has the previous value too. It also knows
+/// which objects could not be read.
+pub struct Versions {
+    forms: FormCache,
+    /// Random per process.
+    seed: u64,
+    /// The versions that a request is converting.
+    converting: Mutex<HashMap<Claim, Shared<oneshot::Receiver<Bytes>>>>,
+    unreadable: Mutex<BTreeMap<Bytes, Fault>>,
+    recoveries: AtomicU64,
+}
+
+/// One way of making served bytes from stored ones.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Recipe {
+    newest: FormId,
+    previous: FormId,
+}
+
+/// A recipe, an object's name and the hash of its stored value.
+type Claim = (Recipe, Bytes, i64);
+
+/// Why an object cannot be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fault {
+    Decryption,
+    Decoding,
+}
+
+/// Gives up its claims when it is dropped.
+struct Claims<'a>(&'a Versions, Vec<Claim>);
+
+impl Drop for Claims<'_> {
+    fn drop(&mut self) {
+        let mut converting = locked(&self.0.converting);
+        self.1.iter().for_each(|claim| drop(converting.remove(claim)));
+    }
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Default for Versions {
+    fn default() -> Versions {
+        Versions {
+            forms: FormCache::new(CACHED_VERSION_BYTES),
+            seed: RandomState::new().hash_one(0),
+            converting: Mutex::default(),
+            unreadable: Mutex::default(),
+            recoveries: AtomicU64::new(0),
+        }
+    }
+}
+
+impl Versions {
+    /// `name` must differ for recipes that make different bytes of one value.
+    pub(crate) fn recipe(&self, name: impl Hash) -> Recipe {
+        Recipe { newest: self.forms.id_of((&name, 0)), previous: self.forms.id_of((&name, 1)) }
+    }
+
+    /// A hash of the value stands for the revision, which a change's previous value lacks. Versions with
+    /// another `salt` are other versions.
+    pub(crate) fn identify<'a>(&self, key: &'a [u8], value: &'a [u8], salt: u64) -> Version<'a> {
+        let revision = xxh3_64_with_seed(value, self.seed.wrapping_add(salt)).cast_signed();
+        Version { key, value, revision }
+    }
+
+    pub(crate) fn get(&self, recipe: Recipe, version: Version<'_>) -> Option<Bytes> {
+        let newest = self.forms.get(recipe.newest, version);
+        newest.or_else(|| self.forms.get(recipe.previous, version)).map(Bytes::from_owner)
+    }
+
+    /// Returns the cache's copy, which another core may have made first.
+    pub(crate) fn put(&self, recipe: Recipe, version: Version<'_>, served: &[u8]) -> Bytes {
+        self.get(recipe, version).unwrap_or_else(|| {
+            let served = Arc::<[u8]>::from(served);
+            self.forms.rename(version.key, recipe.newest, recipe.previous);
+            self.forms.put(recipe.newest, version, served.clone());
+            Bytes::from_owner(served)
+        })
+    }
+
+    /// Replaces values, each with a name of its object, by what `convert` makes of them. That gets only
+    /// those that are neither cached nor being converted for another request.
+    pub(crate) async fn convert<E>(
+        &self,
+        recipe: Recipe,
+        values: Vec<(Bytes, &mut Bytes)>,
+        convert: impl AsyncFn(&mut [Bytes]) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let (mut claims, mut senders) = (Claims(self, Vec::new()), Vec::new());
+        let (mut own, mut awaited) = (Vec::new(), Vec::new());
+        for (name, value) in values {
+            let version = self.identify(&name, value, 0);
+            let claim = (recipe, name.clone(), version.revision);
+            // Locked first: a conversion is cached before its claim ends.
+            let mut converting = locked(&self.converting);
+            if let Some(cached) = self.get(recipe, version) {
+                *value = cached;
+            } else if let Some(result) = converting.get(&claim) {
+                awaited.push((result.clone(), name, value));
+            } else {
+                let (sender, result) = oneshot::channel();
+                converting.insert(claim.clone(), result.shared());
+                claims.1.push(claim);
+                senders.push(sender);
+                own.push((name, value));
+            }
+        }
+        self.convert_and_cache(recipe, &mut own, &convert).await?;
+        for (sender, (_, value)) in senders.into_iter().zip(own) {
+            let _nobody_waits = sender.send(value.clone());
+        }
+        drop(claims);
+        if awaited.iter().any(|(result, ..)| result.clone().now_or_never().is_none()) {
+            let all = async {
+                for (result, ..) in &awaited {
+                    let _failed = result.clone().await;
+                }
+            };
+            timer::timeout(CONVERSION_WAIT, all).await;
+        }
+        // The other request has failed, was cancelled, or waits for its client.
+        let mut left = Vec::new();
+        for (result, name, value) in awaited {
+            match result.now_or_never() {
+                Some(Ok(converted)) => *value = converted,
+                _ => left.push((name, value)),
+            }
+        }
+        self.convert_and_cache(recipe, &mut left, &convert).await
+    }
+
+    async fn convert_and_cache<E>(
+        &self,
+        recipe: Recipe,
+        values: &mut [(Bytes, &mut Bytes)],
+        convert: &impl AsyncFn(&mut [Bytes]) -> Result<(), E>,
+    ) -> Result<(), E> {
+        if values.is_empty() {
+            return Ok(());
+        }
+        let mut converted: Vec<Bytes> = values.iter().map(|(_, value)| (**value).clone()).collect();
+        convert(&mut converted).await?;
+        for ((name, value), converted) in values.iter_mut().zip(converted) {
+            **value = self.put(recipe, self.identify(name, value, 0), &converted);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn note_unreadable(&self, key: &[u8], fault: Fault) {
+        let mut unreadable = locked(&self.unreadable);
+        if (unreadable.len() < UNREADABLE_KEYS || unreadable.contains_key(key))
+            && unreadable.insert(Bytes::copy_from_slice(key), fault).is_none()
+            && unreadable.len() == 1
+        {
+            let key = String::from_utf8_lossy(key);
+            tracing::error!(
+                "the value of {key} cannot be read, so the server is not ready; /readyz/{} has the reason",
+                fault.check_name()
+            );
+        }
+    }
+
+    /// Reads the objects with this fault again, and fails for as long as one of them is unreadable.
+    pub(crate) async fn check(
+        &self,
+        storage: &dyn Storage,
+        fault: Fault,
+    ) -> Result<(), StorageError> {
+        let keys: Vec<Bytes> = {
+            let unreadable = locked(&self.unreadable);
+            unreadable
+                .iter()
+                .filter(|(_, own)| **own == fault)
+                .map(|(key, _)| key.clone())
+                .collect()
+        };
+        for key in keys {
+            let (found, _) = storage.get_recent(&key).await?;
+            if locked(&self.unreadable).remove(&key) == Some(Fault::Decryption) && found.is_some() {
+                self.recoveries.fetch_add(1, Ordering::Relaxed);
+            }
+        }
+        Ok(())
+    }
+
+    /// How often an object that could not be decrypted has become readable.
+    pub(crate) fn recoveries(&self) -> u64 {
+        self.recoveries.load(Ordering::Relaxed)
+    }
+
+    /// Frees unused versions and retries undecryptable objects until shutdown. Runs on one core.
+    pub(crate) async fn maintain(&self, storage: &dyn Storage, shutdown: &Shutdown) {
+        let retries = async {
+            while timer::timeout(UNREADABLE_RETRY, shutdown.requested()).await.is_none() {
+                let _reported_by_readiness = self.check(storage, Fault::Decryption).await;
+            }
+        };
+        join(self.forms.sweep_every(VERSION_SWEEP_INTERVAL, shutdown), retries).await;
+    }
+}
+
+impl Fault {
+    /// The readiness check that reports it.
+    pub(crate) fn check_name(self) -> &'static str {
+        match self {
+            Fault::Decryption => "decryption",
+            Fault::Decoding => "decoding",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use super::*;
+
+    #[test]
+    fn the_two_latest_versions_of_an_object_are_converted_once() {
+        let (versions, calls) = (Versions::default(), RefCell::new(Vec::new()));
+        let convert = |recipe: &str, stored: &[&'static str]| {
+            let mut values: Vec<Bytes> = stored.iter().map(|text| Bytes::from(*text)).collect();
+            let named = values.iter_mut().map(|value| (value.slice(..1), value)).collect();
+            let capitalize = async |values: &mut [Bytes]| {
+                calls.borrow_mut().push(values.concat());
+                values.iter_mut().for_each(|value| *value = value.to_ascii_uppercase().into());
+                if values[0] == "FAIL" { Err(()) } else { Ok(()) }
+            };
+            let converting = versions.convert(versions.recipe(recipe), named, capitalize);
+            let result = converting.now_or_never().unwrap();
+            assert!(
+                result.is_err() || values.concat() == stored.concat().to_uppercase().as_bytes()
+            );
+            String::from_utf8(calls.take().concat()).unwrap()
+        };
+        assert_eq!(convert("v2", &["a1", "b1", "a1"]), "a1b1");
+        assert_eq!(convert("v2", &["a1", "a2", "b1"]), "a2");
+        assert_eq!(convert("v2", &["a1", "a2", "a3"]), "a3");
+        assert_eq!(convert("v2", &["a3", "a2", "a1"]), "a1");
+        assert_eq!(convert("v3", &["b1"]), "b1");
+        assert_eq!([convert("v2", &["fail"]), convert("v2", &["fail"])], ["fail", "fail"]);
+        assert!(locked(&versions.converting).is_empty());
+    }
+}

@@ -1,0 +1,169 @@
+//! Turns stored values into the ones that are served.
+//!
+//! An unencrypted value in this server's own encoding passes untouched. Any other is decrypted and
+//! normalized once, and then comes from the process's [`Versions`].
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use mainstay_encryption::providers::ENCRYPTED;
+
+use super::cache::{Fault, Recipe, Versions};
+use super::encryption::{self, Transformer};
+use super::keys::ROOT;
+use super::transform::{Transform, Transformed};
+use super::{LocalFuture, Storage, StorageError};
+
+/// Takes the key and the value of an object that another writer stored. Returns the value to serve,
+/// `None` for the stored one, or the reason why it cannot be decoded.
+pub(crate) type Normalize = Box<dyn Fn(&[u8], &[u8]) -> Result<Option<Vec<u8>>, String>>;
+
+/// The flags in the first byte of a cached version.
+const STALE: u8 = 1;
+const AS_STORED: u8 = 2;
+
+/// The transform of values.
+#[derive(Clone)]
+pub struct Codec {
+    parts: Rc<Parts>,
+    /// In a read of all resources, the number of [recoveries](Versions::recoveries) at its start. Its
+    /// readers, the controllers, decode every format and skip what they cannot.
+    across_resources: Option<u64>,
+}
+
+struct Parts {
+    transformer: Option<Transformer>,
+    normalize: Option<Normalize>,
+    versions: Arc<Versions>,
+    recipe: Recipe,
+}
+
+/// Whether a value is whole and was encoded by a Mainstay server, which sorts the members of the
+/// metadata. kube-apiserver begins them with the name, and an API response with the resourceVersion.
+fn is_own_encoding(value: &[u8]) -> bool {
+    let Some(rest) = value.strip_prefix(b"{\"kind\":\"") else { return false };
+    let metadata = memchr::memchr(b'{', rest).map_or(&[][..], |brace| &rest[brace..]);
+    (metadata.starts_with(b"{\"creationTimestamp\":\"")
+        || metadata.starts_with(b"{\"annotations\":"))
+        && value.ends_with(b"}\n")
+}
+
+impl Codec {
+    pub(crate) fn wrap(
+        inner: Rc<dyn Storage>,
+        transformer: Option<Transformer>,
+        normalize: Option<Normalize>,
+        versions: Arc<Versions>,
+    ) -> Transformed<Rc<dyn Storage>, Codec> {
+        let recipe = versions.recipe("decoded");
+        let parts = Rc::new(Parts { transformer, normalize, versions, recipe });
+        Transformed::around(inner, Codec { parts, across_resources: None })
+    }
+
+    async fn decrypt(&self, key: &[u8], value: &Bytes) -> Result<(Bytes, bool), StorageError> {
+        let Parts { transformer, versions, .. } = &*self.parts;
+        let Some(transformer) = transformer else { return Ok((value.clone(), false)) };
+        let opened = transformer.open(key, value.clone()).await;
+        opened.inspect_err(|_| versions.note_unreadable(key, Fault::Decryption))
+    }
+
+    async fn decode(&self, key: &[u8], stored: &Bytes) -> Result<(Bytes, bool), StorageError> {
+        let Parts { normalize, versions, recipe, .. } = &*self.parts;
+        if self.across_resources.is_some() {
+            return Ok(self.decrypt(key, stored).await.unwrap_or_else(|_| (stored.clone(), false)));
+        }
+        // Whether a value is readable or stale depends on the keys.
+        let version = versions.identify(key, stored, encryption::key_generation());
+        let cached = match versions.get(*recipe, version) {
+            Some(cached) => cached,
+            None => {
+                let (plain, stale) = self.decrypt(key, stored).await?;
+                let normalize = normalize.as_ref().filter(|_| !is_own_encoding(&plain));
+                let normal = normalize.map_or(Ok(None), |normalize| normalize(key, &plain));
+                let normal = normal.map_err(|reason| {
+                    versions.note_unreadable(key, Fault::Decoding);
+                    StorageError::Unavailable(reason)
+                })?;
+                let (flags, served): (u8, &[u8]) = match &normal {
+                    Some(normal) => (0, normal),
+                    None if stored.starts_with(ENCRYPTED) => (0, &plain),
+                    None => (AS_STORED, &[]),
+                };
+                let flags = flags | if stale { STALE } else { 0 };
+                versions.put(*recipe, version, &[&[flags][..], served].concat())
+            }
+        };
+        let served = if cached[0] & AS_STORED == 0 { cached.slice(1..) } else { stored.clone() };
+        Ok((served, cached[0] & STALE != 0))
+    }
+}
+
+impl Transform for Codec {
+    fn changes_writes(&self) -> bool {
+        self.parts.transformer.is_some()
+    }
+
+    fn seal(&self, key: &[u8], value: Bytes) -> Result<Bytes, StorageError> {
+        match &self.parts.transformer {
+            Some(transformer) => transformer.seal(key, value),
+            None => Ok(value),
+        }
+    }
+
+    fn open<'a>(
+        &'a self,
+        key: &'a [u8],
+        value: &'a Bytes,
+    ) -> Option<LocalFuture<'a, Result<(Bytes, bool), StorageError>>> {
+        let is_plain = (self.across_resources.is_some() || is_own_encoding(value))
+            && self.parts.transformer.as_ref().is_none_or(|one| one.leaves_alone(key, value));
+        if is_plain { None } else { Some(Box::pin(self.decode(key, value))) }
+    }
+
+    fn within(&self, prefix: &[u8]) -> Codec {
+        let is_across = prefix.len() <= ROOT.len();
+        let across_resources = is_across.then(|| self.parts.versions.recoveries());
+        Codec { parts: self.parts.clone(), across_resources }
+    }
+
+    fn check_watch(&self) -> Result<(), StorageError> {
+        match self.across_resources {
+            Some(recoveries) if recoveries != self.parts.versions.recoveries() => Err(
+                StorageError::Unavailable("objects that were skipped can be decrypted now".into()),
+            ),
+            _ => Ok(()),
+        }
+    }
+
+    fn versions(&self) -> Option<&Versions> {
+        Some(&self.parts.versions)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+    use mainstay_machinery::value;
+
+    use super::*;
+
+    #[test]
+    fn only_whole_values_of_this_server_pass_untouched() {
+        for annotations in [None, Some(json!({"a": "b"}))] {
+            let mut object = json!({"kind": "Pod", "apiVersion": "v1", "spec": {},
+                "metadata": {"name": "p", "creationTimestamp": "2020-02-02T00:00:00Z"}});
+            annotations.into_iter().for_each(|some| object["metadata"]["annotations"] = some);
+            let own = value::encode(&into_object(object));
+            assert!(is_own_encoding(&own));
+            assert!((0..own.len()).all(|length| !is_own_encoding(&own[..length])));
+        }
+        for first in ["name", "resourceVersion"] {
+            let foreign = format!(
+                "{{\"kind\":\"Pod\",\"apiVersion\":\"v1\",\"metadata\":{{\"{first}\":\"1\"}}}}\n"
+            );
+            assert!(!is_own_encoding(foreign.as_bytes()));
+        }
+    }
+}

@@ -1,0 +1,325 @@
+//! A storage or a change stream whose keys or values differ from those of the one beneath it.
+
+use std::borrow::Cow;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use mainstay_engine::runtime::yield_now;
+
+use super::cache::Versions;
+use super::{
+    Change, ChangeStream, Changes, LocalFuture, Page, SideWrite, Storage, StorageError, Stored,
+    Usage, Write, Written,
+};
+use crate::limits::LIST_DECODED_AT_ONCE;
+
+type Outcome<'a, T> = LocalFuture<'a, Result<T, StorageError>>;
+
+/// How keys and values change on their way to the inner storage and back. By default they do not.
+pub trait Transform: Clone + 'static {
+    fn inner_key<'a>(&self, key: &'a [u8]) -> Cow<'a, [u8]> {
+        key.into()
+    }
+
+    fn outer_key(&self, key: Bytes) -> Bytes {
+        key
+    }
+
+    /// If not, a write passes as it is, and so does the record that a conflict returns.
+    fn changes_writes(&self) -> bool {
+        true
+    }
+
+    fn seal(&self, _key: &[u8], value: Bytes) -> Result<Bytes, StorageError> {
+        Ok(value)
+    }
+
+    /// The work that yields the outer value and whether it is [stale](Stored::stale). `None` if the
+    /// value stays as it is.
+    fn open<'a>(&'a self, _key: &'a [u8], _value: &'a Bytes) -> Option<Outcome<'a, (Bytes, bool)>> {
+        None
+    }
+
+    /// The transform for a range or a watch of this prefix.
+    fn within(&self, _prefix: &[u8]) -> Self {
+        self.clone()
+    }
+
+    /// Fails if the reader of a watch has to list again.
+    fn check_watch(&self) -> Result<(), StorageError> {
+        Ok(())
+    }
+
+    fn versions(&self) -> Option<&Versions> {
+        None
+    }
+}
+
+/// A storage or a change stream behind a transform of its keys or values.
+pub struct Transformed<S, T> {
+    inner: S,
+    transform: T,
+    /// The batch that a stream is working on, so that a cancelled call loses nothing.
+    opening: Option<Outcome<'static, Changes>>,
+}
+
+impl<S, T> Transformed<S, T> {
+    pub(super) fn around(inner: S, transform: T) -> Self {
+        Transformed { inner, transform, opening: None }
+    }
+}
+
+async fn open_record(transform: &impl Transform, stored: Stored) -> Result<Stored, StorageError> {
+    let stored = Stored { key: transform.outer_key(stored.key), ..stored };
+    let opened = match transform.open(&stored.key, &stored.value) {
+        Some(opening) => Some(opening.await?),
+        None => None,
+    };
+    Ok(match opened {
+        Some((value, stale)) => Stored { value, stale, ..stored },
+        None => stored,
+    })
+}
+
+async fn open_page(transform: impl Transform, mut page: Page) -> Result<Page, StorageError> {
+    let mut count = 0;
+    for Stored { key, value, stale, .. } in &mut page.items {
+        *key = transform.outer_key(std::mem::take(key));
+        let opened = match transform.open(key, value) {
+            Some(opening) => opening.await?,
+            None => continue,
+        };
+        (*value, *stale) = opened;
+        count += 1;
+        if count % LIST_DECODED_AT_ONCE == 0 {
+            yield_now().await;
+        }
+    }
+    Ok(page)
+}
+
+async fn open_changes(
+    transform: impl Transform,
+    mut batch: Changes,
+) -> Result<Changes, StorageError> {
+    for Change { key, value, previous, .. } in &mut batch.changes {
+        // In the order of their revisions, by which the cache tells the newest version.
+        for value in [previous, value].into_iter().flatten() {
+            let (opened, _) = match transform.open(key, value) {
+                Some(opening) => opening.await?,
+                None => continue,
+            };
+            *value = opened;
+        }
+    }
+    Ok(batch)
+}
+
+impl<T: Transform> Transformed<Rc<dyn Storage>, T> {
+    async fn read(
+        &self,
+        key: &[u8],
+        is_recent: bool,
+    ) -> Result<(Option<Stored>, i64), StorageError> {
+        let key = self.transform.inner_key(key);
+        let reading = if is_recent { self.inner.get_recent(&key) } else { self.inner.get(&key) };
+        match reading.await? {
+            (Some(stored), revision) => {
+                Ok((Some(open_record(&self.transform, stored).await?), revision))
+            }
+            missing => Ok(missing),
+        }
+    }
+
+    async fn read_range(
+        &self,
+        [prefix, start]: [&[u8]; 2],
+        limit: usize,
+        revision: i64,
+        is_recent: bool,
+    ) -> Result<Page, StorageError> {
+        let transform = self.transform.within(prefix);
+        let [prefix, start] = [prefix, start.max(prefix)].map(|key| transform.inner_key(key));
+        let page = match is_recent {
+            true => self.inner.range_recent(&prefix, &start, limit, revision).await?,
+            false => self.inner.range(&prefix, &start, limit, revision).await?,
+        };
+        open_page(transform, page).await
+    }
+
+    async fn commit(
+        &self,
+        mut write: Write,
+        mut side_writes: Vec<SideWrite>,
+    ) -> Result<Written, StorageError> {
+        self.seal(&mut write.key, [&mut write.value])?;
+        for SideWrite { key, value, previous, .. } in &mut side_writes {
+            self.seal(key, [value, previous])?;
+        }
+        match self.inner.transact(write, side_writes).await? {
+            Written::Lost(Some(stored)) => {
+                Ok(Written::Lost(Some(open_record(&self.transform, stored).await?)))
+            }
+            written => Ok(written),
+        }
+    }
+
+    fn seal<const N: usize>(
+        &self,
+        key: &mut Bytes,
+        values: [&mut Option<Bytes>; N],
+    ) -> Result<(), StorageError> {
+        for value in values.into_iter().flatten() {
+            *value = self.transform.seal(key, std::mem::take(value))?;
+        }
+        if let Cow::Owned(inner) = self.transform.inner_key(key) {
+            *key = inner.into();
+        }
+        Ok(())
+    }
+}
+
+impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
+    fn inner(&self) -> Option<&dyn Storage> {
+        Some(&*self.inner)
+    }
+
+    fn get<'a>(&'a self, key: &'a [u8]) -> Outcome<'a, (Option<Stored>, i64)> {
+        Box::pin(self.read(key, false))
+    }
+
+    fn get_recent<'a>(&'a self, key: &'a [u8]) -> Outcome<'a, (Option<Stored>, i64)> {
+        Box::pin(self.read(key, true))
+    }
+
+    fn get_newer<'a>(&'a self, key: &'a [u8], revision: i64) -> Outcome<'a, Page> {
+        Box::pin(async move {
+            let page = self.inner.get_newer(&self.transform.inner_key(key), revision).await?;
+            open_page(self.transform.clone(), page).await
+        })
+    }
+
+    fn range<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> Outcome<'a, Page> {
+        Box::pin(self.read_range([prefix, start], limit, revision, false))
+    }
+
+    fn range_recent<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        start: &'a [u8],
+        limit: usize,
+        revision: i64,
+    ) -> Outcome<'a, Page> {
+        Box::pin(self.read_range([prefix, start], limit, revision, true))
+    }
+
+    fn write(&self, write: Write) -> Outcome<'_, Written> {
+        self.transact(write, Vec::new())
+    }
+
+    fn transact(&self, write: Write, side_writes: Vec<SideWrite>) -> Outcome<'_, Written> {
+        match self.transform.changes_writes() {
+            true => Box::pin(self.commit(write, side_writes)),
+            false => self.inner.transact(write, side_writes),
+        }
+    }
+
+    fn watch<'a>(
+        &'a self,
+        prefix: &'a [u8],
+        single: bool,
+        start_revision: i64,
+    ) -> Outcome<'a, Box<dyn ChangeStream>> {
+        Box::pin(async move {
+            let transform = self.transform.within(prefix);
+            let inner =
+                self.inner.watch(&transform.inner_key(prefix), single, start_revision).await?;
+            Ok(Box::new(Transformed::around(inner, transform)) as Box<dyn ChangeStream>)
+        })
+    }
+
+    fn revision(&self, key: &[u8]) -> i64 {
+        self.inner.revision(&self.transform.inner_key(key))
+    }
+
+    fn newest_revision<'a>(&'a self, key: &'a [u8]) -> Outcome<'a, i64> {
+        Box::pin(async move { self.inner.newest_revision(&self.transform.inner_key(key)).await })
+    }
+
+    fn request_progress(&self, key: &[u8], revision: i64) -> bool {
+        self.inner.request_progress(&self.transform.inner_key(key), revision)
+    }
+
+    fn check_history<'a>(&'a self, key: &'a [u8], revision: i64) -> Outcome<'a, ()> {
+        Box::pin(
+            async move { self.inner.check_history(&self.transform.inner_key(key), revision).await },
+        )
+    }
+
+    fn usage<'a>(&'a self, directory: &'a [u8]) -> Outcome<'a, Usage> {
+        Box::pin(async move { self.inner.usage(&self.transform.inner_key(directory)).await })
+    }
+
+    fn compact(&self, revision: i64) -> Outcome<'_, ()> {
+        self.inner.compact(revision)
+    }
+
+    fn versions(&self) -> Option<&Versions> {
+        self.transform.versions()
+    }
+}
+
+impl<T: Transform> ChangeStream for Transformed<Box<dyn ChangeStream>, T> {
+    fn next(&mut self) -> Outcome<'_, Changes> {
+        Box::pin(async move {
+            let opening = match &mut self.opening {
+                Some(opening) => opening,
+                none => {
+                    self.transform.check_watch()?;
+                    let mut batch = self.inner.next().await?;
+                    let mut is_plain = true;
+                    for Change { key, value, previous, .. } in &mut batch.changes {
+                        *key = self.transform.outer_key(std::mem::take(key));
+                        let mut values = value.iter().chain(&*previous);
+                        is_plain = is_plain
+                            && values.all(|value| self.transform.open(key, value).is_none());
+                    }
+                    if is_plain {
+                        return Ok(batch);
+                    }
+                    none.insert(Box::pin(open_changes(self.transform.clone(), batch)))
+                }
+            };
+            let opened = opening.await;
+            // A failed stream stays failed, since it has lost the batch.
+            self.opening =
+                opened.as_ref().err().cloned().map(|error| {
+                    Box::pin(std::future::ready(Err(error))) as Outcome<'static, Changes>
+                });
+            opened
+        })
+    }
+
+    fn synced_revision(&self) -> Option<i64> {
+        self.inner.synced_revision().filter(|_| self.opening.is_none())
+    }
+
+    fn pass_over(&mut self, prefixes: &'static [&'static str]) {
+        if prefixes
+            .iter()
+            .all(|one| matches!(self.transform.inner_key(one.as_bytes()), Cow::Borrowed(_)))
+        {
+            self.inner.pass_over(prefixes);
+        }
+    }
+
+    fn report_progress(&mut self) {
+        self.inner.report_progress();
+    }
+}
