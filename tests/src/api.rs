@@ -67,13 +67,16 @@ impl ApiServer {
 
     /// Connects as the administrator, who may impersonate.
     pub fn connect(&self) -> Connection {
+        self.try_connect().expect("the server listens")
+    }
+
+    /// Like [`connect`](Self::connect), for a server that may be down.
+    #[doc(hidden)]
+    pub fn try_connect(&self) -> io::Result<Connection> {
         let versions = rustls::ALL_VERSIONS;
         let identity = Some(&self.administrator);
-        let stream = tls::connect(&self.address, &self.authority, identity, versions);
-        Connection {
-            stream: BufReader::new(stream.expect("the server listens")),
-            impersonation: String::new(),
-        }
+        let stream = tls::connect(&self.address, &self.authority, identity, versions)?;
+        Ok(Connection { stream: BufReader::new(stream), impersonation: String::new() })
     }
 
     /// Connects and impersonates this user and these groups.

@@ -328,15 +328,21 @@ impl Cluster {
 
     /// Adds a member and starts it without waiting for it.
     pub fn add_member(&mut self, via: usize) -> usize {
-        self.add(via, false)
+        self.add(via, false, None)
     }
 
     /// Adds a learner and starts it without waiting for it.
     pub fn add_learner(&mut self, via: usize) -> usize {
-        self.add(via, true)
+        self.add(via, true, None)
     }
 
-    fn add(&mut self, via: usize, is_learner: bool) -> usize {
+    /// Adds a learner that serves Kubernetes, and starts it without waiting for it.
+    #[doc(hidden)]
+    pub fn add_read_replica(&mut self, via: usize) -> usize {
+        self.add(via, true, Some(format!("127.0.0.1:{}", free_port())))
+    }
+
+    fn add(&mut self, via: usize, is_learner: bool, kubernetes: Option<String>) -> usize {
         let number = self.size();
         assert!(number < MEMBERS_MAX);
         let addresses = self.network.grow(number);
@@ -348,6 +354,7 @@ impl Cluster {
         let data = self.directory.path().join(format!("m{number}"));
         let log = self.directory.path().join(format!("m{number}.log"));
         self.members.push(Member::new(number, addresses, data, log));
+        self.members[number].kubernetes = kubernetes;
         self.launch(number, "existing");
         number
     }

@@ -1,10 +1,13 @@
 //! Conversion webhooks for custom resources. `v1` has `spec.address`, and `v2` has `spec.host` and
 //! `spec.port`.
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
+
+use crate::support::read_events;
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const V1: &str = "/apis/example.com/v1/namespaces/default/places";
@@ -122,9 +125,64 @@ fn a_webhook_converts_custom_objects() {
     // Without the webhook the stored version still works.
     drop(webhook);
     assert_eq!(api.get(&format!("{V1}/a")).status, 200);
+    assert_eq!(api.get(&format!("{V2}/a")).status, 200, "this version was converted before");
+    assert_eq!(api.merge(&format!("{V1}/a"), &json!({"spec": {"address": "k:5"}})).status, 200);
     let lost = api.get(&format!("{V2}/a"));
     assert!(
         lost.message().starts_with("conversion webhook for example.com/v1, Kind=Place failed:")
     );
     assert_eq!(api.delete(&format!("{V1}/a")).status, 200);
+}
+
+#[test]
+fn each_version_is_converted_once_for_all_watches_lists_and_gets() {
+    const WATCHERS: usize = 100;
+    const CHANGES: usize = 20;
+    let directory = Directory::new();
+    let server = Mainstay::serve(directory.path(), &["--cores=2"]);
+    let api = ApiServer::of(&server, directory.path());
+    let webhook = Webhook::start(&["127.0.0.1"], act);
+    let serving = || {
+        let mut client = api.connect();
+        crate::support::until("the resource is served", || client.get(V2).status == 200);
+        client
+    };
+    api.connect().create(DEFINITIONS, &definition(&webhook));
+    let mut client = serving();
+    let list = client.get(V2).json();
+    let version = list["metadata"]["resourceVersion"].as_str().unwrap();
+    let watch = |number: usize| {
+        // A selector needs the previous version too.
+        let selector = ["", "labelSelector=!absent"][number % 2];
+        let mut watch = serving();
+        watch
+            .begin("GET", &format!("{V2}?watch=1&resourceVersion={version}&{selector}"), "", 0)
+            .unwrap();
+        assert_eq!(watch.receive(12).unwrap(), b"HTTP/1.1 200");
+        watch
+    };
+    let watches: Vec<_> = (0..WATCHERS).map(watch).collect();
+    for change in 0..CHANGES {
+        let name = format!("p{}", change / 2);
+        let place = json!({"apiVersion": "example.com/v1", "kind": "Place",
+            "metadata": {"name": name}, "spec": {"address": format!("h:{change}")}});
+        match change % 2 {
+            0 => drop(client.create(V1, &place)),
+            _ => {
+                let path = format!("{V1}/{name}");
+                let patched =
+                    crate::support::patch(&mut client, &path, crate::support::MERGE, &place);
+                assert_eq!(patched.status, 200);
+            }
+        }
+        let converted = client.get(&format!("{V2}/{name}")).json();
+        assert_eq!(converted["spec"]["port"], change.to_string());
+    }
+    for mut watch in watches {
+        let events = read_events(&mut watch, CHANGES);
+        let ports = events.iter().map(|event| event["object"]["spec"]["port"].as_str().unwrap());
+        assert!(ports.map(|port| port.parse::<usize>().unwrap()).eq(0..CHANGES));
+    }
+    assert_eq!(names(&client.get(V2).json()).len(), CHANGES / 2);
+    assert_eq!(webhook.asked().len(), CHANGES);
 }

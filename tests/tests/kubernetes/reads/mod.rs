@@ -1,5 +1,6 @@
 //! Lists and watches.
 
+mod history;
 mod indexes;
 mod pages;
 mod watch_cache;

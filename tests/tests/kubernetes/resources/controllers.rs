@@ -134,6 +134,8 @@ fn a_quota_lets_in_as_many_as_it_says_and_no_more() {
                 let items: Vec<Value> = (0..EACH).map(secret).collect();
                 let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
                 let output = kubectl.run_with(&["create", "-f", "-"], &list.to_string());
+                let is_refusal = |line: &str| line.contains("exceeded quota: few");
+                assert!(output.stderr.lines().all(is_refusal), "{}", output.stderr);
                 output.stdout.lines().filter(|line| line.ends_with(" created")).count()
             })
         })

@@ -271,7 +271,39 @@ fn a_value_that_cannot_be_decrypted_fails_readiness_until_it_is_gone() {
     assert_eq!(administrator.get(&format!("{SECRETS}/missed")).status, 500);
     assert!(administrator.get("/readyz").text().contains("[-]decryption failed"));
     assert!(administrator.get("/readyz/decryption").text().contains("secrets/default/missed"));
+    administrator.create("/api/v1/namespaces", &json!({"metadata": {"name": "fresh"}}));
+    until("the controllers go on", || {
+        administrator.get("/api/v1/namespaces/fresh/serviceaccounts/default").status == 200
+    });
     let request = json!({"key": base64("/registry/secrets/default/missed")}).to_string();
     http::post(&fixture.server().etcd, "/v3/kv/deleterange", &request);
     until("it is ready", || administrator.get("/readyz").status == 200);
+}
+
+#[test]
+fn controllers_catch_up_with_an_object_whose_key_returns() {
+    const MAPS: &str = "/api/v1/namespaces/default/configmaps";
+    let mut fixture =
+        Fixture::new(&with_keys(&[ONE]), &["--encryption-provider-config-automatic-reload=true"]);
+    let mut administrator = fixture.start();
+    let owner = administrator.create(MAPS, &json!({"metadata": {"name": "owner"}}));
+    let owners = json!([{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": owner["metadata"]["uid"]}]);
+    for path in [SECRETS, MAPS] {
+        administrator
+            .create(path, &json!({"metadata": {"name": "owned", "ownerReferences": owners}}));
+    }
+    fixture.stop();
+    std::fs::write(&fixture.config, with_keys(&[TWO])).expect("a file");
+    let mut administrator = fixture.start();
+    assert_eq!(administrator.ask("DELETE", &format!("{MAPS}/owner"), "", None).status, 200);
+    until("the readable dependent is collected", || {
+        administrator.get(&format!("{MAPS}/owned")).status == 404
+    });
+    std::fs::write(&fixture.config, with_keys(&[TWO, ONE])).expect("a file");
+    until("it is ready", || administrator.get("/readyz").status == 200);
+    // The controllers list again after their next event.
+    administrator.create(MAPS, &json!({"metadata": {"name": "next"}}));
+    until("the Secret is collected", || {
+        administrator.get(&format!("{SECRETS}/owned")).status == 404
+    });
 }

@@ -3,5 +3,6 @@
 mod calls;
 mod encryption;
 mod local_reads;
+mod object_cache;
 mod remote_faults;
 mod remote_storage;
