@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hashbrown::HashTable;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{timer, yield_now};
+use mainstay_engine::runtime::{memory, timer, yield_now};
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use crate::limits::{CACHED_MESSAGE_BYTES, FORM_SWEEP_INTERVAL};
@@ -124,10 +124,11 @@ impl FormCache {
         let (hash, mut shard) = self.locate(id, key);
         shard.remove(hash);
         let slot = Slot { hash, ..slot };
-        if slot.bytes() > self.shard_bytes {
+        let limit = memory::cache_bytes(self.shard_bytes);
+        if slot.bytes() > limit {
             return;
         }
-        while shard.bytes + slot.bytes() > self.shard_bytes {
+        while shard.bytes + slot.bytes() > limit {
             shard.evict();
         }
         shard.bytes += slot.bytes();
