@@ -299,6 +299,10 @@ pub const SNAPSHOT_SENDING_MS: u64 = 60_000;
 /// 5000 entries.
 pub const LOG_BYTES_FOR_PEERS: u64 = 1 << 30;
 
+/// Stored bytes of log retained for an archive that is behind: hours of a large cluster's writes.
+/// Beyond it the archive gets a gap, so that it cannot fill the disk.
+pub(crate) const LOG_BYTES_FOR_ARCHIVE: u64 = 1 << 30;
+
 /// Delay before a failed write of a received snapshot part is retried.
 pub const SNAPSHOT_PART_RETRY: Duration = Duration::from_secs(1);
 

@@ -23,6 +23,8 @@ pub struct Shared {
     /// The index of the newest snapshot installed from another member.
     installed_index: AtomicU64,
     compacted: AtomicI64,
+    /// The oldest entry that the WAL archive needs; `u64::MAX` without one.
+    archive_needs_from: AtomicU64,
     /// Counts document changes, so that an API layer can cache a decoded document.
     documents_version: AtomicU64,
     /// Bytes of effects taken and not yet committed.
@@ -95,6 +97,7 @@ impl Shared {
             committed_term: AtomicU64::new(0),
             installed_index: AtomicU64::new(0),
             compacted: AtomicI64::new(compacted),
+            archive_needs_from: AtomicU64::new(u64::MAX),
             documents_version: AtomicU64::new(0),
             uncommitted_bytes: AtomicUsize::new(0),
             disk_is_full: AtomicBool::new(false),
@@ -161,6 +164,14 @@ impl Shared {
 
     pub fn set_compacted(&self, revision: Revision) {
         self.compacted.fetch_max(revision, Ordering::SeqCst);
+    }
+
+    pub(crate) fn archive_needs_from(&self) -> u64 {
+        self.archive_needs_from.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_archive_needs_from(&self, index: u64) {
+        self.archive_needs_from.store(index, Ordering::Relaxed);
     }
 
     /// A shard that has not applied this index is about to be replaced, and must not be read.

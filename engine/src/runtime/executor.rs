@@ -182,6 +182,12 @@ impl Recovered {
         }
     }
 
+    /// Keeps the WAL until an [archive](super::archive_source) has said how much of it is needed.
+    #[doc(hidden)]
+    pub fn expect_archive(&self) {
+        self.setups.iter().for_each(CoreSetup::expect_archive);
+    }
+
     /// Runs `server` on every core until shutdown.
     ///
     /// Returns once every `server` future has finished and all writes in progress are in the WAL.

@@ -2,6 +2,8 @@
 //! it re-exports. `executor` starts the cores, `core` drives one replica, `disk` holds the WAL and
 //! snapshots, and `simulated` lets a simulator take the place of the operating system.
 
+#[doc(hidden)]
+pub mod archive_source;
 mod bootstrap;
 mod cluster_config;
 mod cluster_log;

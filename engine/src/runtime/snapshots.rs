@@ -25,7 +25,7 @@ use super::thread::on_a_thread;
 use super::timer::{monotonic_ms, monotonic_us, sleep};
 use super::transfers::{SnapshotSet, serve};
 use super::wal::WalHandle;
-use super::{blocking, huge_pages, spawn_local};
+use super::{archive_source, blocking, huge_pages, spawn_local};
 use crate::limits;
 use crate::log::replay::Reached;
 use crate::message::{Request, Response};
@@ -425,6 +425,9 @@ impl SnapshotManager {
         // lacks.
         let needed_from = sending.into_iter().chain(lagging.filter(|&matched| matched > 0)).min();
         if within_bounds && needed_from.is_some_and(|needed| needed < index) {
+            return false;
+        }
+        if archive_source::needs_entries(&self.core, index) {
             return false;
         }
         if !self.core.drive(|replica, _| replica.may_compact_log(index)) {

@@ -115,6 +115,10 @@ impl CoreSetup {
         Arc::clone(&self.removed)
     }
 
+    pub(super) fn expect_archive(&self) {
+        self.shared.set_archive_needs_from(0);
+    }
+
     /// Applies the operator's settings.
     pub(super) fn configure(&mut self, settings: &Settings) {
         self.shared.set_quota_bytes(settings.quota_bytes);

@@ -190,6 +190,11 @@ impl CoreState {
         &self.shared
     }
 
+    /// The same, for another thread.
+    pub(super) fn shared_handle(&self) -> Arc<Shared> {
+        Arc::clone(&self.shared)
+    }
+
     /// Spawns this core's background tasks.
     pub(super) fn start(self: &Rc<Self>) {
         spawn_local(Rc::clone(self).exchange_messages());
