@@ -37,6 +37,7 @@ pub use aggregation::AggregationFlags;
 pub use audit::{AuditFlags, EncryptionFlags};
 pub use authentication::{AuthenticationFlags, FrontProxyFlags};
 pub use authorization::{AuthorizationFlags, Mode};
+use backup::ArchiveFlags;
 pub use backup::BackupFlags;
 pub use bounds::BoundFlags;
 pub use certificates::CertificateFlags;
@@ -163,6 +164,8 @@ pub(crate) struct StoreConfig {
     pub(crate) storage: StorageFlags,
     #[command(flatten)]
     pub(crate) backup: BackupFlags,
+    #[command(flatten)]
+    pub(crate) archive: ArchiveFlags,
     #[command(flatten)]
     pub(crate) etcd: EtcdApiFlags,
     #[command(flatten)]

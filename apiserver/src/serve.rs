@@ -152,6 +152,9 @@ fn run(
     flags.cluster.check().map_err(ServeError::Cluster)?;
     let retention = flags.storage.retention().map_err(ServeError::Retention)?;
     let backups = flags.backup.schedule(&flags.data_dir);
+    if flags.archive.backup_archive && backups.is_none() {
+        return Err(ServeError::Flag("--backup-archive needs --backup-dir".to_owned()));
+    }
     backups
         .iter()
         .try_for_each(Schedule::prepare)
@@ -203,6 +206,9 @@ fn run(
         crate::allocator::release_free_memory();
         recovered
     };
+    if flags.archive.backup_archive {
+        recovered.expect_archive();
+    }
     let config = CoreConfig {
         plan: Arc::new(plan),
         options: server,

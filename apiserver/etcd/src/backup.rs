@@ -7,8 +7,10 @@ use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::pin::pin;
 use std::time::Duration;
 
+use futures_util::future::{Either, select};
 use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
@@ -17,6 +19,7 @@ use time::format_description::BorrowedFormatItem;
 use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
 
+use super::archive::{self, BackupLink};
 use super::{EtcdServerOptions, limits, metrics, snapshot_file};
 
 const TIME: &[BorrowedFormatItem<'_>] =
@@ -44,6 +47,18 @@ impl Schedule {
 
     /// Takes backups until shutdown, continuing the schedule of the newest file. Runs on one core.
     pub async fn run(&self, store: &Store, options: &EtcdServerOptions, shutdown: &Shutdown) {
+        self.run_with(None, store, options, shutdown).await;
+    }
+
+    /// Like [`run`](Schedule::run). With a WAL archive, also takes a backup when a new one starts.
+    #[doc(hidden)]
+    pub async fn run_with(
+        &self,
+        link: Option<&BackupLink>,
+        store: &Store,
+        options: &EtcdServerOptions,
+        shutdown: &Shutdown,
+    ) {
         let (directory, cluster_id) = (self.directory.clone(), store.cluster_id());
         let existing = blocking(move || list(&directory, cluster_id)).await.unwrap_or_default();
         if let Some(newest) = existing.last() {
@@ -56,8 +71,19 @@ impl Schedule {
             }
             None => Duration::ZERO,
         };
-        while timer::timeout(wait, shutdown.requested()).await.is_none() {
-            wait = match self.take(store, options, shutdown).await {
+        if link.is_some() {
+            wait = wait.max(self.interval.min(limits::ARCHIVE_START));
+        }
+        let mut spacing = Duration::ZERO;
+        loop {
+            let (stop, request) = (pin!(shutdown.requested()), pin!(requested_by(link, spacing)));
+            spacing = match timer::timeout(wait, select(stop, request)).await {
+                Some(Either::Left(_)) => return,
+                Some(Either::Right(_)) => (spacing * limits::ARCHIVE_BACKUP_SPACING_FACTOR)
+                    .max(limits::ARCHIVE_BACKUP_SPACING),
+                None => Duration::ZERO,
+            };
+            wait = match self.take(link, store, options, shutdown).await {
                 Ok(()) => self.interval,
                 Err(_) if shutdown.is_requested() => return,
                 Err(error) => {
@@ -72,37 +98,59 @@ impl Schedule {
 
     async fn take(
         &self,
+        link: Option<&BackupLink>,
         store: &Store,
         options: &EtcdServerOptions,
         shutdown: &Shutdown,
     ) -> io::Result<()> {
+        let start = link.and_then(BackupLink::before_backup);
         let keys = match self.keys_of.clone() {
             Some(data_dir) => blocking(move || Keys::of_data_directory(&data_dir)).await?,
             None => Keys::default(),
         };
         let contents = snapshot_file::File::of(store, options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
-        let (revision, cluster_id) = (contents.revision, store.cluster_id());
+        let (revision, cluster_id, member_id) =
+            (contents.revision, store.cluster_id(), store.member_id());
+        let base = link.zip(start).map(|(link, start)| link.after_backup(start, revision));
         let time = now();
-        let path = self.directory.join(file_name(cluster_id, time));
         // One name per member, so that the next attempt replaces what a crash has left.
-        let draft = self.directory.join(format!(".mainstay-{:016x}.part", store.member_id()));
+        let draft = self.directory.join(format!(".mainstay-{member_id:016x}.part"));
         let written = write(contents, draft.clone(), shutdown).await;
-        let (schedule, target) = (self.clone(), path.clone());
-        blocking(move || {
+        let schedule = self.clone();
+        let path = blocking(move || {
             if let Err(error) = written {
                 let _absent = fs::remove_file(&draft);
                 return Err(error);
             }
+            let target = schedule.unused_path(cluster_id, time)?;
             fs::rename(&draft, &target)?;
             File::open(&schedule.directory)?.sync_all()?;
-            schedule.prune(cluster_id, &target)
+            if let Some(base) = base {
+                base.record(&target);
+            }
+            schedule.prune(cluster_id, &target)?;
+            if let Err(error) = archive::prune(&schedule.directory, (cluster_id, member_id)) {
+                tracing::warn!(%error, "expired parts of the WAL archive cannot be deleted");
+            }
+            Ok(target)
         })
         .await?;
         record_success(time);
         let path = path.display();
         tracing::info!("backup of revision {revision} written to {path}");
         Ok(())
+    }
+
+    /// The path for `time` or the next free second. An archive may continue an existing file.
+    fn unused_path(&self, cluster_id: u64, mut time: OffsetDateTime) -> io::Result<PathBuf> {
+        loop {
+            let path = self.directory.join(file_name(cluster_id, time));
+            if !path.try_exists()? {
+                return Ok(path);
+            }
+            time += Duration::from_secs(1);
+        }
     }
 
     /// Deletes the oldest files beyond the retention, but never `newest`, whatever the clock did.
@@ -114,6 +162,15 @@ impl Schedule {
             .filter(|path| path != newest)
             .skip(self.retention.saturating_sub(1))
             .try_for_each(fs::remove_file)
+    }
+}
+
+/// Resolves when an archive needs a backup, but not within `spacing`.
+async fn requested_by(link: Option<&BackupLink>, spacing: Duration) {
+    let Some(link) = link else { return std::future::pending().await };
+    timer::sleep(spacing).await;
+    while !link.needs_backup() {
+        timer::sleep(limits::ARCHIVE_SAMPLE).await;
     }
 }
 

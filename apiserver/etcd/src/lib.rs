@@ -6,6 +6,8 @@
 
 pub mod access;
 pub mod alarm;
+#[doc(hidden)]
+pub mod archive;
 mod auth;
 pub mod auto_compaction;
 pub mod backup;

@@ -119,6 +119,48 @@ pub(super) const SNAPSHOT_QUORUM_WAIT: Duration = Duration::from_secs(2);
 /// The longest wait before a failed scheduled backup is tried again.
 pub(super) const BACKUP_RETRY: Duration = Duration::from_secs(60);
 
+/// How often the WAL archive samples the commit index: the resolution of its times.
+pub(super) const ARCHIVE_SAMPLE: Duration = Duration::from_millis(100);
+
+/// How long a sample waits for a quorum: a default election timeout.
+pub(super) const ARCHIVE_QUORUM_WAIT: Duration = Duration::from_secs(1);
+
+/// Samples kept while the archive is behind: an hour's, in 2 MiB. Later ones are merged.
+pub(super) const ARCHIVE_MARKS: usize = 36_000;
+
+/// The pause between writes to the archive, each with one flush. A lost machine loses this much.
+pub(super) const ARCHIVE_FLUSH: Duration = Duration::from_millis(500);
+
+/// How often an archive records that nothing has changed: 1 MiB a day.
+pub(super) const ARCHIVE_IDLE_MS: u64 = 5_000;
+
+/// WAL bytes that are copied at once, unless one entry is larger.
+pub(super) const ARCHIVE_READ_BYTES: usize = 4 << 20;
+
+/// The size at which a new segment starts. A restart reads the newest one.
+pub(super) const ARCHIVE_SEGMENT_BYTES: u64 = 64 << 20;
+
+/// Free space that an archive leaves on the store's file system, for WAL segments and snapshots.
+pub(super) const ARCHIVE_RESERVE_BYTES: u64 = 512 << 20;
+
+/// The polling interval and number of polls until a committed entry is durable here: 10 s in total.
+pub(super) const ARCHIVE_DURABLE_WAIT: Duration = Duration::from_millis(20);
+pub(super) const ARCHIVE_DURABLE_WAITS: usize = 500;
+
+/// How long a shutdown waits for the archive.
+pub(super) const ARCHIVE_FINISH: Duration = Duration::from_secs(3);
+
+/// How long the first backup waits for the archive to start, which takes an election.
+pub(super) const ARCHIVE_START: Duration = Duration::from_secs(10);
+
+/// The least time between backups that new archives ask for, and its growth with each of them.
+/// Repeated gaps would otherwise push all older backups out of the retention.
+pub(super) const ARCHIVE_BACKUP_SPACING: Duration = Duration::from_secs(1);
+pub(super) const ARCHIVE_BACKUP_SPACING_FACTOR: u32 = 4;
+
+/// An archive without backups that was not written for this long belongs to no running member.
+pub(super) const ARCHIVE_ABANDONED: Duration = Duration::from_secs(3_600);
+
 const _: () = assert!(SNAPSHOT_MESSAGE_BYTES < 4 << 20);
 
 /// The size of all users, roles and permissions: about ten thousand entries. Each change rewrites

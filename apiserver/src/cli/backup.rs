@@ -39,6 +39,17 @@ impl BackupFlags {
     }
 }
 
+/// The WAL archive, which continues scheduled backups.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct ArchiveFlags {
+    /// Archive the WAL continuously in --backup-dir, back to the oldest backup that is kept, for
+    /// point-in-time restore; see docs/point-in-time.md
+    #[arg(long, num_args = 0..=1, require_equals = true, default_missing_value = "true",
+          default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
+          value_name = "BOOL")]
+    pub(crate) backup_archive: bool,
+}
+
 fn parse_interval(text: &str) -> Result<Duration, String> {
     match mainstay_duration::parse(text)? {
         interval if interval < Duration::from_secs(1) => Err("must be at least 1s".to_owned()),

@@ -8,6 +8,7 @@ use futures_util::future::{join, join_all};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
+use mainstay_etcd::archive::Archiver;
 use mainstay_etcd::auto_compaction::Retention;
 use mainstay_etcd::backup::Schedule;
 use mainstay_etcd::{EtcdServer, EtcdServerOptions, auto_compaction, metrics};
@@ -46,6 +47,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     if core.number == 0 {
         start_etcd_background(&core, &config);
     }
+    let archiver = if core.number == 0 { start_backups(&core, &config) } else { None };
     let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
     for port in made.etcd {
         let Some(listener) = listen(&core.shutdown, &config.banner, &port.endpoint) else { return };
@@ -127,6 +129,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     if let Some(kube) = kube {
         kube.finish().await;
     }
+    if let Some(archiver) = archiver {
+        archiver.finish().await;
+    }
 }
 
 /// Delays the ready message until `/livez` passes. If the system objects cannot be created (on a
@@ -163,17 +168,27 @@ fn start_etcd_background(core: &Core, config: &CoreConfig) {
         let alarms = config.options.alarms.clone();
         runtime::spawn_local(async move { alarms.sync(&store, &shutdown).await });
     }
-    if let Some(backups) = config.backups.clone() {
-        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-        let options = config.options.clone();
-        runtime::spawn_local(async move { backups.run(&store, &options, &shutdown).await });
-    }
     if let Some(retention) = config.retention {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         runtime::spawn_local(async move {
             auto_compaction::run(retention, &store, &shutdown).await;
         });
     }
+}
+
+/// Starts scheduled backups and their WAL archive on core 0, as far as the flags ask for them.
+fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver> {
+    let (backups, flags) = (config.backups.clone()?, &config.plan.flags);
+    let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
+    let archiver = flags.archive.backup_archive.then(|| {
+        let store_dirs = flags.storage.wal_dir.iter().chain([&flags.data_dir]).cloned().collect();
+        Archiver::start(store.clone(), backups.directory.clone(), store_dirs)
+    });
+    let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
+    runtime::spawn_local(async move {
+        backups.run_with(link.as_ref(), &store, &options, &shutdown).await;
+    });
+    archiver
 }
 
 /// Listens on this core. A failure shuts down all cores.

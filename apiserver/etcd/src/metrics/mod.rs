@@ -3,11 +3,13 @@
 //! `registry` has the per-core counters and [`server`] the process-wide ones. `page` sums them
 //! and renders the text, with etcd's names where the meaning is the same.
 
+mod archive;
 mod page;
 mod peers;
 mod registry;
 mod server;
 
+pub(crate) use archive::archive;
 pub use mainstay_net::METRICS_CONTENT_TYPE as CONTENT_TYPE;
 pub use page::render;
 pub use registry::{CallGuard, CoreMetrics, Counter, Gauge, of_core};

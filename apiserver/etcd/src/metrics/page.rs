@@ -79,6 +79,7 @@ pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
     space(&mut page, disk_bytes);
     operation(&mut page, status);
     backups(&mut page);
+    super::archive::render(&mut page);
     log(&mut page, status);
     scrubbing(&mut page);
     cluster(&mut page, status);

@@ -15,6 +15,10 @@ use super::registry::Counter;
 pub struct Value(AtomicU64);
 
 impl Value {
+    pub(super) const fn new() -> Value {
+        Value(AtomicU64::new(0))
+    }
+
     pub fn set(&self, value: u64) {
         self.0.store(value, Ordering::Relaxed);
     }

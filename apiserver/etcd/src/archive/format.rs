@@ -1,0 +1,282 @@
+//! The bytes of an archive's files, without I/O. See `docs/storage-format.md`.
+
+use bytes::{Buf, BufMut, Bytes};
+use mainstay_bbolt::etcd::document;
+use mainstay_engine::Revision;
+use mainstay_engine::effect::{Batch, Control, Item};
+use mainstay_engine::log::EntryKind;
+use mainstay_engine::log::decode::DecodeError;
+use mainstay_engine::log::encode::encode;
+use mainstay_engine::log::frame::payload_crc as crc;
+use mainstay_engine::sequencer::LogEntry;
+
+/// The format number, which follows the magic in every file.
+pub(super) const NUMBER: u32 = 1;
+
+const SEGMENT_MAGIC: &[u8; 8] = b"MSTYARCH";
+const BASE_MAGIC: &[u8; 8] = b"MSTYBASE";
+
+const PREFIX_BYTES: usize = 12;
+const CRC_BYTES: usize = 4;
+const POINT_BYTES: usize = 36;
+const ENTRY_HEADER_BYTES: usize = 12;
+const BASE_BYTES: usize = PREFIX_BYTES + 48 + CRC_BYTES;
+pub(super) const SEGMENT_HEADER_BYTES: usize = PREFIX_BYTES + 8 + POINT_BYTES + CRC_BYTES;
+pub(super) const BLOCK_HEADER_BYTES: usize = 12 + POINT_BYTES + 16 + CRC_BYTES;
+
+/// Why bytes are rejected.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Defect {
+    Format(u32),
+    Damaged(String),
+}
+
+pub(super) fn damaged(reason: &str) -> Defect {
+    Defect::Damaged(reason.to_owned())
+}
+
+/// The position after a WAL entry. Times are milliseconds since the Unix epoch.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Point {
+    pub index: u64,
+    pub term: u64,
+    pub revision: Revision,
+    /// Of the entry's payload in the WAL; it tells two histories of one cluster id apart.
+    pub(super) entry_crc: u32,
+    /// No later entry was committed before this time.
+    pub complete_ms: i64,
+}
+
+impl Point {
+    pub(super) fn after(entry: &LogEntry, complete_ms: i64) -> Point {
+        let (index, term, revision) = (entry.index, entry.term, entry.revision_after);
+        Point { index, term, revision, entry_crc: crc(&entry.payload), complete_ms }
+    }
+
+    pub(super) fn is_same_entry(self, other: Point) -> bool {
+        Point { complete_ms: other.complete_ms, ..self } == other
+    }
+
+    fn put(&self, out: &mut Vec<u8>) {
+        out.put_u64_le(self.index);
+        out.put_u64_le(self.term);
+        out.put_i64_le(self.revision);
+        out.put_u32_le(self.entry_crc);
+        out.put_i64_le(self.complete_ms);
+    }
+
+    fn get(fields: &mut &[u8]) -> Point {
+        Point {
+            index: fields.get_u64_le(),
+            term: fields.get_u64_le(),
+            revision: fields.get_i64_le(),
+            entry_crc: fields.get_u32_le(),
+            complete_ms: fields.get_i64_le(),
+        }
+    }
+}
+
+/// Appends the checksum of the bytes from `start` on, and returns it.
+fn seal(out: &mut Vec<u8>, start: usize) -> u32 {
+    let sum = crc(&out[start..]);
+    out.put_u32_le(sum);
+    sum
+}
+
+/// The fields and the checksum of a header of `length` bytes.
+fn unseal(bytes: &[u8], length: usize) -> Result<(&[u8], u32), Defect> {
+    match bytes.split_last_chunk().filter(|_| bytes.len() == length) {
+        Some((fields, sum)) if crc(fields) == u32::from_le_bytes(*sum) => Ok((fields, crc(fields))),
+        Some(_) => Err(damaged("a header's checksum does not match")),
+        None => Err(damaged("the header has the wrong length")),
+    }
+}
+
+fn begin_file(magic: &[u8; 8]) -> Vec<u8> {
+    [&magic[..], &NUMBER.to_le_bytes()].concat()
+}
+
+/// Like [`unseal`], for the header of a file. Another format may have another length.
+fn open_file<'a>(
+    bytes: &'a [u8],
+    magic: &[u8; 8],
+    length: usize,
+) -> Result<(&'a [u8], u32), Defect> {
+    match bytes.strip_prefix(magic).and_then(<[u8]>::first_chunk).copied().map(u32::from_le_bytes) {
+        None => Err(damaged("it does not start as a file of an archive")),
+        Some(NUMBER) => unseal(bytes, length).map(|(fields, sum)| (&fields[PREFIX_BYTES..], sum)),
+        Some(number) => Err(Defect::Format(number)),
+    }
+}
+
+/// What a segment begins with.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct SegmentHeader {
+    pub(super) cluster_id: u64,
+    pub(super) start: Point,
+}
+
+impl SegmentHeader {
+    /// The bytes and their checksum.
+    pub(super) fn encode(&self) -> (Vec<u8>, u32) {
+        let mut out = begin_file(SEGMENT_MAGIC);
+        out.put_u64_le(self.cluster_id);
+        self.start.put(&mut out);
+        let sum = seal(&mut out, 0);
+        (out, sum)
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Result<(SegmentHeader, u32), Defect> {
+        let (mut fields, sum) = open_file(bytes, SEGMENT_MAGIC, SEGMENT_HEADER_BYTES)?;
+        Ok((SegmentHeader { cluster_id: fields.get_u64_le(), start: Point::get(&mut fields) }, sum))
+    }
+}
+
+/// The interval in which entries were committed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Window {
+    pub(super) earliest_ms: i64,
+    pub(super) latest_ms: i64,
+}
+
+/// What precedes the entries of one [`Window`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct BlockHeader {
+    /// The checksum of the previous header.
+    pub(super) previous_crc: u32,
+    pub(super) payload_length: u32,
+    payload_crc: u32,
+    pub(super) end: Point,
+    pub(super) window: Window,
+}
+
+impl BlockHeader {
+    pub(super) fn decode(bytes: &[u8]) -> Result<(BlockHeader, u32), Defect> {
+        let (mut fields, sum) = unseal(bytes, BLOCK_HEADER_BYTES)?;
+        let header = BlockHeader {
+            previous_crc: fields.get_u32_le(),
+            payload_length: fields.get_u32_le(),
+            payload_crc: fields.get_u32_le(),
+            end: Point::get(&mut fields),
+            window: Window { earliest_ms: fields.get_i64_le(), latest_ms: fields.get_i64_le() },
+        };
+        Ok((header, sum))
+    }
+
+    /// Decodes the payload of this block, which follows `start`.
+    pub(super) fn batches(&self, start: Point, mut payload: Bytes) -> Result<Vec<Batch>, Defect> {
+        if crc(&payload) != self.payload_crc {
+            return Err(damaged("the checksum of a block's entries does not match"));
+        }
+        let (mut index, mut revision, mut batches) = (start.index, start.revision, Vec::new());
+        while payload.len() >= ENTRY_HEADER_BYTES {
+            let (revision_after, length) = (payload.get_i64_le(), payload.get_u32_le() as usize);
+            if length > payload.len() {
+                return Err(damaged("an entry extends past its block"));
+            }
+            let entry = LogEntry {
+                index: index.wrapping_add(1),
+                term: self.end.term,
+                kind: EntryKind::Normal,
+                revision_before: revision,
+                revision_after,
+                payload: payload.split_to(length),
+                staged: None,
+            };
+            batches.push(entry.batch().map_err(|error| Defect::Damaged(error.to_string()))?);
+            (index, revision) = (entry.index, revision_after);
+        }
+        match payload.is_empty() && (index, revision) == (self.end.index, self.end.revision) {
+            true => Ok(batches),
+            false => Err(damaged("a block's entries do not end where its header says")),
+        }
+    }
+}
+
+/// Appends a block of `entries`, which end at `end`. Returns the checksum of its header.
+pub(super) fn put_block(
+    out: &mut Vec<u8>,
+    previous_crc: u32,
+    entries: &[LogEntry],
+    end: Point,
+    window: Window,
+) -> Result<u32, DecodeError> {
+    let mut payload = Vec::new();
+    for entry in entries {
+        let items = archived_items(entry)?;
+        payload.put_i64_le(entry.revision_after);
+        payload.put_u32_le(length_of(&items));
+        payload.put_slice(&items);
+    }
+    let start = out.len();
+    out.put_u32_le(previous_crc);
+    out.put_u32_le(length_of(&payload));
+    out.put_u32_le(crc(&payload));
+    end.put(out);
+    out.put_i64_le(window.earliest_ms);
+    out.put_i64_le(window.latest_ms);
+    let sum = seal(out, start);
+    out.put_slice(&payload);
+    Ok(sum)
+}
+
+fn length_of(bytes: &[u8]) -> u32 {
+    bytes.len().try_into().expect("one read of the WAL returns at most 3 GiB")
+}
+
+/// An entry's items without the documents that a backup lacks. Those describe the members, and hold
+/// the certificate authority's key and the secret of tokens.
+fn archived_items(entry: &LogEntry) -> Result<Bytes, DecodeError> {
+    let mut batch = entry.batch()?;
+    let count = batch.items.len();
+    batch.items.retain(
+        |item| !matches!(item, Item::Control(Control::Document { name, .. }) if name != document::NAME),
+    );
+    Ok(match batch.items.len() {
+        0 => Bytes::new(),
+        kept if kept == count => entry.payload.clone(),
+        _ => encode(&batch).payload.into(),
+    })
+}
+
+/// Where a backup lies in an archive. A backup reads its keys at one revision, and its leases and
+/// users at some point between `start_index` and `end_index`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Base {
+    pub start_index: u64,
+    pub start_revision: Revision,
+    /// That of the backup's keys.
+    pub revision: Revision,
+    pub end_index: u64,
+    pub end_revision: Revision,
+    /// When the backup had read everything.
+    pub time_ms: i64,
+}
+
+impl Base {
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut out = begin_file(BASE_MAGIC);
+        out.put_u64_le(self.start_index);
+        out.put_i64_le(self.start_revision);
+        out.put_i64_le(self.revision);
+        out.put_u64_le(self.end_index);
+        out.put_i64_le(self.end_revision);
+        out.put_i64_le(self.time_ms);
+        seal(&mut out, 0);
+        out
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Result<Base, Defect> {
+        let (mut fields, _) = open_file(bytes, BASE_MAGIC, BASE_BYTES)?;
+        Ok(Base {
+            start_index: fields.get_u64_le(),
+            start_revision: fields.get_i64_le(),
+            revision: fields.get_i64_le(),
+            end_index: fields.get_u64_le(),
+            end_revision: fields.get_i64_le(),
+            time_ms: fields.get_i64_le(),
+        })
+    }
+}

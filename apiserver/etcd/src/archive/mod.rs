@@ -1,0 +1,71 @@
+//! The WAL archive: a member's committed entries with their times, beside its scheduled backups.
+//!
+//! An archive is a directory of segments that continue each other, and of one base file for each
+//! backup that they continue. After a gap, a new archive starts with a new backup.
+//!
+//! `format` has the bytes, `directory` the file names and the retention, and `reader` reads. In a
+//! server, `archiver` notes when entries are committed, and `writer` copies them on its own thread.
+
+mod archiver;
+mod directory;
+mod format;
+mod reader;
+#[cfg(test)]
+mod tests;
+mod writer;
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+pub use archiver::{Archiver, BackupLink};
+pub use directory::Archive;
+pub(crate) use directory::prune;
+pub use format::{Base, Point};
+use mainstay_engine::Revision;
+pub use reader::{Block, Reader};
+
+/// Why part of an archive cannot be read.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum ArchiveError {
+    #[error("reading {}: {source}", path.display())]
+    File { path: PathBuf, source: io::Error },
+    #[error("{} is damaged at byte {offset}: {reason}", path.display())]
+    Damaged { path: PathBuf, offset: u64, reason: String },
+    #[error(
+        "{} has archive format {number}, and this version reads format {}: use a newer version",
+        path.display(), format::NUMBER
+    )]
+    Format { path: PathBuf, number: u32 },
+    #[error(
+        "the archive has a gap before {}: the WAL entries between revisions {after} and {before} \
+         are missing",
+        next.display()
+    )]
+    Gap { next: PathBuf, after: Revision, before: Revision },
+}
+
+impl ArchiveError {
+    /// The last revision before the gap, if this is one.
+    pub fn revision_before_gap(&self) -> Option<Revision> {
+        match self {
+            ArchiveError::Gap { after, .. } => Some(*after),
+            _ => None,
+        }
+    }
+
+    fn file(path: &Path) -> impl Fn(io::Error) -> ArchiveError {
+        move |source| ArchiveError::File { path: path.to_owned(), source }
+    }
+
+    fn at(path: &Path, offset: u64) -> impl Fn(format::Defect) -> ArchiveError {
+        move |defect| match defect {
+            format::Defect::Format(number) => {
+                ArchiveError::Format { path: path.to_owned(), number }
+            }
+            format::Defect::Damaged(reason) => {
+                ArchiveError::Damaged { path: path.to_owned(), offset, reason }
+            }
+        }
+    }
+}

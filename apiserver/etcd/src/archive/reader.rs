@@ -1,0 +1,174 @@
+//! Reads an archive in order, and checks that nothing is missing or damaged.
+//!
+//! A segment is read up to where the next one starts. What follows there is left from a crash or a
+//! failed write, and the next segment has it again.
+
+use std::collections::VecDeque;
+use std::fs::File;
+use std::io::{BufReader, Read};
+use std::path::PathBuf;
+
+use mainstay_engine::effect::Batch;
+
+use super::format::{
+    BLOCK_HEADER_BYTES, BlockHeader, Point, SEGMENT_HEADER_BYTES, SegmentHeader, damaged,
+};
+use super::{Archive, ArchiveError};
+
+/// Entries that were committed between two times.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Block {
+    pub batches: Vec<Batch>,
+    pub earliest_ms: i64,
+    pub latest_ms: i64,
+    pub end: Point,
+}
+
+/// A cursor over the blocks of an archive. A server may be appending to it.
+#[derive(Debug)]
+pub struct Reader {
+    cluster_id: u64,
+    /// The unopened segments.
+    segments: VecDeque<(u64, PathBuf)>,
+    segment: Option<Segment>,
+    position: Option<Point>,
+    /// Whether an error has been returned for what follows `position`.
+    has_failed: bool,
+}
+
+#[derive(Debug)]
+struct Segment {
+    path: PathBuf,
+    file: BufReader<File>,
+    offset: u64,
+    /// Of the last header.
+    crc: u32,
+}
+
+impl Reader {
+    /// Starts at the segment that has the entry after `index`, or else at the first.
+    pub fn new(archive: &Archive, index: u64) -> Result<Reader, ArchiveError> {
+        let mut segments = archive.segments().map_err(ArchiveError::file(&archive.path))?;
+        segments.drain(..segments.partition_point(|(after, _)| *after <= index).saturating_sub(1));
+        let (cluster_id, segments) = (archive.cluster_id, segments.into());
+        Ok(Reader { cluster_id, segments, segment: None, position: None, has_failed: false })
+    }
+
+    /// Where the first readable segment starts.
+    pub fn start_of(archive: &Archive) -> Result<Option<Point>, ArchiveError> {
+        let segments = Reader::new(archive, 0)?.segments;
+        let mut opened = segments.into_iter().map(|name| Segment::open(name, archive.cluster_id));
+        Ok(opened.find_map(Result::ok).map(|(_, start)| start))
+    }
+
+    /// Where the newest readable segment ends, and the error that ends it, if any.
+    pub fn end_of(archive: &Archive) -> (Option<Point>, Option<ArchiveError>) {
+        let (mut index, mut newest_error) = (u64::MAX, None);
+        loop {
+            let mut reader = match Reader::new(archive, index) {
+                Ok(reader) => reader,
+                Err(error) => return (None, Some(error)),
+            };
+            let first = reader.segments.front().map(|(after, _)| *after);
+            let error =
+                std::iter::from_fn(|| reader.next_block().transpose()).find_map(Result::err);
+            newest_error = error.or(newest_error);
+            match first.filter(|first| (1..=index).contains(first) && reader.position.is_none()) {
+                Some(first) => index = first - 1,
+                None => return (reader.position, newest_error),
+            }
+        }
+    }
+
+    /// The end of what has been read.
+    pub fn position(&self) -> Option<Point> {
+        self.position
+    }
+
+    /// The next block, or `None` at the end. An unfinished last block is the end, too. After an
+    /// error, reading continues with the next segment.
+    pub fn next_block(&mut self) -> Result<Option<Block>, ArchiveError> {
+        loop {
+            if let (Some(mut segment), Some(position)) = (self.segment.take(), self.position)
+                && self.segments.front().is_none_or(|(after, _)| *after != position.index)
+                && let Some(block) =
+                    segment.block(position).inspect_err(|_| self.has_failed = true)?
+            {
+                (self.segment, self.position) = (Some(segment), Some(block.end));
+                return Ok(Some(block));
+            }
+            let Some(name) = self.segments.pop_front() else { return Ok(None) };
+            let opened = Segment::open(name, self.cluster_id);
+            let (segment, start) = opened.inspect_err(|_| self.has_failed = true)?;
+            let next = segment.path.clone();
+            self.segment = Some(segment);
+            let is_reported = std::mem::take(&mut self.has_failed);
+            if let Some(end) = self.position.replace(start)
+                && !end.is_same_entry(start)
+                && !is_reported
+            {
+                return Err(ArchiveError::Gap {
+                    next,
+                    after: end.revision,
+                    before: start.revision,
+                });
+            }
+        }
+    }
+}
+
+impl Segment {
+    fn open(
+        (after_index, path): (u64, PathBuf),
+        cluster_id: u64,
+    ) -> Result<(Segment, Point), ArchiveError> {
+        let file = BufReader::new(File::open(&path).map_err(ArchiveError::file(&path))?);
+        let mut segment = Segment { path, file, offset: 0, crc: 0 };
+        let bytes = segment.read(SEGMENT_HEADER_BYTES)?;
+        let decoded = SegmentHeader::decode(&bytes).and_then(|(header, crc)| {
+            match (header.cluster_id, header.start.index) == (cluster_id, after_index) {
+                true => Ok((header.start, crc)),
+                false => Err(damaged("it belongs to another cluster, or was renamed")),
+            }
+        });
+        let (start, crc) = decoded.map_err(ArchiveError::at(&segment.path, 0))?;
+        Ok((Segment { crc, ..segment }, start))
+    }
+
+    /// The block that follows `start`; `None` if the file ends before the block does.
+    fn block(&mut self, start: Point) -> Result<Option<Block>, ArchiveError> {
+        let offset = self.offset;
+        let bytes = self.read(BLOCK_HEADER_BYTES)?;
+        if bytes.len() < BLOCK_HEADER_BYTES {
+            return Ok(None);
+        }
+        let decoded = BlockHeader::decode(&bytes).and_then(|(header, crc)| {
+            match header.previous_crc == self.crc {
+                true => Ok((header, crc)),
+                false => Err(damaged("a block does not continue the one before")),
+            }
+        });
+        let (header, crc) = decoded.map_err(ArchiveError::at(&self.path, offset))?;
+        let payload = self.read(header.payload_length as usize)?;
+        if payload.len() < header.payload_length as usize {
+            return Ok(None);
+        }
+        let batches = header.batches(start, payload.into());
+        self.crc = crc;
+        Ok(Some(Block {
+            batches: batches.map_err(ArchiveError::at(&self.path, offset))?,
+            earliest_ms: header.window.earliest_ms,
+            latest_ms: header.window.latest_ms,
+            end: header.end,
+        }))
+    }
+
+    /// Reads `length` bytes, or fewer at the end of the file.
+    fn read(&mut self, length: usize) -> Result<Vec<u8>, ArchiveError> {
+        let mut bytes = Vec::new();
+        let read = (&mut self.file).take(length as u64).read_to_end(&mut bytes);
+        self.offset += read.map_err(ArchiveError::file(&self.path))? as u64;
+        Ok(bytes)
+    }
+}

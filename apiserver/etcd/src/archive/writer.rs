@@ -1,0 +1,328 @@
+//! Copies committed entries from the WAL to the archive, on a thread of its own.
+//!
+//! Nothing is ever overwritten: after a restart or a failed write, a new segment starts where the
+//! archive is known to be intact. If the WAL does not continue from there, a new archive starts.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use mainstay_engine::log::replay::Reached;
+use mainstay_engine::runtime::archive_source::ArchiveSource;
+use mainstay_engine::runtime::disk::EntriesRead;
+use mainstay_engine::sequencer::LogEntry;
+use mainstay_net::metrics::process::available_bytes;
+
+use super::archiver::{Mark, Shared, now_ms};
+use super::format::{Point, SegmentHeader, Window, put_block};
+use super::{Archive, ArchiveError, Reader};
+use crate::{limits, metrics};
+
+pub(super) struct Writer {
+    shared: Arc<Shared>,
+    wal: ArchiveSource,
+    /// Of the cluster and the member.
+    ids: (u64, u64),
+    backup_dir: PathBuf,
+    store_dirs: Vec<PathBuf>,
+    tail: Option<Tail>,
+}
+
+/// The durable end of an archive.
+pub(super) struct Tail {
+    pub(super) archive: Archive,
+    pub(super) end: Point,
+    /// `None` if the next block starts a new one.
+    pub(super) segment: Option<Segment>,
+}
+
+pub(super) struct Segment {
+    path: PathBuf,
+    file: File,
+    length: u64,
+    /// Of the last header.
+    crc: u32,
+}
+
+/// Why an archive was not continued.
+#[derive(Debug)]
+pub(super) enum Stop {
+    /// It may be continued later.
+    Failed(io::Error),
+    /// It never will be, for this reason.
+    Gap(String),
+}
+
+impl From<io::Error> for Stop {
+    fn from(error: io::Error) -> Stop {
+        Stop::Failed(error)
+    }
+}
+
+impl Writer {
+    pub(super) fn new(
+        shared: Arc<Shared>,
+        wal: ArchiveSource,
+        ids: (u64, u64),
+        backup_dir: PathBuf,
+        store_dirs: Vec<PathBuf>,
+    ) -> Writer {
+        Writer { shared, wal, ids, backup_dir, store_dirs, tail: None }
+    }
+
+    pub(super) fn run(mut self) {
+        let (mut pause, mut logged) = (limits::ARCHIVE_SAMPLE, None);
+        loop {
+            let mut exchange = self.shared.pause(pause);
+            let marks: Vec<Mark> = exchange.marks.0.iter().copied().collect();
+            let is_last = exchange.is_stopping;
+            if let (true, Some(tail)) =
+                (std::mem::take(&mut exchange.needs_segment), &mut self.tail)
+            {
+                tail.segment = None;
+            }
+            drop(exchange);
+            if let Some(newest) = marks.last() {
+                let error = self.advance(&marks, newest, is_last).err().map(|it| it.to_string());
+                let directory = self.backup_dir.display();
+                match &error {
+                    _ if error == logged => {}
+                    Some(error) => {
+                        tracing::error!(%error, "archiving the WAL to {directory} failed")
+                    }
+                    None => tracing::info!("archiving the WAL to {directory} continues"),
+                }
+                metrics::archive().failures.add(error.is_some().into());
+                (pause, logged) = (limits::ARCHIVE_FLUSH, error);
+            }
+            if is_last {
+                return;
+            }
+        }
+    }
+
+    /// Archives the entries up to `newest`, the last of `marks`.
+    fn advance(&mut self, marks: &[Mark], newest: &Mark, is_last: bool) -> io::Result<()> {
+        let has_news = self.tail.as_ref().is_none_or(|tail| tail.end.index < newest.end.index);
+        if has_news {
+            self.wait_for(newest.end)?;
+        }
+        let result = self.resume(newest).and_then(|()| self.append(marks, newest, is_last));
+        match result {
+            Ok(()) => Ok(()),
+            Err(Stop::Failed(error)) => Err(error),
+            Err(Stop::Gap(reason)) => {
+                let path = self.begin(newest)?;
+                metrics::archive().gap_seconds.set(seconds(now_ms()));
+                tracing::error!(
+                    "the WAL archive has a gap: {reason}. {} starts at revision {}, with a new \
+                     backup",
+                    path.display(),
+                    newest.end.revision
+                );
+                Ok(())
+            }
+        }
+    }
+
+    /// Waits until the WAL durably has the committed entry `at`. Until then a follower's WAL may
+    /// have entries of an earlier term, which were never committed.
+    fn wait_for(&self, at: Reached) -> io::Result<()> {
+        for _ in 0..limits::ARCHIVE_DURABLE_WAITS {
+            match self.wal.read(at.index, at.index, 0) {
+                Ok(EntriesRead::Absent) => {}
+                Ok(EntriesRead::Entries(entries)) if entries[0].term != at.term => {}
+                _ => return Ok(()),
+            }
+            std::thread::sleep(limits::ARCHIVE_DURABLE_WAIT);
+        }
+        Err(io::Error::other("the member's own WAL is stalled"))
+    }
+
+    /// Reads at least the entry `from`.
+    fn read(&self, from: u64, to: u64) -> Result<Vec<LogEntry>, Stop> {
+        match self.wal.read(from, to, limits::ARCHIVE_READ_BYTES) {
+            Ok(EntriesRead::Entries(entries)) => Ok(entries),
+            Ok(EntriesRead::Absent) => {
+                Err(io::Error::other("a WAL entry is not durable yet").into())
+            }
+            Ok(EntriesRead::Compacted) => Err(Stop::Gap(format!("entry {from} has left the WAL"))),
+            Ok(EntriesRead::Damaged(_)) => Err(Stop::Gap(format!("WAL entry {from} is damaged"))),
+            Err(error) => Err(Stop::Gap(error.to_string())),
+        }
+    }
+
+    fn newest_archive(&self) -> io::Result<Option<Archive>> {
+        let is_own = |archive: &Archive| (archive.cluster_id, archive.member_id) == self.ids;
+        Ok(Archive::list(&self.backup_dir)?.into_iter().rfind(is_own))
+    }
+
+    /// Finds the end of the archive, at the start and when its files were removed or replaced.
+    fn resume(&mut self, newest: &Mark) -> Result<(), Stop> {
+        if self.tail.as_ref().is_some_and(Tail::is_in_place) {
+            return Ok(());
+        }
+        let Some(archive) = self.newest_archive()? else {
+            return match &self.tail {
+                Some(tail) => {
+                    Err(Stop::Gap(format!("{} was deleted", tail.archive.path.display())))
+                }
+                None => Ok(self.begin(newest).map(drop)?),
+            };
+        };
+        let end = intact_end(&archive)?;
+        let is_continued = end.index <= newest.end.index
+            && Point::after(&self.read(end.index, end.index)?[0], 0).is_same_entry(end);
+        if !is_continued {
+            let (path, revision) = (archive.path.display(), end.revision);
+            return Err(Stop::Gap(format!(
+                "the store does not continue {path}, which ends at revision {revision}"
+            )));
+        }
+        let needs_backup = !archive.bases()?.iter().any(|(_, base)| base.is_ok());
+        self.adopt(Tail { archive, end, segment: None }, needs_backup);
+        Ok(())
+    }
+
+    /// Starts a new archive at `newest`. Returns its path.
+    fn begin(&mut self, newest: &Mark) -> io::Result<PathBuf> {
+        let (Reached { index, term, revision }, complete_ms) = (newest.end, newest.complete_ms);
+        let end = match self.read(index, index) {
+            Ok(entries) => Point::after(&entries[0], complete_ms),
+            // It came with a snapshot from another member.
+            Err(_) => Point { index, term, revision, entry_crc: 0, complete_ms },
+        };
+        let number = self.newest_archive()?.map_or(0, |archive| archive.number) + 1;
+        let archive = Archive::create(&self.backup_dir, self.ids, number)?;
+        let path = archive.path.clone();
+        self.adopt(Tail { archive, end, segment: None }, true);
+        Ok(path)
+    }
+
+    fn adopt(&mut self, tail: Tail, needs_backup: bool) {
+        let mut exchange = self.shared.lock();
+        (exchange.archive, exchange.needs_backup) = (Some(tail.archive.clone()), needs_backup);
+        self.wal.keep_from(tail.end.index);
+        self.tail = Some(tail);
+    }
+
+    fn append(&mut self, marks: &[Mark], newest: &Mark, is_last: bool) -> Result<(), Stop> {
+        loop {
+            let Some(Tail { end, segment, .. }) = &self.tail else { return Ok(()) };
+            let idle_ms = newest.complete_ms.abs_diff(end.complete_ms);
+            let entries = match end.index < newest.end.index {
+                true => self.read(end.index + 1, newest.end.index)?,
+                // An empty block records that nothing has happened.
+                false if idle_ms >= limits::ARCHIVE_IDLE_MS || (is_last && idle_ms > 0) => {
+                    Vec::new()
+                }
+                false if segment.is_none() => Vec::new(),
+                false => return Ok(()),
+            };
+            self.check_room(entries.iter().map(|entry| entry.payload.len() as u64).sum())?;
+            let Some(tail) = &mut self.tail else { return Ok(()) };
+            tail.append(&entries, marks)?;
+            // The last archived entry stays too, for the comparison in `resume`.
+            self.wal.keep_from(tail.end.index);
+            self.shared.lock().marks.forget_up_to(tail.end.index);
+            metrics::archive().revision.set(tail.end.revision.try_into().unwrap_or(0));
+            metrics::archive().complete_seconds.set(seconds(tail.end.complete_ms));
+            if tail.end.index >= newest.end.index {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Refuses to take the last space of a file system that the store writes to.
+    fn check_room(&self, bytes: u64) -> io::Result<()> {
+        let device = |path: &Path| fs::metadata(path).ok().map(|metadata| metadata.dev());
+        let own = device(&self.backup_dir);
+        let is_shared = self.store_dirs.iter().any(|path| device(path) == own);
+        let needed = limits::ARCHIVE_RESERVE_BYTES + bytes;
+        if is_shared && available_bytes(&self.backup_dir).is_some_and(|free| free < needed) {
+            let mebibytes = limits::ARCHIVE_RESERVE_BYTES >> 20;
+            let reason = format!("the last {mebibytes} MiB of its disk are left to the store");
+            return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
+        }
+        Ok(())
+    }
+}
+
+/// The point in the newest segment up to which `archive` is intact, made durable.
+fn intact_end(archive: &Archive) -> Result<Point, Stop> {
+    let Some((after_index, newest)) = archive.segments()?.pop() else {
+        return Err(Stop::Gap(format!("{} has no segments", archive.path.display())));
+    };
+    // A killed process may have left its last blocks in the page cache only.
+    File::open(newest)?.sync_all()?;
+    match Reader::end_of(archive) {
+        (_, Some(error @ ArchiveError::File { .. })) => Err(io::Error::other(error).into()),
+        (Some(end), None) => Ok(end),
+        (Some(end), Some(error @ ArchiveError::Damaged { .. })) if end.index >= after_index => {
+            tracing::warn!("{error}. What follows is archived again, if the WAL still has it");
+            Ok(end)
+        }
+        (_, error) => Err(Stop::Gap(error.map(|error| error.to_string()).unwrap_or_default())),
+    }
+}
+
+impl Tail {
+    /// Whether the files are still where they were written.
+    fn is_in_place(&self) -> bool {
+        match &self.segment {
+            Some(open) => fs::metadata(&open.path).is_ok_and(|found| found.len() == open.length),
+            None => self.archive.path.is_dir(),
+        }
+    }
+
+    /// Durably appends the entries that follow `end`, with the times of `marks`, which cover them.
+    /// Without entries, records that the archive is complete up to the newest mark.
+    pub(super) fn append(&mut self, mut entries: &[LogEntry], marks: &[Mark]) -> Result<(), Stop> {
+        // After a failure it stays taken, because the state of its end is unknown.
+        let open = self.segment.take().filter(|open| open.length < limits::ARCHIVE_SEGMENT_BYTES);
+        let mut segment = open.map_or_else(|| self.new_segment(), Ok)?;
+        let (mut bytes, mut end) = (Vec::new(), self.end);
+        loop {
+            let next = entries.first().map_or(u64::MAX, |entry| entry.index);
+            let mark = marks[marks.partition_point(|it| it.end.index < next).min(marks.len() - 1)];
+            let covered;
+            (covered, entries) =
+                entries.split_at(entries.partition_point(|entry| entry.index <= mark.end.index));
+            let earliest_ms = match end.index >= mark.after_index {
+                true => mark.window.earliest_ms.max(end.complete_ms.min(mark.window.latest_ms)),
+                // Their marks are gone, because they have been archived before.
+                false => end.complete_ms,
+            };
+            end = covered.last().map_or(end, |last| Point::after(last, earliest_ms));
+            if end.index == mark.end.index {
+                end.complete_ms = mark.complete_ms;
+            }
+            let window = Window { earliest_ms, ..mark.window };
+            segment.crc = put_block(&mut bytes, segment.crc, covered, end, window)
+                .map_err(|error| Stop::Gap(format!("a WAL entry is unreadable: {error}")))?;
+            if entries.is_empty() {
+                break;
+            }
+        }
+        segment.file.write_all(&bytes)?;
+        segment.file.sync_data()?;
+        segment.length += bytes.len() as u64;
+        (self.end, self.segment) = (end, Some(segment));
+        Ok(())
+    }
+
+    /// Replaces a segment that starts at the same point, since that has no intact entries.
+    fn new_segment(&self) -> io::Result<Segment> {
+        let (cluster_id, start) = (self.archive.cluster_id, self.end);
+        let (header, crc) = SegmentHeader { cluster_id, start }.encode();
+        let path = self.archive.segment_path(start.index);
+        let file = self.archive.put(&path, &header)?;
+        Ok(Segment { path, file, length: header.len() as u64, crc })
+    }
+}
+
+fn seconds(time_ms: i64) -> u64 {
+    (time_ms / 1000).try_into().unwrap_or(0)
+}
