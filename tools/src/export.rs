@@ -64,12 +64,7 @@ pub(crate) fn download(
 /// Saves a stopped server's data.
 pub(crate) fn write(directory: &Path, key_files: &Keys, to: &Path) -> Result<(), Failure> {
     let progress = Progress::new("");
-    let state = State::read(directory)?;
-    let facts = facts(&state)?;
-    let contents = Contents::new(&facts, state.into_records().map(Version).collect());
-    let contents = contents.map_err(Failure::other)?;
-    let keys = contents.version_count();
-    let bytes = files::write_database(to, Arc::new(contents), key_files)?;
+    let (facts, keys, bytes) = save(State::read(directory)?, key_files, to)?;
     println!(
         "{}: {keys} keys and {} leases at revision {}, {}",
         to.display(),
@@ -78,6 +73,24 @@ pub(crate) fn write(directory: &Path, key_files: &Keys, to: &Path) -> Result<(),
         rate(bytes, progress.end())
     );
     Ok(())
+}
+
+/// Writes a state as a snapshot file. Returns its facts, and the number of its keys and bytes.
+pub(crate) fn save(
+    state: State,
+    key_files: &Keys,
+    to: &Path,
+) -> Result<(Facts, usize, u64), Failure> {
+    let facts = facts(&state)?;
+    let mut versions: Vec<Version> = state.into_records().map(Version).collect();
+    // Equal states give equal files, and so members that are restored from them one cluster.
+    versions.sort_unstable_by(|left, right| {
+        (left.mod_revision(), left.key()).cmp(&(right.mod_revision(), right.key()))
+    });
+    let contents = Contents::new(&facts, versions);
+    let contents = contents.map_err(Failure::other)?;
+    let keys = contents.version_count();
+    Ok((facts, keys, files::write_database(to, Arc::new(contents), key_files)?))
 }
 
 fn facts(state: &State) -> Result<Facts, Failure> {

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use failure::Failure;
 
+mod archive;
 mod backup;
 mod components;
 mod credentials;
@@ -12,6 +13,7 @@ mod doctor;
 mod export;
 mod failure;
 mod files;
+mod history;
 mod import;
 mod link;
 mod log;
@@ -51,6 +53,10 @@ enum Command {
     Backup(backup::Backup),
     /// Make a data directory from a backup, for a single node or a member of a new cluster.
     Restore(restore::Restore),
+    /// Verify the WAL archive in a backup directory, and show what it can restore.
+    Archive(archive::Verify),
+    /// List the archived versions of a key or Kubernetes object, or print one of them.
+    History(history::History),
     /// Copy what is readable of a damaged data directory into a new one, and list what is lost.
     Salvage(salvage::Salvage),
     /// List what would differ on a kubeadm machine with Mainstay, and write its configuration.
@@ -91,6 +97,8 @@ pub fn run() -> ExitCode {
         Command::Ca(command) => command.run(),
         Command::Backup(backup) => backup.run(),
         Command::Restore(restore) => restore.run(),
+        Command::Archive(command) => command.run(),
+        Command::History(command) => command.run(),
         Command::Salvage(salvage) => salvage.run(),
         Command::Preflight(command) => command.run(),
         Command::Import(import) => import.run(),

@@ -8,8 +8,9 @@ use mainstay_engine::cluster::Initial;
 use mainstay_engine::runtime::disk::offline;
 use mainstay_etcd::membership;
 
+use crate::archive::TargetFlags;
 use crate::failure::Failure;
-use crate::import::{self, Database, LoadOptions};
+use crate::import::{self, LoadOptions};
 use crate::staging::Staging;
 
 /// The server's default for `--initial-advertise-peer-urls`.
@@ -55,6 +56,8 @@ pub(crate) struct Restore {
           default_value_t = false, action = clap::ArgAction::Set, hide_default_value = true,
           value_name = "BOOL")]
     skip_hash_check: bool,
+    #[command(flatten)]
+    target: TargetFlags,
 }
 
 impl Restore {
@@ -68,8 +71,9 @@ impl Restore {
         let initial = self.initial().map_err(Failure::Other)?;
         let default_dir = || PathBuf::from(format!("{}.etcd", self.name));
         let data_dir = self.data_dir.clone().unwrap_or_else(default_dir);
-        let database = Database::of_backup(&self.file, self.skip_hash_check)?;
         let staging = Staging::begin(&data_dir)?;
+        let database =
+            self.target.database(&self.file, self.skip_hash_check, &staging.scratch())?;
         let options = LoadOptions { without_auth: false, bump_revision: self.bump_revision };
         let loaded = import::load(&database, &staging, options)?;
         let identity = match initial {

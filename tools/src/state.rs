@@ -6,12 +6,12 @@ use std::hash::{Hash, Hasher};
 use std::path::Path;
 
 use bytes::Bytes;
-use mainstay_engine::Record;
 use mainstay_engine::effect::{Batch, Control, Item};
 use mainstay_engine::lease::LeaseTable;
 use mainstay_engine::log::replay::{Behind, Reached};
 use mainstay_engine::runtime::disk::offline::{IdleDirectory, Snapshot};
 use mainstay_engine::snapshot::{Document, LeaseRow, SnapshotError};
+use mainstay_engine::{LeaseId, Record};
 
 use crate::failure::Failure;
 use crate::progress::Progress;
@@ -107,14 +107,18 @@ impl State {
         documents: Vec<Document>,
     ) {
         for LeaseRow { id, ttl, remaining } in leases {
-            self.leases.apply(&Control::LeaseGrant { id, ttl }, 0);
-            let remaining = vec![(id, remaining)];
-            self.leases.apply(&Control::LeaseCheckpoint { remaining }, 0);
+            self.add_lease(id, ttl, remaining);
         }
         self.documents.extend(documents.into_iter().map(|one| (one.name, one.content)));
         let header = snapshot.layout().header;
         self.reached =
             Reached { index: header.index, term: header.term, revision: header.revision };
+    }
+
+    /// Adds a lease with its granted and its remaining seconds.
+    pub(crate) fn add_lease(&mut self, id: LeaseId, ttl: i64, remaining: i64) {
+        self.leases.apply(&Control::LeaseGrant { id, ttl }, 0);
+        self.leases.apply(&Control::LeaseCheckpoint { remaining: vec![(id, remaining)] }, 0);
     }
 
     /// The live records, in no particular order.

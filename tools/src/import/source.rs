@@ -16,7 +16,7 @@ const IN_DIRECTORY: &str = "member/snap/db";
 /// A database file that is open.
 pub(crate) struct Database {
     pub(super) path: PathBuf,
-    pub(super) source: FileSource,
+    pub(crate) source: FileSource,
     /// A warning about the source.
     pub(super) note: Option<String>,
 }
@@ -48,7 +48,7 @@ impl Database {
     }
 
     /// The keys that a backup has after its database.
-    pub(super) fn keys(&self) -> Result<Keys, Failure> {
+    pub(crate) fn keys(&self) -> Result<Keys, Failure> {
         let length = self.source.length();
         if !has_sum(length) {
             return Ok(Keys::default());

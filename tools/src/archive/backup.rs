@@ -1,0 +1,44 @@
+//! Reads a backup that an archive continues.
+
+use std::path::Path;
+
+use mainstay_bbolt::etcd::read::{self, Facts, Version};
+use mainstay_bbolt::keys::Keys;
+use mainstay_bbolt::reader;
+use mainstay_engine::Record;
+use mainstay_etcd::archive::Base;
+
+use crate::failure::Failure;
+use crate::import::Database;
+
+/// Visits the backup's records, and returns the rest of it. Fails unless it is the backup that
+/// `base` describes.
+pub(crate) fn read_backup(
+    path: &Path,
+    base: &Base,
+    skip_hash_check: bool,
+    mut visit: impl FnMut(Record),
+) -> Result<(Facts, Keys), Failure> {
+    let database = Database::of_backup(path, skip_hash_check)?;
+    let damaged = |source| Failure::Database { path: path.display().to_string(), source };
+    let pages = reader::Database::open(&database.source).map_err(damaged)?;
+    let facts = read::facts(&pages).map_err(damaged)?;
+    // The first revision is not recorded as compacted.
+    let revision = facts.compacted.max(1);
+    if revision != base.revision {
+        return Err(Failure::other(format!(
+            "{} has revision {revision}, and the archive continues one with revision {}: the file \
+             was replaced",
+            path.display(),
+            base.revision
+        )));
+    }
+    let mut versions = read::versions(&pages).map_err(damaged)?;
+    while let Some(Version { place, kv }) = versions.next().map_err(damaged)? {
+        if !place.tombstone {
+            let (created, version) = (kv.create_revision, kv.version);
+            visit(Record::new(&kv.key, &kv.value, created, place.main, version, kv.lease));
+        }
+    }
+    Ok((facts, database.keys()?))
+}

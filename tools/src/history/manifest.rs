@@ -1,0 +1,150 @@
+//! Turns a stored Kubernetes object into YAML that `kubectl apply` accepts.
+
+use std::borrow::Cow;
+use std::path::Path;
+
+use mainstay_encryption::config::EncryptionConfiguration;
+use mainstay_encryption::providers::{ENCRYPTED, Opened};
+use mainstay_engine::Record;
+use mainstay_json::Value;
+use mainstay_machinery::codec::{protobuf, yaml, yaml_text};
+use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::schema::{GroupVersionKind, Schema};
+use mainstay_machinery::value;
+
+use crate::failure::Failure;
+
+/// What the server sets, and refuses or ignores in a new object.
+const SERVER_METADATA: [&str; 8] = [
+    "creationTimestamp",
+    "deletionGracePeriodSeconds",
+    "deletionTimestamp",
+    "generation",
+    "managedFields",
+    "resourceVersion",
+    "selfLink",
+    "uid",
+];
+
+/// The labels with which a Job finds its pods by its uid.
+const JOB_UID_LABELS: [&str; 2] = ["batch.kubernetes.io/controller-uid", "controller-uid"];
+
+/// The manifest of `record`. `config` is the server's encryption configuration.
+pub(super) fn yaml(record: &Record, config: Option<&Path>) -> Result<String, Failure> {
+    let (key, revision) = (record.key().escape_ascii(), record.mod_revision());
+    let stored = decrypt(record, config)
+        .map_err(|reason| Failure::other(format!("{key} is encrypted: {reason}")))?;
+    let mut object = decode(record.key(), &stored).map_err(|reason| {
+        Failure::other(format!(
+            "{key} is no Kubernetes object at revision {revision} ({reason}). -o value prints its \
+             bytes"
+        ))
+    })?;
+    if !object::list_at(&object, &["metadata", "ownerReferences"]).is_empty() {
+        eprintln!(
+            "warning: ownerReferences are left out, since the object would be deleted again if its \
+             owners are gone"
+        );
+    }
+    make_applicable(&mut object);
+    Ok(yaml_text::write(&Value::Object(object)))
+}
+
+fn decrypt<'a>(record: &'a Record, config: Option<&Path>) -> Result<Cow<'a, [u8]>, String> {
+    if !record.value().starts_with(ENCRYPTED) {
+        return Ok(record.value().into());
+    }
+    let path = config.ok_or("give the server's --encryption-provider-config")?;
+    let invalid = |reason: String| format!("{}: {reason}", path.display());
+    let text = std::fs::read(path).map_err(|error| invalid(error.to_string()))?;
+    let document = yaml::parse_untyped(&text).map_err(|error| invalid(error.to_string()))?;
+    let configuration: EncryptionConfiguration =
+        mainstay_json::from_value(document).map_err(|error| invalid(error.to_string()))?;
+    let plan = configuration.plan().map_err(invalid)?;
+    let mut reason = invalid("it has no key for this object; it may have been rotated".to_owned());
+    // The value names its provider and key, so the providers of any resource may try.
+    for name in configuration.resources.iter().flat_map(|rule| &rule.resources) {
+        let (resource, group) = name.split_once('.').unwrap_or((name, ""));
+        match plan.providers(group, resource).map(|it| it.open(record.value(), record.key())) {
+            Some(Ok(Opened::Value { value, .. })) if is_encoded(&value) => return Ok(value.into()),
+            Some(Ok(Opened::Asks(_))) => {
+                reason = format!(
+                    "only a server can ask its KMS plugin. Restore --to-revision {} into another \
+                     directory, start a server on that, and use kubectl get",
+                    record.mod_revision()
+                );
+            }
+            _ => {}
+        }
+    }
+    Err(reason)
+}
+
+/// Whether a decrypted value looks like an object. `aescbc` does not always notice a wrong key.
+fn is_encoded(value: &[u8]) -> bool {
+    let prefixes = [&b"{\""[..], value::PROTOBUF_PREFIX, &mainstay_machinery::codec::cbor::PREFIX];
+    prefixes.iter().any(|prefix| value.starts_with(prefix))
+}
+
+fn decode(key: &[u8], stored: &[u8]) -> Result<Object, String> {
+    if !stored.starts_with(value::PROTOBUF_PREFIX) {
+        let object = value::decode(key, stored, 0).map_err(|_| "it is not a JSON object")?;
+        return match object::text(&object, "kind") {
+            "" => Err("it has no kind".to_owned()),
+            _ => Ok(object),
+        };
+    }
+    let protobuf::Envelope { meta, raw } = protobuf::open(stored).map_err(|it| it.to_string())?;
+    let (group, version) = meta.api_version.split_once('/').unwrap_or(("", &meta.api_version));
+    let (group, version, kind) = (group.to_owned(), version.to_owned(), meta.kind.clone());
+    let type_id = Schema::builtin().type_of_kind(&GroupVersionKind { group, version, kind });
+    let type_id = type_id.ok_or_else(|| format!("its kind {:?} is unknown", meta.kind))?;
+    let decoded = protobuf::decode_message(Schema::builtin(), type_id, raw);
+    let mut object = object::into_object(decoded.map_err(|error| error.to_string())?);
+    object.insert("kind", meta.kind.as_str().into());
+    object.insert("apiVersion", meta.api_version.as_str().into());
+    Ok(object)
+}
+
+/// Removes what belongs to the object's earlier life, and would get a new one refused or deleted.
+fn make_applicable(object: &mut Object) {
+    object.remove("status");
+    remove(object, &["metadata"], &SERVER_METADATA);
+    remove(object, &["metadata"], &["ownerReferences"]);
+    let annotations = ["metadata", "annotations"];
+    remove(object, &annotations, &["kubectl.kubernetes.io/last-applied-configuration"]);
+    if let Some(finalizers) =
+        object::metadata_mut(object).get_mut("finalizers").and_then(Value::as_array_mut)
+    {
+        finalizers.retain(|name| !matches!(name.as_str(), Some("foregroundDeletion" | "orphan")));
+    }
+    let has_own_selector = object::at(object, &["spec", "manualSelector"]) == Some(&true.into());
+    match (object::text(object, "apiVersion"), object::text(object, "kind")) {
+        ("batch/v1", "Job") if !has_own_selector => {
+            remove(object, &["spec"], &["selector"]);
+            remove(object, &["metadata", "labels"], &JOB_UID_LABELS);
+            remove(object, &["spec", "template", "metadata", "labels"], &JOB_UID_LABELS);
+        }
+        ("v1", "Pod") => remove(object, &["spec"], &["ephemeralContainers"]),
+        ("v1", "Namespace") => remove(object, &["spec"], &["finalizers"]),
+        ("v1", "PersistentVolume") => {
+            remove(object, &["spec", "claimRef"], &["resourceVersion", "uid"]);
+        }
+        ("v1", "PersistentVolumeClaim") => {
+            remove(object, &annotations, &["pv.kubernetes.io/bind-completed"]);
+        }
+        _ => {}
+    }
+}
+
+/// Removes fields of the map at `path`, and maps on the path that this leaves empty.
+fn remove(object: &mut Object, path: &[&str], names: &[&str]) {
+    let Some((first, rest)) = path.split_first() else {
+        return object.retain(|name, _| !names.contains(&name.as_str()));
+    };
+    let Some(inner) = object.get_mut(first).and_then(Value::as_object_mut) else { return };
+    remove(inner, rest, names);
+    if inner.is_empty() {
+        object.remove(first);
+    }
+}

@@ -1,0 +1,139 @@
+//! `mainstayctl history`: the archived versions of a key or a Kubernetes object.
+//!
+//! `subject` says which keys are meant, `versions` finds them, and `manifest` prints an object.
+
+mod manifest;
+mod subject;
+mod versions;
+
+use std::ffi::OsString;
+use std::io::{self, BufWriter, ErrorKind, Write};
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+use mainstay_engine::Revision;
+use serde_json::json;
+use subject::Subject;
+use versions::{Change, Versions};
+
+use crate::archive::{self, Span, format_time};
+use crate::failure::Failure;
+
+#[derive(Args)]
+pub(crate) struct History {
+    /// An etcd key, such as /config/a
+    #[arg(value_name = "KEY", required_unless_present = "object", conflicts_with = "object")]
+    key: Option<OsString>,
+    /// Take all keys that start with KEY
+    #[arg(long, conflicts_with = "object")]
+    prefix: bool,
+    /// A Kubernetes object, such as deployment/web or widgets.example.com/one. A type alone takes
+    /// all its objects in the namespace
+    #[arg(long, value_name = "TYPE[/NAME]")]
+    object: Option<String>,
+    /// Namespace of --object [default: default]
+    #[arg(long, short = 'n', value_name = "NAME", conflicts_with = "key")]
+    namespace: Option<String>,
+    /// The --backup-dir of a server with --backup-archive, or one archive in it. The server may be
+    /// running
+    #[arg(long, value_name = "DIR")]
+    backup_dir: PathBuf,
+    /// Output format
+    #[arg(long, short = 'o', value_name = "FORMAT", default_value = "text")]
+    output: Output,
+    /// The version that -o yaml and -o value print [default: the last one that is no deletion]
+    #[arg(long, value_name = "REVISION", value_parser = clap::value_parser!(i64).range(1..))]
+    revision: Option<Revision>,
+    /// The server's file of this name, with which -o yaml decrypts an object
+    #[arg(long, value_name = "FILE")]
+    encryption_provider_config: Option<PathBuf>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Output {
+    /// A table of the versions
+    Text,
+    /// The versions as JSON, one object per line
+    Json,
+    /// One version of a Kubernetes object, for kubectl apply
+    Yaml,
+    /// One version's stored bytes, for etcdctl put
+    Value,
+}
+
+impl History {
+    pub(crate) fn run(self) -> Result<(), Failure> {
+        let prints_one = matches!(self.output, Output::Yaml | Output::Value);
+        if self.revision.is_some() && !prints_one {
+            return Err(Failure::other("--revision needs -o yaml or -o value"));
+        }
+        let subject = match (&self.object, &self.key) {
+            (Some(object), _) => Subject::of_object(object, self.namespace.as_deref())?,
+            (None, key) => Subject::of_key(key.as_deref().unwrap_or_default(), self.prefix),
+        };
+        let spans = Span::find(&self.backup_dir)?;
+        let versions = Versions::read(&spans, &subject, prints_one.then_some(self.revision));
+        if versions.list.is_empty() {
+            archive::report(&versions.problems)?;
+            let ranges: String = spans.iter().map(|span| format!("\n  {span}")).collect();
+            return Err(Failure::other(format!(
+                "no version of {subject} is in the archive:{ranges}"
+            )));
+        }
+        if !prints_one {
+            print(|out| self.list(&versions, out))?;
+            return archive::report(&versions.problems);
+        }
+        let record = versions.chosen(self.revision)?;
+        let bytes = match self.output {
+            Output::Yaml => {
+                manifest::yaml(record, self.encryption_provider_config.as_deref())?.into_bytes()
+            }
+            _ => record.value().to_vec(),
+        };
+        versions.problems.iter().for_each(|problem| eprintln!("warning: {}", problem.text));
+        print(|out| out.write_all(&bytes))
+    }
+
+    fn list(&self, versions: &Versions, out: &mut dyn Write) -> io::Result<()> {
+        let mut cluster_id = versions.list.first().map(|version| version.cluster_id);
+        if self.output == Output::Text {
+            writeln!(out, "{:<12} {:<24} {:<9} {:>8}  KEY", "REVISION", "TIME", "CHANGE", "BYTES")?;
+        }
+        for version in &versions.list {
+            let change = match version.change {
+                Change::InBackup => "existing",
+                Change::Created => "created",
+                Change::Modified => "modified",
+                Change::Deleted => "deleted",
+            };
+            let (revision, time, bytes) =
+                (version.revision, format_time(version.time_ms), version.bytes);
+            let (key, cluster) = (version.key.escape_ascii(), format!("{:x}", version.cluster_id));
+            if self.output == Output::Json {
+                let line = json!({
+                    "revision": revision, "time": time, "change": change, "valueBytes": bytes,
+                    "key": key.to_string(), "cluster": cluster,
+                });
+                writeln!(out, "{line}")?;
+                continue;
+            }
+            if cluster_id.replace(version.cluster_id) != Some(version.cluster_id) {
+                writeln!(out, "in cluster {cluster}:")?;
+            }
+            writeln!(out, "{revision:<12} {time} {change:<9} {bytes:>8}  {key}")?;
+        }
+        Ok(())
+    }
+}
+
+/// Writes to standard output, whose reader may leave early.
+fn print(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<(), Failure> {
+    let mut out = BufWriter::new(io::stdout().lock());
+    match write(&mut out).and_then(|()| out.flush()) {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => {
+            Err(Failure::other(format!("writing: {error}")))
+        }
+        _ => Ok(()),
+    }
+}
