@@ -49,6 +49,16 @@ tests:
         values: '600x70'
       - series: 'mainstay_backup_last_success_timestamp_seconds{job="mainstay",instance="a"}'
         values: '0+60x70'
+      - series: 'mainstay_archive_last_success_timestamp_seconds{job="mainstay",instance="a"}'
+        values: '0+60x70'
+      - series: 'mainstay_archive_failures_total{job="mainstay",instance="a"}'
+        values: '0x70'
+      - series: 'mainstay_archive_last_gap_timestamp_seconds{job="mainstay",instance="a"}'
+        values: '0x70'
+      - series: 'mainstay_scrub_damaged_files{job="mainstay",instance="a"}'
+        values: '0x70'
+      - series: 'mainstay_scrub_errors_total{job="mainstay",instance="a"}'
+        values: '0x70'
       - series: 'process_open_fds{job="mainstay",instance="a"}'
         values: '10x70'
       - series: 'process_max_fds{job="mainstay",instance="a"}'
@@ -104,6 +114,16 @@ tests:
         values: '600x70'
       - series: 'mainstay_backup_last_success_timestamp_seconds{job="mainstay",instance="a"}'
         values: '0x70'
+      - series: 'mainstay_archive_last_success_timestamp_seconds{job="mainstay",instance="a"}'
+        values: '0x70'
+      - series: 'mainstay_archive_failures_total{job="mainstay",instance="a"}'
+        values: '0+1x70'
+      - series: 'mainstay_archive_last_gap_timestamp_seconds{job="mainstay",instance="a"}'
+        values: '1800x70'
+      - series: 'mainstay_scrub_damaged_files{job="mainstay",instance="a"}'
+        values: '1x70'
+      - series: 'mainstay_scrub_errors_total{job="mainstay",instance="a"}'
+        values: '0+1x70'
       - series: 'process_open_fds{job="mainstay",instance="a"}'
         values: '95x70'
       - series: 'process_max_fds{job="mainstay",instance="a"}'
@@ -121,6 +141,9 @@ tests:
           - {labels: '{alertname="MainstayMemoryNearlyFull"}', value: 1}
           - {labels: '{alertname="MainstayDiskFilling"}', value: 1}
           - {labels: '{alertname="MainstayBackupOverdue"}', value: 1}
+          - {labels: '{alertname="MainstayArchiveBehind"}', value: 1}
+          - {labels: '{alertname="MainstayArchiveGap"}', value: 1}
+          - {labels: '{alertname="MainstayScrubFoundDamage"}', value: 1}
           - {labels: '{alertname="MainstaySlowDisk"}', value: 1}
           - {labels: '{alertname="MainstayCoreSaturated"}', value: 1}
           - {labels: '{alertname="MainstayRequestErrors"}', value: 1}

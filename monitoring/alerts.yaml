@@ -62,6 +62,26 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has missed a scheduled backup: its log has the reason."
+      - alert: MainstayArchiveBehind
+        expr: >
+          time() - mainstay_archive_last_success_timestamp_seconds{job="mainstay"} > 60
+          or increase(mainstay_archive_failures_total{job="mainstay"}[10m]) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The WAL archive of {{ $labels.instance }} is behind or fails: its disk is slow or full, or the member has no quorum."
+      - alert: MainstayArchiveGap
+        expr: time() - (mainstay_archive_last_gap_timestamp_seconds{job="mainstay"} > 0) < 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The WAL archive of {{ $labels.instance }} has a gap, to which no restore can go: its log has the reason."
+      - alert: MainstayScrubFoundDamage
+        expr: >
+          mainstay_scrub_damaged_files{job="mainstay"} > 0
+          or increase(mainstay_scrub_errors_total{job="mainstay"}[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The background scrub of {{ $labels.instance }} found damaged files: check the disk, and `scrub:` in its log."
       - alert: MainstaySlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="mainstay"}[5m])) > 0.5
         for: 10m

@@ -38,7 +38,8 @@ fn used_server(flags: &[&str]) -> TestServer {
 #[test]
 fn rules_and_dashboards_find_their_metrics() {
     let backups = mainstay_tests::process::Directory::new();
-    let api = used_server(&[&format!("--backup-dir={}", backups.path().display())]);
+    let api =
+        used_server(&["--backup-archive", &format!("--backup-dir={}", backups.path().display())]);
     let page = api.get(api.admin(), "/metrics").text;
     let served: BTreeSet<_> =
         page.lines().filter_map(|line| line.split(['{', ' ']).next()).collect();
