@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod allocations;
+mod archive;
 mod backup;
 mod bootstrap;
 mod damage;

@@ -13,15 +13,15 @@ use crate::support::{flip_a_bit_of, get, has_etcdctl, id, marked, put, start, wa
 const PAGE: &str = include_str!("../../../docs/backup.md");
 
 /// The page's `sh` blocks by heading, and whether each has been run.
-struct Runbook {
+pub(crate) struct Runbook {
     blocks: BTreeMap<&'static str, (String, bool)>,
     backup: PathBuf,
 }
 
 impl Runbook {
-    fn new(backup: PathBuf) -> Runbook {
+    pub(crate) fn of(page: &'static str, backup: PathBuf) -> Runbook {
         let mut blocks = BTreeMap::new();
-        for section in PAGE.split("\n## ").skip(1) {
+        for section in page.split("\n## ").skip(1) {
             let fenced = section.split("```sh\n").skip(1);
             let script: String = fenced.filter_map(|block| block.split("```").next()).collect();
             if !script.is_empty() {
@@ -32,7 +32,7 @@ impl Runbook {
     }
 
     #[track_caller]
-    fn run(&mut self, heading: &str, variables: &[(&str, &str)]) -> String {
+    pub(crate) fn run(&mut self, heading: &str, variables: &[(&str, &str)]) -> String {
         let (script, was_run) = self.blocks.get_mut(heading).expect("a section with commands");
         *was_run = true;
         let tools = mainstayctl().parent().unwrap().display();
@@ -45,6 +45,11 @@ impl Runbook {
             .expect("bash runs");
         assert!(output.status.success(), "{heading}: {output:?}");
         String::from_utf8_lossy(&output.stdout).into_owned()
+    }
+
+    pub(crate) fn assert_all_run(mut self) {
+        self.blocks.retain(|_, (_, was_run)| !*was_run);
+        assert!(self.blocks.is_empty(), "not run: {:?}", self.blocks.keys());
     }
 
     /// Runs a section on the machine of `member`; `via` is the member that clients talk to.
@@ -134,9 +139,8 @@ fn every_command_of_the_runbook_works() {
         return;
     }
     let directory = Directory::new();
-    let mut runbook = Runbook::new(directory.path().join("backup.db"));
+    let mut runbook = Runbook::of(PAGE, directory.path().join("backup.db"));
     single_node(&mut runbook, &directory.path().join("data"));
     three_members(&mut runbook);
-    runbook.blocks.retain(|_, (_, was_run)| !*was_run);
-    assert!(runbook.blocks.is_empty(), "not run: {:?}", runbook.blocks.keys());
+    runbook.assert_all_run();
 }

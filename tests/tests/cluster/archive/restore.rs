@@ -1,0 +1,110 @@
+//! What restores and `history` make of intact archives.
+
+use std::process::Command;
+
+use mainstay_proto::lease::{LeaseRevokeRequest, LeaseRevokeResponse};
+use mainstay_tests::etcdctl::Etcdctl;
+use mainstay_tests::grpc::{Client, block_on};
+use mainstay_tests::migration::{fill, keys_at, look, look_at, refused, text, tool};
+use mainstay_tests::process::{Directory, Mainstay, binary};
+
+use super::{
+    Site, assert_refused, metric, restored, restored_server, to_revision, wait_until_archived,
+};
+use crate::support::{get, has_etcdctl, put, wait_for};
+
+#[test]
+fn a_restore_has_the_keys_and_leases_of_its_revision_across_a_crash() {
+    let site = Site::new();
+    let server = site.start();
+    let (filled, revoked) = block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        fill(&client).await;
+        let (filled, request) = (look(&client).await, LeaseRevokeRequest { id: 7 });
+        let revoked = client.unary("/etcdserverpb.Lease/LeaseRevoke", &request).await;
+        let _: LeaseRevokeResponse = revoked.unwrap();
+        (filled, look(&client).await)
+    });
+    server.kill();
+
+    let server = site.start();
+    // Concurrent writes share WAL entries, so that some targets lie within one.
+    std::thread::scope(|scope| {
+        for writer in 0..8 {
+            let address = &server.etcd;
+            scope.spawn(move || (0..5).map(|_| put(address, &format!("/{writer}"), "")).max());
+        }
+    });
+    let last = look_at(&server.etcd);
+    wait_until_archived(&server.etcd, last.revision);
+    for expected in [&filled, &revoked] {
+        assert_eq!(&restored(&site.backups, &to_revision(expected.revision)), expected);
+    }
+    for revision in [1, last.revision - 22, last.revision - 21, last.revision - 20] {
+        let expected =
+            block_on(async { keys_at(&Client::connect(&server.etcd).await, revision).await });
+        let found = restored(&site.backups, &to_revision(revision));
+        assert_eq!((found.revision, found.keys), (revision, expected.unwrap().kvs));
+    }
+    assert_eq!(metric(&server.etcd, "last_gap_timestamp_seconds"), 0);
+    put(&server.etcd, "just before the stop", "");
+    let last = look_at(&server.etcd);
+    assert!(server.stop().success());
+    assert_eq!(restored(&site.backups, "--to-revision=latest"), last);
+
+    let changes = site.history("/registry/pods/namespace-3/pod-3");
+    assert_eq!(Vec::from_iter(changes.iter().map(|it| &it.1)), ["created", "deleted", "created"]);
+    let history = ["history", "/txn/a", "--backup-dir", text(&site.backups), "-o"];
+    assert_eq!(tool(&[&history[..], &["value"]].concat()), "of a transaction");
+    assert!(refused(&[&history[..], &["yaml"]].concat()).contains("is no Kubernetes object"));
+
+    // Machines that restore the same archive must get the same cluster id.
+    let [one, two] = [(); 2].map(|()| {
+        let data = Directory::new();
+        let flags = ["--to-revision=latest", "--initial-cluster=default=http://localhost:2380"];
+        let restore = ["restore", text(&site.backups), "--data-dir", text(data.path())];
+        let report = tool(&[&restore[..], &flags].concat());
+        report.lines().find(|line| line.contains(" of cluster ")).unwrap().to_owned()
+    });
+    assert_eq!(one, two);
+}
+
+#[test]
+fn the_archive_reaches_back_to_the_oldest_backup_that_is_kept() {
+    if !has_etcdctl("the retention of the WAL archive") {
+        return;
+    }
+    let site = Site::new();
+    let flags = ["--backup-interval=1s", "--backup-retention=2"];
+    let server = site.start_with(Mainstay::store, &flags);
+    let etcdctl = Etcdctl::new(&server.etcd);
+    etcdctl.ok(&["role", "add", "in-a-backup"]);
+    let old = put(&server.etcd, "old", "1");
+    let written = || server.stderr().matches("backup of revision").count();
+    let before = written();
+    wait_for("four more backups", || {
+        wait_until_archived(&server.etcd, put(&server.etcd, "busy", "1"));
+        written() >= before + 4
+    });
+    etcdctl.ok(&["role", "add", "in-the-archive"]);
+    let last = put(&server.etcd, "busy", "2");
+    assert!(server.stop().success());
+
+    assert_eq!((site.files("db").len(), site.files("base").len()), (2, 2));
+    assert!(site.files("wal").len() <= 4, "{:?}", site.files("wal"));
+    tool(&["archive", text(&site.backups)]);
+    assert_refused(&site.backups, &[&to_revision(old)], &["is not in the archive"]);
+    assert_eq!(site.history("old"), [(old, "existing".to_owned())]);
+    let (server, _data) = restored_server(&site.backups, &to_revision(last));
+    assert_eq!(get(&server.etcd, "old").as_deref(), Some("1"));
+    assert_eq!(Etcdctl::new(&server.etcd).ok(&["role", "list"]), "in-a-backup\nin-the-archive\n");
+}
+
+#[test]
+fn archiving_needs_a_backup_directory() {
+    let data = Directory::new();
+    let mut store = Command::new(binary());
+    store.args(["store", "--backup-archive", "--listen-client-urls=http://127.0.0.1:0"]);
+    let output = store.arg("--data-dir").arg(data.path()).output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stderr).contains("needs --backup-dir"), "{output:?}");
+}
