@@ -177,7 +177,7 @@ fn a_busy_etcd_is_followed_until_its_clients_stop() {
     let sent_before = sent();
     let log = follower.finish();
     assert!(sent() - sent_before < 50_000.0, "{} bytes", sent() - sent_before);
-    assert!(!log.contains("copying again") && log.contains(", lag 0 revisions"), "{log}");
+    assert!(!log.contains("copying again") && log.contains(" keys verified, "), "{log}");
     assert!(look_at(address) == before, "the source has changed");
 
     let server = assert_copied(address, &data, 1);
@@ -299,7 +299,8 @@ fn a_source_that_stops_or_is_replaced_costs_no_copy() {
 
     let source = start("source");
     let mut follower = Follower::start(&address, &data, &[]);
-    follower.ready_at(put_at(&address, "/a"));
+    let first = put_at(&address, "/a");
+    follower.ready_at(first);
     assert!(source.stop().success());
     follower.until(|status, _| status["state"] == "disconnected");
     let printed = refused(&["import", "--finish", "--data-dir", text(&data)]);
@@ -315,6 +316,6 @@ fn a_source_that_stops_or_is_replaced_costs_no_copy() {
     let mut follower = Follower::start(&address, &data, &[]);
     follower.ready_at(put_at(&address, "/c"));
     assert!(!follower.finish().contains("copying again"));
-    assert_copied(&address, &data, 1);
+    assert_copied(&address, &data, first);
     assert!(refused(&follow).contains("is not empty"));
 }
