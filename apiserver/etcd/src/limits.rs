@@ -77,9 +77,9 @@ pub(super) fn watch_batch_bytes() -> usize {
 pub(super) const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The minimum lease TTL in seconds: one and a half election timeouts, as in etcd, so that a lease
-/// outlasts an election.
+/// outlasts an election. The store has a minimum of its own.
 pub(super) fn lease_ttl_min(election_timeout: Duration) -> i64 {
-    (election_timeout.as_secs_f64() * 1.5).ceil().max(1.0) as i64
+    (election_timeout.as_secs_f64() * 1.5).ceil() as i64
 }
 
 /// The TTL in seconds of the lease created for a lock or candidate without one, as in etcd's client

@@ -9,7 +9,7 @@ use crate::support::put;
 
 #[test]
 fn the_shortest_lease_outlasts_an_election() {
-    for (flag, expected) in [("--election-timeout=500", 1), ("--election-timeout=5000", 8)] {
+    for (flag, expected) in [("--election-timeout=500", 2), ("--election-timeout=5000", 8)] {
         let directory = Directory::new();
         let server = Mainstay::store(directory.path(), &["--cores=1", flag]);
         block_on(async {

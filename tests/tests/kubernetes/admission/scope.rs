@@ -54,7 +54,8 @@ fn reviews() -> [(String, Value); 6] {
 
 #[test]
 fn policies_guard_webhook_configurations_but_not_reviews_or_themselves() {
-    let failing = json!({"patchType": "JSONPatch", "jsonPatch": {"expression": "object.none"}});
+    let expression = "[JSONPatch{op: 'remove', path: string(object.none)}]";
+    let failing = json!({"patchType": "JSONPatch", "jsonPatch": {"expression": expression}});
     for (kind, mut policy, binding) in [
         (
             "validating",
