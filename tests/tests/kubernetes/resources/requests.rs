@@ -32,11 +32,8 @@ fn malformed_patches_get_400() {
     let mut client = server.api.connect();
     let service = json!({"metadata": {"name": "s"}, "spec": {"ports": [{"port": 1}]}});
     client.create(&format!("{CORE}/services"), &service);
-    for spec in [
-        json!({"ports": [{"$patch": "delete"}]}),
-        json!({"ports": [{"name": "no-port"}]}),
-        json!({"$setElementOrder/ports": [{"port": 2}, {"port": 1}], "ports": [{"port": 1}, {"port": 2}]}),
-    ] {
+    for spec in [json!({"ports": [{"$patch": "delete"}]}), json!({"ports": [{"name": "no-port"}]})]
+    {
         let (path, body) = (format!("{CORE}/services/s"), json!({"spec": spec}));
         let response = patch(&mut client, &path, "application/strategic-merge-patch+json", &body);
         assert_eq!(response.status, 400, "{}", response.text());

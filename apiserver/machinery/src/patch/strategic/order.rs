@@ -116,7 +116,7 @@ pub(super) fn check_agrees(
                 continue 'elements;
             }
         }
-        return Err(StrategicError::BadRequest(format!(
+        return Err(StrategicError::Internal(format!(
             "The order in patch list:\n{}\n doesn't match $setElementOrder list:\n{}\n",
             go_value(&Value::Array(patch.to_vec())),
             go_value(&Value::Array(order.to_vec())),

@@ -184,7 +184,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
             "keyless": [{"name": "a"}]
         })
     };
-    use StrategicError::BadRequest;
+    use StrategicError::{BadRequest, Internal};
     for (patch, expected) in [
         (
             json!([]),
@@ -208,7 +208,7 @@ fn refuses_with_the_texts_of_kube_apiserver() {
         ),
         (
             json!({"spec": {"$setElementOrder/items": [{"name": "a"}], "items": [{"name": "zz", "image": "z"}]}}),
-            BadRequest(
+            Internal(
                 "The order in patch list:\n[map[image:z name:zz]]\n doesn't match $setElementOrder list:\n[map[name:a]]\n"
                     .into(),
             ),
