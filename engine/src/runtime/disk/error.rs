@@ -5,6 +5,7 @@ use std::{fmt, io};
 
 use mainstay_runtime::kernel::Unsupported;
 
+use super::directory::etcd::import_advice;
 use crate::log::LogError;
 use crate::snapshot::SnapshotError;
 
@@ -41,8 +42,7 @@ pub enum DiskError {
     BadFormat { path: PathBuf, reason: String },
     #[error(
         "the data directory {} belongs to an etcd, whose files Mainstay does not serve. To keep \
-         its data, run `mainstayctl import --from THIS_DIRECTORY --data-dir NEW_DIRECTORY` and \
-         start with --data-dir NEW_DIRECTORY", path.display()
+         its data, {}", path.display(), import_advice(path)
     )]
     ForeignDirectory { path: PathBuf },
     #[error(

@@ -57,6 +57,8 @@ mod recovery;
 mod snapshot;
 mod wal;
 
+#[doc(hidden)]
+pub use directory::etcd::place_guards;
 pub use directory::identity::Identity;
 pub(super) use directory::identity::IdentityFile;
 pub(super) use directory::set_aside::SetAside;

@@ -3,6 +3,7 @@
 //! `FORMAT` holds the format number and the checksum salt. `LOCK` is flocked by the process that
 //! uses the directory and holds its pid. The WAL is in `member/wal`.
 
+pub(super) mod etcd;
 pub(super) mod identity;
 pub(super) mod set_aside;
 pub mod wal_dir;
@@ -40,7 +41,7 @@ impl DataDirectory {
     /// Opens `path`, creating it if necessary.
     pub fn open(path: &Path) -> Result<DataDirectory, DiskError> {
         let wal = path.join("member").join("wal");
-        if fs::exists(&path.join("member").join("snap").join("db")) {
+        if etcd::holds_etcd_data(path) {
             return Err(DiskError::ForeignDirectory { path: path.to_owned() });
         }
         if fs::exists(&path.join(STAGING_DIRECTORY)) {
@@ -49,6 +50,7 @@ impl DataDirectory {
         create_directories(&wal).map_err(DiskError::directory(path, "creating directories"))?;
         let lock = lock(path)?;
         await_earlier_writes(&wal)?;
+        etcd::set_database_aside(path)?;
         let file = read_or_create_format(path, &wal)?;
         let (salt, contents, format) = (file.salt, file.contents, DirectoryFormat::new(path, file));
         Ok(DataDirectory { path: path.to_owned(), wal, salt, contents, format, _lock: lock })
@@ -118,8 +120,8 @@ impl DataDirectory {
     /// Whether the directory has never held data.
     pub fn is_fresh(&self) -> Result<bool, DiskError> {
         let failed = DiskError::directory(&self.path, "checking for a WAL");
-        let files = fs::list(&self.wal).map_err(&failed)?;
-        Ok(files.is_empty() && !self.has_snapshots() && self.identity()?.is_none())
+        let is_empty = is_empty(&self.wal).map_err(failed)?;
+        Ok(is_empty && !self.has_snapshots() && self.identity()?.is_none())
     }
 
     /// Reads the member identity, if one was written.
@@ -154,6 +156,11 @@ fn create_directories(wal: &Path) -> io::Result<()> {
     wal.ancestors().take((missing.len() + 1).max(3)).try_for_each(fs::sync_directory)
 }
 
+/// Whether the WAL directory has no file but the guard.
+fn is_empty(wal: &Path) -> io::Result<bool> {
+    Ok(fs::list(wal)?.iter().all(|path| etcd::is_guard(path)))
+}
+
 fn lock(path: &Path) -> Result<File, DiskError> {
     let failed = DiskError::directory(path, "opening its LOCK file");
     let name = path.join("LOCK");
@@ -180,7 +187,7 @@ fn read_or_create_format(path: &Path, wal: &Path) -> Result<FormatFile, DiskErro
         return Ok(file);
     }
     let failed = DiskError::directory(path, "creating its FORMAT file");
-    if !fs::list(wal).map_err(&failed)?.is_empty() {
+    if !is_empty(wal).map_err(&failed)? {
         return Err(DiskError::BadFormat {
             path: path.join("FORMAT"),
             reason: "the file is missing, although a WAL exists".to_owned(),

@@ -7,7 +7,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::DataDirectory;
+use super::{DataDirectory, etcd};
 use crate::runtime::disk::error::DiskError;
 use crate::runtime::disk::format::{Contents, FormatFile};
 use crate::runtime::disk::fs::{self, sync_directory};
@@ -51,7 +51,7 @@ impl DataDirectory {
 fn rename_all(root: &Path, salt: u64) -> io::Result<()> {
     for folder in folders(root) {
         for path in fs::list(&folder)? {
-            if !is_set_aside(&path) && !fs::is_directory(&path) {
+            if !is_set_aside(&path) && !etcd::is_guard(&path) && !fs::is_directory(&path) {
                 fs::rename(&path, &path.with_added_extension(EXTENSION))?;
             }
         }

@@ -17,7 +17,7 @@ fn try_link(data_dir: &Path, wal_dir: &Path) -> io::Result<()> {
     let member = data_dir.join("member");
     let link = member.join("wal");
     // The store refuses a directory of etcd, with instructions.
-    if member.join("snap/db").exists() {
+    if super::etcd::holds_etcd_data(data_dir) {
         return Ok(());
     }
     let is_link = link.is_symlink();
