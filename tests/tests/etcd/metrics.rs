@@ -20,7 +20,7 @@ fn the_size_on_disk_counts_everything_that_is_there() {
     };
     let reported = || -> u64 {
         let page = get(&server.etcd, "/metrics").body;
-        let line = |line: &&str| line.starts_with("etcd_mvcc_db_total_size_in_bytes ");
+        let line = |line: &&str| line.starts_with("mainstay_store_disk_bytes ");
         let line = page.lines().find(line).expect("the metric").to_owned();
         line.rsplit(' ').next().and_then(|number| number.parse().ok()).expect("a number")
     };
@@ -36,6 +36,34 @@ fn the_size_on_disk_counts_everything_that_is_there() {
     assert!(reported() > 12_345);
     let size = block_on(async { status(&Client::connect(&server.etcd).await).await.db_size });
     assert!(size > 12_345, "{size}");
+}
+
+/// `etcdDatabaseQuotaLowSpace` of etcd's mixin divides these two, and fires above 95%.
+#[test]
+fn the_size_approaches_the_quota_only_as_the_data_does() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--quota-backend-bytes=1000000"]);
+    let ratio = |size: &str| {
+        let page = get(&server.etcd, "/metrics").body;
+        let value = |name: &str| -> f64 {
+            let value = page.lines().find_map(|line| line.strip_prefix(name)).expect(name);
+            value.trim().parse().expect("a number")
+        };
+        value(size) / value("etcd_server_quota_backend_bytes")
+    };
+    let write = |key: &'static str, bytes| {
+        block_on(async { put(&Client::connect(&server.etcd).await, key, bytes).await })
+            .expect("a put")
+    };
+    for _ in 0..20 {
+        write("rewritten", 100_000);
+    }
+    assert!(ratio("mainstay_store_disk_bytes") > 1.0);
+    assert!(ratio("etcd_mvcc_db_total_size_in_bytes") < 0.2);
+    write("large", 870_000);
+    assert!(ratio("etcd_mvcc_db_total_size_in_bytes") > 0.95);
+    // The alert on fragmentation divides this one by the size.
+    assert!(ratio("etcd_mvcc_db_total_size_in_use_in_bytes") > 0.95);
 }
 
 /// A check that has never run is not reported as failed.

@@ -106,6 +106,8 @@ fn scrubbing(page: &mut Encoder) {
 fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {
     let switch = |is_so: bool| f64::from(u8::from(is_so));
     let leads = status.leader != 0 && status.leader == status.member_id;
+    // etcd's alerts divide the size by the quota, so both must count the same bytes.
+    let size = if server().quota_bytes.get() > 0 { status.live_bytes } else { disk_bytes };
     for (name, help, value) in [
         ("etcd_server_has_leader", "Whether or not a leader exists.", switch(status.leader != 0)),
         ("etcd_server_is_leader", "Whether or not this member is a leader.", switch(leads)),
@@ -127,12 +129,17 @@ fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {
         ("etcd_debugging_mvcc_keys_total", "Total number of keys.", status.keys as f64),
         (
             "etcd_mvcc_db_total_size_in_bytes",
-            "Bytes of the log, its key indexes and snapshots on disk.",
-            disk_bytes as f64,
+            "Bytes that count against the quota: live data, or without a quota the store's files.",
+            size as f64,
         ),
         (
             "etcd_mvcc_db_total_size_in_use_in_bytes",
             "Bytes that a defragmentation would not free, which is all of them.",
+            size as f64,
+        ),
+        (
+            "mainstay_store_disk_bytes",
+            "Bytes of the log, its key indexes and snapshots on disk.",
             disk_bytes as f64,
         ),
         (

@@ -130,7 +130,7 @@ function showStore({ members = [], prefixes }) {
     values: [member.role, member.isLocal || sums(scrapes.at(-1), "etcd_network_active_peers", "Remote").get(member.id) ? "connected" : "unreachable"],
   })), external);
   const sizes = [
-    ["Files of the store", "etcd_mvcc_db_total_size_in_bytes"],
+    ["Files of the store", "mainstay_store_disk_bytes"],
     ["Live keys and values", "mainstay_store_live_bytes"],
     ["Free on the file system", "mainstay_disk_available_bytes"],
   ].filter(([, name]) => current(name) !== undefined)
