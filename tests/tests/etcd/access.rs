@@ -78,6 +78,8 @@ fn the_default_listener_reserves_kubernetes_keys() {
     let (root, nobody) = ("0", "65534");
     // The key is /registry/a.
     let secret = r#"{"key":"L3JlZ2lzdHJ5L2E=","lease":7}"#;
+    // The key is compact_rev_key.
+    let compaction = r#"{"key":"Y29tcGFjdF9yZXZfa2V5"}"#;
     for (uid, path, json, expected) in [
         (root, "lease/grant", r#"{"ID":7,"TTL":600}"#, "200"),
         (root, "kv/put", secret, "200"),
@@ -88,6 +90,11 @@ fn the_default_listener_reserves_kubernetes_keys() {
         (nobody, "kv/range", secret, "403"),
         (nobody, "kv/range", r#"{"key":"AA==","range_end":"AA=="}"#, "403"),
         (nobody, "kv/txn", &format!(r#"{{"failure":[{{"request_range":{secret}}}]}}"#), "403"),
+        (root, "kv/put", compaction, "200"),
+        (nobody, "kv/range", compaction, "200"),
+        (nobody, "kv/put", compaction, "403"),
+        (nobody, "kv/deleterange", r#"{"key":"Yw==","range_end":"ZA=="}"#, "403"),
+        (nobody, "kv/txn", &format!(r#"{{"success":[{{"request_put":{compaction}}}]}}"#), "403"),
         (nobody, "lease/revoke", r#"{"ID":7}"#, "403"),
         (nobody, "maintenance/snapshot", "{}", "403"),
         (nobody, "auth/user/add", r#"{"name":"root","password":"x"}"#, "403"),

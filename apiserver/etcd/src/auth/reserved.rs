@@ -5,16 +5,22 @@ use mainstay_engine::{Store, StoreError};
 use mainstay_net::grpc::{Code, Status};
 
 use super::need::{Need, Who};
-use super::permission::Span;
+use super::permission::{Access, Span};
 use crate::errors::from_store;
 
 const KUBERNETES_PREFIX: &[u8] = b"/registry/";
 
+/// API servers take turns at compaction by this key, so whoever keeps writing it stops them.
+const COMPACTION_KEY: &[u8] = b"compact_rev_key";
+
 /// Checks a request of another local user.
 pub(super) async fn check(store: &Store, need: &Need) -> Result<(), Status> {
-    let reserved = Span::prefix(KUBERNETES_PREFIX);
+    let (objects, compaction) = (Span::prefix(KUBERNETES_PREFIX), Span::key(COMPACTION_KEY));
+    let is_reserved = |(access, span): &(Access, Span)| {
+        span.overlaps(&objects) || (*access == Access::Write && span.overlaps(&compaction))
+    };
     let is_administrative = !matches!(need.who, Who::Anyone | Who::User);
-    if is_administrative || need.keys.iter().any(|(_, span)| span.overlaps(&reserved)) {
+    if is_administrative || need.keys.iter().any(is_reserved) {
         return Err(denied());
     }
     for (_, lease) in &need.leases {
@@ -23,7 +29,7 @@ pub(super) async fn check(store: &Store, need: &Need) -> Result<(), Status> {
             Err(StoreError::LeaseNotFound(_)) => continue,
             Err(error) => return Err(from_store(error)),
         };
-        if keys.iter().any(|key| key.starts_with(KUBERNETES_PREFIX)) {
+        if keys.iter().any(|key| key.starts_with(KUBERNETES_PREFIX) || key == COMPACTION_KEY) {
             return Err(denied());
         }
     }
@@ -33,7 +39,8 @@ pub(super) async fn check(store: &Store, need: &Need) -> Result<(), Status> {
 fn denied() -> Status {
     Status::new(
         Code::PermissionDenied,
-        "permission denied: on the default listener, /registry/ and administration are reserved \
-         for root and the server's user; set --listen-client-urls to serve everyone",
+        "permission denied: on the default listener, /registry/, compact_rev_key and \
+         administration are reserved for root and the server's user; set --listen-client-urls to \
+         serve everyone",
     )
 }
