@@ -43,6 +43,7 @@ pub use bounds::BoundFlags;
 pub use certificates::CertificateFlags;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 pub use client_access::ClientAccessFlags;
+pub(crate) use client_access::RequireCertificate;
 pub use cluster::{ClusterFlags, ClusterState};
 use corruption::CorruptionFlags;
 use etcd::{EtcdApiFlags, OfEtcd};

@@ -32,3 +32,11 @@ pub(crate) const MEMORY_GROWTH_BYTES_PER_MS: u64 = 2 << 20;
 /// thread's wake-up.
 pub(crate) const MEMORY_RELEASE_INTERVAL: Duration = Duration::from_secs(2);
 pub(crate) const MEMORY_RELEASE_BYTES: u64 = 48 << 20;
+
+/// The first and the longest pause between attempts to read or propose the cluster's keys. The first
+/// is short because a proposal commits quickly.
+pub(crate) const AUTHORITY_RETRY_INITIAL: Duration = Duration::from_millis(5);
+pub(crate) const AUTHORITY_RETRY_MAX: Duration = Duration::from_millis(200);
+
+/// How often a member compares its key files with the cluster's keys.
+pub(crate) const AUTHORITY_SYNC_INTERVAL: Duration = Duration::from_secs(1);

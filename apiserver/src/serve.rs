@@ -1,7 +1,9 @@
 //! Startup: certificates, the store, and the listeners on every core.
 
 mod access;
+mod authority;
 mod banner;
+mod closed_listener;
 mod cluster;
 mod corruption;
 mod credentials;
@@ -18,7 +20,7 @@ mod requests;
 
 use std::net::SocketAddr;
 use std::panic::resume_unwind;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
 use std::thread;
@@ -26,7 +28,7 @@ use std::time::Duration;
 
 use banner::Banner;
 use kubernetes::choose_api;
-use mainstay_engine::runtime::disk::wal_dir;
+use mainstay_engine::runtime::disk::{place_guards, wal_dir};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Opened, Options, Recovered, Settings, StartError};
 use mainstay_etcd::alarm::Alarms;
@@ -140,6 +142,7 @@ fn run(
     memory::set_budget(flags);
     flags.io.select()?;
     let mut flags = flags.clone();
+    let etcd_certificates = closed_listener::apply(&mut flags);
     let etcd = &mut flags.etcd;
     for urls in [
         &mut etcd.listen_client_urls,
@@ -184,6 +187,11 @@ fn run(
     // Lock the data directory before touching the certificates, which may belong to a running
     // server.
     let opened = runtime::open(&options).map_err(failed)?;
+    // A directory of an earlier release is protected even if this start fails.
+    if opened.has_data().map_err(failed)? {
+        keep_etcd_out(&flags.data_dir);
+    }
+    etcd_certificates.as_deref().map(closed_listener::prepare).transpose()?;
     metrics::server().set_data_dir(&flags.data_dir);
     let cluster_config = cluster::cluster_config(flags, &opened)?;
     let server = etcd_options(flags, cluster_config.is_some())?;
@@ -191,7 +199,8 @@ fn run(
         Some(cluster_config) => opened.with_cluster(cluster_config),
         None => opened,
     };
-    let plan = Plan::new(flags, kubernetes, credentials::needed(flags, kubernetes));
+    let certificates = credentials::needed(flags, kubernetes);
+    let plan = Plan::new(flags, kubernetes, certificates, server.election.is_some());
     if let Some(flags) = kubernetes {
         choose_api(flags)?;
     }
@@ -209,6 +218,7 @@ fn run(
     if flags.archive.backup_archive {
         recovered.expect_archive();
     }
+    keep_etcd_out(&flags.data_dir);
     let config = CoreConfig {
         plan: Arc::new(plan),
         options: server,
@@ -224,6 +234,13 @@ fn run(
     match banner.failure.get() {
         Some(failure) => Err(ServeError::Door(failure.clone())),
         None => Ok(()),
+    }
+}
+
+/// A server on a full disk must still start, so a failure is only a warning.
+fn keep_etcd_out(data_dir: &Path) {
+    if let Err(error) = place_guards(data_dir) {
+        tracing::warn!(%error, "an etcd that is started on this directory would delete its log");
     }
 }
 

@@ -43,12 +43,17 @@ impl EtcdServer {
             Some((position, _)) => (&path[..position], &path[position + 1..]),
             None => (path, ""),
         };
+        let mut ready_checks = Vec::new();
+        if root == "/readyz" {
+            ready_checks.extend(READY_CHECKS);
+            ready_checks.extend(self.conditions.borrow().iter().map(|condition| condition.name()));
+        }
         let checks = match (root, check) {
             ("/health" | "/version" | "/metrics", "") => &[],
             ("/livez", "") => LIVE_CHECKS,
-            ("/readyz", "") => READY_CHECKS,
+            ("/readyz", "") => &ready_checks[..],
             ("/livez", check) => one_of(LIVE_CHECKS, check),
-            ("/readyz", check) => one_of(READY_CHECKS, check),
+            ("/readyz", check) => one_of(&ready_checks, check),
             _ => return not_found(),
         };
         if checks.is_empty() && !check.is_empty() {
@@ -181,7 +186,11 @@ impl EtcdServer {
                 "non_learner" if self.store.is_learner() => {
                     Err("not supported for learner".to_owned())
                 }
-                _ => Ok(()),
+                name => {
+                    let conditions = self.conditions.borrow();
+                    let condition = conditions.iter().find(|condition| condition.name() == name);
+                    condition.map_or(Ok(()), |condition| condition.result())
+                }
             };
             metrics::server().count_check(root == "/readyz", check, outcome.is_ok());
             healthy &= outcome.is_ok();
@@ -276,7 +285,7 @@ fn values<'a>(query: &'a str, name: &'a str) -> impl Iterator<Item = String> + '
 }
 
 /// The entry of `known` named `check`, or an empty slice.
-fn one_of(known: &'static [&'static str], check: &str) -> &'static [&'static str] {
+fn one_of<'a>(known: &'a [&'static str], check: &str) -> &'a [&'static str] {
     match known.iter().position(|name| *name == check) {
         Some(position) => &known[position..=position],
         None => &[],

@@ -54,6 +54,7 @@ use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
 use mainstay_net::grpc::{Code, Head, Status};
+use mainstay_net::readiness::Condition;
 use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody, grpc, in_a_box};
 use mainstay_proto::ResponseHeader;
 pub use methods::{Kind, Method};
@@ -110,6 +111,8 @@ pub struct EtcdServer {
     /// Watch streams opened so far.
     streams: Cell<u32>,
     recent_events: RefCell<watch::Recent>,
+    /// Checks of `/readyz` besides etcd's own.
+    conditions: RefCell<Vec<Arc<Condition>>>,
 }
 
 impl EtcdServer {
@@ -151,6 +154,7 @@ impl EtcdServer {
             leaderless,
             streams,
             recent_events,
+            conditions: RefCell::default(),
         })
     }
 
@@ -159,6 +163,12 @@ impl EtcdServer {
     #[doc(hidden)]
     pub fn set_election_timeout(&self, timeout: Duration) {
         self.lease_ttl_min.set(limits::lease_ttl_min(timeout));
+    }
+
+    /// Adds a check to `/readyz`.
+    #[doc(hidden)]
+    pub fn require_for_readiness(&self, condition: Arc<Condition>) {
+        self.conditions.borrow_mut().push(condition);
     }
 
     /// Returns the number of a new watch stream.

@@ -27,6 +27,8 @@ pub mod peers;
 mod percent;
 pub mod pki;
 pub mod raw;
+#[doc(hidden)]
+pub mod readiness;
 pub mod ready;
 mod refuse;
 mod request_line;

@@ -1,7 +1,7 @@
 //! Flags for who may use the etcd API's listeners.
 
 use clap::parser::ValueSource;
-use clap::{ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use clap::{ArgAction, ArgMatches, Args, Command, FromArgMatches, ValueEnum};
 
 /// etcd's flags for HTTP clients.
 #[derive(Debug, Clone, Args)]
@@ -19,8 +19,21 @@ pub struct ClientAccessFlags {
           num_args = 0..=1, default_missing_value = "true", require_equals = true,
           value_parser = clap::builder::BoolishValueParser::new())]
     pub enable_grpc_gateway: bool,
+    /// Without --listen-client-urls, serve etcd clients over TLS, and only those with the
+    /// certificate in DATA_DIR/etcd-pki
+    #[arg(long, value_name = "WHEN", value_enum, default_value = "never")]
+    pub(crate) require_etcd_certificate: RequireCertificate,
     #[command(flatten)]
     pub(crate) default_listener: DefaultListener,
+}
+
+/// When the default listener requires a client certificate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum RequireCertificate {
+    Never,
+    /// Unless the data directory has served Kubernetes without it
+    IfNew,
+    Always,
 }
 
 /// Whether `--listen-client-urls` was left out. Not a flag itself.

@@ -27,7 +27,10 @@ const TOPICS: [(&str, &[&str]); 14] = [
             "watch-progress",
         ],
     ),
-    ("etcd API TLS", &["auto-tls", "cert-file", "client-c", "key-file", "trusted-ca"]),
+    (
+        "etcd API TLS",
+        &["auto-tls", "cert-file", "client-c", "key-file", "require-etcd", "trusted-ca"],
+    ),
     (
         "Clustering",
         &[

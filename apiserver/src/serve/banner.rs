@@ -80,9 +80,17 @@ pub(super) fn banner(
     if kubeconfig.is_none() {
         text += "Try:\n";
     }
+    let certificates = super::closed_listener::in_use(flags).map(|directory| {
+        let directory = absolute(&directory);
+        format!(
+            " --cacert={0}/ca.crt --cert={0}/client.crt --key={0}/client.key",
+            directory.display()
+        )
+    });
     text += &format!(
-        "  etcdctl --endpoints={} get --prefix /registry/ --keys-only\n",
+        "  etcdctl --endpoints={}{} get --prefix /registry/ --keys-only\n",
         endpoints.join(","),
+        certificates.unwrap_or_default(),
     );
     text
 }

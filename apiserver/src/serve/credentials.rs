@@ -19,7 +19,7 @@ use crate::cli::{ListenUrl, ServeConfig, StoreConfig};
 use crate::host;
 
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
-const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
+pub(super) const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 /// Checks between two warnings about the same certificate: one day.
 const CHECKS_PER_WARNING: u64 = 24;

@@ -21,7 +21,7 @@ use mainstay_net::{Bounds, Server, listener};
 use super::banner::Banner;
 use super::plan::Plan;
 use super::ports::{Endpoint, Serves};
-use super::{cluster, corruption, credentials, memory};
+use super::{closed_listener, cluster, corruption, credentials, memory};
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
@@ -61,6 +61,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         etcd.set_election_timeout(Duration::from_millis(
             config.plan.flags.cluster.election_timeout,
         ));
+        if let Some(condition) = &config.plan.keys_condition {
+            etcd.require_for_readiness(condition.clone());
+        }
         let serve = listener::serve(
             Server::new(core.shutdown.clone(), config.etcd_bounds),
             listener,
@@ -110,7 +113,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         )));
     }
     if core.number == 0 {
-        start_shared_background(&core, &config);
+        start_shared_background(&config);
     }
     let kube = bootstrapping.clone();
     let ready = async {
@@ -145,12 +148,11 @@ pub(super) async fn wait_for_bootstrap(kube: &Kube) {
 }
 
 /// Background tasks that core 0 runs for all listeners.
-fn start_shared_background(core: &Core, config: &CoreConfig) {
+fn start_shared_background(config: &CoreConfig) {
     let files = credentials::monitored(&config.plan.flags, config.plan.kubernetes.as_ref());
     runtime::spawn_local(credentials::maintain(config.plan.pki.clone(), files));
-    if config.options.election.is_some() {
-        let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
-        runtime::spawn_local(config.plan.clone().share_authority(store, shutdown));
+    if let Some(directory) = closed_listener::in_use(&config.plan.flags) {
+        runtime::spawn_local(closed_listener::renew(directory));
     }
 }
 

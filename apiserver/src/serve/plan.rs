@@ -1,36 +1,28 @@
 //! Prepares the listeners. A cluster member may first have to fetch the cluster's certificate
 //! authority.
 
-use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{Core, timer};
-use mainstay_engine::{Store, StoreError};
-use mainstay_net::pki;
-use mainstay_net::pki::{PkiError, Shared};
+use mainstay_engine::runtime::{Core, spawn_local, timer};
+use mainstay_net::pki::{self, PkiError};
+use mainstay_net::readiness::Condition;
 use time::OffsetDateTime;
 
+use super::authority::sync::{self, KeySync};
+use super::authority::{self, startup};
 use super::banner::{Banner, banner, reachable};
 use super::kubernetes::kube_port;
 use super::ports::{self, EtcdPort, KubePort};
 use super::{ServeError, Started};
 use crate::cli::{ServeConfig, StoreConfig};
 
-/// The replicated document, outside the key space, that holds the cluster's signing keys.
-const AUTHORITY: &[u8] = b"pki/authority";
-
-/// How often cores check whether the listeners are prepared.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-/// Initial and maximum delay between attempts to read or propose the authority. The initial one is
-/// short because a proposal commits quickly.
-const RETRY_INITIAL: Duration = Duration::from_millis(5);
-const RETRY_MAX: Duration = Duration::from_millis(200);
-
-/// How often a member compares its CA with the cluster's.
-const ROTATION_INTERVAL: Duration = Duration::from_secs(1);
+/// The first and the longest pause of a core that waits for core 0 to prepare the listeners.
+const POLL_INITIAL: Duration = Duration::from_micros(500);
+const POLL_MAX: Duration = Duration::from_millis(20);
 
 /// The inputs for preparing the listeners.
 pub(super) struct Plan {
@@ -38,7 +30,12 @@ pub(super) struct Plan {
     pub(super) kubernetes: Option<ServeConfig>,
     /// The certificates to generate, if any.
     pub(super) pki: Option<Arc<pki::Request>>,
+    /// The readiness check of a cluster member with such certificates.
+    pub(super) keys_condition: Option<Arc<Condition>>,
+    /// Whether the data directory had a service account key before this start.
+    had_key: bool,
     prepared: OnceLock<Prepared>,
+    keys_are_settled: AtomicBool,
 }
 
 /// The prepared listeners and the startup banner.
@@ -54,14 +51,22 @@ impl Plan {
         flags: &StoreConfig,
         kubernetes: Option<&ServeConfig>,
         pki: Option<pki::Request>,
+        is_clustered: bool,
     ) -> Plan {
-        let (flags, kubernetes) = (flags.clone(), kubernetes.cloned());
-        Plan { flags, kubernetes, pki: pki.map(Arc::new), prepared: OnceLock::new() }
+        Plan {
+            flags: flags.clone(),
+            kubernetes: kubernetes.cloned(),
+            keys_condition: (is_clustered && pki.is_some()).then(sync::condition),
+            pki: pki.map(Arc::new),
+            had_key: startup::has_key(&flags.data_dir),
+            prepared: OnceLock::new(),
+            keys_are_settled: AtomicBool::new(false),
+        }
     }
 
     /// Whether certificates are needed and there is no CA to sign them.
     pub(super) fn lacks_authority(&self) -> Result<bool, PkiError> {
-        Ok(self.pki.is_some() && Shared::read(&self.flags.data_dir)?.is_none())
+        Ok(self.pki.is_some() && authority::must_fetch(&self.flags.data_dir)?)
     }
 
     /// Prepares the listeners, generating any missing certificates.
@@ -96,128 +101,55 @@ impl Plan {
         })
     }
 
-    /// Waits for the prepared listeners. Returns `None` on failure or shutdown.
+    /// Waits until the listeners are prepared and the keys are checked. Returns `None` on failure or
+    /// shutdown.
     pub(super) async fn prepared(&self, core: &Core, banner: &Banner) -> Option<Prepared> {
         if core.number == 0
-            && self.prepared.get().is_none()
-            && let Err(error) = self.make_with_cluster_authority(&core.store, &core.shutdown).await
+            && let Err(error) = self.settle_keys(&core.store, &core.shutdown).await
         {
             let _first = banner.failure.set(error.to_string());
             core.shutdown.request();
         }
-        while self.prepared.get().is_none() {
-            if timer::timeout(POLL_INTERVAL, core.shutdown.requested()).await.is_some() {
+        let mut pause = POLL_INITIAL;
+        while !self.keys_are_settled.load(Ordering::Acquire) {
+            if timer::timeout(pause, core.shutdown.requested()).await.is_some() {
                 return None;
             }
+            pause = (2 * pause).min(POLL_MAX);
         }
         self.prepared.get().cloned()
     }
 
-    async fn make_with_cluster_authority(
-        &self,
-        store: &Store,
-        shutdown: &Shutdown,
-    ) -> Result<(), ServeError> {
+    /// Fetches the cluster's keys if necessary, and compares the keys with the data before any core
+    /// can publish them there.
+    async fn settle_keys(&self, store: &Store, shutdown: &Shutdown) -> Result<(), ServeError> {
         let data_dir = &self.flags.data_dir;
-        let Some(shared) = agree(store, None, shutdown).await? else { return Ok(()) };
-        shared.write(data_dir)?;
-        self.make()
-    }
-
-    /// Offers this member's CA to members that have none yet, then follows its rotations.
-    pub(super) async fn share_authority(self: Arc<Plan>, store: Store, shutdown: Shutdown) {
-        if self.pki.is_none() {
-            return;
+        let (mut key_is_new, mut stored) = (!self.had_key, None);
+        if self.prepared.get().is_none() {
+            let fetched = authority::fetch(store, data_dir, shutdown).await?;
+            let Some(fetched) = fetched else { return Ok(()) };
+            stored = fetched.proposed_for;
+            key_is_new &= stored.is_some();
+            self.make()?;
         }
-        let data_dir: PathBuf = self.flags.data_dir.clone();
-        let shared = match Shared::read(&data_dir) {
-            Ok(Some(own)) => {
-                agree(&store, Some(own.clone()), &shutdown).await.map(|all| (own, all))
-            }
-            Ok(None) => return,
-            Err(error) => Err(error),
+        let stored = match stored {
+            Some(stored) => stored,
+            None => startup::read_store(store).await,
         };
-        match shared {
-            Ok((own, Some(all)))
-                if own != all && !own.supersedes(&all) && !all.supersedes(&own) =>
-            {
-                warn_about_different_authority(&data_dir);
-            }
-            Ok(_) => {}
-            Err(error) => {
-                tracing::warn!(%error, "the authority is not shared");
-            }
+        let own = self.pki.as_ref().and_then(|_| startup::own_keys(data_dir));
+        let port = self.prepared.get().and_then(|prepared| prepared.kubernetes.as_ref());
+        let in_use = self.kubernetes.as_ref().zip(port).map(|(flags, port)| {
+            startup::keys_in_use(flags, &port.options, own.as_ref(), key_is_new)
+        });
+        if let Some(own) = own {
+            let condition = self.keys_condition.clone();
+            let mut sync = KeySync::new(store.clone(), data_dir.clone(), condition, own, in_use);
+            sync.check_data(&stored).await;
+            spawn_local(sync.run(shutdown.clone()));
+        } else if let Some(in_use) = in_use {
+            startup::warn(&stored.missing_from(&in_use), None);
         }
-        let mut last_error = None;
-        loop {
-            let error =
-                exchange_rotation(&store, &data_dir).await.err().map(|error| error.to_string());
-            if let Some(error) = error.as_ref().filter(|_| error != last_error) {
-                tracing::warn!(%error, "cannot follow CA rotations");
-            }
-            last_error = error;
-            if timer::timeout(ROTATION_INTERVAL, shutdown.requested()).await.is_some() {
-                return;
-            }
-        }
-    }
-}
-
-/// Replicates a step that `mainstayctl ca rotate` took here, or applies one taken at another member.
-async fn exchange_rotation(store: &Store, data_dir: &Path) -> Result<(), PkiError> {
-    let document = store.document(AUTHORITY).await;
-    let Some(all) = document.as_deref().and_then(Shared::decode) else { return Ok(()) };
-    let Some(own) = Shared::read(data_dir)? else { return Ok(()) };
-    if all.supersedes(&own) {
-        all.write(data_dir)?;
-        tracing::warn!("the cluster's CA has changed; restart this member to complete the step");
-    } else if own.supersedes(&all) {
-        let _retried = store.swap_document(AUTHORITY, document, own.encode().into()).await;
-    }
-    Ok(())
-}
-
-fn warn_about_different_authority(data_dir: &Path) {
-    tracing::warn!(
-        "{}/pki has another certificate authority, or service account key, than the other members: \
-             clients of one can't talk to the other. Move it away and start again, to have the \
-             cluster's",
-        data_dir.display()
-    );
-}
-
-/// Returns the cluster's authority. If there is none, proposes `own` or a new one. Returns `None`
-/// at shutdown.
-async fn agree(
-    store: &Store,
-    own: Option<Shared>,
-    shutdown: &Shutdown,
-) -> Result<Option<Shared>, PkiError> {
-    let mut own = own;
-    let mut pause = RETRY_INITIAL;
-    loop {
-        let document = store.document(AUTHORITY).await;
-        if let Some(shared) = document.as_deref().and_then(Shared::decode) {
-            return Ok(Some(shared));
-        }
-        if store.leader() != 0 {
-            let offer = match own.take() {
-                Some(own) => own,
-                None => Shared::make(OffsetDateTime::now_utc())?,
-            };
-            let content = offer.encode().into();
-            own = Some(offer);
-            match store.swap_document(AUTHORITY, document, content).await {
-                // Either this proposal or another member's won, and becomes readable shortly.
-                Ok(()) | Err(StoreError::DocumentChanged) => {}
-                Err(error) => {
-                    tracing::warn!(%error, "the certificate authority is not agreed on yet")
-                }
-            }
-        }
-        if timer::timeout(pause, shutdown.requested()).await.is_some() {
-            return Ok(None);
-        }
-        pause = (2 * pause).min(RETRY_MAX);
+        self.keys_are_settled.store(true, Ordering::Release);
+        Ok(())
     }
 }

@@ -18,9 +18,11 @@ use mainstay_kube::{Kube, compaction};
 use mainstay_machinery::schema::Schema;
 use mainstay_net::client::{Calls, Route, TlsFiles, TlsOptions, TlsPaths};
 use mainstay_net::listen_url::ListenAddress;
+use mainstay_net::pki::missing::KeysInUse;
 use mainstay_net::{Bounds, listener, open_files, pki};
 use time::OffsetDateTime;
 
+use super::authority::startup;
 use super::banner::{Banner, banner_end};
 use super::kubernetes::{choose_api, kube_port};
 use super::per_core::{listen, wait_for_bootstrap};
@@ -45,6 +47,7 @@ struct CoreConfig {
     text: Arc<str>,
     certificates: Option<Arc<pki::Request>>,
     monitored: Vec<PathBuf>,
+    keys: KeysInUse,
     /// `--etcd-prefix`, unless it is the default.
     root: Option<String>,
 }
@@ -67,8 +70,11 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
     let request = credentials::needed(&serve.store, Some(&serve));
     choose_api(&serve)?;
     let prepare = |request| pki::prepare(request, OffsetDateTime::now_utc());
+    let key_is_new = !startup::has_key(&serve.store.data_dir);
     let pki = request.as_ref().map(prepare).transpose()?;
     let port = kube_port(&serve, pki.as_ref())?;
+    let own = pki.as_ref().and_then(|_| startup::own_keys(&serve.store.data_dir));
+    let in_use = startup::keys_in_use(&serve, &port.options, own.as_ref(), key_is_new);
     let root = Some(prefixed::root(&serve.api.etcd_prefix)).filter(|root| root != keys::ROOT);
     if let (Some(root), Some(configured)) = (&root, &port.options.encryption) {
         configured.encryption.set_root(root);
@@ -95,6 +101,7 @@ pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
         text: text.into(),
         certificates: request.map(Arc::new),
         monitored,
+        keys: in_use,
         root,
     };
     let banner = config.banner.clone();
@@ -206,6 +213,9 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     let position = Endpoint::new(ListenAddress::Tcp(config.port.address), 0);
     let Some(listener) = listen(shutdown, &config.banner, &position) else { return };
     let Some(storage) = all_storage(&post, &config).await else { return };
+    if post.number == 0 {
+        startup::check_remote(&*storage, &config.keys).await;
+    }
     let kube =
         Kube::with_api(storage, None, shutdown.clone(), config.port.options, config.port.api);
     kube.start_informers(post.number == 0);

@@ -33,6 +33,13 @@ pub fn first(pem: &[u8]) -> Option<String> {
     certificates(pem).first().map(|der| to_pem(der))
 }
 
+/// The SubjectPublicKeyInfo of the first certificate.
+pub(super) fn first_public_key(pem: &[u8]) -> Option<Vec<u8>> {
+    let all = certificates(pem);
+    let (_, certificate) = X509Certificate::from_der(all.first()?).ok()?;
+    Some(certificate.public_key().raw.to_vec())
+}
+
 pub fn count(pem: &[u8]) -> usize {
     certificates(pem).len()
 }

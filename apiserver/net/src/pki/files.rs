@@ -16,6 +16,16 @@ pub(super) fn create_directory(path: &Path) -> Result<(), PkiError> {
     DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(|error| at(path, error))
 }
 
+/// Like [`create_directory`], for a directory within a data directory.
+pub(super) fn create_subdirectory(path: &Path) -> Result<(), PkiError> {
+    if path.is_dir() {
+        return Ok(());
+    }
+    create_directory(path)?;
+    let created = File::open(path).and_then(|directory| inherit_owner(&directory, path));
+    created.and_then(|()| sync_parent(path)).map_err(|error| at(path, error))
+}
+
 /// Locks a directory against other users of this function until the result is dropped.
 pub(super) fn lock(directory: &Path) -> Result<File, PkiError> {
     let file = File::open(directory).map_err(|error| at(directory, error))?;
@@ -24,8 +34,12 @@ pub(super) fn lock(directory: &Path) -> Result<File, PkiError> {
     Ok(file)
 }
 
+/// Removes a file if it exists.
 pub(super) fn remove(path: &Path) -> Result<(), PkiError> {
-    fs::remove_file(path).and_then(|()| sync_parent(path)).map_err(|error| at(path, error))
+    match fs::remove_file(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.and_then(|()| sync_parent(path)).map_err(|error| at(path, error)),
+    }
 }
 
 fn sync_parent(path: &Path) -> io::Result<()> {
@@ -82,15 +96,20 @@ fn write_temporary(path: &Path, content: &str, mode: u32) -> io::Result<(File, P
         _ => {}
     }
     let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&temporary)?;
-    // `sudo mainstayctl` must leave files that the server's user can read.
+    inherit_owner(&file, path)?;
+    file.write_all(content.as_bytes())?;
+    Ok((file, temporary.into()))
+}
+
+/// `sudo mainstayctl` must leave files that the server's user can read.
+fn inherit_owner(file: &File, path: &Path) -> io::Result<()> {
     if let Some(directory) = path.parent().and_then(|directory| directory.metadata().ok())
         && file.metadata()?.uid() == 0
         && directory.uid() != 0
     {
-        let _not_permitted = fchown(&file, Some(directory.uid()), Some(directory.gid()));
+        let _not_permitted = fchown(file, Some(directory.uid()), Some(directory.gid()));
     }
-    file.write_all(content.as_bytes())?;
-    Ok((file, temporary.into()))
+    Ok(())
 }
 
 fn at(path: &Path, error: io::Error) -> PkiError {

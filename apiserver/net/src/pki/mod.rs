@@ -1,13 +1,21 @@
 //! The certificates and keys that Mainstay generates in `DATA_DIR/pki`.
 //!
 //! [`prepare`] runs at every start and periodically. It reuses valid files and generates the rest.
-//! Only a [`rotation`] replaces the CA. Leaf certificates are replaced when they near expiry or lack a
-//! required name.
+//! Only a [`rotation`] or a repair replaces the CA. Leaf certificates are replaced when they near
+//! expiry or lack a required name.
 
+#[doc(hidden)]
+pub mod agreement;
 pub mod bundle;
 mod certificate;
 mod files;
+#[doc(hidden)]
+pub mod fingerprints;
 pub mod kubeconfig;
+#[doc(hidden)]
+pub mod missing;
+#[doc(hidden)]
+pub mod repair;
 pub mod rotation;
 mod shared;
 pub mod signing;
@@ -88,10 +96,7 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
     let _lock = shared::lock(&directory)?;
 
     let (authority, authority_key) = authority(&directory, now)?;
-    let issuer_key = KeyPair::from_pem(&authority_key)
-        .map_err(|error| damaged(&directory.join("ca.key"), &error))?;
-    let issuer = Issuer::from_ca_cert_pem(&authority, issuer_key)
-        .map_err(|error| damaged(&directory.join("ca.crt"), &error))?;
+    let issuer = issuer(&directory, &authority, &authority_key)?;
 
     let server = CertificateSpec {
         common_name: "kube-apiserver",
@@ -149,6 +154,30 @@ pub fn prepare(request: &Request, now: OffsetDateTime) -> Result<Pki, PkiError> 
             proxy_client_key: directory.join(format!("{PROXY_CLIENT}.key")),
         },
     })
+}
+
+/// Keeps a CA for the etcd API alone in `directory`, with `server` and `client` certificates for
+/// loopback.
+#[doc(hidden)]
+pub fn prepare_for_etcd(directory: &Path, now: OffsetDateTime) -> Result<(), PkiError> {
+    files::create_subdirectory(directory)?;
+    let (authority, key) = authority(directory, now)?;
+    let issuer = issuer(directory, &authority, &key)?;
+    let spec = |common_name, purpose, names: &[&str]| CertificateSpec {
+        common_name,
+        organization: None,
+        purpose,
+        names: names.iter().map(|name| (*name).to_owned()).collect(),
+    };
+    let server = spec("etcd-server", Purpose::Server, &["localhost", "127.0.0.1", "::1"]);
+    signed(directory, "server", &server, &issuer, now)?;
+    // With etcd's authentication enabled, the common name is the user.
+    signed(directory, "client", &spec("root", Purpose::Client, &[]), &issuer, now).map(drop)
+}
+
+fn issuer(directory: &Path, pem: &str, key: &str) -> Result<Issuer<'static, KeyPair>, PkiError> {
+    let key = KeyPair::from_pem(key).map_err(|error| damaged(&directory.join("ca.key"), &error))?;
+    Issuer::from_ca_cert_pem(pem, key).map_err(|error| damaged(&directory.join("ca.crt"), &error))
 }
 
 /// Writes `apiserver.crt` and `apiserver.key` into `directory`, as kube-apiserver does for
@@ -238,19 +267,21 @@ fn signed(
 /// The key pair that signs service account tokens.
 fn service_account(directory: &Path) -> Result<(String, String), PkiError> {
     let (key_path, public_path) = (directory.join("sa.key"), directory.join("sa.pub"));
+    // The text is passed on as it is, because kubeadm's keys are not in PKCS #8.
     let key = match files::read(&key_path)? {
-        Some(key) => KeyPair::from_pem(&key).map_err(|error| damaged(&key_path, &error))?,
+        Some(key) => key,
         None => {
-            let key = KeyPair::generate()?;
-            files::write(&key_path, &key.serialize_pem(), files::SECRET)?;
+            let key = KeyPair::generate()?.serialize_pem();
+            files::write(&key_path, &key, files::SECRET)?;
             key
         }
     };
-    let public = key.public_key_pem();
+    let parsed = KeyPair::from_pem(&key).map_err(|error| damaged(&key_path, &error))?;
+    let public = parsed.public_key_pem();
     if files::read_derived(&public_path)?.as_deref() != Some(&public) {
         files::write_derived(&public_path, &public, files::PUBLIC)?;
     }
-    Ok((key.serialize_pem(), public))
+    Ok((key, public))
 }
 
 fn damaged(path: &Path, reason: &dyn std::fmt::Display) -> PkiError {

@@ -1,20 +1,23 @@
 //! The secrets that all cluster members share: the CA and the service account signing key. A
 //! replicated document holds them, and the files are copies.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use rcgen::KeyPair;
+use rcgen::{KeyPair, PublicKeyData as _};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::rotation::Rotation;
-use super::{PkiError, certificate, damaged, files};
+use super::{PkiError, bundle, certificate, damaged, files};
 
 /// Holds the [`Rotation`], once there has been one.
 const ROTATION: &str = "ca-rotation.json";
 
 /// Holds a complete new state while it replaces the other files, which cannot change atomically.
 const PENDING: &str = "ca-pending.json";
+
+/// The files that no server can issue again.
+const KEY_FILES: [&str; 3] = ["ca.crt", "ca.key", "sa.key"];
 
 /// The shared secrets, in PEM.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -45,6 +48,63 @@ impl Shared {
             return Ok(None);
         }
         let _lock = lock(&directory)?;
+        Shared::read_files(&directory)
+    }
+
+    /// The keys that `data_dir` has, and new ones in place of the others.
+    #[doc(hidden)]
+    pub fn read_or_make(data_dir: &Path, now: OffsetDateTime) -> Result<Shared, PkiError> {
+        if let Some(complete) = Shared::read(data_dir)? {
+            return Ok(complete);
+        }
+        let read = |name: &str| files::read(&data_dir.join("pki").join(name));
+        let mut shared = Shared::make(now)?;
+        if let (Some(authority), Some(key)) = (read("ca.crt")?, read("ca.key")?) {
+            (shared.authority, shared.authority_key) = (authority, key);
+        }
+        if let Some(key) = read("sa.key")? {
+            shared.service_account_key = key;
+        }
+        shared.check().map_err(|reason| damaged(&data_dir.join("pki"), &reason))?;
+        Ok(shared)
+    }
+
+    /// Reads and checks the keys in a directory that an operator names: kubeadm's `pki`, a server's,
+    /// or a data directory. Changes nothing there.
+    #[doc(hidden)]
+    pub fn load(directory: &Path) -> Result<Shared, String> {
+        let nested = directory.join("pki");
+        let is_nested = !directory.join("ca.crt").exists() && nested.is_dir();
+        let directory = if is_nested { &nested } else { directory };
+        let Some(shared) = Shared::read_files(directory).map_err(|error| error.to_string())? else {
+            let mut absent = KEY_FILES.to_vec();
+            absent.retain(|name| !directory.join(name).exists());
+            return Err(format!(
+                "{} has no {}; name the directory with the cluster's ca.crt, ca.key and sa.key",
+                directory.display(),
+                absent.join(" and no ")
+            ));
+        };
+        shared.check().map_err(|reason| format!("{}: {reason}", directory.display()))?;
+        Ok(shared)
+    }
+
+    /// Fails unless a server can sign with these keys.
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), String> {
+        let parse = |name: &str, pem: &str| {
+            KeyPair::from_pem(pem).map_err(|error| format!("{name} is not a private key: {error}"))
+        };
+        parse("sa.key", &self.service_account_key)?;
+        let key = parse("ca.key", &self.authority_key)?;
+        match bundle::first_public_key(self.authority.as_bytes()) {
+            None => Err("ca.crt holds no certificate".to_owned()),
+            Some(public) if public == key.subject_public_key_info() => Ok(()),
+            Some(_) => Err("ca.key is not the key of the first certificate in ca.crt".to_owned()),
+        }
+    }
+
+    fn read_files(directory: &Path) -> Result<Option<Shared>, PkiError> {
         let read = |name: &str| files::read(&directory.join(name));
         let parts = (read("ca.crt")?, read("ca.key")?, read("sa.key")?);
         let (Some(authority), Some(authority_key), Some(service_account_key)) = parts else {
@@ -56,21 +116,58 @@ impl Shared {
         Ok(Some(Shared { authority, authority_key, service_account_key, rotation }))
     }
 
-    /// Writes the secrets into `data_dir`. A step of a rotation is completed even after a crash.
+    /// Writes the secrets into `data_dir`. A replacement is completed even after a crash.
     pub fn write(&self, data_dir: &Path) -> Result<(), PkiError> {
         let directory = data_dir.join("pki");
-        files::create_directory(&directory)?;
+        files::create_subdirectory(&directory)?;
         let _lock = lock(&directory)?;
-        if self.rotation.is_initial() {
-            return self.write_files(&directory);
+        self.write_atomically(&directory)
+    }
+
+    /// Like [`write`](Self::write), but first copies the keys that would be lost into a new
+    /// subdirectory, which it returns.
+    #[doc(hidden)]
+    pub fn replace(&self, data_dir: &Path) -> Result<Option<PathBuf>, PkiError> {
+        let directory = data_dir.join("pki");
+        files::create_subdirectory(&directory)?;
+        let _lock = lock(&directory)?;
+        let copy = self.copy_other_keys(&directory)?;
+        self.write_atomically(&directory).map(|()| copy)
+    }
+
+    fn copy_other_keys(&self, directory: &Path) -> Result<Option<PathBuf>, PkiError> {
+        let own = [&self.authority, &self.authority_key, &self.service_account_key];
+        let mut differs = false;
+        for (name, own) in KEY_FILES.into_iter().zip(own) {
+            differs |= files::read(&directory.join(name))?.is_some_and(|text| text != *own);
+        }
+        if !differs {
+            return Ok(None);
+        }
+        let mut names = (1_u32..).map(|number| directory.join(format!("replaced-{number}")));
+        let copy = names.find(|name| !name.exists()).expect("a directory has fewer files");
+        files::create_subdirectory(&copy)?;
+        for name in KEY_FILES.into_iter().chain([ROTATION]) {
+            if let Some(text) = files::read(&directory.join(name))? {
+                files::write(&copy.join(name), &text, files::SECRET)?;
+            }
+        }
+        Ok(Some(copy))
+    }
+
+    fn write_atomically(&self, directory: &Path) -> Result<(), PkiError> {
+        if self.rotation.is_initial() && !directory.join("ca.crt").exists() {
+            return self.write_files(directory);
         }
         let document = serde_json::to_string(self).expect("it is text");
         files::write(&directory.join(PENDING), &document, files::SECRET)?;
-        complete_pending(&directory)
+        complete_pending(directory)
     }
 
     fn write_files(&self, directory: &Path) -> Result<(), PkiError> {
-        if !self.rotation.is_initial() {
+        if self.rotation.is_initial() {
+            files::remove(&directory.join(ROTATION))?;
+        } else {
             let rotation = serde_json::to_string(&self.rotation).expect("it is text");
             files::write(&directory.join(ROTATION), &rotation, files::SECRET)?;
         }

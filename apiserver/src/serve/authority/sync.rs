@@ -1,0 +1,273 @@
+//! Keeps a member's key files equal to the cluster's keys, records which keys are missing, and fails
+//! readiness while the member serves with other keys than the cluster's.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::timer;
+use mainstay_engine::{Store, StoreError};
+use mainstay_net::pki::agreement::{Action, KeyHistory};
+use mainstay_net::pki::fingerprints::Fingerprints;
+use mainstay_net::pki::missing::{KeysInUse, Missing, StoredTrust};
+use mainstay_net::pki::repair::{Repair, Report};
+use mainstay_net::pki::{PkiError, Shared};
+use mainstay_net::readiness::Condition;
+
+use super::{HISTORY, KEYS, adopt, cluster_keys, history, startup};
+use crate::limits::{AUTHORITY_RETRY_INITIAL, AUTHORITY_SYNC_INTERVAL};
+
+const NOT_COMPARED: &str = "this member's keys have not been compared with the cluster's yet";
+
+/// The readiness check of a cluster member that has generated keys.
+pub(in crate::serve) fn condition() -> Arc<Condition> {
+    Arc::new(Condition::new("certificate-authority", Err(NOT_COMPARED.to_owned())))
+}
+
+#[derive(Debug, thiserror::Error)]
+enum SyncError {
+    #[error(transparent)]
+    Files(#[from] PkiError),
+    /// No quorum, or another member was faster. The next round starts anew.
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+/// The background task, on core 0.
+pub(in crate::serve) struct KeySync {
+    store: Store,
+    data_dir: PathBuf,
+    /// `None` on a single node.
+    condition: Option<Arc<Condition>>,
+    /// The key files as the listeners and signers have read them.
+    running: Fingerprints,
+    /// `None` without the Kubernetes API.
+    in_use: Option<KeysInUse>,
+    /// What this start has found missing, until the store has it.
+    unrecorded: Missing,
+    /// What was last warned about.
+    warned: Missing,
+}
+
+impl KeySync {
+    pub(in crate::serve) fn new(
+        store: Store,
+        data_dir: PathBuf,
+        condition: Option<Arc<Condition>>,
+        running: Fingerprints,
+        in_use: Option<KeysInUse>,
+    ) -> KeySync {
+        let (unrecorded, warned) = Default::default();
+        KeySync { store, data_dir, condition, running, in_use, unrecorded, warned }
+    }
+
+    /// Warns if the data was made with other keys, now or at an earlier start. Needs no quorum.
+    pub(in crate::serve) async fn check_data(&mut self, stored: &StoredTrust) {
+        if let Some(condition) = &self.condition
+            && let Some(cluster) = cluster_keys(&self.store).await
+        {
+            // The first round says what is to be done about a difference.
+            if cluster.fingerprints() != self.running {
+                return;
+            }
+            let _not_compared = condition.set(Ok(()));
+        }
+        let Some(in_use) = &self.in_use else { return };
+        if Repair::read(&self.data_dir).ok() == Some(Some(Repair::Publish(self.running.clone()))) {
+            return;
+        }
+        let (history, mut found) = (history(&self.store).await, stored.missing_from(in_use));
+        // The data then names a CA that a server has published in place of the right one.
+        if !history.missing.authorities.is_empty() || history.has_replaced(&found.authorities) {
+            found.authorities.clear();
+        }
+        // A change of flags, or a whole rotation between two starts, is worth only one warning.
+        let is_recorded = in_use.root == self.running.authorities && self.running.steps == 0;
+        if is_recorded || found.substitute_key.is_some() {
+            self.unrecorded = found;
+        } else {
+            startup::warn(&found, Some(&self.data_dir));
+        }
+        self.warn(&self.still_missing(&history));
+    }
+
+    /// Runs until shutdown; on a single node, until one round has succeeded.
+    pub(in crate::serve) async fn run(mut self, shutdown: Shutdown) {
+        let (mut pause, mut last_error) = (AUTHORITY_RETRY_INITIAL, None);
+        loop {
+            match self.round().await {
+                Ok(()) if self.condition.is_none() => return,
+                Ok(()) => (pause, last_error) = (AUTHORITY_SYNC_INTERVAL, None),
+                // Readiness waits for the first round, so it follows an election closely.
+                Err(SyncError::Store(StoreError::NoLeader)) => {
+                    timer::timeout(AUTHORITY_SYNC_INTERVAL, self.election()).await;
+                }
+                Err(error) => {
+                    pause = (2 * pause).min(AUTHORITY_SYNC_INTERVAL);
+                    let text = Some(error.to_string());
+                    if matches!(error, SyncError::Files(_)) && text != last_error {
+                        tracing::warn!(%error, "cannot compare this member's keys with the store's");
+                    }
+                    last_error = text;
+                }
+            }
+            if timer::timeout(pause, shutdown.requested()).await.is_some() {
+                return;
+            }
+        }
+    }
+
+    async fn election(&self) {
+        while self.store.leader() == 0 {
+            timer::sleep(AUTHORITY_RETRY_INITIAL).await;
+        }
+    }
+
+    async fn round(&mut self) -> Result<(), SyncError> {
+        // An operator may be exchanging the files.
+        let Some(own) = Shared::read(&self.data_dir)? else { return Ok(()) };
+        let repair = Repair::read(&self.data_dir)?;
+        let mut report = Report::default();
+        let mut is_in_effect = true;
+        if let Some(condition) = self.condition.clone() {
+            let (cluster, action) = self.exchange(&own, repair.as_ref(), &condition).await?;
+            let result = self.readiness(&cluster, action);
+            if condition.set(result.clone()) != result
+                && let Err(problem) = &result
+            {
+                tracing::error!("not ready: {problem}");
+            }
+            is_in_effect = result.is_ok();
+            report.cluster = Some(cluster);
+        }
+        let is_accepted = repair == Some(Repair::Publish(own.fingerprints()));
+        report.missing = self.record_missing(is_in_effect, is_accepted).await?;
+        // A request to publish other keys was written just before those keys.
+        if is_accepted || repair == Some(Repair::Adopt) {
+            Repair::remove(&self.data_dir)?;
+        }
+        Ok(report.update(&self.data_dir)?)
+    }
+
+    /// Changes the files or the document. Returns the cluster's keys after that.
+    async fn exchange(
+        &mut self,
+        own: &Shared,
+        repair: Option<&Repair>,
+        condition: &Condition,
+    ) -> Result<(Fingerprints, Action), SyncError> {
+        let (store, mine) = (&self.store, own.fingerprints());
+        let mut is_current = false;
+        loop {
+            let (document, stored_history) =
+                (store.document(KEYS).await, store.document(HISTORY).await);
+            let mut history = KeyHistory::decode(stored_history.as_deref().unwrap_or_default());
+            let cluster = document.as_deref().and_then(Shared::decode);
+            let theirs = cluster.as_ref().map(Shared::fingerprints);
+            let action = theirs.as_ref().map(|theirs| history.decide(&mine, theirs, repair));
+            // Only these two are right even if this member is behind.
+            if !is_current && !matches!(action, Some(Action::Keep | Action::FollowStep)) {
+                if store.leader() == 0 {
+                    return Err(StoreError::NoLeader.into());
+                }
+                store.read_barrier().await?;
+                is_current = true;
+                continue;
+            }
+            let (Some(cluster), Some(theirs), Some(action)) = (cluster, theirs, action) else {
+                let offered = store.swap_document(KEYS, document, own.encode().into()).await;
+                // A full disk is no mismatch.
+                if offered.as_ref().is_err_and(|error| *error == StoreError::NoSpace) {
+                    let _not_compared = condition.set(Ok(()));
+                }
+                return Ok(offered.map(|()| (mine, Action::Keep))?);
+            };
+            match action {
+                Action::Keep | Action::Mismatch => {}
+                Action::FollowStep => {
+                    cluster.write(&self.data_dir)?;
+                    tracing::warn!(
+                        "the cluster's CA has changed; restart this member to complete the step"
+                    );
+                }
+                Action::Adopt => adopt(&cluster, &self.data_dir)?,
+                // Files that an operator is still copying may not belong together.
+                Action::Publish | Action::PublishStep if own.check().is_err() => {
+                    return Ok((theirs, Action::Mismatch));
+                }
+                Action::PublishStep => {
+                    store.swap_document(KEYS, document, own.encode().into()).await?;
+                    return Ok((mine, action));
+                }
+                Action::Publish => {
+                    // The history goes first, so that every member knows why the keys changed.
+                    history.replace(&theirs, &mine);
+                    store.swap_document(HISTORY, stored_history, history.encode().into()).await?;
+                    store.swap_document(KEYS, document, own.encode().into()).await?;
+                    tracing::warn!(
+                        "this member's certificate authority and service account key are now the \
+                         cluster's. Restart the members that were started with the previous ones"
+                    );
+                    self.unrecorded = Missing::default();
+                    return Ok((mine, action));
+                }
+            }
+            return Ok((theirs, action));
+        }
+    }
+
+    fn readiness(&self, cluster: &Fingerprints, action: Action) -> Result<(), String> {
+        let directory = self.data_dir.display();
+        match action {
+            Action::Mismatch => Err(format!(
+                "{directory}/pki has another certificate authority or service account key than the \
+                 cluster, so clients of one are refused by the other. Compare them with `mainstayctl \
+                 ca status --data-dir {directory}`. Then take the cluster's with `mainstayctl ca \
+                 adopt`, or give the cluster this member's with `mainstayctl ca publish`"
+            )),
+            _ if cluster.accepts(&self.running) => Ok(()),
+            _ => Err("the cluster's certificate authority or service account key has been \
+                      replaced since this member started; restart it"
+                .to_owned()),
+        }
+    }
+
+    /// Updates the store's record of missing keys, and returns it. Only a member whose keys are in
+    /// effect can tell, unless the operator has accepted the present keys.
+    async fn record_missing(
+        &mut self,
+        is_in_effect: bool,
+        is_accepted: bool,
+    ) -> Result<Missing, StoreError> {
+        let document = self.store.document(HISTORY).await;
+        let mut history = KeyHistory::decode(document.as_deref().unwrap_or_default());
+        let missing = match (is_accepted, is_in_effect) {
+            (true, _) => Missing::default(),
+            (false, true) => self.still_missing(&history),
+            (false, false) => return Ok(history.missing),
+        };
+        if missing != history.missing {
+            history.missing = missing;
+            self.store.swap_document(HISTORY, document, history.encode().into()).await?;
+        }
+        self.unrecorded = Missing::default();
+        self.warn(&history.missing);
+        Ok(history.missing)
+    }
+
+    fn still_missing(&self, history: &KeyHistory) -> Missing {
+        let mut missing = history.missing.clone();
+        missing.add(&self.unrecorded);
+        if let Some(in_use) = &self.in_use {
+            missing.remove_found(in_use);
+        }
+        missing
+    }
+
+    fn warn(&mut self, missing: &Missing) {
+        if *missing != self.warned && self.in_use.is_some() {
+            startup::warn(missing, Some(&self.data_dir));
+            self.warned = missing.clone();
+        }
+    }
+}

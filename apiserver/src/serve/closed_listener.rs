@@ -1,0 +1,66 @@
+//! `--require-etcd-certificate`: makes the default etcd listener serve TLS, and only to clients with
+//! a certificate from a CA of its own. The cluster's CA would admit every kubelet.
+
+use std::path::{Path, PathBuf};
+
+use mainstay_engine::runtime::timer;
+use mainstay_net::pki::{self, PkiError};
+use time::OffsetDateTime;
+
+use super::credentials::CHECK_INTERVAL;
+use crate::cli::{RequireCertificate, StoreConfig};
+
+/// It is not in `pki`, which operators exchange as a whole.
+fn directory(data_dir: &Path) -> PathBuf {
+    data_dir.join("etcd-pki")
+}
+
+/// Turns the flag into etcd's TLS flags. Returns the directory of the files that they name.
+pub(super) fn apply(flags: &mut StoreConfig) -> Option<PathBuf> {
+    let (access, directory) = (&mut flags.etcd.access, directory(&flags.data_dir));
+    match access.require_etcd_certificate {
+        RequireCertificate::Never => return None,
+        _ if !access.default_listener.0 => return None,
+        RequireCertificate::IfNew
+            if !directory.exists() && flags.data_dir.join("admin.kubeconfig").exists() =>
+        {
+            tracing::warn!(
+                "the etcd listener needs no certificate, as at earlier starts on this data directory, \
+                 so every local process with user id 0 can read all Secrets. Set \
+                 --require-etcd-certificate=always to close it, or never to keep it open"
+            );
+            return None;
+        }
+        RequireCertificate::IfNew | RequireCertificate::Always => {}
+    }
+    // The certificate decides, and not the user who owns the socket.
+    access.default_listener.0 = false;
+    flags.etcd.listen_client_urls.iter_mut().for_each(|url| url.tls = true);
+    let tls = &mut flags.tls;
+    tls.cert_file.get_or_insert_with(|| directory.join("server.crt"));
+    tls.key_file.get_or_insert_with(|| directory.join("server.key"));
+    tls.trusted_ca_file.get_or_insert_with(|| directory.join("ca.crt"));
+    Some(directory)
+}
+
+/// Generates the files that are missing or about to expire.
+pub(super) fn prepare(directory: &Path) -> Result<(), PkiError> {
+    pki::prepare_for_etcd(directory, OffsetDateTime::now_utc())
+}
+
+pub(super) async fn renew(directory: PathBuf) {
+    loop {
+        timer::sleep(CHECK_INTERVAL).await;
+        if let Err(error) = prepare(&directory) {
+            tracing::error!(%error, "cannot renew the certificates of the etcd listener");
+        }
+    }
+}
+
+/// The directory of the files, if [`apply`] has closed the listener with them.
+pub(super) fn in_use(flags: &StoreConfig) -> Option<PathBuf> {
+    let directory = directory(&flags.data_dir);
+    let is_asked_for = flags.etcd.access.require_etcd_certificate != RequireCertificate::Never;
+    let is_closed = is_asked_for && flags.tls.asks_for_certificates() && directory.exists();
+    is_closed.then_some(directory)
+}
