@@ -1,14 +1,12 @@
-//! `mainstayctl kubeconfig` and `mainstayctl ca`: use and replace the CA in a data directory.
+//! `mainstayctl kubeconfig`: issues credentials with the CA in a data directory.
 
 use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use clap::{Args, Subcommand, ValueEnum};
+use clap::Args;
 use mainstay_machinery::codec::yaml;
-use mainstay_net::pki::bundle::Expiry;
 use mainstay_net::pki::kubeconfig::{self, Credential};
-use mainstay_net::pki::rotation::Step;
 use mainstay_net::pki::signing::Signer;
 use mainstay_net::pki::{PROXY_CLIENT, Shared};
 use time::{Duration, OffsetDateTime};
@@ -111,63 +109,6 @@ impl Kubeconfig {
         server.url = self.server.unwrap_or(server.url);
         let groups: Vec<&str> = self.group.iter().map(String::as_str).collect();
         print!("{}", server.kubeconfig(&secrets, &self.user, &groups, self.days)?);
-        Ok(())
-    }
-}
-
-#[derive(Subcommand)]
-pub(crate) enum Ca {
-    /// List the trusted CAs and the next step of a rotation
-    Status(DataDir),
-    /// Take one step toward replacing the CA; see docs/certificates.md
-    Rotate {
-        step: RotationStep,
-        #[command(flatten)]
-        directory: DataDir,
-    },
-}
-
-#[derive(Clone, Copy, ValueEnum)]
-pub(crate) enum RotationStep {
-    /// Generate a new CA and trust it
-    Start,
-    /// Sign with the new CA
-    Switch,
-    /// Stop trusting the old CA
-    Finish,
-}
-
-impl Ca {
-    pub(crate) fn run(self) -> Result<(), Failure> {
-        let (directory, advice) = match self {
-            Ca::Status(directory) => (directory, None),
-            Ca::Rotate { step, directory } => {
-                let (step, advice) = match step {
-                    RotationStep::Start => {
-                        (Step::Start, "give every client and node the new ca.crt")
-                    }
-                    RotationStep::Switch => {
-                        (Step::Switch, "reissue every kubeconfig and kubelet certificate")
-                    }
-                    RotationStep::Finish => (Step::Finish, "give every client the final ca.crt"),
-                };
-                let next = directory.secrets()?.rotate(step, OffsetDateTime::now_utc());
-                next.map_err(Failure::other)?.write(&directory.data_dir).map_err(Failure::other)?;
-                (directory, Some(advice))
-            }
-        };
-        let secrets = directory.secrets()?;
-        for (index, expiry) in Expiry::of(secrets.authority().as_bytes()).iter().enumerate() {
-            let role = if index == 0 { "signs and is trusted" } else { "is trusted" };
-            println!("{:?} {role} until {}", expiry.subject, expiry.not_after.date());
-        }
-        if let Some(advice) = advice {
-            println!("Restart the servers one at a time, then {advice}.");
-        }
-        match secrets.next_step() {
-            Step::Start => println!("No rotation is in progress."),
-            step => println!("Next step: mainstayctl ca rotate {}", step.name()),
-        }
         Ok(())
     }
 }

@@ -7,6 +7,7 @@ use failure::Failure;
 
 mod archive;
 mod backup;
+mod ca;
 mod components;
 mod credentials;
 mod doctor;
@@ -15,8 +16,10 @@ mod failure;
 mod files;
 mod history;
 mod import;
+mod keys;
 mod link;
 mod log;
+mod owner;
 mod preflight;
 mod progress;
 mod remote;
@@ -46,9 +49,9 @@ enum Command {
     Components(components::Components),
     /// Create a token, and optionally the configuration, with which a node joins.
     JoinToken(components::JoinToken),
-    /// Inspect or replace the generated CA.
+    /// Inspect, rotate or repair the CA in a data directory.
     #[command(subcommand)]
-    Ca(credentials::Ca),
+    Ca(ca::Ca),
     /// Write the data of a running member or a stopped server to one file.
     Backup(backup::Backup),
     /// Make a data directory from a backup, for a single node or a member of a new cluster.

@@ -11,6 +11,7 @@ use mainstay_etcd::membership;
 use crate::archive::TargetFlags;
 use crate::failure::Failure;
 use crate::import::{self, LoadOptions};
+use crate::keys::KeySource;
 use crate::staging::Staging;
 
 /// The server's default for `--initial-advertise-peer-urls`.
@@ -58,6 +59,8 @@ pub(crate) struct Restore {
     skip_hash_check: bool,
     #[command(flatten)]
     target: TargetFlags,
+    #[command(flatten)]
+    keys: KeySource,
 }
 
 impl Restore {
@@ -71,7 +74,7 @@ impl Restore {
         let initial = self.initial().map_err(Failure::Other)?;
         let default_dir = || PathBuf::from(format!("{}.etcd", self.name));
         let data_dir = self.data_dir.clone().unwrap_or_else(default_dir);
-        let staging = Staging::begin(&data_dir)?;
+        let staging = Staging::begin(&data_dir)?.with_keys(&self.keys)?;
         let database =
             self.target.database(&self.file, self.skip_hash_check, &staging.scratch())?;
         let options = LoadOptions { without_auth: false, bump_revision: self.bump_revision };

@@ -3,6 +3,7 @@
 //! The content is built in a subdirectory and then moved up. The directory itself is never renamed,
 //! so it may be a mount point or a symbolic link. A server refuses it while the subdirectory exists.
 
+use std::cell::RefCell;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
@@ -10,10 +11,14 @@ use std::path::{Path, PathBuf};
 
 use mainstay_bbolt::keys::{self, Keys};
 use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
-use mainstay_engine::runtime::disk::wal_dir;
+use mainstay_engine::runtime::disk::{place_guards, wal_dir};
+use mainstay_net::pki::Shared;
+use mainstay_net::pki::missing::StoredTrust;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
+use crate::keys::{KeySource, warn_about_missing_keys};
+use crate::owner::Owner;
 
 /// The only entry of a newly made ext4 file system.
 const LOST_AND_FOUND: &str = "lost+found";
@@ -26,6 +31,10 @@ pub(crate) struct Staging {
     created_target: bool,
     /// Set once files have been moved up; after that a failure must leave the marker in place.
     is_moving: bool,
+    owner: RefCell<Owner>,
+    /// Those of `--keys`, which take the place of the source's own.
+    given_keys: Option<Shared>,
+    trust: RefCell<StoredTrust>,
 }
 
 impl Staging {
@@ -40,7 +49,7 @@ impl Staging {
                 target.display()
             )));
         }
-        let created_target = !target.exists();
+        let (created_target, owner) = (!target.exists(), Owner::of(target));
         let created = DirBuilder::new().recursive(true).mode(0o700).create(target);
         created.map_err(Failure::file("creating", target))?;
         for entry in fs::read_dir(target).map_err(Failure::file("reading", target))? {
@@ -56,13 +65,33 @@ impl Staging {
         sync_parent(&staging)?;
         let mut begun = Staging::resume(target);
         (begun.created_target, begun.is_moving) = (created_target, false);
+        begun.owner = RefCell::new(owner);
         Ok(begun)
     }
 
     /// Continues in the subdirectory that an earlier process has left. Dropping it removes nothing.
     pub(crate) fn resume(target: &Path) -> Staging {
         let staging = target.join(STAGING_DIRECTORY);
-        Staging { target: target.to_owned(), staging, created_target: false, is_moving: true }
+        Staging {
+            target: target.to_owned(),
+            staging,
+            created_target: false,
+            is_moving: true,
+            owner: RefCell::new(Owner::of(target)),
+            given_keys: None,
+            trust: RefCell::default(),
+        }
+    }
+
+    /// Reads the keys that the flags name, so that a mistake shows before the data is copied.
+    pub(crate) fn with_keys(mut self, source: &KeySource) -> Result<Staging, Failure> {
+        self.given_keys = source.read()?;
+        Ok(self)
+    }
+
+    /// Takes note of a version that is written, to learn which keys the data needs.
+    pub(crate) fn observe(&self, key: &[u8], value: &[u8]) {
+        self.trust.borrow_mut().observe(key, value);
     }
 
     /// Where to build the data directory. It does not exist yet.
@@ -75,8 +104,12 @@ impl Staging {
         self.staging.join("download")
     }
 
-    /// Adds the certificate authority and the service account key. Returns the number of files.
+    /// Adds the source's certificate authority and service account key, unless others were given.
+    /// Returns the number of files.
     pub(crate) fn add_keys(&self, keys: &Keys) -> Result<usize, Failure> {
+        if self.given_keys.is_some() {
+            return Ok(0);
+        }
         let directory = self.data().join(keys::DIRECTORY);
         for (name, content) in keys.files() {
             let path = directory.join(name);
@@ -98,15 +131,22 @@ impl Staging {
             let message = "--wal-dir must not contain the data directory or be in its `member`";
             return Err(Failure::other(message));
         }
+        self.owner.borrow_mut().include(directory);
         let (built, aside) = (self.data().join("member/wal"), self.staging.join("wal"));
         fs::rename(&built, &aside).map_err(Failure::file("moving", &built))?;
         wal_dir::link(&self.data(), directory).map_err(Failure::Other)?;
         copy_files(&aside, directory).map_err(Failure::file("writing", directory))
     }
 
-    /// Moves the content into place.
+    /// Moves the content into place, protected against etcd and owned by the server's user.
     pub(crate) fn complete(mut self) -> Result<(), Failure> {
         let data = self.data();
+        if let Some(keys) = &self.given_keys {
+            keys.write(&data).map_err(Failure::other)?;
+        }
+        // A log that `--wal-dir` has moved is reached through its link.
+        place_guards(&data)?;
+        let owned = self.owner.borrow().give(&data);
         let entries = fs::read_dir(&data).and_then(Iterator::collect::<io::Result<Vec<_>>>);
         let entries = entries.map_err(Failure::file("reading", &data))?;
         self.is_moving = true;
@@ -117,7 +157,10 @@ impl Staging {
         sync_parent(&self.staging)?;
         fs::remove_dir_all(&self.staging).map_err(Failure::file("removing", &self.staging))?;
         sync_parent(&self.staging)?;
-        sync_parent(&self.target)
+        sync_parent(&self.target)?;
+        self.owner.borrow().report(&self.target, owned);
+        warn_about_missing_keys(&self.trust.borrow(), &self.target);
+        Ok(())
     }
 }
 

@@ -99,6 +99,7 @@ pub(crate) fn load(
             transaction.write(&mut builder)?;
             progress.show((total_pages - versions.pages_left()) * page_bytes, loaded.bytes);
         }
+        staging.observe(&version.kv.key, &version.kv.value);
         transaction.add(version)?;
     }
     transaction.write(&mut builder)?;

@@ -15,7 +15,7 @@ pub(crate) use load::{LoadOptions, add_lease, bumped, load};
 pub(crate) use source::Database;
 
 use crate::failure::Failure;
-
+use crate::keys::KeySource;
 use crate::progress::rate;
 use crate::remote::Access;
 use crate::staging::Staging;
@@ -48,6 +48,8 @@ pub(crate) struct Import {
     skip_hash_check: bool,
     #[command(flatten)]
     follow: follow::FollowFlags,
+    #[command(flatten)]
+    keys: KeySource,
 }
 
 impl Import {
@@ -55,7 +57,7 @@ impl Import {
         if self.follow.is_requested() {
             return follow::run(&self);
         }
-        let staging = Staging::begin(&self.data_dir)?;
+        let staging = Staging::begin(&self.data_dir)?.with_keys(&self.keys)?;
         let database = match (&self.from.from, &self.from.endpoints) {
             (Some(path), _) => Database::find(path, self.skip_hash_check)?,
             (None, Some(endpoint)) => Database::fetch(endpoint, &self.access, &staging.scratch())?,

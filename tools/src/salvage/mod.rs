@@ -41,7 +41,7 @@ impl Salvage {
         let staging = Staging::begin(&self.to)?;
         let (state, mut losses) = read::read(&directory)?;
         let revision = bumped(losses.last_revision(), self.bump_revision)?;
-        let written = write::write(state, revision, &staging.data())?;
+        let written = write::write(state, revision, &staging)?;
         losses.leases = written.replaced_leases;
         staging.add_keys(&keys)?;
         staging.complete()?;

@@ -1,7 +1,6 @@
 //! Writes a salvaged state as a new data directory that belongs to no cluster.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use mainstay_bbolt::etcd::Lease;
 use mainstay_engine::cluster::describes_member;
@@ -11,6 +10,7 @@ use mainstay_engine::{LeaseId, Record, Revision};
 
 use crate::failure::Failure;
 use crate::import::add_lease;
+use crate::staging::Staging;
 use crate::state::State;
 
 /// The TTL of a lease whose grant is lost: time for its owner to return and keep it alive.
@@ -27,8 +27,12 @@ pub(super) struct Written {
 
 /// Writes the newest version of every key and compacts at `revision`. History with gaps must not
 /// be served to watchers, so none is kept.
-pub(super) fn write(state: State, revision: Revision, path: &Path) -> Result<Written, Failure> {
-    let mut builder = DirectoryBuilder::create(path)?;
+pub(super) fn write(
+    state: State,
+    revision: Revision,
+    staging: &Staging,
+) -> Result<Written, Failure> {
+    let mut builder = DirectoryBuilder::create(&staging.data())?;
     for (name, content) in &state.documents {
         if !describes_member(name) && !name.starts_with(ETCD_MEMBER_DOCUMENTS) {
             builder.control(Control::Document { name: name.clone(), content: content.clone() })?;
@@ -44,6 +48,7 @@ pub(super) fn write(state: State, revision: Revision, path: &Path) -> Result<Wri
     records.sort_unstable_by(|left, right| {
         (left.mod_revision(), left.key()).cmp(&(right.mod_revision(), right.key()))
     });
+    records.iter().for_each(|record| staging.observe(record.key(), record.value()));
     for id in records.iter().map(Record::lease) {
         if id != 0 && leases.insert(id) {
             let lease = Lease { id, ttl: REPLACEMENT_LEASE_SECONDS, remaining_ttl: 0 };

@@ -1,0 +1,61 @@
+//! Carries a cluster's CA and service account key into a new data directory, and warns if its
+//! Kubernetes data arrives without them.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use mainstay_net::pki::Shared;
+use mainstay_net::pki::fingerprints::overlap;
+use mainstay_net::pki::missing::StoredTrust;
+
+use crate::failure::Failure;
+
+#[derive(Args)]
+pub(crate) struct KeySource {
+    /// Copy the cluster's ca.crt, ca.key and sa.key from this directory, such as /etc/kubernetes/pki
+    /// or an old data directory, so that kubeconfigs, kubelets and tokens stay valid
+    #[arg(long, value_name = "DIR")]
+    keys: Option<PathBuf>,
+}
+
+impl KeySource {
+    pub(crate) fn read(&self) -> Result<Option<Shared>, Failure> {
+        // A store without TLS has no keys, and the runbooks are the same for it.
+        let has_none = |path: &Path| path.join("FORMAT").is_file() && !path.join("pki").exists();
+        let loaded = self.keys.as_deref().filter(|path| !has_none(path)).map(Shared::load);
+        let loaded = loaded.transpose();
+        loaded.map_err(|reason| Failure::other(format!("--keys: {reason}")))
+    }
+}
+
+/// Warns unless `data_dir` has the keys of the data that `trust` has seen.
+pub(crate) fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
+    if !trust.has_objects() {
+        return;
+    }
+    let expected = trust.authorities();
+    let problem = match Shared::read(data_dir) {
+        Ok(Some(keys)) => {
+            let given = keys.fingerprints().authorities;
+            if expected.is_empty() || overlap(expected, &given) {
+                return;
+            }
+            format!(
+                "the Kubernetes data was made with another certificate authority (SHA-256 {}) than \
+                 the one that came with it (SHA-256 {})",
+                expected.join(" or "),
+                given.join(" and ")
+            )
+        }
+        _ => "the Kubernetes data came without its certificate authority and service account key"
+            .to_owned(),
+    };
+    eprintln!(
+        "warning: {problem}, so `mainstay serve` would refuse its kubeconfigs, kubelets and tokens. \
+         Add the cluster's ca.crt, ca.key and sa.key with `mainstayctl ca publish --data-dir {} \
+         --from DIRECTORY` (or --keys, next time), or give the server --client-ca-file, \
+         --tls-cert-file, --tls-private-key-file and --service-account-signing-key-file. A \
+         kube-apiserver on `mainstay store` has its own files and needs nothing",
+        data_dir.display()
+    );
+}
