@@ -166,7 +166,12 @@ def build_image(programs: Path, version: str, architecture: str, root: Path, out
         "os": "linux",
         "config": {
             "Entrypoint": ["mainstay"],
-            "Cmd": ["serve", "--data-dir=/var/lib/mainstay", "--bind-address=0.0.0.0"],
+            "Cmd": [
+                "serve",
+                "--data-dir=/var/lib/mainstay",
+                "--bind-address=0.0.0.0",
+                "--require-etcd-certificate=if-new",
+            ],
             "Env": ["PATH=/usr/local/bin"],
             "ExposedPorts": {"6443/tcp": {}},
             "Volumes": {"/var/lib/mainstay": {}},

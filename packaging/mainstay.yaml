@@ -2,6 +2,10 @@
 # After a change: systemctl restart mainstay
 data-dir: /var/lib/mainstay
 
+# etcd clients need the certificate in /var/lib/mainstay/etcd-pki. With `if-new`, a data directory that
+# has been served without this setting stays open until you choose `always`.
+require-etcd-certificate: if-new
+
 # Serve the Kubernetes API to other machines, and let nodes join with a token.
 #advertise-address: 10.0.0.1
 #tls-san: [kubernetes.example.com]

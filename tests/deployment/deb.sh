@@ -38,6 +38,7 @@ property() { inside systemctl show --value --property="$1" mainstay; }
 # With Type=notify this returns when the server is ready, so the next command needs no retry.
 show inside timeout 120 systemctl enable --now mainstay
 show inside kubectl create configmap hello
+inside test -s /var/lib/mainstay/etcd-pki/client.crt || fail "etcd's API needs no certificate"
 show inside grep -E '^(CapBnd|NoNewPrivs|Seccomp):' "/proc/$(property MainPID)/status" | tee confinement
 grep -q '^Seccomp:.2' confinement || fail "the unit's system call filter is not in effect"
 inside find "/proc/$(property MainPID)/fd" -lname '*io_uring*' | grep . >/dev/null || fail "the unit denies io_uring"

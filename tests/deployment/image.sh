@@ -24,6 +24,9 @@ show on one ctr run --rm "${restricted[@]}" "$name" doctor mainstayctl doctor --
 grep 'warning *io_uring' doctor >/dev/null || fail "the profile does not deny io_uring"
 start first
 show admin create configmap kept --from-literal=key=value
+! on one curl -ksf http://127.0.0.1:2379/version https://127.0.0.1:2379/version || fail "etcd's API needs no certificate"
+show on one curl -sSf --cacert data/etcd-pki/ca.crt --cert data/etcd-pki/client.crt --key data/etcd-pki/client.key \
+    https://127.0.0.1:2379/version
 on one ctr tasks delete --force first
 start second
 [ "$(admin get configmap kept -o 'jsonpath={.data.key}')" = value ] || fail "the object was lost"

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod certificates;
+mod closed_listener;
 mod configuration;
 mod drop_in;
 mod external_etcd;
