@@ -6,11 +6,38 @@ use std::process::Command;
 
 use mainstay_tests::cluster::Cluster;
 use mainstay_tests::migration::text;
-use mainstay_tests::process::{Directory, Mainstay, mainstayctl};
+use mainstay_tests::process::{Directory, Mainstay, binary, mainstayctl};
 
 use crate::support::{flip_a_bit_of, get, has_etcdctl, id, marked, put, start, wait_for_voters};
 
 const PAGE: &str = include_str!("../../../docs/backup.md");
+
+/// The `sh` blocks of a page, with the headings of their sections.
+pub(crate) fn blocks(page: &str) -> Vec<(&str, &str)> {
+    let mut blocks = Vec::new();
+    for section in page.split("\n## ").skip(1) {
+        let heading = section.lines().next().unwrap();
+        let fenced = section.split("```sh\n").skip(1);
+        blocks.extend(fenced.filter_map(|block| Some((heading, block.split("```").next()?))));
+    }
+    blocks
+}
+
+/// A shell for `script` that finds the programs under test.
+pub(crate) fn shell(script: &str, variables: &[(&str, &str)]) -> Command {
+    let [server, tools] = [binary(), mainstayctl()].map(|path| path.parent().unwrap().display());
+    let mut shell = Command::new("bash");
+    shell.args(["-eu", "-c", script]).envs(variables.iter().copied()).env("ETCDCTL_API", "3");
+    shell.env("PATH", format!("{tools}:{server}:{}", std::env::var("PATH").unwrap()));
+    shell
+}
+
+/// Runs `script`. Returns all its output, as an error if it failed.
+pub(crate) fn run(script: &str, variables: &[(&str, &str)]) -> Result<String, String> {
+    let output = shell(script, variables).output().expect("bash runs");
+    let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+    if output.status.success() { Ok(text) } else { Err(text) }
+}
 
 /// The page's `sh` blocks by heading, and whether each has been run.
 pub(crate) struct Runbook {
@@ -20,29 +47,19 @@ pub(crate) struct Runbook {
 
 impl Runbook {
     pub(crate) fn of(page: &'static str, backup: PathBuf) -> Runbook {
-        let mut blocks = BTreeMap::new();
-        for section in page.split("\n## ").skip(1) {
-            let fenced = section.split("```sh\n").skip(1);
-            let script: String = fenced.filter_map(|block| block.split("```").next()).collect();
-            if !script.is_empty() {
-                blocks.insert(section.lines().next().unwrap(), (script, false));
-            }
+        let mut sections = BTreeMap::<_, (String, bool)>::new();
+        for (heading, script) in blocks(page) {
+            sections.entry(heading).or_default().0 += script;
         }
-        Runbook { blocks, backup }
+        Runbook { blocks: sections, backup }
     }
 
     #[track_caller]
     pub(crate) fn run(&mut self, heading: &str, variables: &[(&str, &str)]) -> String {
         let (script, was_run) = self.blocks.get_mut(heading).expect("a section with commands");
         *was_run = true;
-        let tools = mainstayctl().parent().unwrap().display();
-        let output = Command::new("bash")
-            .args(["-eu", "-c", script])
-            .env("PATH", format!("{tools}:{}", std::env::var("PATH").unwrap()))
-            .env("BACKUP", &self.backup)
-            .envs(variables.iter().copied())
-            .output()
-            .expect("bash runs");
+        let variables = [&[("BACKUP", text(&self.backup))], variables].concat();
+        let output = shell(script, &variables).output().expect("bash runs");
         assert!(output.status.success(), "{heading}: {output:?}");
         String::from_utf8_lossy(&output.stdout).into_owned()
     }
@@ -96,7 +113,16 @@ fn single_node(runbook: &mut Runbook, data: &Path) {
     assert_eq!(authority(), before);
 
     runbook.run("Restore a single node", &variables);
-    assert_eq!(get(&Mainstay::serve(data, &[]).etcd, "lost"), Some(marked(1)));
+    let server = Mainstay::serve(data, &[]);
+    assert_eq!(get(&server.etcd, "lost"), Some(marked(1)));
+    assert_eq!(authority(), before);
+    std::fs::remove_file(&runbook.backup).unwrap();
+
+    // The keys also survive the restore of a backup that has none.
+    runbook.run("Take a backup", &[("ENDPOINT", &server.etcd)]);
+    assert!(server.stop().success());
+    std::fs::remove_dir_all(data.with_extension("before-restore")).unwrap();
+    runbook.run("Restore a single node", &variables);
     assert_eq!(authority(), before);
     std::fs::remove_file(&runbook.backup).unwrap();
 }

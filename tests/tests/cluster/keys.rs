@@ -1,0 +1,237 @@
+//! The CA and the service account key are never replaced in silence, and members that differ in them
+//! are repaired with the commands of docs/certificates.md.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use mainstay_tests::api::ApiServer;
+use mainstay_tests::cluster::{Cluster, Kind, Options};
+use mainstay_tests::http;
+use mainstay_tests::migration::{refused, text, tool};
+use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::tls::{self, Identity};
+
+use crate::runbook::{blocks, run};
+use crate::support::{copy_directory, wait_for};
+
+const PAGE: &str = include_str!("../../../docs/certificates.md");
+const ROOT: &str = "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt";
+const CLIENTS: &str =
+    "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication";
+const CHECK: &str = "/readyz/certificate-authority";
+
+pub(crate) const WARNING: &str = "the Kubernetes data is served without";
+
+pub(crate) fn section(heading: &str, data: &Path, keys: &Path) -> Result<String, String> {
+    let (_, script) = blocks(PAGE).into_iter().find(|(found, _)| *found == heading).unwrap();
+    run(script, &[("DATA_DIR", text(data)), ("KEYS", text(keys))])
+}
+
+fn file(data: &Path, name: &str) -> String {
+    fs::read_to_string(data.join("pki").join(name)).unwrap_or_default()
+}
+
+fn status(data: &Path) -> String {
+    tool(&["ca", "status", "--data-dir", text(data)])
+}
+
+/// A GET by the administrator of the directory `keys`. Empty if TLS fails.
+fn get(address: &str, keys: &Path, path: &str) -> String {
+    let admin = Identity { certificate: file(keys, "admin.crt"), key: file(keys, "admin.key") };
+    let response = tls::get(address, path, &file(keys, "ca.crt"), Some(&admin));
+    response.map(|(text, _)| text).unwrap_or_default()
+}
+
+/// Whether the ConfigMap at `path` names the CA of `keys`, asked as their administrator.
+fn publishes(address: &str, keys: &Path, path: &str) -> bool {
+    get(address, keys, path).contains(&file(keys, "ca.crt").replace('\n', "\\n"))
+}
+
+#[track_caller]
+fn wait_until_ready(cluster: &Cluster, member: usize, keys: &Path) {
+    let address = cluster.kubernetes(member).unwrap();
+    wait_for(&format!("member {member} is ready"), || {
+        get(address, keys, "/readyz").starts_with("HTTP/1.1 200")
+    });
+}
+
+#[track_caller]
+fn wait_until_not_ready(cluster: &Cluster, member: usize, reason: &str) {
+    wait_for(reason, || http::get(cluster.client(member), CHECK).body.contains(reason));
+}
+
+fn restart(cluster: &mut Cluster, member: usize) {
+    cluster.stop(member);
+    cluster.start_member(member);
+    cluster.wait_member_healthy(member);
+}
+
+/// Three members, and a data directory with only a copy of their keys.
+fn three_members(directory: &Directory) -> (Cluster, PathBuf) {
+    let cluster = Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
+    let keys = directory.path().join("original");
+    fs::create_dir(&keys).unwrap();
+    copy_directory(&cluster.data(0).join("pki"), &keys.join("pki"));
+    (0..3).for_each(|member| wait_until_ready(&cluster, member, &keys));
+    wait_for("the CA is published", || publishes(cluster.kubernetes(0).unwrap(), &keys, ROOT));
+    (cluster, keys)
+}
+
+/// A data directory with the keys of another cluster.
+fn stranger(directory: &Directory) -> PathBuf {
+    let data = directory.path().join("stranger");
+    assert!(Mainstay::store(&data, &["--listen-client-urls=https://127.0.0.1:0"]).stop().success());
+    data
+}
+
+#[test]
+fn a_node_that_is_restored_without_its_keys_warns_until_they_are_back() {
+    let directory = Directory::new();
+    let [old, backup, new, half] =
+        ["old", "backup.db", "new", "half"].map(|name| directory.path().join(name));
+    let address = |server: &Mainstay| {
+        let url = server.banner.lines().find_map(|line| line.trim().strip_prefix("Kubernetes:"));
+        url.unwrap().trim().trim_start_matches("https://").to_owned()
+    };
+    let server = Mainstay::serve(&old, &[]);
+    wait_for("the CA is published", || publishes(&address(&server), &old, ROOT));
+    tool(&["backup", "--endpoints", &server.etcd, text(&backup)]);
+    assert!(!server.stderr().contains(WARNING) && server.stop().success());
+    let fingerprint = status(&old).lines().nth(1).unwrap().trim().to_owned();
+    assert!(fingerprint.starts_with("SHA-256 "), "{fingerprint}");
+
+    let output = tool(&["restore", text(&backup), "--data-dir", text(&new)]);
+    assert!(
+        output.contains("warning: the Kubernetes data came without its certificate"),
+        "{output}"
+    );
+    // After the first start, only the store's record tells which CA the data had.
+    for _ in 0..2 {
+        let server = Mainstay::serve(&new, &[]);
+        wait_for("the warning", || server.stderr().contains(&fingerprint));
+        wait_for("the new CA is published", || publishes(&address(&server), &new, ROOT));
+        wait_for("the status names the CA", || status(&new).contains(&fingerprint));
+    }
+
+    let error = section("Missing keys", &new, &stranger(&directory)).unwrap_err();
+    assert!(error.contains(&fingerprint) && error.contains("nothing was changed"), "{error}");
+    let error = refused(&["ca", "adopt", "--data-dir", text(&new)]);
+    assert!(error.contains("belongs to no cluster"), "{error}");
+    section("Missing keys", &new, &old).unwrap();
+    let server = Mainstay::serve(&new, &[]);
+    wait_for("the old CA is published", || publishes(&address(&server), &old, ROOT));
+    wait_for("the record is gone", || !status(&new).contains("missing"));
+    assert!(!server.stderr().contains(WARNING) && file(&new, "sa.key") == file(&old, "sa.key"));
+
+    // Only the CA is put back, by hand. The other key is lost, and the operator accepts that.
+    tool(&["restore", text(&backup), "--data-dir", text(&half), "--keys", text(&old)]);
+    fs::remove_file(half.join("pki/sa.key")).unwrap();
+    let server = Mainstay::serve(&half, &[]);
+    wait_for("the warning", || server.stderr().contains("served without its service account key"));
+    wait_for("the record", || status(&half).contains("Keys are missing"));
+    drop(server);
+    tool(&["ca", "publish", "--data-dir", text(&half)]);
+    let server = Mainstay::serve(&half, &[]);
+    wait_for("the repair", || {
+        !status(&half).contains("repair") && !status(&half).contains("missing")
+    });
+    assert_eq!(ApiServer::of(&server, &old).connect().get("/readyz").status, 200);
+    assert!(!server.stderr().contains(WARNING));
+}
+
+#[test]
+fn keys_that_are_put_back_on_one_member_become_the_clusters() {
+    let directory = Directory::new();
+    let (mut cluster, keys) = three_members(&directory);
+    let backup = directory.path().join("backup.db");
+    tool(&["backup", "--endpoints", cluster.client(0), text(&backup)]);
+    (0..3).for_each(|member| cluster.kill(member));
+    for member in 0..3 {
+        fs::remove_dir_all(cluster.data(member)).unwrap();
+        tool(&["restore", text(&backup), "--data-dir", text(cluster.data(member))]);
+        cluster.start_member(member);
+    }
+    cluster.wait_healthy();
+    for member in 0..3 {
+        wait_for("every member warns", || cluster.log(member).contains(WARNING));
+        wait_until_ready(&cluster, member, cluster.data(member));
+    }
+
+    cluster.stop(0);
+    copy_directory(&keys.join("pki"), &cluster.data(0).join("pki"));
+    cluster.start_member(0);
+    wait_until_ready(&cluster, 0, &keys);
+    for member in 1..3 {
+        wait_until_not_ready(&cluster, member, "restart it");
+    }
+    restart(&mut cluster, 1);
+    // A new member gets the keys from the store.
+    cluster.stop(2);
+    fs::remove_dir_all(cluster.data(2).join("pki")).unwrap();
+    cluster.start_member(2);
+    for member in 0..3 {
+        wait_until_ready(&cluster, member, &keys);
+        assert_eq!(file(cluster.data(member), "sa.key"), file(&keys, "sa.key"));
+        wait_for("nothing is missing", || {
+            let status = status(cluster.data(member));
+            status.contains("These are the cluster's keys") && !status.contains("missing")
+        });
+    }
+    for path in [ROOT, CLIENTS] {
+        wait_for(path, || publishes(cluster.kubernetes(0).unwrap(), &keys, path));
+    }
+}
+
+#[test]
+fn a_member_with_other_keys_is_not_ready_until_it_is_repaired() {
+    let directory = Directory::new();
+    let (mut cluster, keys) = three_members(&directory);
+    let other = stranger(&directory);
+    let start_with_other_keys = |cluster: &mut Cluster| {
+        cluster.stop(2);
+        copy_directory(&other.join("pki"), &cluster.data(2).join("pki"));
+        cluster.start_member(2);
+        cluster.wait_member_healthy(2);
+        wait_until_not_ready(cluster, 2, "mainstayctl ca adopt");
+    };
+    start_with_other_keys(&mut cluster);
+    let address = cluster.kubernetes(2).unwrap().to_owned();
+    wait_for("it is alive", || get(&address, &other, "/livez").starts_with("HTTP/1.1 200"));
+    assert!(get(&address, &other, "/readyz").contains("[-]certificate-authority failed"));
+    assert!(publishes(cluster.kubernetes(0).unwrap(), &keys, CLIENTS));
+    wait_for("the report", || status(cluster.data(2)).contains("NOT the cluster's keys"));
+    section("Members with different keys", cluster.data(2), &keys).unwrap();
+    restart(&mut cluster, 2);
+    wait_until_ready(&cluster, 2, &keys);
+    assert_eq!(file(cluster.data(2), "replaced-1/ca.key"), file(&other, "ca.key"));
+
+    start_with_other_keys(&mut cluster);
+    tool(&["ca", "publish", "--data-dir", text(cluster.data(2))]);
+    wait_until_ready(&cluster, 2, &other);
+    for member in 0..2 {
+        wait_until_not_ready(&cluster, member, "restart it");
+        restart(&mut cluster, member);
+        wait_until_ready(&cluster, member, &other);
+    }
+    wait_for("the new CA is published", || publishes(&address, &other, ROOT));
+    assert!((0..3).all(|member| !cluster.log(member).contains(WARNING)));
+}
+
+#[test]
+fn of_two_rotations_that_start_at_once_one_wins() {
+    let directory = Directory::new();
+    let (mut cluster, keys) = three_members(&directory);
+    for member in 0..2 {
+        cluster.kill(member);
+        tool(&["ca", "rotate", "start", "--data-dir", text(cluster.data(member))]);
+    }
+    let started = [0, 1].map(|member| file(cluster.data(member), "ca.crt"));
+    assert_ne!(started[0], started[1]);
+    (0..2).for_each(|member| cluster.start_member(member));
+    for name in ["ca.crt", "ca-rotation.json"] {
+        let of = |member| file(cluster.data(member), name);
+        wait_for(name, || of(0) == of(1) && of(1) == of(2));
+    }
+    assert!(started.contains(&file(cluster.data(2), "ca.crt")));
+    (0..3).for_each(|member| wait_until_ready(&cluster, member, &keys));
+}
