@@ -542,7 +542,9 @@ impl State {
         let lengths =
             self.waiting.iter().map(|frame| frame_bytes(frame.meta.payload_length as usize));
         let backlog = (lengths.sum::<usize>() + BLOCK_BYTES).next_power_of_two() as u64;
-        let capacity = (self.segment.capacity * 4).max(backlog).min(self.segment_bytes);
+        // A member that is catching up has received only a part of its backlog.
+        let growth = if self.waiting.len() >= limits::LOG_FRAMES_IN_FLIGHT { 16 } else { 4 };
+        let capacity = (self.segment.capacity * growth).max(backlog).min(self.segment_bytes);
         let capacity = capacity.max(needed);
         let sequence = self.segment.sequence + 1;
         // The preparer outlives the writer threads.
