@@ -58,7 +58,7 @@ enum Command {
     Restore(restore::Restore),
     /// Verify the WAL archive in a backup directory, and show what it can restore.
     Archive(archive::Verify),
-    /// List the archived versions of a key or Kubernetes object, or print one of them.
+    /// List the versions of a key or Kubernetes object, deleted ones too, or print one of them.
     History(history::History),
     /// Copy what is readable of a damaged data directory into a new one, and list what is lost.
     Salvage(salvage::Salvage),

@@ -1,8 +1,10 @@
-//! `mainstayctl history`: the archived versions of a key or a Kubernetes object.
+//! `mainstayctl history`: the versions of a key or a Kubernetes object.
 //!
-//! `subject` says which keys are meant, `versions` finds them, and `manifest` prints an object.
+//! `subject` says which keys are meant, `versions` collects them from archives or from a `server`,
+//! and `manifest` prints an object.
 
 mod manifest;
+mod server;
 mod subject;
 mod versions;
 
@@ -18,6 +20,7 @@ use versions::{Change, Versions};
 
 use crate::archive::{self, Span, format_time};
 use crate::failure::Failure;
+use crate::remote::Access;
 
 #[derive(Args)]
 pub(crate) struct History {
@@ -36,8 +39,14 @@ pub(crate) struct History {
     namespace: Option<String>,
     /// The --backup-dir of a server with --backup-archive, or one archive in it. The server may be
     /// running
-    #[arg(long, value_name = "DIR")]
-    backup_dir: PathBuf,
+    #[arg(long, value_name = "DIR", required_unless_present = "endpoints")]
+    backup_dir: Option<PathBuf>,
+    /// URL of a running server, instead of an archive. It has no times, and only the versions since
+    /// its last compaction
+    #[arg(long, value_name = "URL", conflicts_with = "backup_dir")]
+    endpoints: Option<String>,
+    #[command(flatten)]
+    access: Access,
     /// Output format
     #[arg(long, short = 'o', value_name = "FORMAT", default_value = "text")]
     output: Output,
@@ -71,14 +80,16 @@ impl History {
             (Some(object), _) => Subject::of_object(object, self.namespace.as_deref())?,
             (None, key) => Subject::of_key(key.as_deref().unwrap_or_default(), self.prefix),
         };
-        let spans = Span::find(&self.backup_dir)?;
-        let versions = Versions::read(&spans, &subject, prints_one.then_some(self.revision));
+        let mut versions = Versions::new(&subject, prints_one.then_some(self.revision));
+        let searched = match (&self.backup_dir, &self.endpoints) {
+            (Some(directory), _) => versions.add_archives(&Span::find(directory)?),
+            (None, Some(endpoint)) => server::read(endpoint, &self.access, &mut versions)?,
+            (None, None) => return Err(Failure::other("give --backup-dir or --endpoints")),
+        };
+        versions.sort();
         if versions.list.is_empty() {
             archive::report(&versions.problems)?;
-            let ranges: String = spans.iter().map(|span| format!("\n  {span}")).collect();
-            return Err(Failure::other(format!(
-                "no version of {subject} is in the archive:{ranges}"
-            )));
+            return Err(Failure::other(format!("no version of {subject} is in {searched}")));
         }
         if !prints_one {
             print(|out| self.list(&versions, out))?;
@@ -95,21 +106,22 @@ impl History {
         print(|out| out.write_all(&bytes))
     }
 
-    fn list(&self, versions: &Versions, out: &mut dyn Write) -> io::Result<()> {
-        let mut cluster_id = versions.list.first().map(|version| version.cluster_id);
+    fn list(&self, versions: &Versions<'_>, out: &mut dyn Write) -> io::Result<()> {
+        let mut cluster_id = versions.list.first().map(|version| version.origin.cluster_id);
         if self.output == Output::Text {
             writeln!(out, "{:<12} {:<24} {:<9} {:>8}  KEY", "REVISION", "TIME", "CHANGE", "BYTES")?;
         }
         for version in &versions.list {
             let change = match version.change {
-                Change::InBackup => "existing",
+                Change::Existing => "existing",
                 Change::Created => "created",
                 Change::Modified => "modified",
                 Change::Deleted => "deleted",
             };
             let (revision, time, bytes) =
-                (version.revision, format_time(version.time_ms), version.bytes);
-            let (key, cluster) = (version.key.escape_ascii(), format!("{:x}", version.cluster_id));
+                (version.revision, version.origin.time_ms.map(format_time), version.bytes);
+            let (key, cluster) =
+                (version.key.escape_ascii(), format!("{:x}", version.origin.cluster_id));
             if self.output == Output::Json {
                 let line = json!({
                     "revision": revision, "time": time, "change": change, "valueBytes": bytes,
@@ -118,10 +130,11 @@ impl History {
                 writeln!(out, "{line}")?;
                 continue;
             }
-            if cluster_id.replace(version.cluster_id) != Some(version.cluster_id) {
+            if cluster_id.replace(version.origin.cluster_id) != Some(version.origin.cluster_id) {
                 writeln!(out, "in cluster {cluster}:")?;
             }
-            writeln!(out, "{revision:<12} {time} {change:<9} {bytes:>8}  {key}")?;
+            let time = time.as_deref().unwrap_or("-");
+            writeln!(out, "{revision:<12} {time:<24} {change:<9} {bytes:>8}  {key}")?;
         }
         Ok(())
     }

@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::fmt;
 use std::os::unix::ffi::OsStrExt;
 
+use mainstay_engine::request::KeyRange;
 use mainstay_machinery::schema::{Resource, Schema};
 
 use crate::failure::Failure;
@@ -51,6 +52,14 @@ impl Subject {
         };
         let key = |directory: &String| format!("{ROOT}/{directory}/{name}").into_bytes();
         Ok(Subject { keys: directories.iter().map(key).collect(), is_prefix: name.is_empty() })
+    }
+
+    pub(super) fn ranges(&self) -> Vec<KeyRange> {
+        let range = |key: &Vec<u8>| match self.is_prefix {
+            true => KeyRange::prefix(key),
+            false => KeyRange::Single(key.clone().into()),
+        };
+        self.keys.iter().map(range).collect()
     }
 
     pub(super) fn contains(&self, key: &[u8]) -> bool {

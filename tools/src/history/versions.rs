@@ -1,4 +1,4 @@
-//! Collects the versions of some keys from archives and their oldest backups.
+//! Collects the versions of some keys, and chooses the one to print.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -12,27 +12,35 @@ use crate::failure::Failure;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Change {
-    /// The version is older than the archive, and its time is the backup's.
-    InBackup,
+    /// The version is from a backup, or from before a compaction.
+    Existing,
     Created,
     Modified,
     Deleted,
 }
 
+/// Where a version was found.
+#[derive(Clone, Copy)]
+pub(super) struct Origin {
+    /// Counts the archives, oldest first.
+    pub(super) number: usize,
+    pub(super) cluster_id: u64,
+    pub(super) time_ms: Option<i64>,
+}
+
 /// A version without its value.
 pub(super) struct Version {
-    span: usize,
-    pub(super) cluster_id: u64,
+    pub(super) origin: Origin,
     pub(super) revision: Revision,
-    pub(super) time_ms: i64,
     pub(super) change: Change,
     pub(super) key: Bytes,
     pub(super) bytes: usize,
 }
 
-#[derive(Default)]
-pub(super) struct Versions {
-    /// Oldest first.
+pub(super) struct Versions<'a> {
+    pub(super) subject: &'a Subject,
+    /// Present if a version will be printed, and then its revision if one was given.
+    wanted: Option<Option<Revision>>,
     pub(super) list: Vec<Version>,
     pub(super) problems: Vec<Problem>,
     /// The versions that may be printed, by cluster and key. Only they keep their values.
@@ -41,65 +49,76 @@ pub(super) struct Versions {
     seen: HashSet<(u64, Revision, Bytes, u32)>,
 }
 
-impl Versions {
-    /// `wanted` is present if a version will be printed, and then has its revision if one was given.
-    pub(super) fn read(
-        spans: &[Span],
-        subject: &Subject,
-        wanted: Option<Option<Revision>>,
-    ) -> Versions {
-        let mut versions = Versions::default();
-        let mut add = |span: usize, record: &Record, time_ms, is_in_backup| {
-            if subject.contains(record.key()) {
-                let change = match record.version() {
-                    _ if is_in_backup => Change::InBackup,
-                    0 => Change::Deleted,
-                    1 => Change::Created,
-                    _ => Change::Modified,
-                };
-                let (cluster_id, revision) =
-                    (spans[span].archive.cluster_id, record.mod_revision());
-                let (key, bytes) = (Bytes::copy_from_slice(record.key()), record.value().len());
-                let version = Version { span, cluster_id, revision, time_ms, change, key, bytes };
-                versions.add(version, record, wanted);
-            }
+impl Versions<'_> {
+    pub(super) fn new(subject: &Subject, wanted: Option<Option<Revision>>) -> Versions<'_> {
+        let (list, problems, candidates, seen) = Default::default();
+        Versions { subject, wanted, list, problems, candidates, seen }
+    }
+
+    /// Adds what archives and their oldest backups have. Returns a description of those.
+    pub(super) fn add_archives(&mut self, spans: &[Span]) -> String {
+        let origin = |number: usize, time_ms| Origin {
+            number,
+            cluster_id: spans[number].archive.cluster_id,
+            time_ms: Some(time_ms),
         };
-        let mut problems = scan(spans, |span, block| {
+        self.problems = scan(spans, |number, block| {
             let effects = block.batches.iter().flat_map(|batch| batch.effects());
             for change in effects.flat_map(|effect| &effect.changes) {
-                add(span, &change.record, block.latest_ms, false);
+                self.add_change(origin(number, block.latest_ms), &change.record);
             }
         });
         for (number, span) in spans.iter().enumerate() {
             for (path, base) in &span.bases {
-                let visit = |record| add(number, &record, base.time_ms, true);
+                let visit = |record| self.add_existing(origin(number, base.time_ms), &record);
                 match read_backup(path, base, false, visit) {
                     // After a gap or damage, a later backup may have versions that the archive lacks.
-                    Ok(_) if problems.is_empty() => break,
+                    Ok(_) if self.problems.is_empty() => break,
                     Ok(_) => {}
-                    Err(error) => problems.push(Problem::new(span, 0, error)),
+                    Err(error) => self.problems.push(Problem::new(span, 0, error)),
                 }
             }
         }
-        versions.list.sort_by_key(|version| (version.span, version.revision));
-        Versions { problems, ..versions }
+        spans.iter().fold("the archive:".to_owned(), |text, span| format!("{text}\n  {span}"))
     }
 
-    fn add(&mut self, version: Version, record: &Record, wanted: Option<Option<Revision>>) {
-        let (cluster_id, revision, key) = (version.cluster_id, version.revision, &version.key);
-        let content = payload_crc(record.value()) ^ u32::from(record.is_tombstone());
-        if !self.seen.insert((cluster_id, revision, key.clone(), content)) {
+    pub(super) fn add_existing(&mut self, origin: Origin, record: &Record) {
+        self.add(origin, record, Change::Existing);
+    }
+
+    pub(super) fn add_change(&mut self, origin: Origin, record: &Record) {
+        let change = match record.version() {
+            0 => Change::Deleted,
+            1 => Change::Created,
+            _ => Change::Modified,
+        };
+        self.add(origin, record, change);
+    }
+
+    fn add(&mut self, origin: Origin, record: &Record, change: Change) {
+        if !self.subject.contains(record.key()) {
             return;
         }
-        if !record.is_tombstone() && wanted.is_some_and(|it| it.is_none_or(|it| it == revision)) {
-            let known = self.candidates.entry((cluster_id, key.clone())).or_default();
-            known.push((version.span, record.clone()));
-            if wanted == Some(None) {
-                known.sort_by_key(|(span, record)| (*span, record.mod_revision()));
+        let (key, revision) = (Bytes::copy_from_slice(record.key()), record.mod_revision());
+        let content = payload_crc(record.value()) ^ u32::from(record.is_tombstone());
+        if !self.seen.insert((origin.cluster_id, revision, key.clone(), content)) {
+            return;
+        }
+        let is_wanted = self.wanted.is_some_and(|wanted| wanted.is_none_or(|it| it == revision));
+        if is_wanted && change != Change::Deleted {
+            let known = self.candidates.entry((origin.cluster_id, key.clone())).or_default();
+            known.push((origin.number, record.clone()));
+            if self.wanted == Some(None) {
+                known.sort_by_key(|(number, record)| (*number, record.mod_revision()));
                 known.drain(..known.len() - 1);
             }
         }
-        self.list.push(version);
+        self.list.push(Version { origin, revision, change, key, bytes: record.value().len() });
+    }
+
+    /// Puts the oldest first.
+    pub(super) fn sort(&mut self) {
+        self.list.sort_by_key(|version| (version.origin.number, version.revision));
     }
 
     /// The version at `revision`, or else the last one that has a value.
@@ -108,9 +127,7 @@ impl Versions {
             records.iter().map(|(_, record)| (*cluster_id, record))
         });
         match (&candidates.collect::<Vec<_>>()[..], revision) {
-            ([], None) => {
-                Err(Failure::other("the archive has the deletion, but no earlier version"))
-            }
+            ([], None) => Err(Failure::other("only the deletion is known, and no earlier version")),
             ([], Some(revision)) => {
                 let is_earlier =
                     |it: &&Version| it.revision < revision && it.change != Change::Deleted;

@@ -5,7 +5,9 @@ use std::process::Command;
 use mainstay_proto::lease::{LeaseRevokeRequest, LeaseRevokeResponse};
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, block_on};
-use mainstay_tests::migration::{fill, keys_at, look, look_at, refused, text, tool};
+use mainstay_tests::migration::{
+    compact_and_go_on, fill, keys_at, look, look_at, refused, text, tool,
+};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 
 use super::{
@@ -107,4 +109,27 @@ fn archiving_needs_a_backup_directory() {
     store.args(["store", "--backup-archive", "--listen-client-urls=http://127.0.0.1:0"]);
     let output = store.arg("--data-dir").arg(data.path()).output().unwrap();
     assert!(String::from_utf8_lossy(&output.stderr).contains("needs --backup-dir"), "{output:?}");
+}
+
+#[test]
+fn a_running_server_has_the_history_since_its_last_compaction() {
+    let data = Directory::new();
+    let server = Mainstay::store(data.path(), &[]);
+    let compacted = block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        fill(&client).await;
+        compact_and_go_on(&client).await
+    });
+    let history =
+        |flags: &[&str]| tool(&[&["history", "--endpoints", &server.etcd], flags].concat());
+    let listed = history(&["/registry/pods/namespace-3/pod-3"]);
+    let changes = listed.lines().skip(1).map(|line| line.split_whitespace().nth(2).unwrap());
+    assert_eq!(Vec::from_iter(changes), ["existing", "deleted", "created"], "{listed}");
+    let kept = block_on(async { keys_at(&Client::connect(&server.etcd).await, compacted).await });
+    let existing = history(&["", "--prefix"]).matches(" existing ").count();
+    assert_eq!(existing, kept.unwrap().kvs.len());
+    // The last revision has deleted it.
+    assert_eq!(history(&["/registry/pods/namespace-5/pod-5", "-o", "value"]), "x".repeat(65));
+    let error = refused(&["history", "--endpoints", &server.etcd, "/absent"]);
+    assert!(error.contains(&format!("revisions {compacted} to")), "{error}");
 }
