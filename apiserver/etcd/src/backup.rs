@@ -123,9 +123,7 @@ impl Schedule {
                 let _absent = fs::remove_file(&draft);
                 return Err(error);
             }
-            let target = schedule.unused_path(cluster_id, time)?;
-            fs::rename(&draft, &target)?;
-            File::open(&schedule.directory)?.sync_all()?;
+            let target = schedule.publish(&draft, cluster_id, time)?;
             if let Some(base) = base {
                 base.record(&target);
             }
@@ -142,12 +140,22 @@ impl Schedule {
         Ok(())
     }
 
-    /// The path for `time` or the next free second. An archive may continue an existing file.
-    fn unused_path(&self, cluster_id: u64, mut time: OffsetDateTime) -> io::Result<PathBuf> {
+    /// Durably names `draft` after `time`, or after the next second that has no backup. An archive
+    /// may continue the existing one.
+    fn publish(
+        &self,
+        draft: &Path,
+        cluster_id: u64,
+        mut time: OffsetDateTime,
+    ) -> io::Result<PathBuf> {
+        let directory = File::open(&self.directory)?;
+        // Against members that share the directory. Without it, a restore notices the wrong file.
+        let _unsupported = directory.lock();
         loop {
             let path = self.directory.join(file_name(cluster_id, time));
             if !path.try_exists()? {
-                return Ok(path);
+                fs::rename(draft, &path)?;
+                return directory.sync_all().map(|()| path);
             }
             time += Duration::from_secs(1);
         }
