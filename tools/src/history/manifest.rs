@@ -148,3 +148,41 @@ fn remove(object: &mut Object, path: &[&str], names: &[&str]) {
         object.remove(first);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// What `yaml` prints for an object that is stored as protobuf, as kube-apiserver stores it.
+    fn printed(kind: &str, fields: &str) -> String {
+        let text = format!("{{apiVersion: v1, kind: {kind}, {fields}}}");
+        let object = yaml::parse_untyped(text.as_bytes()).unwrap();
+        let schema = Schema::builtin();
+        let type_id = schema.type_named(&format!("io.k8s.api.core.v1.{kind}")).unwrap();
+        let stored = protobuf::encode_object(schema, type_id, &object);
+        yaml(&Record::new(b"/registry/a", &stored, 2, 2, 1, 0), None).unwrap()
+    }
+
+    #[test]
+    fn what_belongs_to_the_deleted_object_is_left_out() {
+        let metadata = "metadata: {name: a, uid: b, generation: 3, finalizers: [orphan, x/kept], \
+                        deletionTimestamp: '2030-01-31T09:30:00Z'}";
+        for (kind, fields, expected) in [
+            ("ConfigMap", "data: {a: 'no'}", "data:\n  a: \"no\"\n"),
+            ("Pod", "spec: {ephemeralContainers: [{name: gone}], hostname: h}", "  hostname: h\n"),
+            (
+                "PersistentVolume",
+                "spec: {claimRef: {name: c, uid: gone}}",
+                "claimRef:\n    name: c\n",
+            ),
+            ("Namespace", "status: {phase: gone}", "kind: Namespace\n"),
+        ] {
+            let text = printed(kind, &format!("{metadata}, {fields}"));
+            assert!(text.contains("metadata:\n  finalizers:\n  - x/kept\n  name: a\n"), "{text}");
+            assert!(
+                text.contains(expected) && !text.contains("gone") && !text.contains("uid"),
+                "{text}"
+            );
+        }
+    }
+}

@@ -102,7 +102,8 @@ fn an_unreachable_archive_catches_up_after_a_compaction_and_a_restart() {
     fs::rename(&site.backups, &aside).unwrap();
     let early = put(&server.etcd, "early", "1");
     let last = outdate_the_wal(&server, &site.data);
-    wait_for("failures are counted", || metric(&server.etcd, "failures_total") >= 3);
+    let failures = metric(&server.etcd, "failures_total");
+    wait_for("failures are counted", || metric(&server.etcd, "failures_total") >= failures + 3);
     assert!(metric(&server.etcd, "revision") < early && has_first_segment(&site.data));
     assert!(server.stderr().contains("archiving the WAL to"), "{}", server.stderr());
     server.kill();
@@ -122,7 +123,7 @@ fn a_gap_is_named_and_a_new_archive_starts_after_it() {
         let server = site.start();
         wait_for("a new archive has a backup", || site.files("base").len() == bases);
         assert!(metric(&server.etcd, "last_gap_timestamp_seconds") > 0);
-        assert!(server.stderr().contains("the WAL archive has a gap"), "{}", server.stderr());
+        wait_for("it is logged", || server.stderr().contains("the WAL archive has a gap"));
         server
     };
     let server = site.start();
@@ -173,12 +174,11 @@ fn writes_do_not_wait_for_a_stalled_or_full_archive() {
     let server = site.start();
     let write = || (0..50).map(|_| put(&server.etcd, "key", &"x".repeat(10_000))).max().unwrap();
     let frozen = disk.freeze();
-    let complete = metric(&server.etcd, "last_success_timestamp_seconds");
     let now = || std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() as i64;
-    let first = write();
-    wait_for("the archive is seconds behind", || write() > 0 && now() > complete + 2);
+    let (frozen_at, first) = (now(), write());
+    wait_for("the archive is seconds behind", || write() > 0 && now() > frozen_at + 2);
     assert!(metric(&server.etcd, "revision") < first);
-    assert!(metric(&server.etcd, "last_success_timestamp_seconds") <= complete + 1);
+    assert!(metric(&server.etcd, "last_success_timestamp_seconds") <= frozen_at);
     drop(frozen);
     wait_until_archived(&server.etcd, write());
 
@@ -244,7 +244,7 @@ fn every_member_archives_what_was_committed_and_nothing_else() {
         assert_eq!(restored(archive, "--to-revision=latest"), expected);
     }
     assert!(site.files("wal").iter().all(|path| !has_bytes(path, marked(0).as_bytes())));
-    assert_eq!(site.history("key").len(), 3);
+    assert_eq!(site.history("key").len() as i64, expected.keys[0].version);
     assert_refused(&archives[leader], &[&while_stopped], &["while this member was stopped"]);
     assert_eq!(restored(&archives[followers[0]], &while_stopped).revision, missed);
 }

@@ -1,5 +1,6 @@
 //! What restores and `history` make of intact archives.
 
+use std::path::Path;
 use std::process::Command;
 
 use mainstay_proto::lease::{LeaseRevokeRequest, LeaseRevokeResponse};
@@ -92,8 +93,9 @@ fn the_archive_reaches_back_to_the_oldest_backup_that_is_kept() {
     let last = put(&server.etcd, "busy", "2");
     assert!(server.stop().success());
 
-    assert_eq!((site.files("db").len(), site.files("base").len()), (2, 2));
-    assert!(site.files("wal").len() <= 4, "{:?}", site.files("wal"));
+    // The stop may have come between a backup and the deletion of the oldest.
+    assert!(["db", "base"].iter().all(|kind| (2..=3).contains(&site.files(kind).len())));
+    assert!(site.files("wal").len() <= 5, "{:?}", site.files("wal"));
     tool(&["archive", text(&site.backups)]);
     assert_refused(&site.backups, &[&to_revision(old)], &["is not in the archive"]);
     assert_eq!(site.history("old"), [(old, "existing".to_owned())]);
@@ -132,4 +134,33 @@ fn a_running_server_has_the_history_since_its_last_compaction() {
     assert_eq!(history(&["/registry/pods/namespace-5/pod-5", "-o", "value"]), "x".repeat(65));
     let error = refused(&["history", "--endpoints", &server.etcd, "/absent"]);
     assert!(error.contains(&format!("revisions {compacted} to")), "{error}");
+}
+
+/// The fixture must never be written again: a later format gets one of its own.
+#[test]
+fn an_archive_of_format_1_is_read_whole() {
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/archive-1");
+    let listed = tool(&["history", "/", "--prefix", "--backup-dir", text(&fixture)]);
+    assert_eq!(listed, std::fs::read_to_string(fixture.join("history.txt")).unwrap());
+    let time = |revision: &str| {
+        let line = listed.lines().find(|line| line.starts_with(revision)).unwrap();
+        format!("--to-time={}", line.split_whitespace().nth(1).unwrap())
+    };
+    for (target, revision, keys, leases) in [
+        (to_revision(2), 2, &["/a=1"][..], 0),
+        (time("4 "), 4, &["/a=2", "/leased=1"], 1),
+        ("--to-revision=latest".to_owned(), 7, &["/b=1"], 0),
+    ] {
+        let found = restored(&fixture, &target);
+        let pairs = found
+            .keys
+            .iter()
+            .map(|kv| format!("{}={}", kv.key.escape_ascii(), kv.value.escape_ascii()));
+        assert_eq!(Vec::from_iter(pairs), keys, "{target}");
+        assert_eq!((found.revision, found.leases.len()), (revision, leases), "{target}");
+    }
+    let data = Directory::new();
+    let report =
+        tool(&["restore", text(&fixture), "--to-revision=5", "--data-dir", text(data.path())]);
+    assert!(report.contains("0 leases, 0 users, 1 roles"), "{report}");
 }
