@@ -21,7 +21,7 @@ use mainstay_machinery::status::ApiError;
 use super::authn::User;
 use super::authz::reconcile::Step;
 use super::limits::SYSTEM_OBJECTS_INTERVAL;
-use super::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::registry::{Registry, Target};
 use super::server::KubeOptions;
 use super::{authz, endpoint_reconciler, fairness};

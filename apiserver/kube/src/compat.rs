@@ -6,12 +6,14 @@ use mainstay_machinery::gates::Gates;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-pub use crate::filters::{chain, cors, deadline};
+pub use crate::filters::{chain, deadline};
+pub use crate::options::cors;
 pub use crate::handlers::{health, non_resource as documents};
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 pub use crate::registry::subresources::scale;
 use crate::registry::{Registry, Target, storage_error};
-pub use crate::response::{encoding, lists, shape};
+use crate::encoding;
+pub use crate::response::{lists, shape};
 
 pub mod callout {
     pub use crate::webhook::{Callee, ServiceAddress, resolve};
@@ -97,14 +99,14 @@ impl crate::controllers::namespace::conditions::Remaining {
     }
 }
 
-impl crate::filters::cors::CorsPolicy {
+impl crate::options::cors::CorsPolicy {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `response_headers`")]
     pub fn tell(
         &self,
         method: &http::Method,
         request: &http::HeaderMap,
-    ) -> (crate::filters::cors::CorsRequest, http::HeaderMap) {
+    ) -> (crate::options::cors::CorsRequest, http::HeaderMap) {
         self.response_headers(method, request)
     }
 }
@@ -206,7 +208,7 @@ impl crate::registry::Registry {
     #[deprecated(note = "renamed to `decode_cached`")]
     pub fn look_at(
         &self,
-        entry: &crate::registry::catalog::Entry,
+        entry: &crate::catalog::Entry,
         stored: &crate::storage::Stored,
     ) -> Result<std::rc::Rc<mainstay_machinery::object::Object>, mainstay_machinery::status::ApiError>
     {
@@ -217,7 +219,7 @@ impl crate::registry::Registry {
     #[deprecated(note = "renamed to `store_fast_update`")]
     pub async fn store_renewal(
         &self,
-        entry: &crate::registry::catalog::Entry,
+        entry: &crate::catalog::Entry,
         update: &crate::registry::FastUpdate,
     ) -> Result<Option<crate::storage::Stored>, mainstay_machinery::status::ApiError> {
         self.store_fast_update(entry, update).await
@@ -243,7 +245,7 @@ impl<'a> crate::admission::extension::attributes::Attributes<'a> {
     #[deprecated(note = "renamed to `to_version`")]
     pub async fn show(
         &self,
-        entry: &std::rc::Rc<crate::registry::catalog::Entry>,
+        entry: &std::rc::Rc<crate::catalog::Entry>,
         objects: crate::admission::extension::attributes::Objects<'_>,
     ) -> Result<
         crate::admission::extension::attributes::VersionedObjects,
@@ -263,18 +265,18 @@ impl<'a> crate::controllers::event::WatchEvent<'a> {
 
 #[doc(hidden)]
 pub mod by_node {
-    pub use crate::registry::index::Indexes as ByNode;
+    pub use crate::reader::index::Indexes as ByNode;
 }
 
-impl crate::registry::index::Indexes {
+impl crate::reader::index::Indexes {
     #[doc(hidden)]
     #[deprecated(note = "`ListReader` uses the indexes")]
     pub async fn list(
         &self,
-        entry: &std::rc::Rc<crate::registry::catalog::Entry>,
+        entry: &std::rc::Rc<crate::catalog::Entry>,
         node: &str,
     ) -> Result<Option<crate::storage::Page>, crate::storage::StorageError> {
-        self.on_node(entry, "", node, crate::registry::index::Freshness::Linearizable).await
+        self.on_node(entry, "", node, crate::reader::index::Freshness::Linearizable).await
     }
 }
 
@@ -285,8 +287,8 @@ pub mod allocate {
     use mainstay_machinery::object::Object;
     use mainstay_machinery::status::ApiError;
 
-    use crate::registry::catalog::Entry;
-    use crate::registry::context::WriteContext;
+    use crate::catalog::Entry;
+    use crate::write_context::WriteContext;
     use crate::registry::hooks::Allocator as _;
     use crate::registry::{Registry, storage_error};
     use crate::storage::{Attempts, Written};

@@ -9,7 +9,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::registry::catalog::Entry;
+use crate::catalog::Entry;
 use super::registry::{Registry, storage_error};
 use super::storage::informer::{self, Informer};
 use super::storage::list_each;

@@ -3,6 +3,15 @@
 //! A request passes the `filters` and reaches one of the `handlers`. That calls the `registry`, which
 //! implements the verbs common to all resources on a `storage`, and builds a `response`.
 
+pub mod catalog;
+pub mod encoding;
+mod kubelets;
+pub mod metadata;
+pub mod reader;
+mod remotes;
+mod services;
+mod tasks;
+pub mod write_context;
 pub mod admission;
 pub mod aggregation;
 pub mod allocator;
@@ -42,7 +51,7 @@ pub mod webhook;
 
 #[doc(hidden)]
 pub use compat::{
-    allocate as released_allocator, callout, chain, cors, deadline, dispatch, documents, encoding,
+    allocate as released_allocator, callout, chain, cors, deadline, dispatch, documents,
     external, health, lists, shape,
 };
 pub use server::{Kube, KubeOptions};

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use crate::registry::catalog::{Catalog, Entry};
+use crate::catalog::{Catalog, Entry};
 use crate::storage::{LocalFuture, Page, Stored};
 
 /// Where a read is served.

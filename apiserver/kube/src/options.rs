@@ -1,12 +1,15 @@
 //! Operator settings for serving requests and storing objects.
 
+pub mod cors;
+pub(crate) mod port_range;
+
 use std::time::Duration;
 
 use mainstay_machinery::schema::RuntimeConfig;
 use mainstay_resources::Features;
 
 use super::allocator::PortRange;
-use crate::filters::cors::CorsPolicy;
+use self::cors::CorsPolicy;
 use crate::limits::WATCH_SECONDS_MAX;
 use crate::random::Random;
 

@@ -14,7 +14,7 @@ use mainstay_net::ConnectionInfo;
 use super::audit::AuditContext;
 use super::fairness::Turn;
 use super::random::Random;
-use super::registry::context::Warnings;
+use crate::write_context::Warnings;
 use super::response::AUDIT_ID;
 
 /// A request's head, parsed path and query, and the state that the chain collects for it.

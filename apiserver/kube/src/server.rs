@@ -1,8 +1,8 @@
 //! The Kubernetes API server of one core: its options and parts.
 
+pub(crate) mod startup;
 pub(crate) mod drain;
 mod leaderless;
-mod tasks;
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::net::SocketAddr;
@@ -31,9 +31,9 @@ use super::discovery::openapi::CustomOpenApi;
 use super::fairness::{self, Fairness};
 use super::options::{ApiOptions, RegistryOptions, ServingOptions};
 use super::proxy::{KubeletOptions, Kubelets};
-use super::registry::catalog::Catalog;
-use super::registry::index::Indexes;
-use super::registry::normalize::normalizer;
+use crate::catalog::Catalog;
+use crate::reader::index::Indexes;
+use crate::reader::normalize::normalizer;
 use super::registry::{ObjectCache, Registry};
 use super::shared_caches::SharedCaches;
 use super::slices::Slices;

@@ -3,8 +3,8 @@
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use crate::registry::form_cache::FormCache;
-use crate::registry::index::IndexTable;
+use crate::reader::form_cache::FormCache;
+use crate::reader::index::IndexTable;
 use crate::storage::cache::Versions;
 use crate::watch::FeedTable;
 

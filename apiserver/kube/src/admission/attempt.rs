@@ -12,7 +12,7 @@ use crate::authz::{Attributes, Decision};
 use crate::lister::Lister;
 use crate::random::Random;
 use crate::registry::Target;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::storage::LocalFuture;
 
 /// What plugins need from the server besides its objects.

@@ -12,7 +12,7 @@ use super::extension::attributes::{Attributes, Objects, Operation};
 use super::extension::options;
 use super::extension::reinvocation::Rounds;
 use crate::authn::User;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::hooks::Deletion;
 use crate::registry::subresources::scale::{scale_of, set_replicas};
 use crate::registry::{Registry, Target};

@@ -10,7 +10,7 @@ use crate::authz;
 use crate::authz::{Attributes, Decision};
 use crate::lister::Read;
 use crate::random::Random;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::hooks::{Admission, Charge, Deletion};
 use crate::registry::{Registry, Target};
 use crate::storage::{LocalFuture, SideWrite};

@@ -47,7 +47,7 @@ pub use self::settings::Settings;
 use super::authn::User;
 use super::authz::escalation;
 use super::authz::node::{LEASE_NAMESPACE, node_of};
-use super::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::registry::{Registry, Target};
 #[doc(hidden)]
 pub use crate::compat::{check_create, check_update};

@@ -13,7 +13,7 @@ use mainstay_podsecurity::{BadLabel, Level, LevelVersion, Policy, detailed, eval
 use super::attempt::{WriteRequest, is_core, is_pod};
 use crate::limits::{CHECKED_PODS, CHECKED_PODS_MS};
 use crate::registry::Target;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 
 /// The prefix of audit annotations.
 const ANNOTATION: &str = "pod-security.kubernetes.io/";

@@ -13,8 +13,8 @@ use super::objects::Condition;
 use super::{Remote, resolve};
 use crate::registry::lifecycle::LOCAL_API_SERVICE_MESSAGE;
 use crate::server::Kube;
-use crate::webhook::service;
-use crate::webhook::service::port_name;
+use crate::services;
+use crate::services::port_name;
 
 /// A healthy server responds quickly.
 const TIMEOUT: Duration = Duration::from_secs(5);

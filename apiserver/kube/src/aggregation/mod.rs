@@ -11,7 +11,6 @@ mod describe;
 mod forward;
 mod informer;
 mod objects;
-mod priorities;
 mod register;
 mod resolve;
 

@@ -12,8 +12,8 @@ use mainstay_machinery::status::ApiError;
 
 use super::{GROUP, PLURAL};
 use crate::authn::User;
-use crate::registry::catalog::Entry;
-use crate::registry::context::WriteContext;
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
 use crate::registry::{Registry, Target, storage_error};
 
 const MANAGER: &str = "kube-apiserver";

@@ -12,7 +12,8 @@ use mainstay_resources::address_range::{AddressRange, family_of};
 
 use super::{SERVICE, ranges, taken_addresses};
 use crate::bootstrap::server_context;
-use crate::registry::{Registry, Target, managed, storage_error};
+use crate::registry::{Registry, Target, storage_error};
+use crate::metadata::managed;
 use crate::storage::{SideWrite, Stored, keys};
 
 /// Random picks before all allocated addresses are listed.

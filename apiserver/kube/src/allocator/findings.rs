@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::PortRange;
 use super::addresses::{self, ServiceName};
 use crate::authn::User;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::{Registry, Target};
 
 /// A Service as an Event refers to it.

@@ -8,7 +8,6 @@ mod addresses;
 mod findings;
 mod ip_families;
 mod node_ports;
-mod port_range;
 pub(crate) mod repair;
 #[cfg(test)]
 mod tests;
@@ -22,12 +21,12 @@ use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::address_range::AddressRange;
 
 use crate::lister::Read;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use crate::registry::hooks::Allocator;
 use crate::registry::{Registry, storage_error};
 use crate::storage::{SideWrite, Stored, keys, list_each};
 
-pub use self::port_range::PortRange;
+pub use crate::options::port_range::PortRange;
 
 const SERVICE: Named<'_> = Named { group: "", kind: "Service" };
 const NO_RANGE: &str = "the provided network does not match the current range";

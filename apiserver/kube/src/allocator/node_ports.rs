@@ -13,7 +13,7 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{object, value};
 use prost::Message;
 
-use super::port_range::PortRange;
+use crate::options::port_range::PortRange;
 use crate::registry::{Registry, storage_error};
 use crate::storage::{SideWrite, Stored};
 

@@ -17,7 +17,7 @@ use mainstay_resources::address_range::AddressRange;
 use super::addresses::{self, Allocation};
 use super::findings::{Finding, Service};
 use super::node_ports::{self, StoredBitmap};
-use super::port_range::PortRange;
+use crate::options::port_range::PortRange;
 use super::{other_ranges, scan};
 use crate::limits::{REPAIR_BACKOFF, REPAIR_GRACE, REPAIR_INTERVAL};
 use crate::registry::{Registry, storage_error};

@@ -26,10 +26,11 @@ use super::policy::{Level, Ruling, Stage};
 use crate::authn::User;
 use crate::authz::authorizers::Decision;
 use crate::fairness::is_long_running;
-use crate::registry::context::Warnings;
+use crate::write_context::Warnings;
 use crate::request_context::RequestContext;
 use crate::response;
-use crate::response::{HttpResponse, encoding};
+use crate::response::HttpResponse;
+use crate::encoding;
 
 /// The largest response body that is captured.
 const RESPONSE_BYTES: usize = 32 << 20;

@@ -17,7 +17,7 @@ use super::bearer::{Authenticated, TokenResult, secret_text};
 use super::{Authentication, User};
 use crate::limits::TOKEN_QUORUM_WAIT;
 use crate::lister::{Lister, Read};
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use crate::registry::{Registry, Target};
 use crate::storage::Stored;
 

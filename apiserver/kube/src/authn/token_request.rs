@@ -9,8 +9,9 @@ use mainstay_machinery::status::{ApiError, FieldError, Named};
 
 use super::Settings;
 use super::accounts::{self, KINDS};
-use crate::registry::context::WriteContext;
-use crate::registry::{Registry, Target, managed};
+use crate::write_context::WriteContext;
+use crate::registry::{Registry, Target};
+use crate::metadata::managed;
 
 const REQUEST: Named<'_> = Named { group: "authentication.k8s.io", kind: "TokenRequest" };
 const REQUEST_TYPE: &str = "io.k8s.api.authentication.v1.TokenRequest";

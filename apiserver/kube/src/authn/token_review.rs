@@ -7,8 +7,9 @@ use mainstay_machinery::status::ApiError;
 
 use super::{Authentication, bearer};
 use crate::authz::reviews::user_info;
-use crate::registry::context::WriteContext;
-use crate::registry::{Registry, Target, managed};
+use crate::write_context::WriteContext;
+use crate::registry::{Registry, Target};
+use crate::metadata::managed;
 
 pub async fn review_token(
     registry: &Registry,
@@ -17,7 +18,7 @@ pub async fn review_token(
     mut review: Object,
     context: &WriteContext,
 ) -> Result<Object, ApiError> {
-    crate::registry::new_object::wipe_new(&mut review);
+    crate::metadata::new_object::wipe_new(&mut review);
     let token = object::text_at(&review, &["spec", "token"]).to_owned();
     if token.is_empty() {
         let reason = "token is required for TokenReview in authentication";

@@ -12,8 +12,9 @@ use super::rule::Rule;
 pub use super::user_info::user_info;
 use super::{Attributes, decide, review_rules};
 use crate::authn::User;
-use crate::registry::context::WriteContext;
-use crate::registry::{Registry, Target, create, managed};
+use crate::write_context::WriteContext;
+use crate::registry::{Registry, Target, create};
+use crate::metadata::managed;
 
 /// Evaluates a review of the target's kind.
 pub async fn review(
@@ -24,7 +25,7 @@ pub async fn review(
     context: &WriteContext,
 ) -> Result<Object, ApiError> {
     let kind = target.entry.resource.kind.as_str();
-    crate::registry::new_object::wipe_new(&mut review);
+    crate::metadata::new_object::wipe_new(&mut review);
     review.remove("status");
     create::check_namespace(target, &mut review)?;
     match kind {

@@ -14,7 +14,7 @@ use super::manager::{ControllerManager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
-use crate::registry::list::ListReader;
+use crate::reader::list::ListReader;
 use crate::registry::{Registry, Target};
 
 const GROUP: &str = "rbac.authorization.k8s.io";

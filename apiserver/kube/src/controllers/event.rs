@@ -10,7 +10,7 @@ use mainstay_machinery::value;
 use memchr::memmem::{Finder, FinderRev};
 use serde::Deserialize;
 
-use crate::response::encoding;
+use crate::encoding;
 use crate::storage::keys::ROOT;
 
 /// How far into the stored bytes their metadata can begin: `kind` and `apiVersion` stand before it.

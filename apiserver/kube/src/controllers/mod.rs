@@ -4,6 +4,7 @@
 //! [`manager`] runs them. Each has a `notice` function that maps an event to tasks, and a `work`
 //! function that reconciles one.
 
+pub(crate) mod crd;
 pub mod accounts;
 pub mod aggregation;
 pub mod certificates;

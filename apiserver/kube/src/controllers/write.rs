@@ -13,8 +13,8 @@ use mainstay_machinery::status::ApiError;
 use crate::admission;
 use crate::admission::Deletion;
 use crate::authn::User;
-use crate::registry::catalog::Entry;
-use crate::registry::context::{Warnings, WriteContext};
+use crate::catalog::Entry;
+use crate::write_context::{Warnings, WriteContext};
 use crate::registry::{Registry, Target};
 use crate::storage::keys::ROOT;
 

@@ -5,7 +5,7 @@ use super::conversion::Conversion;
 use super::json_path::JsonPath;
 use super::schema::CustomSchema;
 use super::{cel, embedded, validate};
-use crate::registry::context::Warnings;
+use crate::write_context::Warnings;
 use mainstay_cel::Budget;
 use mainstay_cel::limits::COST_PER_OBJECT;
 use mainstay_json::Value;

@@ -22,7 +22,7 @@ use super::controller::{GROUP, LEVELS, SCHEMAS};
 use super::level::Level;
 use crate::authn::User;
 use crate::informer;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::{Registry, Target};
 
 const MANAGER: &str = "api-priority-and-fairness-config-producer-v1";

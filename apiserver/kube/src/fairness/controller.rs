@@ -19,8 +19,8 @@ use serde::de::DeserializeOwned;
 use super::{Configured, Fairness};
 use crate::authn::User;
 use crate::informer::read_all;
-use crate::registry::catalog::Entry;
-use crate::registry::context::WriteContext;
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
 use crate::registry::{Registry, Target};
 use crate::storage::informer::Informer;
 

@@ -14,7 +14,7 @@ use mainstay_machinery::request::path::RequestInfo;
 use super::counts::{FlowCounts, WATCHERS};
 use super::shared::{Shared, Watched};
 use crate::registry::Registry;
-use crate::registry::catalog::Catalog;
+use crate::catalog::Catalog;
 use crate::request_context::RequestContext;
 use crate::storage::Storage;
 

@@ -334,7 +334,7 @@ impl Fairness {
     pub(crate) async fn keep_measuring(
         &self,
         storage: &dyn crate::storage::Storage,
-        catalog: &crate::registry::catalog::Catalog,
+        catalog: &crate::catalog::Catalog,
         shutdown: &Shutdown,
     ) {
         estimate::keep_measuring(storage, catalog, &self.shared, shutdown).await;

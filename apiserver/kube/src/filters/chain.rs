@@ -19,8 +19,9 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
-use super::cors::CorsRequest;
-use super::{deadline, shutdown, startup};
+use crate::options::cors::CorsRequest;
+use super::{deadline, shutdown};
+use crate::server::startup;
 use crate::authz::impersonation;
 use crate::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
 use crate::metrics::{Labels, Running};

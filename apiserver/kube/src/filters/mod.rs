@@ -2,7 +2,5 @@
 //! control and authorization are large enough for folders of their own.
 
 pub mod chain;
-pub mod cors;
 pub mod deadline;
 mod shutdown;
-pub(crate) mod startup;

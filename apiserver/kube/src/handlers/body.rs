@@ -10,8 +10,8 @@ use mainstay_machinery::{codec, object};
 
 use super::ResourceRequest;
 use crate::limits::INLINE_BODY_BYTES;
-use crate::registry::context::WriteContext;
-use crate::response::encoding::BodyFormat;
+use crate::write_context::WriteContext;
+use crate::encoding::BodyFormat;
 
 impl ResourceRequest<'_> {
     pub(super) fn decode(

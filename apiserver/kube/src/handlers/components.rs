@@ -16,7 +16,7 @@ use mainstay_net::client::{Bounds, Route, TlsOptions};
 use super::ResourceRequest;
 use crate::health;
 use crate::registry::Registry;
-use crate::registry::selection::Selection;
+use crate::reader::selection::Selection;
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
 

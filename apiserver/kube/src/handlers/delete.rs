@@ -9,9 +9,10 @@ use super::ResourceRequest;
 use crate::admission;
 use crate::admission::Deletion;
 use crate::registry::delete::{Deleted, success_status};
-use crate::registry::list::ListReader;
+use crate::reader::list::ListReader;
 use crate::response::shape::IncludeObject;
-use crate::response::{HttpResponse, encoding, lists};
+use crate::response::{HttpResponse, lists};
+use crate::encoding;
 
 impl ResourceRequest<'_> {
     pub(super) async fn delete(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {

@@ -1,5 +1,6 @@
 //! Routes a request to the handler of its verb, or to the non-resource paths.
 
+mod metrics;
 mod body;
 mod components;
 mod create;
@@ -28,7 +29,7 @@ use mainstay_machinery::status::ApiError;
 use self::target::find_target;
 use crate::authn::User;
 use crate::registry::Target;
-use crate::registry::context::{Warnings, WriteContext};
+use crate::write_context::{Warnings, WriteContext};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;

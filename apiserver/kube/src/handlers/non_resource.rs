@@ -14,7 +14,7 @@ use mainstay_net::metrics::endpoint;
 
 use crate::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
 use crate::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
-use crate::filters::startup;
+use crate::server::startup;
 use crate::health::Check;
 use crate::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use crate::request_context::RequestContext;

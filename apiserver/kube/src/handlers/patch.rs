@@ -7,7 +7,8 @@ use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
 use crate::registry::patch::PatchKind;
-use crate::response::{HttpResponse, encoding};
+use crate::response::HttpResponse;
+use crate::encoding;
 
 impl ResourceRequest<'_> {
     pub(super) async fn patch(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {

@@ -8,7 +8,7 @@ use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::update::Saved;
 use crate::response;
 use crate::response::shape::IncludeObject;

@@ -4,7 +4,7 @@ use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 
 use crate::registry::Target;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use crate::request_context::RequestContext;
 use crate::server::Kube;
 

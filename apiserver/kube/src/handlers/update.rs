@@ -14,7 +14,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
 use crate::limits::HEARTBEAT_BYTES;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::{FastUpdate, Registry, Target};
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};

@@ -1,8 +1,6 @@
 //! The Kubernetes API's `/metrics`, under kube-apiserver's names, and its status page.
 
 pub(crate) mod health;
-mod objects;
-mod page;
 mod requests;
 pub(crate) mod watch_cache;
 

@@ -7,7 +7,7 @@ use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::metrics::{Counter, Encoder, Gauge, Histogram, REGISTRY};
 
 use super::watch_cache::INDEXED_LISTS;
-use crate::registry::catalog::Catalog;
+use crate::catalog::Catalog;
 use crate::request_context::RequestContext;
 
 /// kube-apiserver's bucket bounds in seconds, preceded by five for faster requests.

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use mainstay_net::metrics::{Counter, Encoder, MetricType, REGISTRY};
 
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 const LABELS: [&str; 3] = ["group", "resource", "version"];
 

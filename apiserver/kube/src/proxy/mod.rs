@@ -7,7 +7,6 @@
 mod forward;
 mod headers;
 pub mod html;
-mod kubelets;
 mod locate;
 mod log;
 mod rewrite;

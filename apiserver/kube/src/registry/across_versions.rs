@@ -8,11 +8,12 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::{Conversion, Version, Versions};
 use mainstay_machinery::status::ApiError;
 
-use super::catalog::Entry;
-use super::context::WriteContext;
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
 use super::edit::Edit;
 use super::update::{Change, confine};
-use super::{Registry, Target, managed};
+use super::{Registry, Target};
+use crate::metadata::managed;
 use crate::limits::CONVERSIONS_PER_VERSION;
 
 impl Registry {

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::catalog::Entry;
-use super::context::WriteContext;
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
 use super::hooks::{Admission as _, Allocator as _, Charge};
 use super::{Registry, storage_error};
 use crate::lister::Read;

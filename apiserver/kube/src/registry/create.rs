@@ -8,11 +8,12 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{metadata, names, object, value};
 
 use super::commit::{Commit, Committed};
-use super::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::hooks::{Admission as _, Allocator as _, Charge};
 use super::offload::is_large;
 use super::update::Saved;
-use super::{Registry, Target, managed};
+use super::{Registry, Target};
+use crate::metadata::managed;
 use crate::limits::GENERATE_NAME_TRIES;
 use crate::storage::Stored;
 
@@ -25,7 +26,7 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
         check_namespace(target, &mut object)?;
-        super::new_object::wipe_new(&mut object);
+        crate::metadata::new_object::wipe_new(&mut object);
         warn_of_repeated_owners(&mut object, context);
         let tracked =
             self.compute(target, context, is_large(&object), [], |target, context, []| {
@@ -55,7 +56,7 @@ impl Registry {
         }
         let mut tries = GENERATE_NAME_TRIES;
         loop {
-            let generated = super::new_object::generated_name(&object, &self.random);
+            let generated = crate::metadata::new_object::generated_name(&object, &self.random);
             let mut attempt = object.clone();
             let retry = generated.is_some();
             if let Some(name) = generated {
@@ -79,7 +80,7 @@ impl Registry {
     ) -> Result<Saved, ApiError> {
         let entry = &target.entry;
         let version = object::metadata_mut(&mut object).remove("resourceVersion");
-        super::new_object::fill_new(&mut object, context.now, &self.random);
+        crate::metadata::new_object::fill_new(&mut object, context.now, &self.random);
         if entry.has_subresource("status") && !entry.strategy.keeps_status_on_create {
             object.remove("status");
         }
@@ -162,7 +163,7 @@ impl Registry {
 
 fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<FieldError> {
     let entry = &target.entry;
-    let mut errors = super::new_object::validate_new(object, entry);
+    let mut errors = crate::metadata::new_object::validate_new(object, entry);
     entry.features.apply_to(|| {
         errors.extend((entry.strategy.validate)(object));
         errors.extend((entry.strategy.validate_new)(object));

@@ -10,7 +10,7 @@ use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
 use mainstay_machinery::status::ApiError;
 
 use super::hooks::{Admission as _, Deletion};
-use super::list::ListReader;
+use crate::reader::list::ListReader;
 use super::{Registry, Target};
 use crate::limits::{DELETIONS_IN_FLIGHT, ORDERED_DELETIONS};
 use crate::storage::Stored;

@@ -8,7 +8,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::Versions;
 use mainstay_machinery::status::{ApiError, FieldError};
 
-use super::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::create::{check_namespace, dedup_owners_after_admission, warn_of_repeated_owners};
 use super::current::Current;
 use super::hooks::Admission as _;
@@ -16,7 +16,8 @@ use super::offload::is_large_value;
 use super::patch::{PatchKind, read_configuration};
 use super::patched::Patch;
 use super::update::{Change, Saved, check_name, check_version, requested_version};
-use super::{Registry, Target, managed};
+use super::{Registry, Target};
+use crate::metadata::managed;
 use crate::limits::CREATE_RACES;
 use crate::storage::{Attempts, Stored};
 

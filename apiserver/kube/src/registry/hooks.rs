@@ -7,8 +7,8 @@ use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::Target;
-use super::catalog::Entry;
-use super::context::{Warnings, WriteContext};
+use crate::catalog::Entry;
+use crate::write_context::{Warnings, WriteContext};
 use crate::lister::Read;
 use crate::storage::SideWrite;
 

@@ -5,8 +5,8 @@ use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_resources as resources;
 
-use super::catalog::Entry;
-use super::context::WriteContext;
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
 use super::delete::Plan;
 use crate::crd;
 

@@ -3,43 +3,27 @@
 
 mod across_versions;
 pub mod admin_access;
-mod cache;
-pub mod catalog;
 mod commit;
-pub mod context;
 pub mod create;
 mod current;
 pub mod delete;
 mod delete_collection;
 mod edit;
-pub(crate) mod form_cache;
 mod heartbeat;
 pub(crate) mod hooks;
-pub mod index;
 #[cfg(test)]
 mod kind_tests;
-mod lengths;
 pub(crate) mod lifecycle;
-pub mod list;
-mod lister;
-pub mod managed;
-pub mod new_object;
-pub(crate) mod normalize;
 pub(crate) mod offload;
 pub mod patch;
 mod patched;
-mod read;
 mod read_back;
 #[cfg(test)]
 pub(crate) mod round_trip_tests;
-pub mod selectable;
-pub mod selection;
-pub mod strategy;
 pub mod subresources;
 #[cfg(test)]
 pub(crate) mod tests;
 pub mod update;
-mod versions;
 
 use std::rc::Rc;
 use std::sync::{Arc, LazyLock};
@@ -52,7 +36,7 @@ use mainstay_net::client::Client;
 use mainstay_resources::address_range::ServiceRanges;
 use memchr::memmem::Finder;
 
-use self::catalog::{Catalog, Entry};
+use crate::catalog::{Catalog, Entry};
 use super::admission;
 use super::admission::extension::Extensions;
 use super::authz::authorizers::Authorizers;
@@ -63,9 +47,9 @@ use super::storage::{Storage, StorageError, Stored};
 use super::watch::Feeds;
 use crate::lister::Read;
 use crate::random::Random;
-use crate::response::encoding;
+use crate::encoding;
 
-pub use self::cache::ObjectCache;
+pub use crate::reader::cache::ObjectCache;
 pub use self::heartbeat::{FastUpdate, ValidatedRevisions};
 #[doc(hidden)]
 pub use crate::compat::{by_node, scale};

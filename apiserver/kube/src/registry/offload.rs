@@ -11,7 +11,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
-use super::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::{Registry, Target};
 use crate::crd;
 use crate::limits::{INLINE_CEL_COST, INLINE_VALUES};

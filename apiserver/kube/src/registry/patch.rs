@@ -6,7 +6,7 @@ use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::status::ApiError;
 
-use super::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::edit::Edit;
 use super::update::Saved;
 use super::{Registry, Target};

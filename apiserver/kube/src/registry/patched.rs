@@ -12,7 +12,7 @@ use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
 use mainstay_machinery::status::{ApiError, FieldError, Named, quoted};
 
-use super::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::patch::PatchKind;
 use super::{Registry, Target};
 use crate::limits::WARNINGS_PER_REQUEST;

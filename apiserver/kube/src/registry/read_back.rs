@@ -4,7 +4,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
 
 use super::Registry;
-use super::catalog::Entry;
+use crate::catalog::Entry;
 use super::update::Saved;
 
 impl Registry {

@@ -15,10 +15,10 @@ use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::address_range::ServiceRanges;
 
-use super::catalog::Catalog;
-use super::context::WriteContext;
+use crate::catalog::Catalog;
+use crate::write_context::WriteContext;
 use super::delete::Deleted;
-use super::list::ListReader;
+use crate::reader::list::ListReader;
 use super::patch::PatchKind;
 use super::update::Change;
 use super::{Registry, Target};

@@ -10,14 +10,15 @@ use mainstay_machinery::{metadata, names, object, value};
 use mainstay_resources as resources;
 use mainstay_resources::validation::ratchet::ratchet;
 
-use super::catalog::Entry;
+use crate::catalog::Entry;
 use super::commit::{Commit, Committed};
-use super::context::WriteContext;
+use crate::write_context::WriteContext;
 use super::create::{check_namespace, dedup_owners_after_admission};
 use super::edit::Edit;
 use super::hooks::{Admission as _, Allocator as _, Charge};
 use super::offload::is_large;
-use super::{Registry, Target, managed};
+use super::{Registry, Target};
+use crate::metadata::managed;
 use crate::storage::{SideWrite, Stored};
 
 /// An object after a write.
@@ -169,8 +170,8 @@ impl Registry {
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
         }
         let warnings = match target.subresource.as_str() {
-            "" | "scale" => super::strategy::warnings(entry, &new, Some(old)),
-            "status" => super::strategy::status_warnings(entry, &new),
+            "" | "scale" => crate::catalog::strategy::warnings(entry, &new, Some(old)),
+            "status" => crate::catalog::strategy::status_warnings(entry, &new),
             _ => Vec::new(),
         };
         warnings.into_iter().for_each(|warning| context.warnings.add(warning));
@@ -234,7 +235,7 @@ impl Registry {
         errors.extend(of_change.iter().cloned());
         if entry.strategy.metadata_rules != MetadataRules::None {
             errors.extend(of_change);
-            errors.extend(super::new_object::validate_new(new, entry));
+            errors.extend(crate::metadata::new_object::validate_new(new, entry));
         }
         entry.features.apply_to(|| match target.subresource.as_str() {
             "approval" => errors.extend(resources::certificates::check_approval(new, old)),
@@ -315,7 +316,7 @@ pub(super) fn check_name(target: &Target, object: &Object) -> Result<(), ApiErro
 pub(super) fn confine(target: &Target, new: &mut Object, old: &Object) {
     separate_status(target, new, old);
     if target.subresource == "status" {
-        crate::registry::subresources::status::restore_metadata(&target.entry, new, old);
+        crate::metadata::status::restore_metadata(&target.entry, new, old);
     }
 }
 

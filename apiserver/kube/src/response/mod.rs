@@ -1,6 +1,5 @@
 //! Builds HTTP responses: status code, headers, encoding and compression.
 
-pub mod encoding;
 pub(crate) mod forms;
 pub mod lists;
 pub mod shape;
@@ -18,7 +17,7 @@ use mainstay_machinery::request::negotiation::{Encoding, Representation};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
 
-use crate::response::encoding::{encode_value, has_protobuf};
+use crate::encoding::{encode_value, has_protobuf};
 
 /// The header that carries the request's audit ID in every response.
 pub const AUDIT_ID: HeaderName = HeaderName::from_static("audit-id");

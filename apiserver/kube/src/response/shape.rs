@@ -8,7 +8,7 @@ use mainstay_resources::table::RowCell;
 use mainstay_resources::{autoscalers, table};
 
 use crate::crd;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// What shaping needs to know besides the object.
 pub struct ShapeContext<'a> {

@@ -8,9 +8,9 @@ use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
 
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
-use crate::registry::selectable::SelectableFields;
-use crate::registry::selection::Selector;
+use crate::catalog::Entry;
+use crate::reader::selectable::SelectableFields;
+use crate::reader::selection::Selector;
 use crate::storage::Change;
 
 /// Converts changes to the version of `entry` if that needs a webhook. The previous value of an update

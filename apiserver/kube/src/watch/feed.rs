@@ -21,8 +21,8 @@ use crate::limits::{
     FEED_BACKFILL_BYTES, FEED_BACKFILL_CHANGES, FEED_BYTES, FEED_CHANGES, FEED_SLICE,
 };
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
-use crate::registry::selection::{Selection, Selector};
+use crate::catalog::Entry;
+use crate::reader::selection::{Selection, Selector};
 use crate::storage::Change;
 
 /// One core's handle on the changes of one resource in one version.

@@ -14,7 +14,7 @@ use super::event::Event;
 use super::feed::{Feed, Filter, Interest, Step, Subscription};
 use super::index::Index;
 use crate::limits::FEED_CHANGES;
-use crate::registry::selection::Selection;
+use crate::reader::selection::Selection;
 use crate::registry::tests::World;
 use crate::storage::Change;
 

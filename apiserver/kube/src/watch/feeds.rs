@@ -15,9 +15,9 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
 
 use super::feed::{Feed, SharedFeed};
-use super::reader::Reader;
+use super::filler::Reader;
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// The feeds of all cores.
 #[derive(Default)]

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use super::event::Event;
 use super::feed::Filter;
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// Subscriber slots by required value.
 type Buckets = HashMap<String, Vec<usize>>;

@@ -1,6 +1,6 @@
 //! Watches: a resource's changes as a stream of events. `stream` drives one watch, `events` encodes
 //! its events and `bookmarks` schedules its bookmarks. A `feed` shares each `event` among a
-//! resource's watches on all cores, `feeds` assigns each feed to a core, `reader` fills it there, and
+//! resource's watches on all cores, `feeds` assigns each feed to a core, `filler` fills it there, and
 //! `backfill` extends it into the past.
 
 mod backfill;
@@ -12,7 +12,7 @@ mod feed;
 mod feed_tests;
 mod feeds;
 mod index;
-mod reader;
+mod filler;
 mod stream;
 
 pub use feed::{Feed, Interest};

@@ -5,7 +5,6 @@ mod call;
 mod response;
 mod review_cache;
 mod reviewer;
-pub(crate) mod service;
 
 use std::sync::Arc;
 
@@ -19,7 +18,7 @@ use mainstay_net::client::TlsOptions;
 
 pub use self::review_cache::ReviewCache;
 pub use self::reviewer::Reviewer;
-pub use self::service::{ServiceAddress, resolve};
+pub use crate::services::{ServiceAddress, resolve};
 
 /// A webhook's `clientConfig`: its location and CA bundle.
 #[derive(Debug, Clone)]

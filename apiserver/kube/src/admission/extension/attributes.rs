@@ -12,8 +12,8 @@ use mainstay_machinery::status::{ApiError, Named};
 
 use crate::authn::User;
 use crate::limits::INLINE_CEL_COST;
-use crate::registry::catalog::Entry;
-use crate::registry::context::Warnings;
+use crate::catalog::Entry;
+use crate::write_context::Warnings;
 use crate::registry::{Registry, Target};
 
 pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };

@@ -5,7 +5,7 @@ use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::patch::apply::check_managed_fields;
 
 use super::attributes::Attributes;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use crate::registry::offload::{is_large, is_large_value};
 
 const BAD_MANAGERS: &str = ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: ";

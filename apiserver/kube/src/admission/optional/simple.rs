@@ -9,7 +9,7 @@ use mainstay_machinery::status::{ApiError, Named};
 use super::super::attempt::WriteRequest;
 use crate::authn::User;
 use crate::registry::Target;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 
 pub(in super::super) fn everything(
     attempt: WriteRequest<'_>,

@@ -15,7 +15,7 @@ use super::params::{self, PolicyMatch};
 use crate::admission::extension::activation::Inputs;
 use crate::admission::extension::attributes::{Attributes, Objects};
 use crate::admission::extension::reinvocation::Rounds;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// One policy with one binding and one parameter object.
 struct Invocation<'a> {

@@ -12,7 +12,7 @@ use super::definition::{Mutation, Policy};
 use crate::admission::extension::activation::{Activation, Inputs};
 use crate::admission::extension::attributes::Attributes;
 use crate::admission::extension::changes::ChangeError;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// Why a mutation was not applied.
 #[derive(Debug)]

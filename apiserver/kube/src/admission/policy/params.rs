@@ -10,7 +10,7 @@ use mainstay_resources::selector_matches;
 use super::definition::{Binding, ParamKind, ParamRef, Policy};
 use crate::admission::extension::attributes::{Attributes, Objects};
 use crate::lister::{Lister, Read};
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use crate::registry::{Registry, Target};
 
 /// The most parameter objects that one binding may select. Each costs one evaluation.

@@ -12,7 +12,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
 use mainstay_resources::expressions::{CelEnvironment, ResultType};
 
-use crate::registry::catalog::{Catalog, Entry};
+use crate::catalog::{Catalog, Entry};
 
 /// The most kinds that one policy is checked against.
 const MAX_KINDS: usize = 10;

@@ -20,7 +20,7 @@ use self::usage::{Amounts, add, is_resource_claim, missing_resources, usage, usa
 use super::attempt::is_pod;
 use crate::authn::User;
 use crate::lister::Read;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::hooks::Charge;
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::{Attempts, LocalFuture, SideWrite};

@@ -85,7 +85,7 @@ async fn find_owner(
     namespace: &str,
 ) -> Result<Owner, ApiError> {
     let all = registry.catalog.all();
-    let is_it = |entry: &&std::rc::Rc<crate::registry::catalog::Entry>| {
+    let is_it = |entry: &&std::rc::Rc<crate::catalog::Entry>| {
         entry.resource.kind == reference.kind
             && entry.api_version == reference.api_version
             && entry.resource.stored

@@ -18,9 +18,9 @@ use super::queue::Task;
 use super::write;
 use crate::admission::Deletion;
 use crate::authn::User;
-use crate::registry::catalog::Entry;
-use crate::registry::context::Warnings;
-use crate::registry::list::ListReader;
+use crate::catalog::Entry;
+use crate::write_context::Warnings;
+use crate::reader::list::ListReader;
 use crate::registry::{Registry, Target, storage_error};
 
 const FINALIZER: &str = "kubernetes";

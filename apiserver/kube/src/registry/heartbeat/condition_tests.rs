@@ -14,9 +14,9 @@ use crate::admission::Settings;
 use crate::admission::plugins::Enabled;
 use crate::authn::User;
 use crate::registry::Target;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::patch::PatchKind;
-use crate::registry::strategy::strategy_of;
+use crate::catalog::strategy::strategy_of;
 use crate::storage::{Stored, Write};
 
 const NODE: &str = r#"{"metadata": {"name": "x", "labels": {"b": "2", "a": "1"}, "annotations": {"a": "<}>"}}, "spec": {"podCIDR": "10.1.0.0/24"},

@@ -30,12 +30,12 @@ use self::difference::{Difference, Renewed};
 use self::fingerprint::Heartbeat;
 use self::owner::Writer;
 use self::validated::Form;
-use super::catalog::Entry;
-use super::context::WriteContext;
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
 use super::hooks::Admission as _;
 use super::patch::PatchKind;
 use super::{Registry, Target, storage_error};
-use crate::response::encoding;
+use crate::encoding;
 use crate::storage::{Stored, Write, Written};
 
 pub(super) use self::fingerprint::HeartbeatFields;

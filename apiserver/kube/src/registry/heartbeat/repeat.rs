@@ -12,7 +12,7 @@ use super::Outcome;
 use super::conditions::{each_member, is_written_time, read_managers};
 use super::difference::{Edit, write};
 use super::owner::{Step, Writer};
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// The most patch members compared. The recorder sends three.
 const MOST_MEMBERS: usize = 8;

@@ -9,7 +9,7 @@ use proptest::prelude::*;
 
 use super::super::tests::{World, done};
 use crate::registry::Target;
-use crate::response::encoding;
+use crate::encoding;
 use crate::storage::Stored;
 
 const LEASE: &str = r#"{"kind": "Lease", "apiVersion": "coordination.k8s.io/v1",

@@ -6,7 +6,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{object, value};
 
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::current::Current;
 use crate::registry::{Registry, Target};
 use crate::storage::{Attempts, Stored};

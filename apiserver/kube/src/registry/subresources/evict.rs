@@ -10,7 +10,7 @@ use mainstay_resources::selector_matches;
 
 use crate::bootstrap::server_context;
 use crate::limits::DISRUPTED_PODS;
-use crate::registry::context::WriteContext;
+use crate::write_context::WriteContext;
 use crate::registry::delete::{Deleted, check_preconditions};
 use crate::registry::{Registry, Target, storage_error};
 use crate::storage::Attempts;
@@ -49,7 +49,7 @@ impl Registry {
                     continue;
                 };
                 options.resource_version = options.resource_version.map(|_| revision.to_string());
-                crate::registry::strategy::status_warnings(&pod.entry, &found)
+                crate::catalog::strategy::status_warnings(&pod.entry, &found)
                     .into_iter()
                     .for_each(|warning| context.warnings.add(warning));
             }

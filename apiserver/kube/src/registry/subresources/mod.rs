@@ -3,4 +3,3 @@
 mod bind;
 mod evict;
 pub mod scale;
-pub(super) mod status;

@@ -13,10 +13,10 @@ use mainstay_resources::table::RowCell;
 
 use super::template::Template;
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
-use crate::registry::form_cache::Version;
-use crate::registry::selectable::SelectableFields;
-use crate::response::encoding::stored_metadata;
+use crate::catalog::Entry;
+use crate::reader::form_cache::Version;
+use crate::reader::selectable::SelectableFields;
+use crate::encoding::stored_metadata;
 use crate::response::shape::{
     IncludeObject, ShapeContext, Subject, partial_of, row_cells, shape_item,
 };

@@ -1,6 +1,6 @@
 //! The forms in which an object is sent when that is not its stored text. Each is made once per
 //! version of the object, and then comes from the
-//! [`FormCache`](crate::registry::form_cache::FormCache) for lists, gets and watches on all cores.
+//! [`FormCache`](crate::reader::form_cache::FormCache) for lists, gets and watches on all cores.
 
 mod json;
 mod template;
@@ -17,10 +17,10 @@ use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
 
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
-use crate::registry::form_cache::{FormId, Version};
-use crate::registry::selectable::SelectableFields;
-use crate::response::encoding::{metadata_type, stored_message, stored_metadata_message};
+use crate::catalog::Entry;
+use crate::reader::form_cache::{FormId, Version};
+use crate::reader::selectable::SelectableFields;
+use crate::encoding::{metadata_type, stored_message, stored_metadata_message};
 use crate::response::shape::{IncludeObject, partial_of};
 use crate::storage::Stored;
 

@@ -8,7 +8,7 @@ use mainstay_machinery::value;
 
 use super::*;
 use crate::registry::tests::{World, done};
-use crate::response::encoding::encode_value;
+use crate::encoding::encode_value;
 use crate::response::shape::{ShapeContext, Subject, shape_item};
 
 /// A restarted pod: as Mainstay stores it, with an annotation that partial metadata omits, and as

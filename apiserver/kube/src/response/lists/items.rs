@@ -14,13 +14,14 @@ use mainstay_resources::table;
 
 use super::{Style, context};
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
-use crate::registry::form_cache::Version;
-use crate::registry::selectable::SelectableFields;
-use crate::response::encoding::encode_value;
+use crate::catalog::Entry;
+use crate::reader::form_cache::Version;
+use crate::reader::selectable::SelectableFields;
+use crate::encoding::encode_value;
 use crate::response::forms::{Form, Forms};
 use crate::response::shape::{ShapeContext, shape_item, shape_list};
-use crate::response::{encoding, forms};
+use crate::encoding;
+use crate::response::forms;
 use crate::storage::Stored;
 
 /// In indented JSON items lie two levels deep.

@@ -19,13 +19,13 @@ use mainstay_machinery::status::ApiError;
 
 use self::items::Items;
 use self::writer::ListWriter;
-use super::encoding;
+use crate::encoding;
 use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
 use crate::limits::LIST_DECODED_AT_ONCE;
-use crate::registry::catalog::Entry;
-use crate::registry::form_cache::Version;
-use crate::registry::list::{ListHead, ListReader};
-use crate::registry::selectable::SelectableFields;
+use crate::catalog::Entry;
+use crate::reader::form_cache::Version;
+use crate::reader::list::{ListHead, ListReader};
+use crate::reader::selectable::SelectableFields;
 use crate::registry::update::Saved;
 use crate::registry::{Registry, Target};
 use crate::response;

@@ -25,7 +25,7 @@ use crate::limits::{
     GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES,
 };
 use crate::registry::Registry;
-use crate::registry::list::ListReader;
+use crate::reader::list::ListReader;
 use crate::response;
 use crate::response::{GzipStream, HttpResponse};
 use crate::storage::Stored;

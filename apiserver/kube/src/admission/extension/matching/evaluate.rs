@@ -2,7 +2,7 @@
 
 use super::super::attributes::{Attributes, Objects};
 use super::{Matching, Rule, Scope};
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;

@@ -11,13 +11,14 @@ use mainstay_resources::selector_text;
 
 use crate::crd::ScalePaths;
 use crate::crd::json_path::JsonPath;
-use crate::registry::catalog::Entry;
-use crate::registry::context::WriteContext;
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
 use crate::registry::create::check_namespace;
 use crate::registry::edit::{Edit, check_uid};
 use crate::registry::patch::PatchKind;
 use crate::registry::update::{Change, check_name, check_version, requested_version};
-use crate::registry::{Registry, Target, managed};
+use crate::registry::{Registry, Target};
+use crate::metadata::managed;
 
 const SCALE: Named<'_> = Named { group: "autoscaling", kind: "Scale" };
 

@@ -5,9 +5,9 @@ use std::rc::Rc;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::catalog::{Catalog, Entry};
+use crate::catalog::{Catalog, Entry};
 use super::index::Freshness;
-use super::{Registry, storage_error};
+use crate::registry::{Registry, storage_error};
 use crate::lister::{Listed, Lister, Read};
 use crate::storage::{Page, Stored};
 

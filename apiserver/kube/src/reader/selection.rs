@@ -12,10 +12,10 @@ use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_resources::fields;
 
-use super::catalog::Entry;
+use crate::catalog::Entry;
 use super::index::{IndexKey, Term};
 use super::selectable::SelectableFields;
-use super::{Registry, Target};
+use crate::registry::{Registry, Target};
 use crate::limits::INDEXED_TERMS;
 use crate::storage::Stored;
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 use futures_util::future::{join, select};
 use mainstay_engine::runtime::{spawn_local, timer};
 
-use super::Kube;
-use crate::filters::startup;
+use crate::server::Kube;
+use crate::server::startup;
 use crate::limits::{AUDIT_FLUSH_TIMEOUT, STARTUP_POLL, STARTUP_WAIT};
 use crate::storage::encryption;
 use crate::watch::Feeds;

@@ -1,6 +1,8 @@
 //! The catalog of served resources, each with its schema row, strategy and storage keys. Built-in
 //! resources are fixed. Custom resources follow their definitions.
 
+pub mod strategy;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -21,7 +23,7 @@ use mainstay_resources as resources;
 use mainstay_resources::{Features, Strategy};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::heartbeat::HeartbeatFields;
+use crate::registry::heartbeat::HeartbeatFields;
 use crate::crd;
 use crate::crd::conversion::Conversion;
 use crate::crd::{CustomType, Row};
@@ -54,7 +56,7 @@ impl Entry {
             group_version(&resource.stored_as.group, &resource.stored_as.version);
         let splice =
             (api_version == stored_api_version).then(|| Splice::new(&api_version, &resource.kind));
-        let strategy = super::strategy::strategy_of(&resource);
+        let strategy = crate::catalog::strategy::strategy_of(&resource);
         Entry {
             resource,
             strategy,

@@ -17,7 +17,7 @@ use crate::limits::{
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::{CHANGES, WAKE_UPS};
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use crate::storage::{Change, Changes};
 
 /// Ends its feed when it is dropped, also by a panic. The feed's watches fall back to their own cursors,

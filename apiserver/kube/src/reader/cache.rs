@@ -12,8 +12,8 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::Registry;
-use super::catalog::Entry;
+use crate::registry::Registry;
+use crate::catalog::Entry;
 use super::form_cache::FormCache;
 use super::lengths::Lengths;
 use crate::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};

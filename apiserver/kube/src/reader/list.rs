@@ -7,7 +7,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::index::{Freshness, Scope, Term};
 use super::selection::Selection;
-use super::{Registry, Target, storage_error};
+use crate::registry::{Registry, Target, storage_error};
 use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
 use crate::metrics;
 use crate::slices::Slice;

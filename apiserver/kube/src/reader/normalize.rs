@@ -10,8 +10,8 @@ use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::value;
 
-use super::catalog::{Catalog, Entry};
-use crate::response::encoding::decode_stored_protobuf;
+use crate::catalog::{Catalog, Entry};
+use crate::encoding::decode_stored_protobuf;
 use crate::storage::{Normalize, keys};
 
 /// `family` is the cluster's first IP family.

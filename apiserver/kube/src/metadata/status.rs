@@ -6,7 +6,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
 
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// The metadata that a status write leaves as it is.
 #[derive(Clone, Copy)]

@@ -15,11 +15,11 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, value};
 use memchr::memmem::Finder;
 
-use super::shape::inner_annotations;
+use crate::response::shape::inner_annotations;
 #[doc(hidden)]
 #[allow(deprecated)]
 pub use crate::compat::{cbor_patch_as_json, decode_patch_yaml};
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// The format that a body's `Content-Type` declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,6 +1,9 @@
 //! Serves a server's `/metrics`.
 
-use super::{objects, render, watch_cache};
+mod objects;
+
+use self::objects;
+use crate::metrics::{render, watch_cache};
 use crate::discovery::KUBERNETES_VERSION;
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;

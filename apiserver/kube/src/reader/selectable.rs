@@ -12,8 +12,8 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 use mainstay_resources::fields;
 
-use super::Registry;
-use super::catalog::Entry;
+use crate::registry::Registry;
+use crate::catalog::Entry;
 use super::form_cache::Version;
 use crate::storage::Stored;
 
@@ -163,7 +163,7 @@ mod tests {
 
     use super::*;
     use crate::registry::tests::World;
-    use crate::response::encoding::encode_value;
+    use crate::encoding::encode_value;
 
     #[test]
     fn fields_and_labels_are_those_of_the_tree_however_it_is_stored() {

@@ -2,7 +2,7 @@
 
 use mainstay_machinery::status::ApiError;
 
-use super::{Registry, Target, storage_error};
+use crate::registry::{Registry, Target, storage_error};
 use crate::limits::FRESHNESS_WAIT;
 use crate::lister::Read;
 use crate::storage::{Storage, StorageError, Stored};

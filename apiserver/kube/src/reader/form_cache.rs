@@ -2,7 +2,7 @@
 
 use std::hash::Hash;
 
-use super::catalog::Entry;
+use crate::catalog::Entry;
 pub(crate) use crate::storage::cache::forms::{FormCache, FormId, Version};
 
 impl Entry {

@@ -5,7 +5,7 @@ use mainstay_machinery::metadata::{MetadataRules, known_finalizers, validate};
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::FieldError;
 
-use super::catalog::Entry;
+use crate::catalog::Entry;
 use crate::random::Random;
 
 /// Names that are generated end in five random characters, within this many bytes.

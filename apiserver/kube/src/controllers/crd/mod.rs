@@ -1,5 +1,7 @@
 //! Watches CRDs. Every core updates its catalog; one core also runs the CRD controller.
 
+mod controller;
+
 use std::collections::HashSet;
 use std::pin::pin;
 use std::rc::Rc;
@@ -9,10 +11,10 @@ use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 
-use super::controller::CrdController;
-use super::{GROUP, PLURAL};
+use self::controller::CrdController;
+use crate::crd::{GROUP, PLURAL};
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 use crate::storage::Change;
 use crate::storage::Stored;
 use crate::storage::informer::{Event, Informer};

@@ -9,7 +9,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
+use crate::catalog::Entry;
 
 /// Where a Service is reached.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -20,8 +20,8 @@ use crate::limits::{
     BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY, LIST_DECODED_AT_ONCE,
 };
 use crate::registry::Registry;
-use crate::registry::catalog::Entry;
-use crate::registry::selectable::SelectableFields;
+use crate::catalog::Entry;
+use crate::reader::selectable::SelectableFields;
 use crate::storage::informer::{Event, Informer};
 use crate::storage::{Change, Page, StorageError, Stored};
 

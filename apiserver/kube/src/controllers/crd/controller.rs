@@ -12,12 +12,13 @@ use mainstay_machinery::request::options::{DeleteOptions, ListOptions, WriteOpti
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 
-use super::conditions::{self, NonStructural, condition};
-use super::definition::{is_true, storage_row};
-use super::{CLEANUP_FINALIZER, approval, names};
-use crate::registry::catalog::Entry;
-use crate::registry::context::WriteContext;
-use crate::registry::list::ListReader;
+use crate::crd::conditions;
+use crate::crd::conditions::{NonStructural, condition};
+use crate::crd::definition::{is_true, storage_row};
+use crate::crd::{CLEANUP_FINALIZER, approval, names};
+use crate::catalog::Entry;
+use crate::write_context::WriteContext;
+use crate::reader::list::ListReader;
 use crate::registry::{Registry, Target};
 use crate::storage::Stored;
 

@@ -7,11 +7,11 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 
-use super::Registry;
-use super::catalog::Entry;
+use crate::registry::Registry;
+use crate::catalog::Entry;
 use crate::crd::conversion::Conversion;
 use crate::limits::{CONVERSION_BYTES, REMOTE_JSON_BYTES};
-use crate::response::encoding;
+use crate::encoding;
 use crate::storage::Stored;
 
 impl Registry {

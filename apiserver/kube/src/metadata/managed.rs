@@ -14,8 +14,8 @@ use mainstay_machinery::schema::{Schema, TypeId};
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::certificates;
 
-use super::Target;
-use super::context::WriteContext;
+use crate::registry::Target;
+use crate::write_context::WriteContext;
 
 // Built once, since every write needs one.
 static EVERYTHING: FieldFilter = FieldFilter::All;
@@ -38,7 +38,7 @@ fn with_request<T>(
         // A certificate request's spec and status belong to the server and the signer.
         "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
         name @ ("approval" | "status") => {
-            crate::registry::subresources::status::field_filter(entry, name)
+            crate::metadata::status::field_filter(entry, name)
         }
         "finalize" => &NO_STATUS,
         "" if entry.has_subresource("status") && !entry.strategy.whole_updates => &NO_STATUS,

@@ -5,7 +5,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_resources::{self as resources, Strategy};
 
-use super::catalog::Entry;
+use super::Entry;
 use crate::crd;
 
 /// The strategy of a resource in the version that it is served in.

@@ -45,7 +45,7 @@ pub(super) fn custom() -> (i64, i64) {
 /// The priority of a locally served group.
 pub fn of_group(group: &str) -> i64 {
     // This group cannot be delegated, and always comes first.
-    if group == super::GROUP {
+    if group == crate::aggregation::GROUP {
         return i64::MAX;
     }
     BUILTIN.iter().find(|(name, ..)| *name == group).map_or(CUSTOM.0, |(_, priority, _)| *priority)

@@ -18,8 +18,8 @@ use futures_channel::{mpsc, oneshot};
 use mainstay_engine::runtime::signal::Shutdown;
 
 use self::task::Lookup;
-use super::Registry;
-use super::catalog::Entry;
+use crate::registry::Registry;
+use crate::catalog::Entry;
 use crate::limits::{BY_NODE_WAITERS, INDEXED_OBJECTS, INDEXES, LIST_CHUNK_RECORDS};
 use crate::storage::{Page, StorageError};
 

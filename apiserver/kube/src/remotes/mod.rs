@@ -1,0 +1,3 @@
+//! The aggregated API servers.
+
+mod priorities;
