@@ -18,18 +18,18 @@ use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
 
-use super::authn::User;
-use super::authz::reconcile::Step;
-use super::limits::SYSTEM_OBJECTS_INTERVAL;
-use crate::write_context::WriteContext;
-use super::registry::{Registry, Target};
-use super::server::KubeOptions;
-use super::{authz, endpoint_reconciler, fairness};
+use crate::authn::User;
+use crate::authz::reconcile::Step;
+use crate::catalog::Target;
+use crate::client::Client;
+use crate::limits::SYSTEM_OBJECTS_INTERVAL;
+use crate::server::KubeOptions;
+use crate::write_context::{WriteContext, server_context};
+use crate::{authz, endpoint_reconciler, fairness};
 
 const NAMESPACES: [&str; 4] = ["kube-system", "kube-public", "kube-node-lease", "default"];
 /// The ConfigMap in which extension API servers look up the client CAs.
 const AUTHENTICATION: &str = "extension-apiserver-authentication";
-const MANAGER: &str = "kube-apiserver";
 /// The system priority classes.
 const PRIORITIES: [(&str, i64, &str); 2] = [
     (
@@ -48,9 +48,9 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 const RBAC_CONCURRENCY: usize = 32;
 
 /// Creates the missing objects, retrying until it succeeds or the server shuts down.
-pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown) {
+pub async fn run(client: &dyn Client, options: &KubeOptions, shutdown: &Shutdown) {
     loop {
-        match create_all(registry, options).await {
+        match create_all(client, options).await {
             Ok(()) => {
                 options.bootstrapped.store(true, Ordering::Release);
                 return;
@@ -65,15 +65,15 @@ pub async fn run(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown
 
 /// Restores the system namespaces, the `kubernetes` Service, the default ServiceCIDR and the published
 /// client CAs until shutdown. As in kube-apiserver, roles and priority classes wait for the next start.
-pub(crate) async fn keep(registry: &Registry, options: &KubeOptions, shutdown: &Shutdown) {
+pub(crate) async fn keep(client: &dyn Client, options: &KubeOptions, shutdown: &Shutdown) {
     let mut was_failing = false;
     while timer::timeout(SYSTEM_OBJECTS_INTERVAL, shutdown.requested()).await.is_none() {
         // One object that cannot be restored must not hold up the others.
         let results = [
-            create_namespaces(registry).await,
-            create_service_cidr(registry, options).await,
-            create_service(registry, options).await,
-            publish_client_authentication(registry, &options.told_to_others, Publish::Add).await,
+            create_namespaces(client).await,
+            create_service_cidr(client, options).await,
+            create_service(client, options).await,
+            publish_client_authentication(client, &options.told_to_others, Publish::Add).await,
         ];
         let error = results.into_iter().find_map(Result::err);
         if let Some(error) = error.as_ref().filter(|_| !was_failing) {
@@ -83,47 +83,47 @@ pub(crate) async fn keep(registry: &Registry, options: &KubeOptions, shutdown: &
     }
 }
 
-async fn create_namespaces(registry: &Registry) -> Result<(), ApiError> {
+async fn create_namespaces(client: &dyn Client) -> Result<(), ApiError> {
     let all = NAMESPACES.map(|name| {
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
-        create(registry, "namespaces", "", name, object)
+        create(client, "namespaces", "", name, object)
     });
     try_join_all(all).await.map(drop)
 }
 
-async fn create_all(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+async fn create_all(client: &dyn Client, options: &KubeOptions) -> Result<(), ApiError> {
     // Namespaces come first, because namespaced objects need them.
-    create_namespaces(registry).await?;
-    let access = authz::bootstrap_objects().into_iter().map(|object| reconcile(registry, object));
+    create_namespaces(client).await?;
+    let access = authz::bootstrap_objects().into_iter().map(|object| reconcile(client, object));
     let access = stream::iter(access).buffer_unordered(RBAC_CONCURRENCY).try_collect::<()>();
     let priorities = try_join_all(PRIORITIES.map(|(name, value, text)| {
         let class = json!({
             "apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass",
             "metadata": {"name": name}, "value": value, "description": text,
         });
-        create_in(registry, "scheduling.k8s.io", "priorityclasses", "", name, class)
+        client.ensure("scheduling.k8s.io", "priorityclasses", "", name, class)
     }));
     // The members of a cluster share their CAs. Servers on an external etcd need not.
-    let publish = if registry.storage.is_embedded() { Publish::Replace } else { Publish::Add };
+    let publish = if client.is_embedded() { Publish::Replace } else { Publish::Add };
     let service = async {
-        create_service(registry, options).await?;
+        create_service(client, options).await?;
         let mut observer = endpoint_reconciler::LeaseObserver::default();
-        endpoint_reconciler::announce(registry, options.advertise_address, &mut observer).await
+        endpoint_reconciler::announce(client, options.advertise_address, &mut observer).await
     };
     // These mostly wait for the disk, so they run concurrently.
     let (access, priorities, flows, published, service, range) = join!(
         access,
         priorities,
-        fairness::bootstrap::ensure(registry),
-        publish_client_authentication(registry, &options.told_to_others, publish),
+        fairness::bootstrap::ensure(client),
+        publish_client_authentication(client, &options.told_to_others, publish),
         service,
-        create_service_cidr(registry, options),
+        create_service_cidr(client, options),
     );
     priorities.and(access).and(flows).and(published).and(service).and(range)
 }
 
 /// Creates the `kubernetes` Service.
-async fn create_service(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+async fn create_service(client: &dyn Client, options: &KubeOptions) -> Result<(), ApiError> {
     let address = options.service_addresses.first.address(0).to_string();
     let mut service = json!({
         "apiVersion": "v1", "kind": "Service",
@@ -139,14 +139,14 @@ async fn create_service(registry: &Registry, options: &KubeOptions) -> Result<()
             }],
         },
     });
-    if let Some(port) = registry.choices.own_node_port {
+    if let Some(port) = options.choices.own_node_port {
         service["spec"]["type"] = "NodePort".into();
         service["spec"]["ports"][0]["nodePort"] = port.into();
     }
-    create(registry, "services", "default", "kubernetes", service).await
+    create(client, "services", "default", "kubernetes", service).await
 }
 
-async fn create_service_cidr(registry: &Registry, options: &KubeOptions) -> Result<(), ApiError> {
+async fn create_service_cidr(client: &dyn Client, options: &KubeOptions) -> Result<(), ApiError> {
     let ranges = options.service_addresses.iter().map(|range| range.to_string());
     let ranges: Vec<String> = ranges.collect();
     let range = json!({
@@ -154,8 +154,8 @@ async fn create_service_cidr(registry: &Registry, options: &KubeOptions) -> Resu
         "metadata": {"name": "kubernetes"},
         "spec": {"cidrs": ranges},
     });
-    create_in(registry, "networking.k8s.io", "servicecidrs", "", "kubernetes", range).await?;
-    complete_service_cidr(registry, &ranges).await
+    client.ensure("networking.k8s.io", "servicecidrs", "", "kubernetes", range).await?;
+    complete_service_cidr(client, &ranges).await
 }
 
 /// What happens to the CAs and names that are published already.
@@ -168,12 +168,12 @@ enum Publish {
 
 /// Publishes the client CAs, which may have changed since the last start.
 async fn publish_client_authentication(
-    registry: &Registry,
+    client: &dyn Client,
     published: &[(&'static str, String)],
     publish: Publish,
 ) -> Result<(), ApiError> {
     let entry =
-        registry.catalog.entry("", "v1", "configmaps").ok_or_else(ApiError::no_such_path)?;
+        client.catalog().entry("", "v1", "configmaps").ok_or_else(ApiError::no_such_path)?;
     let target = Target {
         entry: entry.clone(),
         namespace: "kube-system".into(),
@@ -187,10 +187,10 @@ async fn publish_client_authentication(
         "metadata": {"name": AUTHENTICATION, "namespace": "kube-system"}, "data": data.clone(),
     });
     // Another server may create it first, so it is read after that.
-    if registry.find(&target).await?.is_none() {
-        create(registry, "configmaps", "kube-system", AUTHENTICATION, object).await?;
+    if client.find(&target).await?.is_none() {
+        create(client, "configmaps", "kube-system", AUTHENTICATION, object).await?;
     }
-    let (mut existing, _) = registry.load(&target).await?;
+    let (mut existing, _) = client.lister().load(&target).await?;
     let others = object::map(&existing, "data").filter(|stored| **stored != data);
     let data = match others.filter(|_| publish == Publish::Add) {
         Some(others) => trust::merged(others, &data, Now::new(timer::wall_clock())),
@@ -200,20 +200,20 @@ async fn publish_client_authentication(
         return Ok(());
     }
     existing.insert("data", data.into());
-    registry.update(&target, existing, &server_context()).await.map(drop)
+    client.update(&target, existing, &server_context()).await
 }
 
 /// Adds a second IP family that `ranges` has gained to the default ServiceCIDR, and sets its `Ready`
 /// condition, as kube-apiserver does.
-async fn complete_service_cidr(registry: &Registry, ranges: &[String]) -> Result<(), ApiError> {
-    let entry = registry.catalog.entry("networking.k8s.io", "v1", "servicecidrs");
+async fn complete_service_cidr(client: &dyn Client, ranges: &[String]) -> Result<(), ApiError> {
+    let entry = client.catalog().entry("networking.k8s.io", "v1", "servicecidrs");
     let target = Target {
         entry: entry.ok_or_else(ApiError::no_such_path)?.clone(),
         namespace: "".into(),
         name: "kubernetes".into(),
         subresource: "status".into(),
     };
-    let found = registry.find(&target).await?;
+    let found = client.find(&target).await?;
     let Some((mut range, _)) = found.filter(|(range, _)| !object::is_being_deleted(range)) else {
         return Ok(());
     };
@@ -223,7 +223,7 @@ async fn complete_service_cidr(registry: &Registry, ranges: &[String]) -> Result
     {
         range.insert("spec", json!({"cidrs": ranges}));
         let whole = Target { subresource: "".into(), ..target.clone() };
-        registry.update(&whole, range, &server_context()).await?;
+        client.update(&whole, range, &server_context()).await?;
     }
     if has_condition {
         return Ok(());
@@ -245,78 +245,44 @@ async fn complete_service_cidr(registry: &Registry, ranges: &[String]) -> Result
         }]},
     });
     let body = status.to_string();
-    registry.apply(&target, body.as_bytes(), &context).await.map(drop)
+    client.apply(&target, body.as_bytes(), &context).await
 }
 
 /// Creates a role or binding, or adds the rules and subjects that it lacks.
-async fn reconcile(registry: &Registry, expected: Value) -> Result<(), ApiError> {
+async fn reconcile(client: &dyn Client, expected: Value) -> Result<(), ApiError> {
     let expected = into_object(expected);
     let plural = format!("{}s", object::text(&expected, "kind").to_lowercase());
-    let entry = registry.catalog.entry(authz::sync::GROUP, "v1", &plural);
+    let entry = client.catalog().entry(authz::sync::GROUP, "v1", &plural);
     let target = Target {
         entry: entry.ok_or_else(ApiError::no_such_path)?.clone(),
         namespace: object::namespace(&expected).into(),
         name: object::name(&expected).into(),
         subresource: "".into(),
     };
-    if let Some((existing, _)) = registry.find(&target).await? {
+    if let Some((existing, _)) = client.find(&target).await? {
         match authz::reconcile::step(&existing, &expected) {
             Step::Nothing => return Ok(()),
             Step::Update(new) => {
-                return registry.update(&target, new, &server_context()).await.map(drop);
+                return client.update(&target, new, &server_context()).await;
             }
             Step::Replace => {
                 let now = Now::new(timer::wall_clock());
-                registry.delete(&target, &DeleteOptions::default(), now).await?;
+                client.delete(&target, &DeleteOptions::default(), now).await?;
             }
         }
     }
-    match registry.create(&target, expected, &server_context()).await {
+    match client.create(&target, expected, &server_context()).await {
         Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
-        result => result.map(drop),
-    }
-}
-
-pub(super) fn server_context() -> WriteContext {
-    WriteContext {
-        options: WriteOptions::default(),
-        field_manager: MANAGER.to_owned(),
-        now: Now::new(timer::wall_clock()),
-        warnings: Default::default(),
-        user: User::server().into(),
+        result => result,
     }
 }
 
 async fn create(
-    registry: &Registry,
+    client: &dyn Client,
     plural: &str,
     namespace: &str,
     name: &str,
     object: Value,
 ) -> Result<(), ApiError> {
-    create_in(registry, "", plural, namespace, name, object).await
-}
-
-pub(super) async fn create_in(
-    registry: &Registry,
-    group: &str,
-    plural: &str,
-    namespace: &str,
-    name: &str,
-    object: Value,
-) -> Result<(), ApiError> {
-    let entry = registry.catalog.entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
-    let target = Target {
-        entry: entry.clone(),
-        namespace: namespace.into(),
-        name: name.into(),
-        subresource: "".into(),
-    };
-    if registry.find(&target).await?.is_some() {
-        return Ok(());
-    }
-    match registry.create(&target, into_object(object), &server_context()).await {
-        Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
-        result => result.map(drop),
-    }
+    client.ensure("", plural, namespace, name, object).await
 }

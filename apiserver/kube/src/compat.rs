@@ -1,22 +1,39 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+pub(crate) mod access;
+pub(crate) mod admission;
 pub mod charges;
+pub(crate) mod controllers;
+pub(crate) mod reads;
+mod registry;
 
 use mainstay_machinery::gates::Gates;
-use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-pub use crate::filters::{chain, deadline};
-pub use crate::options::cors;
-pub use crate::handlers::{health, non_resource as documents};
-use crate::write_context::WriteContext;
-pub use crate::registry::subresources::scale;
-use crate::registry::{Registry, Target, storage_error};
 use crate::encoding;
+
+pub use crate::filters::{chain, deadline};
+pub use crate::handlers::{health, non_resource as documents};
+pub use crate::options::cors;
+pub use crate::registry::subresources::scale;
 pub use crate::response::{lists, shape};
 
+pub(crate) use self::registry::Registry;
+
+/// What `registry` had before it was taken apart.
+pub(crate) mod registry_paths {
+    pub use super::registry::{ObjectCache, Registry};
+    pub use super::{by_node, scale};
+    pub use crate::catalog::{self, Target, strategy};
+    pub use crate::metadata::{managed, new_object};
+    pub use crate::reader::{index, list, selectable, selection};
+    pub use crate::storage::storage_error;
+    pub use crate::write_context as context;
+}
+
 pub mod callout {
-    pub use crate::webhook::{Callee, ServiceAddress, resolve};
+    pub use super::reads::resolve;
+    pub use crate::webhook::{Callee, ServiceAddress};
 }
 
 pub mod dispatch {
@@ -74,7 +91,7 @@ impl crate::webhook::Callee {
     #[deprecated(note = "renamed to `call`")]
     pub async fn ask(
         &self,
-        registry: &crate::registry::Registry,
+        registry: &Registry,
         review: &mainstay_json::Value,
         timeout: std::time::Duration,
         sends_timeout: bool,
@@ -191,15 +208,15 @@ impl crate::options::ServingOptions {
     }
 }
 
-impl crate::registry::Registry {
+impl Registry {
     #[doc(hidden)]
     #[deprecated(note = "renamed to `delete_with_admission`")]
     pub async fn delete_asking(
         &self,
-        target: &crate::registry::Target,
+        target: &crate::catalog::Target,
         options: &mainstay_machinery::request::options::DeleteOptions,
         now: mainstay_machinery::clock::Now,
-        deletion: Option<crate::admission::Deletion<'_>>,
+        deletion: Option<crate::write_context::Deletion<'_>>,
     ) -> Result<crate::registry::delete::Deleted, mainstay_machinery::status::ApiError> {
         self.delete_with_admission(target, options, now, deletion).await
     }
@@ -280,93 +297,9 @@ impl crate::reader::index::Indexes {
     }
 }
 
-/// The allocator's steps from before allocations were committed with their Service.
 #[doc(hidden)]
 #[allow(deprecated)]
-pub mod allocate {
-    use mainstay_machinery::object::Object;
-    use mainstay_machinery::status::ApiError;
-
-    use crate::catalog::Entry;
-    use crate::write_context::WriteContext;
-    use crate::registry::hooks::Allocator as _;
-    use crate::registry::{Registry, storage_error};
-    use crate::storage::{Attempts, Written};
-
-    /// The new and the old Service, if anything was allocated.
-    #[derive(Debug, Default)]
-    #[must_use = "unused allocations must be given back"]
-    #[deprecated(note = "the registry commits allocations with their Service")]
-    pub struct Allocated(Option<(Object, Option<Object>)>);
-
-    /// Commits the allocations of a change without the Service. Returns whether there were any.
-    async fn commit(
-        registry: &Registry,
-        entry: &Entry,
-        old: Option<&Object>,
-        mut new: Option<&mut Object>,
-        dry_run: bool,
-    ) -> Result<bool, ApiError> {
-        let (requested, mut attempts) = (new.as_deref().cloned(), Attempts::unqueued());
-        while registry.changes_allocations(entry, old, requested.as_ref()) {
-            attempts.next(String::new).await?;
-            if let (Some(new), Some(requested)) = (new.as_deref_mut(), &requested) {
-                new.clone_from(requested);
-            }
-            let mut writes = registry.allocate(old, new.as_deref_mut(), dry_run).await?;
-            let Some(last) = writes.pop().filter(|_| !dry_run) else { break };
-            let written = registry.storage.transact(last.to_write(), writes).await;
-            if let Written::Done(_) = written.map_err(storage_error)? {
-                return Ok(true);
-            }
-        }
-        Ok(false)
-    }
-
-    #[deprecated(note = "`Registry::create` allocates")]
-    pub async fn for_create(
-        registry: &Registry,
-        entry: &Entry,
-        object: &mut Object,
-        context: &WriteContext,
-    ) -> Result<Allocated, ApiError> {
-        let is_committed =
-            commit(registry, entry, None, Some(object), context.options.dry_run).await?;
-        Ok(Allocated(is_committed.then(|| (object.clone(), None))))
-    }
-
-    #[deprecated(note = "`Registry::update` allocates")]
-    pub async fn for_update(
-        registry: &Registry,
-        entry: &Entry,
-        new: &mut Object,
-        old: &Object,
-        context: &WriteContext,
-    ) -> Result<Allocated, ApiError> {
-        let is_committed =
-            commit(registry, entry, Some(old), Some(new), context.options.dry_run).await?;
-        Ok(Allocated(is_committed.then(|| (new.clone(), Some(old.clone())))))
-    }
-
-    /// Has nothing left to do: [`for_update`] frees what the new Service does not need.
-    #[deprecated(note = "`Registry::update` frees allocations")]
-    pub async fn after_update(_registry: &Registry, _entry: &Entry, _new: &Object, _old: &Object) {}
-
-    #[deprecated(note = "`Registry::delete` frees allocations")]
-    pub async fn after_delete(registry: &Registry, entry: &Entry, object: &Object) {
-        let _left_to_the_repair = commit(registry, entry, Some(object), None, false).await;
-    }
-
-    #[deprecated(note = "a failed write allocates nothing")]
-    pub async fn give_back(registry: &Registry, allocated: &Allocated) {
-        if let (Some((new, old)), Some(entry)) =
-            (&allocated.0, registry.catalog.entry("", "v1", "services"))
-        {
-            let _left_to_the_repair =
-                commit(registry, entry, Some(new), old.clone().as_mut(), false).await;
-        }
-    }
-}
+pub mod allocate;
 
 /// Parses an apply patch without checking its types.
 #[deprecated(note = "use `codec::yaml::parse_patch`")]
@@ -386,66 +319,5 @@ impl encoding::BodyFormat {
     #[doc(hidden)]
     pub fn of_content_type(content_type: &str) -> Result<encoding::BodyFormat, ApiError> {
         Self::read(content_type, Gates::default().unless_chosen())
-    }
-}
-
-/// The validating phase of a create. It charges the quotas at once.
-pub async fn check_create(
-    registry: &Registry,
-    target: &Target,
-    object: &Object,
-    context: &WriteContext,
-) -> Result<Vec<charges::Charge>, ApiError> {
-    let quotas = crate::admission::validate_create(registry, target, object, context).await?;
-    charge_apart(
-        registry,
-        crate::registry::hooks::Charge { target, quotas: &quotas, context },
-        object,
-        None,
-    )
-    .await
-}
-
-/// Like [`check_create`], for an update.
-pub async fn check_update(
-    registry: &Registry,
-    target: &Target,
-    new: &Object,
-    old: &Object,
-    context: &WriteContext,
-) -> Result<Vec<charges::Charge>, ApiError> {
-    let quotas = crate::admission::validate_update(registry, target, new, old, context).await?;
-    charge_apart(
-        registry,
-        crate::registry::hooks::Charge { target, quotas: &quotas, context },
-        new,
-        Some(old),
-    )
-    .await
-}
-
-async fn charge_apart(
-    registry: &Registry,
-    charge: crate::registry::hooks::Charge<'_>,
-    new: &Object,
-    old: Option<&Object>,
-) -> Result<Vec<charges::Charge>, ApiError> {
-    let mut attempts = crate::storage::Attempts::unqueued();
-    loop {
-        attempts.next(String::new).await?;
-        let charging = crate::admission::quota::charge(
-            registry,
-            charge,
-            new,
-            old,
-            crate::lister::Read::Quorum,
-        );
-        let mut writes = charging.await?;
-        let Some(last) = writes.pop() else { return Ok(Vec::new()) };
-        let written = registry.storage.transact(last.to_write(), writes).await;
-        if let crate::storage::Written::Done(_) = written.map_err(storage_error)? {
-            let begin = |quota: &Target| registry.admission.charges.begin(&quota.key());
-            return Ok(charge.quotas.iter().map(begin).collect());
-        }
     }
 }

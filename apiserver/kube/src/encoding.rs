@@ -13,13 +13,14 @@ use mainstay_machinery::request::negotiation::{CBOR, Encoding, body_types};
 use mainstay_machinery::schema::{GroupVersionKind, Schema, TypeId};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, value};
+use mainstay_resources::autoscalers;
 use memchr::memmem::Finder;
 
-use crate::response::shape::inner_annotations;
+use crate::catalog::Entry;
+
 #[doc(hidden)]
 #[allow(deprecated)]
 pub use crate::compat::{cbor_patch_as_json, decode_patch_yaml};
-use crate::catalog::Entry;
 
 /// The format that a body's `Content-Type` declares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -263,3 +264,11 @@ fn encode_protobuf(document: &Value) -> Bytes {
         None => encode_value(document, Encoding::Json, false),
     }
 }
+
+/// Annotations of DaemonSets and autoscalers that kube-apiserver converts to internal fields, so
+/// that their partial metadata omits them.
+pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
+    autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION])
+}
+
+pub(crate) const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";

@@ -14,9 +14,11 @@ use mainstay_machinery::object::into_object;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 
-use super::bootstrap::{create_in, server_context};
-use super::registry::{Registry, Target, storage_error};
-use super::storage::{Write, Written, keys};
+use crate::catalog::Target;
+use crate::client::Client;
+use crate::lister::Read;
+use crate::storage::{Write, Written, keys};
+use crate::write_context::server_context;
 
 const FOLDER: &str = "masterleases";
 /// The renewal interval and the lease TTL, as in kube-apiserver.
@@ -59,23 +61,22 @@ fn is_private(address: IpAddr) -> bool {
 }
 
 /// Renews this server's key and reconciles the endpoints until shutdown.
-pub(super) async fn run(registry: &Registry, address: SocketAddr, shutdown: &Shutdown) {
+pub(super) async fn run(client: &dyn Client, address: SocketAddr, shutdown: &Shutdown) {
     if is_private(address.ip()) {
         return;
     }
     let mut observer = LeaseObserver::default();
     while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
-        if let Err(error) = announce(registry, address, &mut observer).await {
+        if let Err(error) = announce(client, address, &mut observer).await {
             tracing::warn!(%error, "the endpoints of the service kubernetes are not up to date");
         }
     }
-    let _in_time =
-        timer::timeout(DEREGISTER_TIMEOUT, leave(registry, address, &mut observer)).await;
+    let _in_time = timer::timeout(DEREGISTER_TIMEOUT, leave(client, address, &mut observer)).await;
 }
 
 /// Renews this server's key and reconciles the endpoints once.
 pub(super) async fn announce(
-    registry: &Registry,
+    client: &dyn Client,
     address: SocketAddr,
     observer: &mut LeaseObserver,
 ) -> Result<(), ApiError> {
@@ -87,23 +88,23 @@ pub(super) async fn announce(
         "kind": "Endpoints", "apiVersion": "v1", "metadata": {},
         "subsets": [{"addresses": [{"ip": ip.to_string()}]}],
     }));
-    put(registry, ip, Some(value::encode(&lease))).await?;
-    reconcile_endpoints(registry, address, observer).await
+    put(client, ip, Some(value::encode(&lease))).await?;
+    reconcile_endpoints(client, address, observer).await
 }
 
 async fn leave(
-    registry: &Registry,
+    client: &dyn Client,
     address: SocketAddr,
     observer: &mut LeaseObserver,
 ) -> Result<(), ApiError> {
-    put(registry, address.ip(), None).await?;
-    reconcile_endpoints(registry, address, observer).await
+    put(client, address.ip(), None).await?;
+    reconcile_endpoints(client, address, observer).await
 }
 
 /// Writes or deletes a server's key. Only a second instance with the same address can conflict.
-async fn put(registry: &Registry, ip: IpAddr, value: Option<Bytes>) -> Result<(), ApiError> {
+async fn put(client: &dyn Client, ip: IpAddr, value: Option<Bytes>) -> Result<(), ApiError> {
     let key = keys::object(FOLDER, "", &ip.to_string());
-    let (found, _) = registry.storage.get(key.as_bytes()).await.map_err(storage_error)?;
+    let found = client.records().get(key.as_bytes(), Read::Quorum).await?;
     if found.is_none() && value.is_none() {
         return Ok(());
     }
@@ -113,20 +114,19 @@ async fn put(registry: &Registry, ip: IpAddr, value: Option<Bytes>) -> Result<()
         value,
         ttl_seconds: LEASE_SECONDS,
     };
-    match registry.storage.write(write).await.map_err(storage_error)? {
+    match client.write(write).await? {
         Written::Done(_) | Written::Lost(_) => Ok(()),
     }
 }
 
 /// Points the `kubernetes` Service at all live servers.
 async fn reconcile_endpoints(
-    registry: &Registry,
+    client: &dyn Client,
     own: SocketAddr,
     observer: &mut LeaseObserver,
 ) -> Result<(), ApiError> {
     let folder = keys::directory(FOLDER, "");
-    let page = registry.storage.range(folder.as_bytes(), folder.as_bytes(), 0, 0).await;
-    let items = page.map_err(storage_error)?.items;
+    let items = client.records().range(&folder, b"", 0, Read::Quorum).await?.items;
     let found: Vec<(String, i64)> = items
         .iter()
         .map(|item| {
@@ -150,7 +150,7 @@ async fn reconcile_endpoints(
         },
         "subsets": [{"addresses": addresses, "ports": ports}],
     });
-    set(registry, ("", "endpoints"), endpoints, &["subsets"]).await?;
+    set(client, ("", "endpoints"), endpoints, &["subsets"]).await?;
     let endpoints: Vec<Value> =
         live.iter().map(|ip| json!({"addresses": [ip], "conditions": {"ready": true}})).collect();
     let slice = json!({
@@ -163,7 +163,7 @@ async fn reconcile_endpoints(
         "endpoints": endpoints,
         "ports": ports,
     });
-    set(registry, ("discovery.k8s.io", "endpointslices"), slice, &["endpoints", "ports"]).await
+    set(client, ("discovery.k8s.io", "endpointslices"), slice, &["endpoints", "ports"]).await
 }
 
 /// An EndpointSlice holds addresses of one family.
@@ -173,12 +173,12 @@ fn is_same_family(address: &str, own: IpAddr) -> bool {
 
 /// Creates an object in the `default` namespace, or updates the given fields of the existing one.
 async fn set(
-    registry: &Registry,
+    client: &dyn Client,
     (group, plural): (&str, &str),
     object: Value,
     fields: &[&str],
 ) -> Result<(), ApiError> {
-    let entry = registry.catalog.entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
+    let entry = client.catalog().entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
     let object = into_object(object);
     let target = Target {
         entry: entry.clone(),
@@ -186,17 +186,17 @@ async fn set(
         name: object::name(&object).into(),
         subresource: "".into(),
     };
-    let Some((mut existing, _)) = registry.find(&target).await? else {
-        return create_in(registry, group, plural, "default", &target.name, object.into()).await;
+    let Some((mut existing, _)) = client.find(&target).await? else {
+        return client.ensure(group, plural, "default", &target.name, object.into()).await;
     };
     if fields.iter().all(|field| existing.get(field) == object.get(field)) {
         return Ok(());
     }
     fields.iter().for_each(|field| object::copy_field(&object, &mut existing, field));
-    match registry.update(&target, existing, &server_context()).await {
+    match client.update(&target, existing, &server_context()).await {
         // Another server is writing the same endpoints. The next round corrects any difference.
         Err(error) if error.status().reason == "Conflict" => Ok(()),
-        result => result.map(drop),
+        result => result,
     }
 }
 

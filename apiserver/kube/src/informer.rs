@@ -10,9 +10,11 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use crate::catalog::Entry;
-use super::registry::{Registry, storage_error};
-use super::storage::informer::{self, Informer};
-use super::storage::list_each;
+use crate::lister::Lister;
+use crate::storage::informer;
+
+#[doc(hidden)]
+pub use crate::compat::controllers::{read_all, run_informers as run};
 
 /// Namespaces and names.
 pub type Names = BTreeSet<(String, String)>;
@@ -28,26 +30,38 @@ pub enum Event<'a> {
     Removed(&'a Object),
 }
 
-/// Calls `apply` for every object of the given resources and for every change, until shutdown.
-pub async fn run(
-    registry: &Registry,
-    shutdown: &Shutdown,
-    group: &str,
-    plurals: &[&str],
-    apply: impl Fn(&Entry, Event<'_>),
-) {
-    let entries = plurals.iter().filter_map(|plural| registry.catalog.entry(group, "v1", plural));
-    let informers = join_all(entries.map(|entry| inform(registry, entry, &apply)));
-    select(pin!(informers), pin!(shutdown.requested())).await;
+impl dyn Lister + '_ {
+    /// Calls `apply` for every object of the given resources and for every change, until shutdown.
+    pub(crate) async fn inform(
+        &self,
+        shutdown: &Shutdown,
+        group: &str,
+        plurals: &[&str],
+        apply: impl Fn(&Entry, Event<'_>),
+    ) {
+        let entries = plurals.iter().filter_map(|plural| self.catalog().entry(group, "v1", plural));
+        let informers = join_all(entries.map(|entry| follow(self, entry, &apply)));
+        select(pin!(informers), pin!(shutdown.requested())).await;
+    }
+
+    /// Lists all objects of a small resource.
+    pub(crate) async fn read_all(&self, entry: &Entry) -> Result<Vec<Object>, ApiError> {
+        let mut objects = Vec::new();
+        self.scan(&entry.directory(""), &mut |stored| {
+            objects.push(self.decode(entry, &stored)?);
+            Ok(())
+        })
+        .await?;
+        Ok(objects)
+    }
 }
 
-async fn inform(registry: &Registry, entry: &Entry, apply: &impl Fn(&Entry, Event<'_>)) {
-    let mut informer = Informer::new(&registry.storage, &entry.directory(""));
+async fn follow(lister: &dyn Lister, entry: &Entry, apply: &impl Fn(&Entry, Event<'_>)) {
+    let mut informer = lister.informer(&entry.directory(""));
     let mut names = Names::new();
     loop {
         let event = informer.next().await;
-        if let Err(error) = deliver(registry, entry, event, &mut names, |event| apply(entry, event))
-        {
+        if let Err(error) = deliver(lister, entry, event, &mut names, |event| apply(entry, event)) {
             informer.relist(&error);
         }
     }
@@ -55,7 +69,7 @@ async fn inform(registry: &Registry, entry: &Entry, apply: &impl Fn(&Entry, Even
 
 /// `names` collects the objects of the list in progress.
 fn deliver(
-    registry: &Registry,
+    lister: &dyn Lister,
     entry: &Entry,
     event: informer::Event,
     names: &mut Names,
@@ -65,7 +79,7 @@ fn deliver(
         informer::Event::Listing => names.clear(),
         informer::Event::Listed(items) => {
             for stored in items {
-                let object = registry.decode(entry, &stored)?;
+                let object = lister.decode(entry, &stored)?;
                 names.insert((
                     object::namespace(&object).to_owned(),
                     object::name(&object).to_owned(),
@@ -79,7 +93,7 @@ fn deliver(
                 let Some(bytes) = change.value.as_ref().or(change.previous.as_ref()) else {
                     continue;
                 };
-                let object = registry.decode_value(entry, &change.key, bytes, change.revision)?;
+                let object = lister.decode_value(entry, &change.key, bytes, change.revision)?;
                 apply(if change.value.is_some() {
                     Event::Set(&object)
                 } else {
@@ -89,15 +103,4 @@ fn deliver(
         }
     }
     Ok(())
-}
-
-/// Lists all objects of a small resource.
-pub async fn read_all(registry: &Registry, entry: &Entry) -> Result<Vec<Object>, ApiError> {
-    let mut objects = Vec::new();
-    list_each(&*registry.storage, &entry.directory(""), storage_error, |stored| {
-        objects.push(registry.decode(entry, &stored)?);
-        Ok(())
-    })
-    .await?;
-    Ok(objects)
 }

@@ -28,17 +28,17 @@ pub struct Kubelets {
 
 /// A kubelet's host and port.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Kubelet {
-    pub(super) host: String,
-    pub(super) port: u16,
+pub(crate) struct Kubelet {
+    pub(crate) host: String,
+    pub(crate) port: u16,
 }
 
 impl Kubelet {
-    pub(super) fn authority(&self) -> String {
+    pub(crate) fn authority(&self) -> String {
         self.authority_with(self.port)
     }
 
-    pub(super) fn authority_with(&self, port: u16) -> String {
+    pub(crate) fn authority_with(&self, port: u16) -> String {
         match self.host.parse::<IpAddr>() {
             Ok(IpAddr::V6(address)) => format!("[{address}]:{port}"),
             _ => format!("{}:{port}", self.host),
@@ -52,12 +52,12 @@ impl Kubelets {
         Kubelets { options, files }
     }
 
-    pub(super) fn route(&self) -> Route {
+    pub(crate) fn route(&self) -> Route {
         Route { address: None, tls: self.files.options() }
     }
 
     /// A node's preferred address and its kubelet's port.
-    pub(super) fn of_node(&self, node: &Object) -> Result<Kubelet, ApiError> {
+    pub(crate) fn of_node(&self, node: &Object) -> Result<Kubelet, ApiError> {
         let addresses = object::list_at(node, &["status", "addresses"]);
         let of_type =
             |address_type: &String| addresses.iter().find(|one| one["type"] == **address_type);

@@ -1,17 +1,9 @@
 //! The Kubernetes API server.
 //!
-//! A request passes the `filters` and reaches one of the `handlers`. That calls the `registry`, which
-//! implements the verbs common to all resources on a `storage`, and builds a `response`.
+//! A request passes the `filters` and reaches one of the `handlers`. That calls the `registry` to write or
+//! the `reader` to read, both on a `storage`, and builds a `response`. A module imports only those below
+//! it; `layering_tests.rs` has the order.
 
-pub mod catalog;
-pub mod encoding;
-mod kubelets;
-pub mod metadata;
-pub mod reader;
-mod remotes;
-mod services;
-mod tasks;
-pub mod write_context;
 pub mod admission;
 pub mod aggregation;
 pub mod allocator;
@@ -20,6 +12,8 @@ pub mod authn;
 pub mod authz;
 mod backoff;
 pub mod bootstrap;
+pub mod catalog;
+mod client;
 pub mod compaction;
 mod compat;
 pub mod config_file;
@@ -27,31 +21,41 @@ pub mod controllers;
 pub mod crd;
 pub mod detached;
 pub mod discovery;
+pub mod encoding;
 mod endpoint_reconciler;
 pub mod fairness;
 pub mod filters;
 pub mod handlers;
 pub mod informer;
+mod kubelets;
+#[cfg(test)]
+mod layering_tests;
 mod limits;
 mod lister;
+pub mod metadata;
 pub mod metrics;
 pub mod options;
 mod pod_references;
 pub mod proxy;
 pub mod random;
+pub mod reader;
 pub mod registry;
+mod remotes;
 mod request_context;
 pub mod response;
 pub mod server;
+mod services;
 mod shared_caches;
 pub mod slices;
 pub mod storage;
+mod tasks;
 pub mod watch;
 pub mod webhook;
+pub mod write_context;
 
 #[doc(hidden)]
 pub use compat::{
-    allocate as released_allocator, callout, chain, cors, deadline, dispatch, documents,
-    external, health, lists, shape,
+    allocate as released_allocator, callout, chain, cors, deadline, dispatch, documents, external,
+    health, lists, shape,
 };
 pub use server::{Kube, KubeOptions};

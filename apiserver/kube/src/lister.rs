@@ -1,5 +1,5 @@
-//! How authentication, authorization and admission see the cluster: read-only, and from this process's
-//! memory.
+//! How authentication, authorization, admission, allocation and controllers see the cluster: read-only,
+//! and from this process's memory unless they ask for a quorum.
 //!
 //! A lister shows every write that this process has acknowledged, so on a single node it is exact. A
 //! write through another server may still be on its way, as with kube-apiserver's informers.
@@ -9,7 +9,8 @@ use std::rc::Rc;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use crate::catalog::{Catalog, Entry};
+use crate::catalog::{Catalog, Entry, Target};
+use crate::storage::informer::Informer;
 use crate::storage::{LocalFuture, Page, Stored};
 
 /// Where a read is served.
@@ -54,11 +55,69 @@ pub(crate) trait Lister {
         build: bool,
     ) -> Listed<'a, Option<Page>>;
 
+    /// Passes every record of a directory to `each`, as of one linearizable read. No
+    /// conversion webhook is called.
+    fn scan<'a>(
+        &'a self,
+        directory: &'a str,
+        each: &'a mut dyn FnMut(Stored) -> Result<(), ApiError>,
+    ) -> Listed<'a, ()>;
+
+    /// Lists and then watches the records of a directory.
+    fn informer(&self, directory: &str) -> Informer;
+
+    /// Decodes a record that is read often, through a cache.
     fn object(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError>;
+
+    fn decode_value(
+        &self,
+        entry: &Entry,
+        key: &[u8],
+        value: &[u8],
+        revision: i64,
+    ) -> Result<Object, ApiError>;
+
+    /// Converts an object between two versions of its resource.
+    fn convert<'a>(&'a self, from: &'a Entry, to: &'a Entry, object: Object) -> Listed<'a, Object>;
+}
+
+/// Also reads records that no served resource has, such as allocations and the leases of API servers.
+pub(crate) trait Records: Lister {
+    fn get<'a>(&'a self, key: &'a [u8], read: Read) -> Listed<'a, Option<Stored>>;
+
+    /// At most `limit` records (0 for all) of a directory, from the key `start` on.
+    fn range<'a>(
+        &'a self,
+        directory: &'a str,
+        start: &'a [u8],
+        limit: usize,
+        read: Read,
+    ) -> Listed<'a, Page>;
+
+    /// Decodes a record in the version that it is stored in.
+    fn decode_stored(&self, stored: &Stored) -> Result<Object, ApiError>;
 }
 
 /// Built-in resources are named by group and plural. One that is not served has no objects.
 impl dyn Lister + '_ {
+    pub(crate) fn decode(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
+        self.decode_value(entry, &stored.key, &stored.value, stored.revision)
+    }
+
+    /// An object as the quorum has it.
+    pub(crate) async fn current(
+        &self,
+        target: &Target,
+    ) -> Result<Option<(Object, Stored)>, ApiError> {
+        let found = self.record(&target.entry, target.key().as_bytes(), Read::Quorum).await?;
+        found.map(|stored| Ok((self.decode(&target.entry, &stored)?, stored))).transpose()
+    }
+
+    /// Like [`current`](Self::current), with a 404 for a missing object.
+    pub(crate) async fn load(&self, target: &Target) -> Result<(Object, Stored), ApiError> {
+        self.current(target).await?.ok_or_else(|| target.not_found())
+    }
+
     /// An object whose absence is normal.
     pub(crate) async fn get(
         &self,

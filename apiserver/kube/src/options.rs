@@ -8,8 +8,8 @@ use std::time::Duration;
 use mainstay_machinery::schema::RuntimeConfig;
 use mainstay_resources::Features;
 
-use super::allocator::PortRange;
 use self::cors::CorsPolicy;
+use self::port_range::PortRange;
 use crate::limits::WATCH_SECONDS_MAX;
 use crate::random::Random;
 

@@ -14,8 +14,8 @@ use mainstay_net::ConnectionInfo;
 use super::audit::AuditContext;
 use super::fairness::Turn;
 use super::random::Random;
-use crate::write_context::Warnings;
 use super::response::AUDIT_ID;
+use crate::write_context::Warnings;
 
 /// A request's head, parsed path and query, and the state that the chain collects for it.
 pub struct RequestContext {

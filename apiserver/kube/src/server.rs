@@ -1,12 +1,12 @@
 //! The Kubernetes API server of one core: its options and parts.
 
-pub(crate) mod startup;
 pub(crate) mod drain;
 mod leaderless;
+pub(crate) mod startup;
 
 use std::cell::{Cell, RefCell, RefMut};
 use std::net::SocketAddr;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -18,32 +18,37 @@ use mainstay_machinery::schema::Schema;
 use mainstay_resources::address_range::ServiceRanges;
 
 use self::drain::Drain;
-#[doc(hidden)]
-pub use self::drain::DrainOptions;
-use super::aggregation::{self, AggregationOptions, Remote, Remotes, Table};
-use super::audit::Auditor;
-use super::authn::{Authentication, Settings};
-use super::authz::authorizers::Authorizers;
-use super::controllers::ControllerOptions;
-use super::controllers::leader_election::Lead;
-use super::discovery::Discovery;
-use super::discovery::openapi::CustomOpenApi;
-use super::fairness::{self, Fairness};
-use super::options::{ApiOptions, RegistryOptions, ServingOptions};
-use super::proxy::{KubeletOptions, Kubelets};
+use crate::admission::Admission;
+use crate::audit::Auditor;
+use crate::authn::{Authentication, Settings};
+use crate::authz::Authorization;
+use crate::authz::authorizers::Authorizers;
 use crate::catalog::Catalog;
+use crate::client::Client;
+use crate::controllers::ControllerOptions;
+use crate::controllers::leader_election::Lead;
+use crate::discovery::Discovery;
+use crate::discovery::openapi::CustomOpenApi;
+use crate::fairness::Fairness;
+use crate::kubelets::{KubeletOptions, Kubelets};
+use crate::options::{ApiOptions, RegistryOptions, ServingOptions};
+use crate::random::Random;
 use crate::reader::index::Indexes;
 use crate::reader::normalize::normalizer;
-use super::registry::{ObjectCache, Registry};
-use super::shared_caches::SharedCaches;
-use super::slices::Slices;
-use super::storage::cache::Versions;
-use super::storage::embedded::Embedded;
-use super::storage::encryption::{self, Transformer};
-use super::storage::{Codec, Storage};
-use super::watch::Feeds;
-use super::{admission, authz};
-use crate::random::Random;
+use crate::reader::{ObjectCache, ObjectReader};
+use crate::registry::{GenericRegistry, Setup};
+use crate::remotes::{AggregationOptions, Remote, Remotes, Table};
+use crate::shared_caches::SharedCaches;
+use crate::slices::Slices;
+use crate::storage::cache::Versions;
+use crate::storage::embedded::Embedded;
+use crate::storage::encryption::Transformer;
+use crate::storage::{Codec, Storage, encryption};
+use crate::watch::Feeds;
+use crate::{admission, authz, compat, fairness, remotes};
+
+#[doc(hidden)]
+pub use self::drain::DrainOptions;
 
 /// The configuration of the Kubernetes API server.
 #[derive(Debug, Clone)]
@@ -89,7 +94,14 @@ struct Discovered {
 
 /// The Kubernetes API server of one core.
 pub struct Kube {
-    pub registry: Rc<Registry>,
+    /// The released view of the parts below. The server does not use it.
+    pub registry: Rc<compat::Registry>,
+    pub(crate) reader: Rc<ObjectReader>,
+    pub(crate) generic_registry: Rc<GenericRegistry>,
+    pub(crate) authorization: Rc<Authorization>,
+    pub(crate) admission: Rc<Admission>,
+    /// The change feeds that all watches share.
+    pub(crate) feeds: Rc<Feeds>,
     discovery: RefCell<Discovered>,
     pub kubelets: Kubelets,
     pub authentication: Authentication,
@@ -100,9 +112,9 @@ pub struct Kube {
     /// The embedded store, or `None` with an external etcd.
     pub store: Option<Store>,
     /// Leader election among the servers that share an external etcd.
-    lead: Lead,
+    pub(crate) lead: Lead,
     /// Completes when this server has removed itself from the `kubernetes` endpoints.
-    deregistration: RefCell<Option<LocalBoxFuture<'static, ()>>>,
+    pub(crate) deregistration: RefCell<Option<LocalBoxFuture<'static, ()>>>,
     pub shutdown: Shutdown,
     /// Requested at shutdown, and when a cluster member has lost its leader.
     end_of_watches: RefCell<Shutdown>,
@@ -157,35 +169,47 @@ impl Kube {
         let SharedCaches { forms, versions, feeds, indexes } =
             SharedCaches::of(&options.bootstrapped);
         let catalog = Catalog::with_options(schema, &api);
-        let registry = Rc::new_cyclic(|registry| Registry {
-            storage: decoded(storage, &options, &catalog, versions),
-            catalog,
-            random: Random::default(),
-            service_addresses: options.service_addresses,
-            choices: options.choices,
-            policy: Default::default(),
-            admission: options.admission.clone(),
-            extensions: Default::default(),
-            client: Default::default(),
-            authorizers: Authorizers::new(options.authorization.authorizers.clone()),
-            vouched: Default::default(),
-            kept: ObjectCache::sharing(forms),
-            feeds: Feeds::sharing(feeds, store.is_some()),
-            by_node: Some(Indexes::sharing(indexes, registry.clone(), shutdown.clone())),
-            slices: Slices::of_a_core(),
+        let reader = Rc::new_cyclic(|own: &Weak<ObjectReader>| {
+            let own = own.clone();
+            ObjectReader {
+                storage: decoded(storage, &options, &catalog, versions),
+                catalog,
+                random: Random::default(),
+                service_addresses: options.service_addresses,
+                http: Default::default(),
+                routes_to_endpoints: options.aggregation.to_endpoints,
+                cache: ObjectCache::sharing(forms),
+                indexes: Some(Indexes::sharing(indexes, move || own.upgrade(), shutdown.clone())),
+                slices: Rc::new(Slices::of_a_core()),
+            }
         });
-        registry.extensions.routes_to_endpoints.set(options.aggregation.to_endpoints);
+        let setup = Setup {
+            options: options.choices,
+            authorizers: Authorizers::new(options.authorization.authorizers.clone()),
+            admission: options.admission.clone(),
+            ..Setup::default()
+        };
+        let generic_registry = Rc::new(GenericRegistry::new(reader.clone(), setup));
+        let feeds = Rc::new(Feeds::sharing(feeds, store.is_some()));
         let address = options.advertise_address.to_string();
         let documents = Rc::new(Discovery::new(&api.runtime_config.resources(schema), &address));
         let discovery =
             RefCell::new(Discovered { generation: (0, 0), documents, custom: Rc::default() });
         let kubelets = Kubelets::new(options.kubelets.clone());
         Rc::new(Kube {
-            registry,
+            registry: Rc::new(compat::Registry::of(&generic_registry, &feeds, options.choices)),
+            authorization: generic_registry.admission.authorization.clone(),
+            admission: generic_registry.admission.clone(),
+            generic_registry,
+            feeds,
             discovery,
             kubelets,
             fairness: Fairness::new(options.fairness.clone()),
-            authentication: Authentication::new(options.authentication.clone()),
+            authentication: Authentication::with_http(
+                options.authentication.clone(),
+                reader.http.clone(),
+            ),
+            reader,
             remotes: RefCell::default(),
             options,
             api,
@@ -197,6 +221,11 @@ impl Kube {
             drain: Drain::default(),
             writes_in_flight: Cell::new(0),
         })
+    }
+
+    /// How the server itself writes objects.
+    pub(crate) fn client(&self) -> &dyn Client {
+        &*self.generic_registry
     }
 
     /// The aggregated API servers.
@@ -212,7 +241,7 @@ impl Kube {
 
     /// The aggregated API server that serves a request, if any.
     pub fn remote(&self, info: &RequestInfo) -> Option<Arc<Remote>> {
-        aggregation::find(&self.remotes(), info).cloned()
+        remotes::find(&self.remotes(), info).cloned()
     }
 
     /// The discovery documents, custom resources among them.
@@ -226,7 +255,7 @@ impl Kube {
     }
 
     fn discovered(&self) -> RefMut<'_, Discovered> {
-        let catalog = &self.registry.catalog;
+        let catalog = &self.reader.catalog;
         let mut known = self.discovery.borrow_mut();
         let generation = (catalog.generation(), self.options.aggregated.generation());
         if known.generation != generation {

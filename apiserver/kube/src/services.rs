@@ -8,32 +8,26 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use crate::registry::Registry;
 use crate::catalog::Entry;
-
-/// Where a Service is reached.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum ServiceAddress {
-    /// Its cluster IP, or one of its endpoints.
-    Address(SocketAddr),
-    /// An external name and port, to be resolved.
-    Host(String),
-}
+use crate::lister::Lister;
+use crate::random::Random;
+use crate::webhook::ServiceAddress;
 
 /// Resolves a Service port to its cluster IP or, with `--enable-aggregator-routing`, to a random
 /// ready endpoint.
 ///
 /// # Errors
 /// The Service is missing or cannot be connected to; the text is kube-apiserver's.
-pub async fn resolve(
-    registry: &Registry,
+pub(crate) async fn resolve(
+    lister: &dyn Lister,
+    random: &Random,
+    to_endpoints: bool,
     namespace: &str,
     name: &str,
     port: u16,
 ) -> Result<ServiceAddress, String> {
-    let to_endpoints = registry.extensions.routes_to_endpoints.get();
     let text = |error: ApiError| error.to_string();
-    let service = service(registry, namespace, name).await.map_err(text)?;
+    let service = service(lister, namespace, name).await.map_err(text)?;
     let service = service.ok_or_else(|| format!("service \"{name}\" not found"))?;
     let spec = |field: &str| object::text_at(&service, &["spec", field]);
     if spec("type") == "ExternalName" {
@@ -48,11 +42,11 @@ pub async fn resolve(
     let port_name = port_name(&service, port)
         .ok_or_else(|| format!("no service port {port} found for service \"{name}\""))?;
     if to_endpoints {
-        let all = endpoints(&slices(registry, namespace, name).await.map_err(text)?, port_name);
+        let all = endpoints(&slices(lister, namespace, name).await.map_err(text)?, port_name);
         if all.is_empty() {
             return Err(format!("no endpoints available for service \"{name}\""));
         }
-        return Ok(ServiceAddress::Address(all[registry.random.below(all.len() as u64) as usize]));
+        return Ok(ServiceAddress::Address(all[random.below(all.len() as u64) as usize]));
     }
     match spec("clusterIP").parse::<IpAddr>() {
         Ok(address) => Ok(ServiceAddress::Address(SocketAddr::new(address, port))),
@@ -60,29 +54,29 @@ pub async fn resolve(
     }
 }
 
-fn entry(registry: &Registry, group: &str, plural: &str) -> Result<Rc<Entry>, ApiError> {
-    registry.catalog.entry(group, "v1", plural).cloned().ok_or_else(ApiError::no_such_path)
+fn entry(lister: &dyn Lister, group: &str, plural: &str) -> Result<Rc<Entry>, ApiError> {
+    lister.catalog().entry(group, "v1", plural).cloned().ok_or_else(ApiError::no_such_path)
 }
 
 /// The Service, if it exists.
 pub(crate) async fn service(
-    registry: &Registry,
+    lister: &dyn Lister,
     namespace: &str,
     name: &str,
 ) -> Result<Option<Object>, ApiError> {
-    let found = registry.lister().find("", "services", namespace, name).await?;
+    let found = lister.find("", "services", namespace, name).await?;
     Ok(found.map(Rc::unwrap_or_clone))
 }
 
 /// The Service's EndpointSlices.
 pub(crate) async fn slices(
-    registry: &Registry,
+    lister: &dyn Lister,
     namespace: &str,
     name: &str,
 ) -> Result<Vec<Object>, ApiError> {
-    let entry = entry(registry, "discovery.k8s.io", "endpointslices")?;
-    let page = registry.lister().page(&entry, namespace, b"", 0).await?;
-    let decoded = page.items.iter().filter_map(|stored| registry.decode(&entry, stored).ok());
+    let entry = entry(lister, "discovery.k8s.io", "endpointslices")?;
+    let page = lister.page(&entry, namespace, b"", 0).await?;
+    let decoded = page.items.iter().filter_map(|stored| lister.decode(&entry, stored).ok());
     let mut slices: Vec<Object> = decoded.collect();
     slices.retain(|slice| {
         let labels = object::labels(slice);

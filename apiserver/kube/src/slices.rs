@@ -4,7 +4,6 @@
 //! needs the core. A core that always has a runnable task also polls its sockets rarely. So only
 //! one slice is runnable at a time, and periodically none.
 
-use futures_util::lock::Mutex;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -12,7 +11,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
+use futures_util::lock::Mutex;
 use mainstay_engine::runtime::{blocking, timer};
+use mainstay_json::Value;
+use mainstay_machinery::object::Object;
+
+use crate::limits::INLINE_VALUES;
 
 /// Work after which the core polls its sockets: too short for a client to notice.
 const POLL_EVERY_US: u64 = 5000;
@@ -49,6 +53,11 @@ impl Slices {
     /// For a core that also serves connections.
     pub fn of_a_core() -> Slices {
         Slices { is_of_a_core: true, ..Slices::default() }
+    }
+
+    /// A separate queue of the same kind.
+    pub(crate) fn like(&self) -> Slices {
+        Slices { is_of_a_core: self.is_of_a_core, ..Slices::default() }
     }
 
     /// Runs work that cannot be sliced on another thread, one job of this core at a time.
@@ -108,6 +117,15 @@ impl Drop for Ticket<'_> {
             next.wake();
         }
     }
+}
+
+/// Whether an object exceeds [`INLINE_VALUES`]. Looks at no more than that many values.
+pub(crate) fn is_large(object: &Object) -> bool {
+    object.extent(INLINE_VALUES).is_none()
+}
+
+pub(crate) fn is_large_value(value: &Value) -> bool {
+    value.extent(INLINE_VALUES).is_none()
 }
 
 #[cfg(test)]

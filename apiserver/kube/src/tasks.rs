@@ -7,43 +7,45 @@ use std::time::Duration;
 use futures_util::future::{join, select};
 use mainstay_engine::runtime::{spawn_local, timer};
 
-use crate::server::Kube;
-use crate::server::startup;
 use crate::limits::{AUDIT_FLUSH_TIMEOUT, STARTUP_POLL, STARTUP_WAIT};
+use crate::server::{Kube, startup};
 use crate::storage::encryption;
-use crate::watch::Feeds;
 use crate::{
-    admission, aggregation, allocator, authn, authz, bootstrap, compaction, controllers, crd,
-    detached, endpoint_reconciler, fairness,
+    aggregation, allocator, authn, authz, bootstrap, compaction, controllers, crd, detached,
+    endpoint_reconciler, fairness,
 };
 
 impl Kube {
     /// Starts the tasks that run on every core. `first` is set on the core that also runs
     /// [`start_background`](Self::start_background).
     pub fn start_informers(self: &Rc<Self>, first: bool) {
-        Feeds::start_partition(&self.registry, &self.shutdown);
+        self.feeds.start_partition(&self.reader, &self.shutdown);
         let kube = self.clone();
-        kube.registry
+        kube.reader
             .catalog
-            .set_syncing(kube.registry.catalog.entry(crd::GROUP, "v1", crd::PLURAL).is_some());
-        spawn_local(async move { crd::informer::run(&kube.registry, &kube.shutdown, first).await });
+            .set_syncing(kube.reader.catalog.entry(crd::GROUP, "v1", crd::PLURAL).is_some());
+        spawn_local(
+            async move { controllers::crd::run(kube.client(), &kube.shutdown, first).await },
+        );
         let kube = self.clone();
-        spawn_local(async move { authz::sync::run(&kube.registry, &kube.shutdown).await });
+        spawn_local(async move { kube.authorization.sync_policy(&kube.shutdown).await });
         let kube = self.clone();
-        spawn_local(async move { authz::node::volumes::run(&kube.registry, &kube.shutdown).await });
+        spawn_local(
+            async move { authz::node::volumes::run(&kube.authorization, &kube.shutdown).await },
+        );
         let kube = self.clone();
         spawn_local(async move {
             let settings = &kube.options.authorization;
-            authz::configuration::reload(settings, &kube.registry, &kube.shutdown, first).await;
+            kube.authorization.reload(settings, &kube.shutdown, first).await;
         });
         let kube = self.clone();
         spawn_local(async move {
             authn::configuration::reload(&kube.authentication, &kube.shutdown, first).await;
         });
         let kube = self.clone();
-        kube.registry.extensions.expect();
+        kube.admission.extensions.expect();
         spawn_local(async move {
-            admission::extension::sync::run(&kube.registry, &kube.shutdown).await;
+            kube.admission.sync_extensions(&kube.shutdown).await;
         });
         if self.options.fairness.settings.priorities {
             self.start_fairness(first);
@@ -54,7 +56,7 @@ impl Kube {
     fn start_fairness(self: &Rc<Self>, first: bool) {
         let kube = self.clone();
         spawn_local(async move {
-            fairness::controller::run(&kube.registry, &kube.fairness, &kube.shutdown, first).await;
+            fairness::controller::run(kube.client(), &kube.fairness, &kube.shutdown, first).await;
         });
         let kube = self.clone();
         spawn_local(async move { kube.fairness.run_borrowing(&kube.shutdown).await });
@@ -67,11 +69,11 @@ impl Kube {
             spawn_local(async move {
                 // Counting scans all keys and would delay startup.
                 kube.wait_for_bootstrap().await;
-                let (fairness, registry) = (&kube.fairness, &kube.registry);
+                let (fairness, reader) = (&kube.fairness, &kube.reader);
                 match &kube.store {
                     Some(store) => fairness.keep_counting(store, &kube.shutdown).await,
                     None => {
-                        let (storage, catalog) = (&*registry.storage, &registry.catalog);
+                        let (storage, catalog) = (&*reader.storage, &reader.catalog);
                         fairness.keep_measuring(storage, catalog, &kube.shutdown).await;
                     }
                 }
@@ -91,7 +93,7 @@ impl Kube {
         spawn_local(async move {
             let webhook = kube.options.audit.as_ref().and_then(|audit| audit.webhook.clone());
             if let Some(webhook) = webhook {
-                webhook.run(&kube.registry.client).await;
+                webhook.run(&kube.reader.http).await;
             }
         });
     }
@@ -106,7 +108,7 @@ impl Kube {
         }
         let webhook = self.options.audit.as_ref().and_then(|audit| audit.webhook.as_ref());
         if let Some(webhook) = webhook {
-            let sending = webhook.finish(&self.registry.client);
+            let sending = webhook.finish(&self.reader.http);
             let _taken = timer::timeout(AUDIT_FLUSH_TIMEOUT, sending).await;
         }
     }
@@ -121,31 +123,38 @@ impl Kube {
     pub fn start_system_tasks(self: &Rc<Self>) {
         self.start_key_reload_and_audit();
         if self.store.is_none() {
-            self.lead.hold(&self.registry, &self.shutdown);
+            self.lead.campaign(
+                self.generic_registry.clone(),
+                self.reader.random.uuid(),
+                &self.shutdown,
+            );
         }
         let kube = self.clone();
         spawn_local(async move {
-            bootstrap::run(&kube.registry, &kube.options, &kube.shutdown).await;
+            bootstrap::run(kube.client(), &kube.options, &kube.shutdown).await;
             join(
-                bootstrap::keep(&kube.registry, &kube.options, &kube.shutdown),
-                fairness::bootstrap::keep(&kube.registry, &kube.shutdown),
+                bootstrap::keep(kube.client(), &kube.options, &kube.shutdown),
+                fairness::bootstrap::keep(kube.client(), &kube.shutdown),
             )
             .await;
         });
         let kube = self.clone();
-        spawn_local(async move { kube.registry.kept.forms.run_sweeps(&kube.shutdown).await });
-        let (storage, shutdown) = (self.registry.storage.clone(), self.shutdown.clone());
+        spawn_local(async move { kube.reader.cache.forms.run_sweeps(&kube.shutdown).await });
+        let (storage, shutdown) = (self.reader.storage.clone(), self.shutdown.clone());
         spawn_local(async move {
             if let Some(versions) = storage.versions() {
                 versions.maintain(&*storage, &shutdown).await;
             }
         });
         let kube = self.clone();
-        spawn_local(async move { allocator::repair::run(&kube.registry, &kube.shutdown).await });
+        spawn_local(async move {
+            allocator::repair::run(&kube.generic_registry.allocator, kube.client(), &kube.shutdown)
+                .await
+        });
         let kube = self.clone();
         let (announcing, deregistration) = detached::detach(async move {
             let address = kube.options.advertise_address;
-            endpoint_reconciler::run(&kube.registry, address, kube.shutdown.draining()).await;
+            endpoint_reconciler::run(kube.client(), address, kube.shutdown.draining()).await;
         });
         spawn_local(announcing);
         self.deregistration.replace(Some(Box::pin(deregistration)));
@@ -160,7 +169,7 @@ impl Kube {
         let kube = self.clone();
         if let Some(interval) = self.options.terms.history {
             spawn_local(async move {
-                compaction::run(&*kube.registry.storage, &kube.shutdown, interval).await;
+                compaction::run(&*kube.reader.storage, &kube.shutdown, interval).await;
             });
         }
     }
@@ -181,7 +190,15 @@ impl Kube {
                     while !startup::knows_all_resources(&kube) && !kube.shutdown.is_requested() {
                         timer::sleep(STARTUP_POLL).await;
                     }
-                    controllers::manager::run(&kube.registry, options, &kube.shutdown).await;
+                    let registry = &kube.generic_registry;
+                    controllers::manager::run_all(
+                        registry.clone(),
+                        &kube.authorization,
+                        &registry.allocator,
+                        options,
+                        &kube.shutdown,
+                    )
+                    .await;
                 };
                 kube.while_leading(run).await;
             });

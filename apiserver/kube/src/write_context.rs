@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use mainstay_engine::runtime::timer;
 use mainstay_gate::User;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
@@ -74,5 +75,25 @@ impl Warnings {
         other.take().into_iter().for_each(|text| self.add(text));
         let annotations = other.take_annotations();
         annotations.into_iter().for_each(|(key, annotation)| self.insert(key, annotation));
+    }
+}
+
+/// The user who deletes an object, and where warnings go.
+#[derive(Clone, Copy)]
+pub struct Deletion<'a> {
+    pub user: &'a User,
+    pub notes: &'a Warnings,
+    /// The request is a deletecollection, which names no object.
+    pub of_collection: bool,
+}
+
+/// The context of a write that the server makes itself.
+pub(crate) fn server_context() -> WriteContext {
+    WriteContext {
+        options: WriteOptions::default(),
+        field_manager: "kube-apiserver".to_owned(),
+        now: Now::new(timer::wall_clock()),
+        warnings: Default::default(),
+        user: User::server().into(),
     }
 }

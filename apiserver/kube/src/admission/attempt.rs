@@ -6,41 +6,18 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, Named};
 
-use super::Settings;
+use super::{Admission, Settings};
 use crate::authn::User;
 use crate::authz::{Attributes, Decision};
+use crate::catalog::Target;
 use crate::lister::Lister;
-use crate::random::Random;
-use crate::registry::Target;
 use crate::write_context::WriteContext;
-use crate::storage::LocalFuture;
-
-/// What plugins need from the server besides its objects.
-pub(super) trait Server {
-    fn random(&self) -> &Random;
-
-    fn client(&self) -> &mainstay_net::client::Client;
-
-    fn authorize<'a>(
-        &'a self,
-        user: &'a User,
-        attributes: &'a Attributes<'a>,
-    ) -> LocalFuture<'a, Decision>;
-
-    /// Creates an object as a request would.
-    fn provision<'a>(
-        &'a self,
-        target: &'a Target,
-        object: Object,
-        context: &'a WriteContext,
-    ) -> LocalFuture<'a, Result<(), ApiError>>;
-}
 
 /// What a plugin needs besides the new object.
 #[derive(Clone, Copy)]
 pub(super) struct WriteRequest<'a> {
     pub(super) lister: &'a dyn Lister,
-    pub(super) server: &'a dyn Server,
+    pub(super) admission: &'a Admission,
     pub(super) settings: &'a Settings,
     pub(super) target: &'a Target,
     /// The stored object; `None` for a create.
@@ -48,7 +25,22 @@ pub(super) struct WriteRequest<'a> {
     pub(super) context: &'a WriteContext,
 }
 
-impl WriteRequest<'_> {
+impl<'a> WriteRequest<'a> {
+    pub(super) fn new(
+        admission: &'a Admission,
+        target: &'a Target,
+        old: Option<&'a Object>,
+        context: &'a WriteContext,
+    ) -> WriteRequest<'a> {
+        let (lister, settings) = (&*admission.lister, &*admission.settings);
+        WriteRequest { lister, admission, settings, target, old, context }
+    }
+
+    /// Boxed, because few plugins need it and it would make the future of every write large.
+    pub(super) async fn authorize(&self, user: &User, attributes: &Attributes<'_>) -> Decision {
+        Box::pin(self.admission.authorization.decide(user, attributes)).await
+    }
+
     /// Whether the request targets this resource itself, not one of its subresources.
     pub(super) fn is_resource(&self, group: &str, plural: &str) -> bool {
         self.is_subresource(group, plural, "")

@@ -43,7 +43,7 @@ async fn is_authorized(attempt: WriteRequest<'_>, verb: &str, signer: &str) -> b
     for name in [signer, &format!("{domain}/*")] {
         let attributes =
             Attributes { verb, group: GROUP, resource: "signers", name, ..Attributes::default() };
-        if attempt.server.authorize(&attempt.context.user, &attributes).await.is_allowed() {
+        if attempt.authorize(&attempt.context.user, &attributes).await.is_allowed() {
             return true;
         }
     }

@@ -9,66 +9,70 @@ use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::FieldError;
 
+use super::Admission;
 use crate::authn::{SERVICE_ACCOUNT_PREFIX, User};
-use crate::authz::{self, Attributes};
-use crate::registry::{Registry, Target};
+use crate::authz::Attributes;
+use crate::catalog::Target;
 
 /// The extra of a service account token that names the node of its pod.
 const NODE_NAME: &str = "authentication.kubernetes.io/node-name";
 
-/// An error for each changed part that the user may not change. `verb` is `update` or `patch`.
-pub(super) async fn authorize(
-    registry: &Registry,
-    target: &Target,
-    verb: &str,
-    [new, old]: [&Object; 2],
-    user: &User,
-) -> Vec<FieldError> {
-    let resource = &target.entry.resource;
-    let claims = || Attributes {
-        group: &resource.group,
-        version: &resource.version,
-        resource: &resource.plural,
-        ..Attributes::default()
-    };
-    let changed = |field: &str| {
-        !object::same(object::at(new, &["status", field]), object::at(old, &["status", field]))
-    };
-    let mut errors = Vec::new();
-    if changed("allocation") || changed("reservedFor") {
-        let binding = Attributes { verb, subresource: "binding", ..claims() };
-        if let Err(denied) = authz::authorize(registry, user, &binding).await {
-            let detail = format!(
-                "changing status.allocation or status.reservedFor requires resource=\"resourceclaims/binding\", verb=\"{verb}\" permission: {}",
-                denied.status().message
-            );
-            errors.push(FieldError::forbidden("status.allocation", detail));
+impl Admission {
+    /// An error for each changed part that the user may not change. `verb` is `update` or `patch`.
+    pub(crate) async fn authorize_claim_status(
+        &self,
+        target: &Target,
+        verb: &str,
+        [new, old]: [&Object; 2],
+        user: &User,
+    ) -> Vec<FieldError> {
+        let resource = &target.entry.resource;
+        let claims = || Attributes {
+            group: &resource.group,
+            version: &resource.version,
+            resource: &resource.plural,
+            ..Attributes::default()
+        };
+        let changed = |field: &str| {
+            !object::same(object::at(new, &["status", field]), object::at(old, &["status", field]))
+        };
+        let mut errors = Vec::new();
+        if changed("allocation") || changed("reservedFor") {
+            let binding = Attributes { verb, subresource: "binding", ..claims() };
+            if let Err(denied) = self.authorization.authorize(user, &binding).await {
+                let detail = format!(
+                    "changing status.allocation or status.reservedFor requires resource=\"resourceclaims/binding\", verb=\"{verb}\" permission: {}",
+                    denied.status().message
+                );
+                errors.push(FieldError::forbidden("status.allocation", detail));
+            }
         }
-    }
-    // Deallocating a claim drops the entries of all drivers.
-    let Some(allocation) = object::at(new, &["status", "allocation"]) else { return errors };
-    let mut verbs = vec![format!("arbitrary-node:{verb}")];
-    if runs_on_allocated_node(user, allocation) {
-        verbs.insert(0, format!("associated-node:{verb}"));
-    }
-    for name in changed_drivers(new, old) {
-        let mut denials = Vec::new();
-        for verb in &verbs {
-            let namespace: &str = &target.namespace;
-            let driver = Attributes { verb, subresource: "driver", namespace, name, ..claims() };
-            let Err(denied) = authz::authorize(registry, user, &driver).await else { break };
-            denials.push(denied);
+        // Deallocating a claim drops the entries of all drivers.
+        let Some(allocation) = object::at(new, &["status", "allocation"]) else { return errors };
+        let mut verbs = vec![format!("arbitrary-node:{verb}")];
+        if runs_on_allocated_node(user, allocation) {
+            verbs.insert(0, format!("associated-node:{verb}"));
         }
-        if denials.len() == verbs.len() {
-            let detail = format!(
-                "changing status.devices requires resource=\"resourceclaims/driver\", verb=\"[{}]\" permission: {}",
-                verbs.join(" "),
-                denials[0].status().message
-            );
-            errors.push(FieldError::forbidden("status.devices", detail));
+        for name in changed_drivers(new, old) {
+            let mut denials = Vec::new();
+            for verb in &verbs {
+                let namespace: &str = &target.namespace;
+                let driver =
+                    Attributes { verb, subresource: "driver", namespace, name, ..claims() };
+                let Err(denied) = self.authorization.authorize(user, &driver).await else { break };
+                denials.push(denied);
+            }
+            if denials.len() == verbs.len() {
+                let detail = format!(
+                    "changing status.devices requires resource=\"resourceclaims/driver\", verb=\"[{}]\" permission: {}",
+                    verbs.join(" "),
+                    denials[0].status().message
+                );
+                errors.push(FieldError::forbidden("status.devices", detail));
+            }
         }
+        errors
     }
-    errors
 }
 
 /// The drivers with an entry in `status.devices` that was added, changed or removed.

@@ -6,52 +6,62 @@ use std::mem::take;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::DeleteOptions;
+use mainstay_machinery::request::query::Query;
 use mainstay_machinery::status::ApiError;
 
-use super::extension::attributes::{Attributes, Objects, Operation};
+use super::Admission;
+use super::extension::attributes::{AdmissionRequest, Objects, Operation};
 use super::extension::options;
 use super::extension::reinvocation::Rounds;
 use crate::authn::User;
-use crate::write_context::WriteContext;
-use crate::registry::hooks::Deletion;
-use crate::registry::subresources::scale::{scale_of, set_replicas};
-use crate::registry::{Registry, Target};
-use crate::request_context::RequestContext;
+use crate::catalog::Target;
+use crate::catalog::scale::{scale_of, set_replicas};
+use crate::write_context::{Deletion, Warnings, WriteContext};
 
 fn attributes<'a>(
-    registry: &'a Registry,
+    admission: &'a Admission,
     operation: Operation,
     target: &'a Target,
     context: &'a WriteContext,
-) -> Attributes<'a> {
+) -> AdmissionRequest<'a, &'a Admission> {
     let mut request =
-        Attributes::new(registry, operation, target, &context.user, &context.warnings);
+        AdmissionRequest::new(admission, operation, target, &context.user, &context.warnings);
     request.dry_run = context.options.dry_run;
     request.options = options::of_write(operation, &context.options);
     request
 }
 
 /// Whether no webhook or policy matches this update.
-pub(super) fn ignores_update(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
-    let (extensions, WriteContext { user, warnings, .. }) = (&registry.extensions, context);
+pub(super) fn ignores_update(
+    admission: &Admission,
+    target: &Target,
+    context: &WriteContext,
+) -> bool {
+    let (extensions, WriteContext { user, warnings, .. }) = (&admission.extensions, context);
     (extensions.changes_nothing() && extensions.refuses_nothing())
-        || extensions.ignore(&Attributes::new(registry, Operation::Update, target, user, warnings))
+        || extensions.ignore(&AdmissionRequest::new(
+            admission,
+            Operation::Update,
+            target,
+            user,
+            warnings,
+        ))
 }
 
 /// Runs the mutating policies and webhooks. Returns whether the object changed.
 pub(super) async fn change(
-    registry: &Registry,
+    admission: &Admission,
     target: &Target,
     object: &mut Object,
     old: Option<&Object>,
     context: &WriteContext,
     rounds: &mut Rounds,
 ) -> Result<bool, ApiError> {
-    if registry.extensions.changes_nothing() {
+    if admission.extensions.changes_nothing() {
         return Ok(false);
     }
     let operation = if old.is_some() { Operation::Update } else { Operation::Create };
-    let request = attributes(registry, operation, target, context);
+    let request = attributes(admission, operation, target, context);
     let entry = &target.entry;
     let old_scale = old.filter(|_| is_scale(target)).map(|old| scale_of(entry, old));
     let mut changing = Some(match is_scale(target) {
@@ -60,7 +70,7 @@ pub(super) async fn change(
     });
     let old = old_scale.as_ref().or(old);
     // Boxed, because this future would make the future of every write large.
-    let result = Box::pin(registry.extensions.change(&request, &mut changing, old, rounds)).await;
+    let result = Box::pin(admission.extensions.change(&request, &mut changing, old, rounds)).await;
     let changed = changing.unwrap_or_default();
     if is_scale(target) {
         set_replicas(entry, object, object::integer_at(&changed, &["spec", "replicas"]));
@@ -77,17 +87,17 @@ fn is_scale(target: &Target) -> bool {
 
 /// Runs the validating policies and webhooks.
 pub(super) async fn check(
-    registry: &Registry,
+    admission: &Admission,
     target: &Target,
     new: &Object,
     old: Option<&Object>,
     context: &WriteContext,
 ) -> Result<(), ApiError> {
-    if registry.extensions.refuses_nothing() {
+    if admission.extensions.refuses_nothing() {
         return Ok(());
     }
     let operation = if old.is_some() { Operation::Update } else { Operation::Create };
-    let mut request = attributes(registry, operation, target, context);
+    let mut request = attributes(admission, operation, target, context);
     if request.name.is_empty() {
         // A generated name is known by now.
         object::name(new).clone_into(&mut request.name);
@@ -96,12 +106,12 @@ pub(super) async fn check(
     let (new_scale, old_scale) = (scale(new), old.and_then(scale));
     let objects =
         Objects { new: new_scale.as_ref().or(Some(new)), old: old_scale.as_ref().or(old) };
-    Box::pin(registry.extensions.check(&request, objects)).await
+    Box::pin(admission.extensions.check(&request, objects)).await
 }
 
 /// Runs both phases for an object that is not stored.
 pub(super) async fn create_unstored(
-    registry: &Registry,
+    admission: &Admission,
     target: &Target,
     object: &mut Object,
     context: &WriteContext,
@@ -109,56 +119,60 @@ pub(super) async fn create_unstored(
     let name = if target.name.is_empty() { object::name(object) } else { target.name.as_str() };
     let target = &Target { name: name.into(), ..target.clone() };
     let mut rounds = Rounds::default();
-    change(registry, target, object, None, context, &mut rounds).await?;
+    change(admission, target, object, None, context, &mut rounds).await?;
     if rounds.wants_second {
         rounds.is_second = true;
-        change(registry, target, object, None, context, &mut rounds).await?;
+        change(admission, target, object, None, context, &mut rounds).await?;
     }
-    check(registry, target, object, None, context).await
+    check(admission, target, object, None, context).await
 }
 
-/// Admits a delete.
-pub async fn check_delete(
-    registry: &Registry,
-    target: &Target,
-    old: &Object,
-    delete: &DeleteOptions,
-    deletion: Deletion<'_>,
-) -> Result<(), ApiError> {
-    let extensions = &registry.extensions;
-    if extensions.changes_nothing() && extensions.refuses_nothing() {
-        return Ok(());
+impl Admission {
+    /// Admits a delete.
+    pub(crate) async fn admit_delete(
+        &self,
+        target: &Target,
+        old: &Object,
+        delete: &DeleteOptions,
+        deletion: Deletion<'_>,
+    ) -> Result<(), ApiError> {
+        let extensions = &self.extensions;
+        if extensions.changes_nothing() && extensions.refuses_nothing() {
+            return Ok(());
+        }
+        let Deletion { user, notes, of_collection } = deletion;
+        let mut request = AdmissionRequest::new(self, Operation::Delete, target, user, notes);
+        request.dry_run = delete.dry_run;
+        request.options = options::of_deletion(delete);
+        if of_collection {
+            request.name.clear();
+        }
+        let mut nothing = None;
+        let mut rounds = Rounds::default();
+        Box::pin(extensions.change(&request, &mut nothing, Some(old), &mut rounds)).await?;
+        Box::pin(extensions.check(&request, Objects { new: None, old: Some(old) })).await
     }
-    let Deletion { user, notes, of_collection } = deletion;
-    let mut request = Attributes::new(registry, Operation::Delete, target, user, notes);
-    request.dry_run = delete.dry_run;
-    request.options = options::of_deletion(delete);
-    if of_collection {
-        request.name.clear();
-    }
-    let mut nothing = None;
-    let mut rounds = Rounds::default();
-    Box::pin(extensions.change(&request, &mut nothing, Some(old), &mut rounds)).await?;
-    Box::pin(extensions.check(&request, Objects { new: None, old: Some(old) })).await
-}
 
-/// Admits a connection to a pod, service or node. `path` is the path behind a proxy.
-pub async fn connect(
-    registry: &Registry,
-    target: &Target,
-    user: &User,
-    call: &RequestContext,
-    path: &str,
-) -> Result<(), ApiError> {
-    let extensions = &registry.extensions;
-    if extensions.changes_nothing() && extensions.refuses_nothing() {
-        return Ok(());
+    /// Admits a connection to a pod, service or node. `path` is the path behind a proxy.
+    pub(crate) async fn admit_connection(
+        &self,
+        target: &Target,
+        user: &User,
+        warnings: &Warnings,
+        query: &Query,
+        path: &str,
+    ) -> Result<(), ApiError> {
+        let extensions = &self.extensions;
+        if extensions.changes_nothing() && extensions.refuses_nothing() {
+            return Ok(());
+        }
+        let request = AdmissionRequest::new(self, Operation::Connect, target, user, warnings);
+        let kind = request.kind_in(&target.entry).kind;
+        let mut connect_options =
+            Some(options::of_connection(&kind, &target.subresource, query, path));
+        let mut rounds = Rounds::default();
+        Box::pin(extensions.change(&request, &mut connect_options, None, &mut rounds)).await?;
+        Box::pin(extensions.check(&request, Objects { new: connect_options.as_ref(), old: None }))
+            .await
     }
-    let request = Attributes::new(registry, Operation::Connect, target, user, &call.warnings);
-    let kind = request.kind_in(&target.entry).kind;
-    let mut connect_options =
-        Some(options::of_connection(&kind, &target.subresource, &call.query, path));
-    let mut rounds = Rounds::default();
-    Box::pin(extensions.change(&request, &mut connect_options, None, &mut rounds)).await?;
-    Box::pin(extensions.check(&request, Objects { new: connect_options.as_ref(), old: None })).await
 }

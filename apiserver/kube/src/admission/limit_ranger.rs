@@ -9,8 +9,8 @@ use mainstay_resources::validation::field_ref::FieldRef;
 
 use super::attempt::WriteRequest;
 use super::requests::{Amounts, of_containers, read};
+use crate::catalog::Target;
 use crate::lister::Lister;
-use crate::registry::Target;
 
 const ANNOTATION: &str = "kubernetes.io/limit-ranger";
 const CONTAINERS: [&str; 2] = ["containers", "initContainers"];

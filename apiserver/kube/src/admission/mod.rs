@@ -1,8 +1,8 @@
 //! Admission control.
 //!
 //! As in kube-apiserver, plugins run in two phases, in the order of [`plugins`]. The mutating phase
-//! (`create`, `update`) precedes validation. The validating phase (`validate_create`, `validate_update`)
-//! sees the object as it would be stored.
+//! (`mutate_create`, `mutate_update`) precedes validation. The validating phase (`validate_create`,
+//! `validate_update`) sees the object as it would be stored.
 
 mod attempt;
 mod certificates;
@@ -12,7 +12,6 @@ mod configuration;
 mod dynamic;
 pub mod extension;
 pub mod flags;
-mod hooks;
 mod limit_ranger;
 mod namespace_lifecycle;
 mod node_restriction;
@@ -35,178 +34,226 @@ mod tolerations;
 mod volumes;
 pub mod webhook;
 
+use std::rc::Rc;
+use std::sync::Arc;
+
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources as resources;
 
 use self::attempt::{WriteRequest, is_claim, is_core, is_pod, is_service};
-pub use self::dynamic::{check_delete, connect};
 use self::extension::reinvocation::Rounds;
 use self::plugins::Plugin;
-pub use self::settings::Settings;
-use super::authn::User;
-use super::authz::escalation;
-use super::authz::node::{LEASE_NAMESPACE, node_of};
+use crate::authn::User;
+use crate::authz::node::{LEASE_NAMESPACE, node_of};
+use crate::authz::{Attributes, Authorization};
+use crate::catalog::Target;
+use crate::lister::Lister;
+use crate::slices::Slices;
+use crate::webhook::Network;
 use crate::write_context::WriteContext;
-use super::registry::{Registry, Target};
+
+pub use self::settings::Settings;
 #[doc(hidden)]
-pub use crate::compat::{check_create, check_update};
-pub use crate::registry::hooks::Deletion;
+pub use crate::compat::admission::{
+    admit_unstored, bind, check_create, check_delete, check_update, connect, create, delete, evict,
+    ignores_heartbeats, update,
+};
+pub use crate::write_context::Deletion;
 
-/// The mutating phase of a create: built-in plugins, then policies and webhooks. If those change
-/// the object, the phase runs a second time.
-pub async fn create(
-    registry: &Registry,
-    target: &Target,
-    object: &mut Object,
-    context: &WriteContext,
-) -> Result<(), ApiError> {
-    let mut rounds = Rounds::default();
-    mutate_create(registry, target, object, context).await?;
-    dynamic::change(registry, target, object, None, context, &mut rounds).await?;
-    if rounds.wants_second {
+/// The admission chain of one core. It only reads: what must be written, it returns to the registry.
+#[doc(hidden)]
+pub struct Admission {
+    /// The enabled plugins and their settings.
+    pub(crate) settings: Arc<Settings>,
+    /// Webhooks and policies.
+    pub(crate) extensions: extension::Extensions,
+    pub(crate) authorization: Rc<Authorization>,
+    pub(crate) lister: Rc<dyn Lister>,
+    pub(crate) network: Rc<dyn Network>,
+    pub(crate) slices: Rc<Slices>,
+}
+
+impl Admission {
+    /// Checks that the user of an update or patch may also create the object.
+    pub(crate) async fn authorize_create(
+        &self,
+        target: &Target,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        let resource = &target.entry.resource;
+        let attributes = Attributes {
+            verb: "create",
+            group: &resource.group,
+            version: &resource.version,
+            resource: &resource.plural,
+            name: &target.name,
+            namespace: &target.namespace,
+            ..Attributes::default()
+        };
+        self.authorization.authorize(&context.user, &attributes).await
+    }
+
+    /// The mutating phase of a create: built-in plugins, then policies and webhooks. If those change
+    /// the object, the phase runs a second time.
+    pub(crate) async fn mutate_create(
+        &self,
+        target: &Target,
+        object: &mut Object,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        let mut rounds = Rounds::default();
+        self.plugins_for_create(target, object, context).await?;
+        dynamic::change(self, target, object, None, context, &mut rounds).await?;
+        if rounds.wants_second {
+            rounds.is_second = true;
+            self.plugins_for_create(target, object, context).await?;
+            dynamic::change(self, target, object, None, context, &mut rounds).await?;
+        }
+        Ok(())
+    }
+
+    /// Runs the built-in mutating plugins for a create.
+    async fn plugins_for_create(
+        &self,
+        target: &Target,
+        object: &mut Object,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        self.authorization.check_escalation(target, &context.user, object, None).await?;
+        if resources::certificates::are_of(&target.entry.resource) {
+            certificates::create(object, &context.user);
+        }
+        order::change(WriteRequest::new(self, target, None, context), object).await
+    }
+
+    /// The validating phase of a create. Returns the quotas to charge, which comes last.
+    pub(crate) async fn validate_create(
+        &self,
+        target: &Target,
+        object: &Object,
+        context: &WriteContext,
+    ) -> Result<Vec<Target>, ApiError> {
+        order::check(WriteRequest::new(self, target, None, context), object).await?;
+        dynamic::check(self, target, object, None, context).await?;
+        match self.settings.enabled.has(Plugin::ResourceQuota) {
+            true => quota::select(self, target, object, None).await,
+            false => Ok(Vec::new()),
+        }
+    }
+
+    /// The mutating phase of an update. Returns whether a webhook or policy changed the object.
+    pub(crate) async fn mutate_update(
+        &self,
+        target: &Target,
+        new: &mut Object,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<bool, ApiError> {
+        let mut rounds = Rounds::default();
+        self.plugins_for_update(target, new, old, context).await?;
+        dynamic::change(self, target, new, Some(old), context, &mut rounds).await?;
+        if !rounds.wants_second {
+            return Ok(false);
+        }
         rounds.is_second = true;
-        mutate_create(registry, target, object, context).await?;
-        dynamic::change(registry, target, object, None, context, &mut rounds).await?;
+        self.plugins_for_update(target, new, old, context).await?;
+        dynamic::change(self, target, new, Some(old), context, &mut rounds).await?;
+        Ok(true)
     }
-    Ok(())
-}
 
-/// Runs the built-in mutating plugins for a create.
-async fn mutate_create(
-    registry: &Registry,
-    target: &Target,
-    object: &mut Object,
-    context: &WriteContext,
-) -> Result<(), ApiError> {
-    escalation::check(registry, target, &context.user, object, None).await?;
-    if resources::certificates::are_of(&target.entry.resource) {
-        certificates::create(object, &context.user);
+    /// Runs the built-in mutating plugins for an update.
+    async fn plugins_for_update(
+        &self,
+        target: &Target,
+        new: &mut Object,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        self.authorization.check_escalation(target, &context.user, new, Some(old)).await?;
+        order::change(WriteRequest::new(self, target, Some(old), context), new).await
     }
-    order::change(WriteRequest::new(registry, target, None, context), object).await
-}
 
-/// The validating phase of a create. Returns the quotas to charge, which comes last.
-pub(crate) async fn validate_create(
-    registry: &Registry,
-    target: &Target,
-    object: &Object,
-    context: &WriteContext,
-) -> Result<Vec<Target>, ApiError> {
-    order::check(WriteRequest::new(registry, target, None, context), object).await?;
-    dynamic::check(registry, target, object, None, context).await?;
-    match registry.admission.enabled.has(Plugin::ResourceQuota) {
-        true => quota::select(registry, target, object, None).await,
-        false => Ok(Vec::new()),
+    /// Like [`validate_create`](Self::validate_create), for an update.
+    pub(crate) async fn validate_update(
+        &self,
+        target: &Target,
+        new: &Object,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Vec<Target>, ApiError> {
+        order::check(WriteRequest::new(self, target, Some(old), context), new).await?;
+        dynamic::check(self, target, new, Some(old), context).await?;
+        // Only these resources can increase their usage in an update.
+        let may_grow = is_pod(target) || is_claim(target) || is_service(target);
+        match may_grow && self.settings.enabled.has(Plugin::ResourceQuota) {
+            true => quota::select(self, target, new, Some(old)).await,
+            false => Ok(Vec::new()),
+        }
     }
-}
 
-/// The mutating phase of an update. Returns whether a webhook or policy changed the object.
-pub async fn update(
-    registry: &Registry,
-    target: &Target,
-    new: &mut Object,
-    old: &Object,
-    context: &WriteContext,
-) -> Result<bool, ApiError> {
-    let mut rounds = Rounds::default();
-    mutate_update(registry, target, new, old, context).await?;
-    dynamic::change(registry, target, new, Some(old), context, &mut rounds).await?;
-    if !rounds.wants_second {
-        return Ok(false);
+    /// Whether admission can be skipped for an update that changes only heartbeat fields. The default
+    /// plugins do not inspect those fields, but NodeRestriction does check the user.
+    pub(crate) fn ignores_heartbeats(&self, target: &Target, context: &WriteContext) -> bool {
+        let is_its_own = |node: &str| {
+            let is_named =
+                node == target.name && ["", LEASE_NAMESPACE].contains(&&*target.namespace);
+            is_named || (is_core(target, "events") && !node.is_empty())
+        };
+        self.settings.enabled.has_no_more_than_default()
+            && node_of(&context.user).is_none_or(is_its_own)
+            && dynamic::ignores_update(self, target, context)
     }
-    rounds.is_second = true;
-    mutate_update(registry, target, new, old, context).await?;
-    dynamic::change(registry, target, new, Some(old), context, &mut rounds).await?;
-    Ok(true)
-}
 
-/// Runs the built-in mutating plugins for an update.
-async fn mutate_update(
-    registry: &Registry,
-    target: &Target,
-    new: &mut Object,
-    old: &Object,
-    context: &WriteContext,
-) -> Result<(), ApiError> {
-    escalation::check(registry, target, &context.user, new, Some(old)).await?;
-    order::change(WriteRequest::new(registry, target, Some(old), context), new).await
-}
-
-/// Like [`validate_create`], for an update.
-pub(crate) async fn validate_update(
-    registry: &Registry,
-    target: &Target,
-    new: &Object,
-    old: &Object,
-    context: &WriteContext,
-) -> Result<Vec<Target>, ApiError> {
-    order::check(WriteRequest::new(registry, target, Some(old), context), new).await?;
-    dynamic::check(registry, target, new, Some(old), context).await?;
-    // Only these resources can increase their usage in an update.
-    let may_grow = is_pod(target) || is_claim(target) || is_service(target);
-    match may_grow && registry.admission.enabled.has(Plugin::ResourceQuota) {
-        true => quota::select(registry, target, new, Some(old)).await,
-        false => Ok(Vec::new()),
+    /// Admits the creation of an object that is not stored: a binding, eviction, token request or
+    /// review.
+    pub(crate) async fn admit_unstored(
+        &self,
+        target: &Target,
+        object: &mut Object,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        if self.settings.enabled.has(Plugin::NodeRestriction) {
+            node_restriction::write(WriteRequest::new(self, target, None, context), object).await?;
+        }
+        dynamic::create_unstored(self, target, object, context).await
     }
-}
 
-/// Whether admission can be skipped for an update that changes only heartbeat fields. The default
-/// plugins do not inspect those fields, but NodeRestriction does check the user.
-pub fn ignores_heartbeats(registry: &Registry, target: &Target, context: &WriteContext) -> bool {
-    let is_its_own = |node: &str| {
-        let is_named = node == target.name && ["", LEASE_NAMESPACE].contains(&&*target.namespace);
-        is_named || (is_core(target, "events") && !node.is_empty())
-    };
-    registry.admission.enabled.has_no_more_than_default()
-        && node_of(&context.user).is_none_or(is_its_own)
-        && dynamic::ignores_update(registry, target, context)
-}
-
-/// Admits the creation of an object that is not stored: a binding, eviction, token request or
-/// review.
-pub async fn admit_unstored(
-    registry: &Registry,
-    target: &Target,
-    object: &mut Object,
-    context: &WriteContext,
-) -> Result<(), ApiError> {
-    if registry.admission.enabled.has(Plugin::NodeRestriction) {
-        node_restriction::write(WriteRequest::new(registry, target, None, context), object).await?;
+    /// Runs the mutating plugins for a pod's binding.
+    pub(crate) async fn mutate_binding(
+        &self,
+        pod: &Target,
+        binding: &mut Object,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        match self.settings.enabled.has(Plugin::PodTopologyLabels) {
+            true => nodes::label(WriteRequest::new(self, pod, None, context), binding).await,
+            false => Ok(()),
+        }
     }
-    dynamic::create_unstored(registry, target, object, context).await
-}
 
-/// Runs the mutating plugins for a pod's binding.
-pub async fn bind(
-    registry: &Registry,
-    pod: &Target,
-    binding: &mut Object,
-    context: &WriteContext,
-) -> Result<(), ApiError> {
-    match registry.admission.enabled.has(Plugin::PodTopologyLabels) {
-        true => nodes::label(WriteRequest::new(registry, pod, None, context), binding).await,
-        false => Ok(()),
+    /// Runs the built-in plugins for a delete.
+    pub(crate) async fn permit_delete(&self, target: &Target, user: &User) -> Result<(), ApiError> {
+        let on = |plugin| self.settings.enabled.has(plugin);
+        if on(Plugin::NodeRestriction) {
+            node_restriction::delete(&*self.lister, target, user, false).await?;
+        }
+        priority::delete(target)?;
+        match on(Plugin::NamespaceLifecycle) {
+            true => namespace_lifecycle::delete(target),
+            false => Ok(()),
+        }
     }
-}
 
-/// Runs the built-in plugins for a delete.
-pub async fn delete(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
-    let on = |plugin| registry.admission.enabled.has(plugin);
-    if on(Plugin::NodeRestriction) {
-        node_restriction::delete(registry.lister(), target, user, false).await?;
-    }
-    priority::delete(target)?;
-    match on(Plugin::NamespaceLifecycle) {
-        true => namespace_lifecycle::delete(target),
-        false => Ok(()),
-    }
-}
-
-/// Admits an eviction.
-pub async fn evict(registry: &Registry, target: &Target, user: &User) -> Result<(), ApiError> {
-    match registry.admission.enabled.has(Plugin::NodeRestriction) {
-        true => node_restriction::delete(registry.lister(), target, user, true).await,
-        false => Ok(()),
+    /// Admits an eviction.
+    pub(crate) async fn permit_eviction(
+        &self,
+        target: &Target,
+        user: &User,
+    ) -> Result<(), ApiError> {
+        match self.settings.enabled.has(Plugin::NodeRestriction) {
+            true => node_restriction::delete(&*self.lister, target, user, true).await,
+            false => Ok(()),
+        }
     }
 }

@@ -5,8 +5,8 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, Named};
 
+use crate::catalog::Target;
 use crate::lister::Lister;
-use crate::registry::Target;
 
 /// Namespaces that cannot be deleted.
 const IMMORTAL: [&str; 3] = ["default", "kube-system", "kube-public"];

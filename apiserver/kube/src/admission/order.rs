@@ -1,7 +1,7 @@
 //! Dispatches a request to the enabled built-in plugins, in the mutating and the validating phase.
 //!
 //! JobValidation depends on the `WorkloadWithJob` feature gate, which is off, and AlwaysAdmit does
-//! nothing. Webhooks, policies and quota run after these plugins.
+//! nothing. NamespaceAutoProvision runs before these plugins, and webhooks, policies and quota after them.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
@@ -21,7 +21,6 @@ pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Re
     let (is_new, is_new_pod) = (old.is_none(), old.is_none() && is_pod);
     for plugin in settings.enabled.in_order() {
         match plugin {
-            Plugin::NamespaceAutoProvision if is_new => simple::make_namespace(attempt).await?,
             Plugin::NamespaceLifecycle if is_new => {
                 namespace_lifecycle::create(lister, target, object).await?;
             }

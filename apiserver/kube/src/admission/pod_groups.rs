@@ -7,7 +7,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use super::attempt::WriteRequest;
-use crate::registry::Target;
+use crate::catalog::Target;
 
 const GROUP: &str = "scheduling.k8s.io";
 /// kube-controller-manager removes this when the group has no pods.

@@ -11,8 +11,8 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_podsecurity::{BadLabel, Level, LevelVersion, Policy, detailed, evaluate, reasons};
 
 use super::attempt::{WriteRequest, is_core, is_pod};
+use crate::catalog::Target;
 use crate::limits::{CHECKED_PODS, CHECKED_PODS_MS};
-use crate::registry::Target;
 use crate::write_context::WriteContext;
 
 /// The prefix of audit annotations.

@@ -8,7 +8,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use super::attempt::WriteRequest;
-use crate::registry::Target;
+use crate::catalog::Target;
 
 const GROUP: &str = "scheduling.k8s.io";
 /// The classes that every cluster has.

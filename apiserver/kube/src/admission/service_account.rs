@@ -44,7 +44,7 @@ pub(super) async fn create(request: WriteRequest<'_>, pod: &mut Object) -> Resul
     spec.insert("serviceAccount", name.into());
     let account = account.unwrap_or_default();
     if automounts(spec, &account) {
-        mount_token(request.server.random(), spec);
+        mount_token(request.admission.network.random(), spec);
     }
     if object::list(spec, "imagePullSecrets").is_empty()
         && let Some(secrets) = account.get("imagePullSecrets")

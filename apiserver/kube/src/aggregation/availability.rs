@@ -61,7 +61,7 @@ pub(super) async fn check(kube: &Kube, remote: &Remote) -> Condition {
 async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
     let (namespace, name) = (&remote.namespace, &remote.service);
     let service_text = format!("service/{name} in \"{namespace}\"");
-    let service = match service::service(&kube.registry, namespace, name).await {
+    let service = match services::service(&*kube.reader, namespace, name).await {
         Ok(Some(service)) => service,
         Ok(None) => {
             return Some(unavailable("ServiceNotFound", format!("{service_text} is not present")));
@@ -76,7 +76,7 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
             let message = format!("{service_text} is not listening on port {}", remote.port);
             return Some(unavailable("ServicePortError", message));
         };
-        let slices = match service::slices(&kube.registry, namespace, name).await {
+        let slices = match services::slices(&*kube.reader, namespace, name).await {
             Ok(slices) => slices,
             Err(error) => {
                 let message = format!("{service_text} cannot be checked due to: {error}");
@@ -87,7 +87,7 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
             let message = format!("cannot find endpointslices for {service_text}");
             return Some(unavailable("EndpointsNotFound", message));
         }
-        if service::endpoints(&slices, port_name).is_empty() {
+        if services::endpoints(&slices, port_name).is_empty() {
             let message = format!(
                 "endpointslices for {service_text} have no addresses with port name \"{port_name}\""
             );
@@ -106,13 +106,13 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
 
 /// Requests the discovery document that every API server must serve.
 async fn probe(kube: &Kube, remote: &Remote) -> Result<(), String> {
-    let (registry, port) = (&kube.registry, remote.port);
-    let address = resolve::address(registry, &remote.namespace, &remote.service, port).await?;
+    let (reader, port) = (&*kube.reader, remote.port);
+    let address = resolve::address(reader, &remote.namespace, &remote.service, port).await?;
     let url = format!("https://{address}/apis/{}/{}", remote.group, remote.version);
     let request = request(&url)?;
     let route = Route { address: Some(address), tls: remote.tls.clone() };
     let bounds = Bounds { timeout: TIMEOUT, ..Bounds::default() };
-    let response = registry.client.fetch(request, &route, bounds).await.map_err(|error| {
+    let response = reader.http.fetch(request, &route, bounds).await.map_err(|error| {
         let more = match error.failure {
             Failure::Deadline => " (Client.Timeout exceeded while awaiting headers)",
             _ => "",

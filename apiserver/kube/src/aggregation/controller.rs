@@ -17,7 +17,6 @@ use mainstay_net::client::TlsFiles;
 use super::register::{self, Registered, Step};
 use super::{GROUP, PLURAL, availability, informer, objects};
 use crate::server::Kube;
-use crate::storage::informer::Informer;
 
 /// The interval for rechecking an available server, as in kube-apiserver.
 const CHECK_INTERVAL_MS: u64 = 30_000;
@@ -47,28 +46,28 @@ async fn work(
     files: &TlsFiles,
     registered: &mut Registered,
 ) -> Result<(), ApiError> {
-    let registry = &kube.registry;
-    let directory = objects::entry(registry, GROUP, PLURAL)?.directory("");
-    let mut informer = Informer::new(&registry.storage, &directory);
+    let client = kube.client();
+    let directory = objects::entry(client, GROUP, PLURAL)?.directory("");
+    let mut informer = client.lister().informer(&directory);
     select(pin!(informer.changed()), pin!(kube.shutdown.requested())).await;
     // When each server last passed its check.
     let mut checked_ms: HashMap<String, u64> = HashMap::new();
     while !kube.shutdown.is_requested() {
-        let generation = registry.catalog.generation();
-        let services = objects::all(registry, GROUP, PLURAL, "").await?;
-        let wanted = register::desired(&registry.catalog);
+        let generation = client.catalog().generation();
+        let services = objects::all(client, GROUP, PLURAL, "").await?;
+        let wanted = register::desired(client.catalog());
         for step in registered.steps(&wanted, &services) {
             match step {
-                Step::Create(service) => objects::create(registry, service).await?,
-                Step::Update(service) => objects::update(registry, service).await?,
-                Step::Delete(service) => objects::delete(registry, &service).await?,
+                Step::Create(service) => objects::create(client, service).await?,
+                Step::Update(service) => objects::update(client, service).await?,
+                Step::Delete(service) => objects::delete(client, &service).await?,
             }
         }
-        let services = objects::all(registry, GROUP, PLURAL, "").await?;
+        let services = objects::all(client, GROUP, PLURAL, "").await?;
         check_all(kube, files, &services, &mut checked_ms).await?;
         // Custom resources and Services change without any event on these objects.
         let has_remotes = services.iter().any(informer::is_remote);
-        let is_idle = || !has_remotes && registry.catalog.generation() == generation;
+        let is_idle = || !has_remotes && client.catalog().generation() == generation;
         let (changed, stopped) = (pin!(informer.changed()), pin!(kube.shutdown.requested()));
         let mut woken = select(changed, stopped);
         while timer::timeout(RECHECK_INTERVAL, &mut woken).await.is_none() && is_idle() {}
@@ -89,7 +88,7 @@ async fn check_all(
     let mut remotes = Vec::new();
     for service in services {
         match informer::remote(service, &own) {
-            None => objects::set_condition(&kube.registry, service, &availability::local()).await?,
+            None => objects::set_condition(kube.client(), service, &availability::local()).await?,
             // The key includes the spec, so a changed spec is checked immediately.
             Some(remote) if remote.is_available && checked_ms.contains_key(&key(service)) => {}
             Some(remote) => remotes.push((service, remote)),
@@ -103,7 +102,7 @@ async fn check_all(
         if condition.is_available {
             checked_ms.insert(key(service), timer::monotonic_ms());
         }
-        objects::set_condition(&kube.registry, service, &condition).await?;
+        objects::set_condition(kube.client(), service, &condition).await?;
     }
     Ok(())
 }

@@ -35,8 +35,8 @@ pub async fn serve(
     if !remote.is_available {
         return unavailable();
     }
-    let (registry, port) = (&kube.registry, remote.port);
-    let address = resolve::address(registry, &remote.namespace, &remote.service, port).await;
+    let (reader, port) = (&*kube.reader, remote.port);
+    let address = resolve::address(reader, &remote.namespace, &remote.service, port).await;
     let Ok(address) = address else { return unavailable() };
     let upstream = Upstream {
         scheme: "https",

@@ -16,7 +16,6 @@ use mainstay_net::client::{TlsFiles, TlsOptions};
 
 use super::{GROUP, PLURAL, Remote, describe, objects};
 use crate::server::Kube;
-use crate::storage::informer::Informer;
 
 /// How often the discovery documents of aggregated servers are refreshed.
 const DESCRIBE_INTERVAL: Duration = Duration::from_secs(60);
@@ -26,7 +25,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Runs the informer until shutdown.
 pub async fn run(kube: &Rc<Kube>) {
-    if objects::entry(&kube.registry, GROUP, PLURAL).is_err() {
+    if objects::entry(kube.client(), GROUP, PLURAL).is_err() {
         // `--runtime-config` disables APIServices.
         return kube.options.aggregated.publish(Vec::new());
     }
@@ -42,9 +41,9 @@ pub async fn run(kube: &Rc<Kube>) {
 }
 
 async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiError> {
-    let registry = &kube.registry;
-    let directory = objects::entry(registry, GROUP, PLURAL)?.directory("");
-    let mut informer = Informer::new(&registry.storage, &directory);
+    let client = kube.client();
+    let directory = objects::entry(client, GROUP, PLURAL)?.directory("");
+    let mut informer = client.lister().informer(&directory);
     select(pin!(informer.changed()), pin!(kube.shutdown.requested())).await;
     let mut described_at_ms = 0;
     while !kube.shutdown.is_requested() {
@@ -78,7 +77,7 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
 async fn read(kube: &Kube, files: &TlsFiles) -> Result<Vec<Remote>, ApiError> {
     let known = kube.options.aggregated.remotes();
     let own = files.options();
-    let services = objects::all(&kube.registry, GROUP, PLURAL, "").await?;
+    let services = objects::all(kube.client(), GROUP, PLURAL, "").await?;
     let remotes = services.iter().filter_map(|service| {
         let mut remote = remote(service, &own)?;
         let before = known.iter().find(|one| one.name == remote.name);

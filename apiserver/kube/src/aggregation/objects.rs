@@ -12,33 +12,33 @@ use mainstay_machinery::status::ApiError;
 
 use super::{GROUP, PLURAL};
 use crate::authn::User;
-use crate::catalog::Entry;
+use crate::catalog::{Entry, Target};
+use crate::client::Client;
+use crate::lister::Read;
 use crate::write_context::WriteContext;
-use crate::registry::{Registry, Target, storage_error};
 
 const MANAGER: &str = "kube-apiserver";
 
-pub(super) fn entry(registry: &Registry, group: &str, plural: &str) -> Result<Rc<Entry>, ApiError> {
-    registry.catalog.entry(group, "v1", plural).cloned().ok_or_else(ApiError::no_such_path)
+pub(super) fn entry(client: &dyn Client, group: &str, plural: &str) -> Result<Rc<Entry>, ApiError> {
+    client.catalog().entry(group, "v1", plural).cloned().ok_or_else(ApiError::no_such_path)
 }
 
 /// Lists a resource in a namespace, or in all if it is empty. Undecodable objects are skipped.
 pub(super) async fn all(
-    registry: &Registry,
+    client: &dyn Client,
     group: &str,
     plural: &str,
     namespace: &str,
 ) -> Result<Vec<Object>, ApiError> {
-    let entry = entry(registry, group, plural)?;
+    let entry = entry(client, group, plural)?;
     let directory = entry.directory(namespace);
-    let directory = directory.as_bytes();
-    let page = registry.storage.range(directory, directory, 0, 0).await.map_err(storage_error)?;
-    Ok(page.items.iter().filter_map(|stored| registry.decode(&entry, stored).ok()).collect())
+    let page = client.records().range(&directory, b"", 0, Read::Quorum).await?;
+    Ok(page.items.iter().filter_map(|stored| client.lister().decode(&entry, stored).ok()).collect())
 }
 
-fn target(registry: &Registry, name: &str, subresource: &str) -> Result<Target, ApiError> {
+fn target(client: &dyn Client, name: &str, subresource: &str) -> Result<Target, ApiError> {
     Ok(Target {
-        entry: entry(registry, GROUP, PLURAL)?,
+        entry: entry(client, GROUP, PLURAL)?,
         namespace: "".into(),
         name: name.into(),
         subresource: subresource.into(),
@@ -56,33 +56,33 @@ fn context() -> WriteContext {
 }
 
 /// Ignores a concurrent change, which triggers another reconciliation.
-fn unless_changed<T>(result: Result<T, ApiError>) -> Result<(), ApiError> {
+fn unless_changed(result: Result<(), ApiError>) -> Result<(), ApiError> {
     match result {
         Err(error) if [404, 409].contains(&error.code().as_u16()) => Ok(()),
-        result => result.map(drop),
+        result => result,
     }
 }
 
-pub(super) async fn create(registry: &Registry, service: Object) -> Result<(), ApiError> {
-    let target = target(registry, object::name(&service), "")?;
-    unless_changed(registry.create(&target, service, &context()).await)
+pub(super) async fn create(client: &dyn Client, service: Object) -> Result<(), ApiError> {
+    let target = target(client, object::name(&service), "")?;
+    unless_changed(client.create(&target, service, &context()).await)
 }
 
-pub(super) async fn update(registry: &Registry, service: Object) -> Result<(), ApiError> {
-    let target = target(registry, object::name(&service), "")?;
-    unless_changed(registry.update(&target, service, &context()).await)
+pub(super) async fn update(client: &dyn Client, service: Object) -> Result<(), ApiError> {
+    let target = target(client, object::name(&service), "")?;
+    unless_changed(client.update(&target, service, &context()).await)
 }
 
-pub(super) async fn delete(registry: &Registry, service: &Object) -> Result<(), ApiError> {
-    let target = target(registry, object::name(service), "")?;
+pub(super) async fn delete(client: &dyn Client, service: &Object) -> Result<(), ApiError> {
+    let target = target(client, object::name(service), "")?;
     let options = mainstay_json::json!({"preconditions": {"uid": object::uid(service)}});
     let options = DeleteOptions::from_body(&options)?;
-    unless_changed(registry.delete(&target, &options, Now::new(timer::wall_clock())).await)
+    unless_changed(client.delete(&target, &options, Now::new(timer::wall_clock())).await)
 }
 
 /// Sets the Available condition if it differs.
 pub(super) async fn set_condition(
-    registry: &Registry,
+    client: &dyn Client,
     service: &Object,
     condition: &Condition,
 ) -> Result<(), ApiError> {
@@ -90,8 +90,8 @@ pub(super) async fn set_condition(
     let Some(status) = condition.status_of(service, &now) else { return Ok(()) };
     let mut service = service.clone();
     service.insert("status", status);
-    let target = target(registry, object::name(&service), "status")?;
-    unless_changed(registry.update(&target, service, &context()).await)
+    let target = target(client, object::name(&service), "status")?;
+    unless_changed(client.update(&target, service, &context()).await)
 }
 
 /// An Available condition.

@@ -7,8 +7,8 @@ use mainstay_json::json;
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 
-use crate::remotes::priorities;
 use crate::catalog::Catalog;
+use crate::remotes::priorities;
 
 const LABEL: &str = "kube-aggregator.kubernetes.io/automanaged";
 /// The label's values: reconciled only at start, or always.

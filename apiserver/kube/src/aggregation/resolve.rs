@@ -4,20 +4,19 @@ use std::net::SocketAddr;
 
 use mainstay_engine::runtime::net::look_up;
 
-use crate::registry::Registry;
-use crate::webhook::{ServiceAddress, resolve};
+use crate::webhook::{Network, ServiceAddress};
 
 /// The address to connect to for a Service port.
 ///
 /// # Errors
 /// The port cannot be resolved; the text is kube-apiserver's.
 pub(super) async fn address(
-    registry: &Registry,
+    network: &dyn Network,
     namespace: &str,
     name: &str,
     port: u16,
 ) -> Result<SocketAddr, String> {
-    match resolve(registry, namespace, name, port).await? {
+    match network.resolve(namespace, name, port).await? {
         ServiceAddress::Address(address) => Ok(address),
         ServiceAddress::Host(authority) => {
             let host = authority.rsplit_once(':').map_or("", |(host, _)| host);

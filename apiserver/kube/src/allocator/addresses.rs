@@ -10,11 +10,12 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::value;
 use mainstay_resources::address_range::{AddressRange, family_of};
 
-use super::{SERVICE, ranges, taken_addresses};
-use crate::bootstrap::server_context;
-use crate::registry::{Registry, Target, storage_error};
+use super::{Allocator, SERVICE, ranges};
+use crate::catalog::Target;
+use crate::lister::Read;
 use crate::metadata::managed;
 use crate::storage::{SideWrite, Stored, keys};
+use crate::write_context::server_context;
 
 /// Random picks before all allocated addresses are listed.
 const RANDOM_TRIES: usize = 16;
@@ -74,19 +75,19 @@ fn key(address: IpAddr) -> Bytes {
 }
 
 pub(super) async fn find(
-    registry: &Registry,
+    allocator: &Allocator,
     address: IpAddr,
 ) -> Result<Option<Allocation>, ApiError> {
-    let (stored, _) = registry.storage.get(&key(address)).await.map_err(storage_error)?;
+    let stored = allocator.records.get(&key(address), Read::Quorum).await?;
     let Some(stored) = stored else { return Ok(None) };
     // The server allocates addresses even if their API is disabled, so it may have no catalog entry.
-    let object = registry.decode_stored(&stored.key, &stored.value, stored.revision)?;
+    let object = allocator.records.decode_stored(&stored)?;
     Ok(Some(Allocation::new(&object, stored)))
 }
 
 /// The write that replaces `current` with an allocation for `service`, or frees the address.
 pub(super) fn write(
-    registry: &Registry,
+    allocator: &Allocator,
     address: IpAddr,
     current: Option<Allocation>,
     service: Option<&ServiceName>,
@@ -94,24 +95,25 @@ pub(super) fn write(
     SideWrite {
         key: key(address),
         expected_revision: current.as_ref().map_or(0, |current| current.revision),
-        value: service.map(|service| encode(registry, address, service)),
+        value: service.map(|service| encode(allocator, address, service)),
         previous: current.map(|current| current.value),
     }
 }
 
-fn encode(registry: &Registry, address: IpAddr, (namespace, name): &ServiceName) -> Bytes {
+fn encode(allocator: &Allocator, address: IpAddr, (namespace, name): &ServiceName) -> Bytes {
     let context = server_context();
     let mut object = into_object(json!({
         "kind": "IPAddress", "apiVersion": "networking.k8s.io/v1",
         "metadata": {
             "name": address.to_string(),
-            "uid": registry.random.uuid(),
+            "uid": allocator.random.uuid(),
             "creationTimestamp": context.now.seconds(),
             "labels": {"ipaddress.kubernetes.io/ip-family": family_of(address), MANAGED_BY: ALLOCATOR},
         },
         "spec": {"parentRef": {"resource": "services", "namespace": namespace, "name": name}},
     }));
-    if let Some(entry) = registry.catalog.entry("networking.k8s.io", "v1", "ipaddresses") {
+    if let Some(entry) = allocator.records.catalog().entry("networking.k8s.io", "v1", "ipaddresses")
+    {
         managed::track_request(entry.schema(), entry.resource.type_id, "", &mut object, &context);
     }
     value::encode(&object)
@@ -120,7 +122,7 @@ fn encode(registry: &Registry, address: IpAddr, (namespace, name): &ServiceName)
 /// Gives a Service an address of each of its families, except those in `held`. Returns the writes that
 /// allocate them.
 pub(super) async fn assign(
-    registry: &Registry,
+    allocator: &Allocator,
     service: &mut Object,
     held: &[IpAddr],
     dry_run: bool,
@@ -131,11 +133,11 @@ pub(super) async fn assign(
         object::list_at(service, &["spec", "ipFamilies"]).iter().filter(|_| !is_headless);
     for (index, family) in families.filter_map(Value::as_str).enumerate() {
         match texts.get(index) {
-            Some(text) => writes.extend(claim(registry, &name, text, held, dry_run).await?),
+            Some(text) => writes.extend(claim(allocator, &name, text, held, dry_run).await?),
             None => {
-                let address = find_free(registry, &name, family, dry_run).await?;
+                let address = find_free(allocator, &name, family, dry_run).await?;
                 texts.push(address.to_string());
-                writes.push(write(registry, address, None, Some(&name)));
+                writes.push(write(allocator, address, None, Some(&name)));
             }
         }
     }
@@ -147,7 +149,7 @@ pub(super) async fn assign(
 
 /// The write that allocates a requested address, unless the Service already holds it.
 async fn claim(
-    registry: &Registry,
+    allocator: &Allocator,
     service: &ServiceName,
     text: &str,
     held: &[IpAddr],
@@ -162,34 +164,42 @@ async fn claim(
     if dry_run || held.contains(&address) {
         return Ok(None);
     }
-    let current = find(registry, address).await?;
+    let current = find(allocator, address).await?;
     if let Some(current) = &current {
         // A write that was interrupted may have left an allocation for this very Service.
         let is_leftover = current.is_managed
             && current.service.as_ref() == Some(service)
-            && !is_used_by(registry, address, service).await?;
+            && !is_used_by(allocator, address, service).await?;
         if !is_leftover {
             let reason = format!("failed to allocate IP {text}: provided IP is already allocated");
             return Err(invalid(reason));
         }
     }
-    Ok(Some(write(registry, address, current, Some(service))))
+    Ok(Some(write(allocator, address, current, Some(service))))
 }
 
 /// Whether the stored Service of this name has the address.
 pub(super) async fn is_used_by(
-    registry: &Registry,
+    allocator: &Allocator,
     address: IpAddr,
     (namespace, name): &ServiceName,
 ) -> Result<bool, ApiError> {
-    let entry = registry.catalog.entry("", "v1", "services").ok_or_else(ApiError::no_such_path)?;
+    let entry = allocator
+        .records
+        .catalog()
+        .entry("", "v1", "services")
+        .ok_or_else(ApiError::no_such_path)?;
     let target = Target {
         entry: entry.clone(),
         namespace: namespace.as_str().into(),
         name: name.as_str().into(),
         subresource: "".into(),
     };
-    Ok(registry.find(&target).await?.is_some_and(|(service, _)| of(&service).contains(&address)))
+    Ok(allocator
+        .lister()
+        .current(&target)
+        .await?
+        .is_some_and(|(service, _)| of(&service).contains(&address)))
 }
 
 /// How many addresses at the start of a range are given out last, because users pick fixed addresses
@@ -202,28 +212,27 @@ fn static_band(range: AddressRange) -> u64 {
 }
 
 async fn find_free(
-    registry: &Registry,
+    allocator: &Allocator,
     service: &ServiceName,
     family: &str,
     dry_run: bool,
 ) -> Result<IpAddr, ApiError> {
-    for range in ranges(registry).await?.into_iter().filter(|range| range.family() == family) {
+    for range in ranges(allocator).await?.into_iter().filter(|range| range.family() == family) {
         if dry_run {
             return Ok(range.network());
         }
         // The first address belongs to the `kubernetes` Service.
-        let first = u64::from(range == registry.service_addresses.first);
+        let first = u64::from(range == allocator.service_addresses.first);
         let (band, usable) = (static_band(range).max(first), range.usable());
-        let pick = || band + registry.random.below(usable - band);
+        let pick = || band + allocator.random.below(usable - band);
         for _ in (0..RANDOM_TRIES).filter(|_| band < usable) {
             let address = range.address(pick());
             // The transaction fails if another server has just taken it.
-            if registry.storage.get_recent(&key(address)).await.map_err(storage_error)?.0.is_none()
-            {
+            if allocator.records.get(&key(address), Read::Local).await?.is_none() {
                 return Ok(address);
             }
         }
-        let taken: HashSet<IpAddr> = taken_addresses(registry).await?.into_iter().collect();
+        let taken: HashSet<IpAddr> = allocator.taken_addresses().await?.into_iter().collect();
         let start = if band < usable { pick() } else { band };
         let order = (start..usable).chain(band..start).chain(first..band);
         let mut addresses = order.map(|index| range.address(index));
@@ -240,15 +249,15 @@ async fn find_free(
 /// The writes that free the addresses of `old` that are not in `kept`. An address that is allocated to
 /// another Service stays.
 pub(super) async fn release(
-    registry: &Registry,
+    allocator: &Allocator,
     old: &Object,
     kept: &[IpAddr],
 ) -> Result<Vec<SideWrite>, ApiError> {
     let mut writes = Vec::new();
     for address in of(old).into_iter().filter(|address| !kept.contains(address)) {
-        let current = find(registry, address).await?;
+        let current = find(allocator, address).await?;
         if current.as_ref().is_some_and(|current| current.service == Some(name_of(old))) {
-            writes.push(write(registry, address, current, None));
+            writes.push(write(allocator, address, current, None));
         }
     }
     Ok(writes)

@@ -13,8 +13,9 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::PortRange;
 use super::addresses::{self, ServiceName};
 use crate::authn::User;
+use crate::catalog::Target;
+use crate::client::Client;
 use crate::write_context::WriteContext;
-use crate::registry::{Registry, Target};
 
 /// A Service as an Event refers to it.
 #[derive(Debug, Clone)]
@@ -91,11 +92,11 @@ impl Finding<'_> {
     }
 
     /// Logs the finding and records it as an Event. A repair does not depend on its Event.
-    pub(super) async fn report(self, registry: &Registry) {
+    pub(super) async fn report(self, client: &dyn Client) {
         let (reference, reason, message) = self.describe();
         let text = |field: &str| reference[field].as_str().unwrap_or_default();
         tracing::warn!(reason, namespace = text("namespace"), name = text("name"), "{message}");
-        match record(registry, &reference, reason, &message).await {
+        match record(client, &reference, reason, &message).await {
             Err(error) if error.status().reason != "AlreadyExists" => {
                 tracing::debug!(%error, "cannot record an Event of the allocation repair");
             }
@@ -106,7 +107,7 @@ impl Finding<'_> {
 
 /// The Event's name depends only on the finding, so later rounds and other servers add no copies.
 async fn record(
-    registry: &Registry,
+    client: &dyn Client,
     reference: &Value,
     reason: &str,
     message: &str,
@@ -127,7 +128,7 @@ async fn record(
         "source": {"component": component}, "reportingComponent": component,
         "firstTimestamp": now.seconds(), "lastTimestamp": now.seconds(), "count": 1,
     });
-    let entry = registry.catalog.entry("", "v1", "events").ok_or_else(ApiError::no_such_path)?;
+    let entry = client.catalog().entry("", "v1", "events").ok_or_else(ApiError::no_such_path)?;
     let target = Target {
         entry: entry.clone(),
         namespace: namespace.into(),
@@ -141,5 +142,5 @@ async fn record(
         warnings: Default::default(),
         user: User::server().into(),
     };
-    registry.create(&target, into_object(event), &context).await.map(drop)
+    client.create(&target, into_object(event), &context).await
 }

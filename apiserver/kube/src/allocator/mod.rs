@@ -13,23 +13,36 @@ pub(crate) mod repair;
 mod tests;
 
 use std::net::IpAddr;
+use std::rc::Rc;
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
-use mainstay_resources::address_range::AddressRange;
+use mainstay_resources::address_range::{AddressRange, ServiceRanges};
 
-use crate::lister::Read;
 use crate::catalog::Entry;
-use crate::registry::hooks::Allocator;
-use crate::registry::{Registry, storage_error};
-use crate::storage::{SideWrite, Stored, keys, list_each};
+use crate::lister::{Lister, Read, Records};
+use crate::random::Random;
+use crate::storage::{SideWrite, Stored, keys};
 
 pub use crate::options::port_range::PortRange;
 
+#[doc(hidden)]
+pub use crate::compat::allocate::{other_ranges, prepare, taken_addresses};
+
 const SERVICE: Named<'_> = Named { group: "", kind: "Service" };
 const NO_RANGE: &str = "the provided network does not match the current range";
+
+/// Plans the allocations of Services. In its methods `old` is `None` for a create, and `new` for a
+/// deletion.
+pub(crate) struct Allocator {
+    pub(crate) records: Rc<dyn Records>,
+    pub(crate) random: Random,
+    /// The ranges in the flags.
+    pub(crate) service_addresses: ServiceRanges,
+    pub(crate) node_ports: PortRange,
+}
 
 fn is_service(entry: &Entry) -> bool {
     entry.resource.group.is_empty() && entry.resource.plural == "services"
@@ -54,35 +67,29 @@ fn is_ready(range: &Object) -> bool {
 
 /// Passes every object of a resource, in its stored version, to `each`.
 async fn scan(
-    registry: &Registry,
+    allocator: &Allocator,
     storage_prefix: &str,
     mut each: impl FnMut(Object, Stored),
 ) -> Result<(), ApiError> {
-    list_each(&*registry.storage, &keys::directory(storage_prefix, ""), storage_error, |stored| {
-        each(registry.decode_stored(&stored.key, &stored.value, stored.revision)?, stored);
-        Ok(())
-    })
-    .await
+    allocator
+        .records
+        .scan(&keys::directory(storage_prefix, ""), &mut |stored| {
+            each(allocator.records.decode_stored(&stored)?, stored);
+            Ok(())
+        })
+        .await
 }
 
-async fn service_cidrs(registry: &Registry, read: Read) -> Result<Vec<Object>, ApiError> {
-    let directory = keys::directory("servicecidrs", "").into_bytes();
-    let reading = match read {
-        Read::Local => registry.storage.range_recent(&directory, &directory, 0, 0),
-        Read::Quorum => registry.storage.range(&directory, &directory, 0, 0),
-    };
-    let page = reading.await.map_err(storage_error)?;
-    page.items
-        .iter()
-        .map(|one| registry.decode_stored(&one.key, &one.value, one.revision))
-        .collect()
+async fn service_cidrs(allocator: &Allocator, read: Read) -> Result<Vec<Object>, ApiError> {
+    let page = allocator.records.range(&keys::directory("servicecidrs", ""), b"", 0, read).await?;
+    page.items.iter().map(|stored| allocator.records.decode_stored(stored)).collect()
 }
 
 /// The ranges available for allocation, those from the flags first.
-async fn ranges(registry: &Registry) -> Result<Vec<AddressRange>, ApiError> {
-    let mut ranges: Vec<AddressRange> = registry.service_addresses.iter().collect();
+async fn ranges(allocator: &Allocator) -> Result<Vec<AddressRange>, ApiError> {
+    let mut ranges: Vec<AddressRange> = allocator.service_addresses.iter().collect();
     for object in
-        service_cidrs(registry, Read::Local).await?.iter().filter(|object| is_ready(object))
+        service_cidrs(allocator, Read::Local).await?.iter().filter(|object| is_ready(object))
     {
         for range in ranges_of(object) {
             if !ranges.contains(&range) {
@@ -93,67 +100,13 @@ async fn ranges(registry: &Registry) -> Result<Vec<AddressRange>, ApiError> {
     Ok(ranges)
 }
 
-/// The ranges of all `ServiceCIDR`s except the one called `name`.
-pub async fn other_ranges(registry: &Registry, name: &str) -> Result<Vec<AddressRange>, ApiError> {
-    let objects = service_cidrs(registry, Read::Quorum).await?;
-    let others = objects.iter().filter(|object| object::name(object) != name);
-    Ok(others.flat_map(ranges_of).collect())
-}
-
-/// All allocated cluster IPs.
-pub async fn taken_addresses(registry: &Registry) -> Result<Vec<IpAddr>, ApiError> {
-    let (directory, mut taken) = (keys::directory("ipaddresses", ""), Vec::new());
-    list_each(&*registry.storage, &directory, storage_error, |stored| {
-        taken.extend(String::from_utf8_lossy(&stored.key[directory.len()..]).parse::<IpAddr>());
-        Ok(())
-    })
-    .await?;
-    Ok(taken)
-}
-
-/// Resolves the IP families of a Service and checks its requested addresses. Runs before
-/// validation.
-pub async fn prepare(
-    registry: &Registry,
-    entry: &Entry,
-    object: &mut Object,
-    old: Option<&Object>,
-) -> Result<(), ApiError> {
-    if !is_service(entry) {
-        return Ok(());
-    }
-    let mut errors = ip_families::resolve(object, old, &registry.service_addresses.families());
-    let had_address = old.is_some_and(needs_address);
-    let requested = addresses::of(object);
-    if errors.is_empty() && !had_address && needs_address(object) && !requested.is_empty() {
-        let ranges = ranges(registry).await?;
-        let is_outside = |address: &&IpAddr| !ranges.iter().any(|range| range.contains(**address));
-        if let Some(outside) = requested.iter().find(is_outside) {
-            let detail = format!("failed to allocate IP {outside}: {NO_RANGE}");
-            errors.push(FieldError::invalid(
-                "spec.clusterIPs",
-                json!(addresses::requested(object)),
-                detail,
-            ));
-        }
-    }
-    if errors.is_empty() {
-        return Ok(());
-    }
-    Err(ApiError::invalid(entry.named_kind(), object::name(object), &errors))
-}
-
-impl Allocator for Registry {
-    fn prepare_allocations(
-        &self,
-        entry: &Entry,
-        new: &mut Object,
-        old: Option<&Object>,
-    ) -> impl Future<Output = Result<(), ApiError>> {
-        prepare(self, entry, new, old)
+impl Allocator {
+    fn lister(&self) -> &dyn Lister {
+        &*self.records
     }
 
-    fn changes_allocations(
+    /// Whether a write may allocate or free anything.
+    pub(crate) fn changes_allocations(
         &self,
         entry: &Entry,
         old: Option<&Object>,
@@ -163,11 +116,17 @@ impl Allocator for Registry {
             && old.zip(new).is_none_or(|(old, new)| old.get("spec") != new.get("spec"))
     }
 
-    fn allocation_queue(&self, old: Option<&Object>, new: Option<&Object>) -> Option<&'static str> {
+    /// The key on which this write contends with those of other objects, if any.
+    pub(crate) fn allocation_queue(
+        &self,
+        old: Option<&Object>,
+        new: Option<&Object>,
+    ) -> Option<&'static str> {
         old.into_iter().chain(new).any(node_ports::has_node_ports).then_some(node_ports::KEY)
     }
 
-    async fn allocate(
+    /// Fills in the allocations of `new` and returns the writes that record them and free those of `old`.
+    pub(crate) async fn allocate(
         &self,
         old: Option<&Object>,
         mut new: Option<&mut Object>,
@@ -184,11 +143,65 @@ impl Allocator for Registry {
         writes.extend(node_ports::assign(self, old, new, dry_run).await?);
         Ok(writes)
     }
+
+    /// The ranges of all `ServiceCIDR`s except the one called `name`.
+    pub(crate) async fn other_ranges(&self, name: &str) -> Result<Vec<AddressRange>, ApiError> {
+        let objects = service_cidrs(self, Read::Quorum).await?;
+        let others = objects.iter().filter(|object| object::name(object) != name);
+        Ok(others.flat_map(ranges_of).collect())
+    }
+
+    /// All allocated cluster IPs.
+    pub(crate) async fn taken_addresses(&self) -> Result<Vec<IpAddr>, ApiError> {
+        let (directory, mut taken) = (keys::directory("ipaddresses", ""), Vec::new());
+        self.records
+            .scan(&directory, &mut |stored| {
+                taken.extend(
+                    String::from_utf8_lossy(&stored.key[directory.len()..]).parse::<IpAddr>(),
+                );
+                Ok(())
+            })
+            .await?;
+        Ok(taken)
+    }
+
+    /// Resolves the IP families of a Service and checks its requested addresses. Runs before
+    /// validation.
+    pub(crate) async fn prepare(
+        &self,
+        entry: &Entry,
+        object: &mut Object,
+        old: Option<&Object>,
+    ) -> Result<(), ApiError> {
+        if !is_service(entry) {
+            return Ok(());
+        }
+        let mut errors = ip_families::resolve(object, old, &self.service_addresses.families());
+        let had_address = old.is_some_and(needs_address);
+        let requested = addresses::of(object);
+        if errors.is_empty() && !had_address && needs_address(object) && !requested.is_empty() {
+            let ranges = ranges(self).await?;
+            let is_outside =
+                |address: &&IpAddr| !ranges.iter().any(|range| range.contains(**address));
+            if let Some(outside) = requested.iter().find(is_outside) {
+                let detail = format!("failed to allocate IP {outside}: {NO_RANGE}");
+                errors.push(FieldError::invalid(
+                    "spec.clusterIPs",
+                    json!(addresses::requested(object)),
+                    detail,
+                ));
+            }
+        }
+        if errors.is_empty() {
+            return Ok(());
+        }
+        Err(ApiError::invalid(entry.named_kind(), object::name(object), &errors))
+    }
 }
 
 /// Assigns addresses to a Service that is new, had none, or gains a second family.
 async fn assign_addresses(
-    registry: &Registry,
+    allocator: &Allocator,
     old: Option<&Object>,
     new: &mut Object,
     dry_run: bool,
@@ -210,5 +223,5 @@ async fn assign_addresses(
             return Ok(Vec::new());
         }
     }
-    addresses::assign(registry, new, &held, dry_run).await
+    addresses::assign(allocator, new, &held, dry_run).await
 }

@@ -13,8 +13,9 @@ use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{object, value};
 use prost::Message;
 
+use super::Allocator;
+use crate::lister::Read;
 use crate::options::port_range::PortRange;
-use crate::registry::{Registry, storage_error};
 use crate::storage::{SideWrite, Stored};
 
 pub(super) const KEY: &str = "/registry/ranges/servicenodeports";
@@ -110,7 +111,7 @@ pub(super) fn ports_of(service: &Object) -> Vec<i64> {
 /// Gives `new` the node ports that it needs. Returns the write that allocates them and frees those that
 /// only `old` has, if there are any.
 pub(super) async fn assign(
-    registry: &Registry,
+    allocator: &Allocator,
     old: Option<&Object>,
     new: Option<&mut Object>,
     dry_run: bool,
@@ -120,14 +121,14 @@ pub(super) async fn assign(
     if had.is_empty() && !new.as_deref().is_some_and(has_node_ports) {
         return Ok(None);
     }
-    let mut stored = StoredBitmap::load(registry).await?;
+    let mut stored = StoredBitmap::load(allocator).await?;
     let mut kept = Vec::new();
     if let Some(new) = new {
         let range = stored.bitmap.range;
         let dynamic = (range.len() - range.static_band()) as u64;
         let start = match dry_run {
             true => Start::DryRun,
-            false => Start::At(range.static_band() + registry.random.below(dynamic) as usize),
+            false => Start::At(range.static_band() + allocator.random.below(dynamic) as usize),
         };
         // Validation refuses a change of the health check port.
         let mut held = had.clone();
@@ -300,9 +301,9 @@ pub(super) struct StoredBitmap {
 }
 
 impl StoredBitmap {
-    pub(super) async fn load(registry: &Registry) -> Result<StoredBitmap, ApiError> {
-        let (stored, _) = registry.storage.get(KEY.as_bytes()).await.map_err(storage_error)?;
-        let range = registry.choices.node_ports;
+    pub(super) async fn load(allocator: &Allocator) -> Result<StoredBitmap, ApiError> {
+        let stored = allocator.records.get(KEY.as_bytes(), Read::Quorum).await?;
+        let range = allocator.node_ports;
         let bitmap = match stored.as_ref().map(RangeAllocation::read) {
             None => Bitmap::new(range),
             Some(Ok(found)) => {

@@ -14,14 +14,14 @@ use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::address_range::AddressRange;
 
-use super::addresses::{self, Allocation};
+use super::addresses::Allocation;
 use super::findings::{Finding, Service};
-use super::node_ports::{self, StoredBitmap};
-use crate::options::port_range::PortRange;
-use super::{other_ranges, scan};
+use super::node_ports::StoredBitmap;
+use super::{Allocator, addresses, node_ports, scan};
+use crate::client::Client;
 use crate::limits::{REPAIR_BACKOFF, REPAIR_GRACE, REPAIR_INTERVAL};
-use crate::registry::{Registry, storage_error};
-use crate::storage::{Attempts, SideWrite, Written};
+use crate::options::port_range::PortRange;
+use crate::storage::{SideWrite, Written};
 
 /// The allocations that no Service used in one round.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -32,10 +32,10 @@ pub(super) struct Unused {
 }
 
 /// Repairs allocations until shutdown.
-pub(crate) async fn run(registry: &Registry, shutdown: &Shutdown) {
+pub(crate) async fn run(allocator: &Allocator, client: &dyn Client, shutdown: &Shutdown) {
     let (mut unused, mut is_failing) = (Unused::default(), false);
     loop {
-        let result = round(registry, &unused).await;
+        let result = round(allocator, client, &unused).await;
         let pause = match &result {
             Ok(found) if *found == Unused::default() => REPAIR_INTERVAL,
             Ok(_) => REPAIR_GRACE,
@@ -57,11 +57,15 @@ pub(crate) async fn run(registry: &Registry, shutdown: &Shutdown) {
 
 /// Restores missing allocations, frees those of `suspects` that are still unused, and returns the other
 /// unused ones.
-pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unused, ApiError> {
+pub(super) async fn round(
+    allocator: &Allocator,
+    client: &dyn Client,
+    suspects: &Unused,
+) -> Result<Unused, ApiError> {
     // Allocations are read first, so one that is written with its Service is never seen without it.
-    let bitmap = StoredBitmap::load(registry).await?;
+    let bitmap = StoredBitmap::load(allocator).await?;
     let mut allocations = HashMap::new();
-    scan(registry, "ipaddresses", |object, stored| {
+    scan(allocator, "ipaddresses", |object, stored| {
         if let Ok(address) = object::name(&object).parse::<IpAddr>() {
             allocations.insert(address, Allocation::new(&object, stored));
         }
@@ -69,7 +73,7 @@ pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unus
     .await?;
     let mut users = HashMap::<IpAddr, Vec<Service>>::new();
     let mut ports = BTreeMap::<i64, Vec<Service>>::new();
-    scan(registry, "services/specs", |service, _| {
+    scan(allocator, "services/specs", |service, _| {
         for port in node_ports::ports_of(&service) {
             ports.entry(port).or_default().push(Service::of(&service));
         }
@@ -79,28 +83,28 @@ pub(super) async fn round(registry: &Registry, suspects: &Unused) -> Result<Unus
     })
     .await?;
     // Read after the Services, so that a range is never missed that one of them was allocated from.
-    let mut ranges = other_ranges(registry, "").await?;
-    ranges.extend(registry.service_addresses.iter());
+    let mut ranges = allocator.other_ranges("").await?;
+    ranges.extend(allocator.service_addresses.iter());
 
     for (&address, services) in &users {
         let holder = allocations.remove(&address).and_then(|allocation| allocation.service);
         if !services.iter().any(|service| Some(&service.name) == holder.as_ref()) {
-            restore_address(registry, address, &services[0]).await?;
+            restore_address(allocator, client, address, &services[0]).await?;
         }
     }
     let mut unused = Unused::default();
     for (address, allocation) in allocations.into_iter().filter(|(_, one)| one.is_managed) {
         if !suspects.addresses.contains(&(address, allocation.revision)) {
             unused.addresses.insert((address, allocation.revision));
-        } else if store(registry, addresses::write(registry, address, Some(allocation), None))
+        } else if store(client, addresses::write(allocator, address, Some(allocation), None))
             .await?
         {
-            Finding::AddressLeaked(address).report(registry).await;
+            Finding::AddressLeaked(address).report(client).await;
         }
     }
-    unused.ports = repair_ports(registry, bitmap, &ports, &suspects.ports).await?;
-    for finding in conflicts(&users, &ranges, &ports, registry.choices.node_ports) {
-        finding.report(registry).await;
+    unused.ports = repair_ports(allocator, client, bitmap, &ports, &suspects.ports).await?;
+    for finding in conflicts(&users, &ranges, &ports, allocator.node_ports) {
+        finding.report(client).await;
     }
     Ok(unused)
 }
@@ -134,25 +138,27 @@ fn conflicts<'a>(
 
 /// Allocates an address to a Service, unless either has changed since they were listed.
 async fn restore_address(
-    registry: &Registry,
+    allocator: &Allocator,
+    client: &dyn Client,
     address: IpAddr,
     user: &Service,
 ) -> Result<(), ApiError> {
     let service = &user.name;
-    let current = addresses::find(registry, address).await?;
+    let current = addresses::find(allocator, address).await?;
     let is_held = current.as_ref().is_some_and(|current| current.service.as_ref() == Some(service));
     if !is_held
-        && addresses::is_used_by(registry, address, service).await?
-        && store(registry, addresses::write(registry, address, current, Some(service))).await?
+        && addresses::is_used_by(allocator, address, service).await?
+        && store(client, addresses::write(allocator, address, current, Some(service))).await?
     {
-        Finding::AddressNotAllocated(user, address).report(registry).await;
+        Finding::AddressNotAllocated(user, address).report(client).await;
     }
     Ok(())
 }
 
 /// Returns the ports that are allocated and unused but were not freed.
 async fn repair_ports(
-    registry: &Registry,
+    allocator: &Allocator,
+    client: &dyn Client,
     listed: StoredBitmap,
     used: &BTreeMap<i64, Vec<Service>>,
     suspects: &BTreeSet<i64>,
@@ -164,10 +170,10 @@ async fn repair_ports(
     if missing.is_empty() && unused.is_disjoint(suspects) {
         return Ok(unused);
     }
-    let mut attempts = Attempts::new(&*registry.storage);
+    let mut attempts = client.attempts();
     loop {
         attempts.next(|| node_ports::KEY.to_owned()).await?;
-        let mut current = StoredBitmap::load(registry).await?;
+        let mut current = StoredBitmap::load(allocator).await?;
         // After any other write, a port that looked unused may belong to a new Service.
         let is_unchanged = current.revision() == listed.revision();
         let freed: BTreeSet<i64> = if is_unchanged { &unused & suspects } else { BTreeSet::new() };
@@ -176,11 +182,11 @@ async fn repair_ports(
         restored.iter().for_each(|port| current.bitmap.set(*port, true));
         freed.iter().for_each(|port| current.bitmap.set(*port, false));
         let Some(write) = current.into_write() else { return Ok(unused) };
-        if store(registry, write).await? {
+        if store(client, write).await? {
             // The Events take time, in which other writers need the bitmap.
             drop(attempts);
             for port in restored {
-                Finding::PortNotAllocated(&used[&port][0], port).report(registry).await;
+                Finding::PortNotAllocated(&used[&port][0], port).report(client).await;
             }
             if !freed.is_empty() {
                 tracing::warn!(ports = ?freed, "freed node ports that no Service used");
@@ -191,7 +197,7 @@ async fn repair_ports(
 }
 
 /// Returns false on a conflict.
-async fn store(registry: &Registry, write: SideWrite) -> Result<bool, ApiError> {
-    let written = registry.storage.write(write.to_write()).await.map_err(storage_error)?;
+async fn store(client: &dyn Client, write: SideWrite) -> Result<bool, ApiError> {
+    let written = client.write(write.to_write()).await?;
     Ok(matches!(written, Written::Done(_)))
 }

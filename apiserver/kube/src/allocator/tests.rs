@@ -25,8 +25,8 @@ fn overwrite(world: &World, key: &str, value: Option<Bytes>) {
 }
 
 fn allocated(world: &World) -> (Vec<String>, Vec<i64>) {
-    let addresses = done(taken_addresses(&world.0)).unwrap();
-    let ports = done(StoredBitmap::load(&world.0)).unwrap().bitmap.ports().collect();
+    let addresses = done(world.0.allocator.taken_addresses()).unwrap();
+    let ports = done(StoredBitmap::load(&world.0.allocator)).unwrap().bitmap.ports().collect();
     (addresses.iter().map(ToString::to_string).collect(), ports)
 }
 
@@ -42,12 +42,12 @@ fn repair_restores_at_once_and_frees_in_the_second_round() {
     let foreign = json!({"metadata": {"name": "10.0.0.7"}, "spec": {"parentRef": parent}});
     world.create("networking.k8s.io", "ipaddresses", foreign).unwrap();
 
-    let suspects = done(round(&world.0, &Unused::default())).unwrap();
+    let suspects = done(round(&world.0.allocator, &*world.0, &Unused::default())).unwrap();
     let (addresses, ports) = allocated(&world);
     assert_eq!(addresses, ["10.0.0.5", "10.0.0.6", "10.0.0.7"]);
     assert_eq!(ports, [30_005, 30_006]);
 
-    assert_eq!(done(round(&world.0, &suspects)).unwrap(), Unused::default());
+    assert_eq!(done(round(&world.0.allocator, &*world.0, &suspects)).unwrap(), Unused::default());
     let (addresses, ports) = allocated(&world);
     assert_eq!(addresses, ["10.0.0.5", "10.0.0.7"]);
     assert_eq!(ports, [30_005]);
@@ -57,7 +57,7 @@ fn repair_restores_at_once_and_frees_in_the_second_round() {
 /// The reason and the object of each Event in the Services' namespace.
 fn events(world: &World) -> Vec<String> {
     let mut found = Vec::new();
-    done(scan(&world.0, "events/ns", |event, _| {
+    done(scan(&world.0.allocator, "events/ns", |event, _| {
         let name = object::text_at(&event, &["involvedObject", "name"]);
         found.push(format!("{} {name}", object::text(&event, "reason")));
     }))
@@ -75,7 +75,7 @@ fn services_that_share_an_address_or_a_port_get_one_event_each() {
         world.create("", "services", service(name, "10.0.0.5", 30_005)).unwrap();
     }
     for _round in 0..2 {
-        done(round(&world.0, &Unused::default())).unwrap();
+        done(round(&world.0.allocator, &*world.0, &Unused::default())).unwrap();
     }
     let expected = ["ClusterIP", "Port"]
         .map(|what| ["a", "b"].map(|name| format!("{what}AlreadyAllocated {name}")));

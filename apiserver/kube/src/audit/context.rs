@@ -25,12 +25,12 @@ use super::event::{Annotations, Constraint, Event, Person, Reference, Status, ti
 use super::policy::{Level, Ruling, Stage};
 use crate::authn::User;
 use crate::authz::authorizers::Decision;
+use crate::encoding;
 use crate::fairness::is_long_running;
-use crate::write_context::Warnings;
 use crate::request_context::RequestContext;
 use crate::response;
 use crate::response::HttpResponse;
-use crate::encoding;
+use crate::write_context::Warnings;
 
 /// The largest response body that is captured.
 const RESPONSE_BYTES: usize = 32 << 20;

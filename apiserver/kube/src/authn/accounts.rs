@@ -15,10 +15,10 @@ use mainstay_machinery::{object, value};
 
 use super::bearer::{Authenticated, TokenResult, secret_text};
 use super::{Authentication, User};
+use crate::catalog::{Entry, Target};
+use crate::client::Client;
 use crate::limits::TOKEN_QUORUM_WAIT;
 use crate::lister::{Lister, Read};
-use crate::catalog::Entry;
-use crate::registry::{Registry, Target};
 use crate::storage::Stored;
 
 /// The label that marks a Secret-based token as invalid.
@@ -50,7 +50,7 @@ struct BoundObject {
 /// Authenticates a token that is valid for one of `audiences`.
 pub(super) async fn user_of_token(
     authentication: &Authentication,
-    registry: &Registry,
+    cluster: &dyn Client,
     token: &str,
     audiences: &[String],
     now: Now,
@@ -76,8 +76,8 @@ pub(super) async fn user_of_token(
         ));
     }
     match verified.claims.is_legacy {
-        true => verified.check_secret(registry, token, now).await?,
-        false => verified.check_bound(registry.lister(), now).await?,
+        true => verified.check_secret(cluster, token, now).await?,
+        false => verified.check_bound(cluster.lister(), now).await?,
     }
     Ok(Some(Authenticated { user: verified.user.clone(), audiences: fitting }))
 }
@@ -171,7 +171,12 @@ impl Verified {
     }
 
     /// Checks a legacy token, which is valid as long as its Secret exists.
-    async fn check_secret(&self, registry: &Registry, token: &str, now: Now) -> Result<(), String> {
+    async fn check_secret(
+        &self,
+        cluster: &dyn Client,
+        token: &str,
+        now: Now,
+    ) -> Result<(), String> {
         let claim = |name: &str| {
             let value = self.claims.content.get(format!("kubernetes.io/serviceaccount/{name}"));
             value.and_then(Value::as_str).unwrap_or("")
@@ -192,12 +197,12 @@ impl Verified {
         if account_of(self.text("/sub")) != Some((namespace, name)) {
             return Err("sub claim is invalid".to_owned());
         }
-        let target = target(registry, "secrets", namespace, secret_name);
+        let target = target(cluster.lister(), "secrets", namespace, secret_name);
         let holds_token = |secret: &Object| {
             verify_slices_are_equal(secret_text(secret, "token").as_bytes(), token.as_bytes())
                 .is_ok()
         };
-        let lister = registry.lister();
+        let lister = cluster.lister();
         let found = match &target {
             Some(target) => {
                 let decode = |stored: &Stored| {
@@ -226,7 +231,7 @@ impl Verified {
                 account.uid
             ));
         }
-        Box::pin(record_use(registry, &target, &secret, &stored, now)).await;
+        Box::pin(record_use(cluster, &target, &secret, &stored, now)).await;
         let labels = object::labels(&secret);
         if labels.is_some_and(|labels| !object::text(labels, INVALID_SINCE).is_empty()) {
             return Err(format!(
@@ -240,7 +245,7 @@ impl Verified {
 /// Labels a token's Secret with today's date. kube-controller-manager invalidates generated tokens
 /// whose label is a year old.
 async fn record_use(
-    registry: &Registry,
+    cluster: &dyn Client,
     target: &Target,
     secret: &Object,
     stored: &Stored,
@@ -258,7 +263,7 @@ async fn record_use(
     object::map_mut(object::metadata_mut(&mut secret), "labels").insert(LAST_USED, date(0).into());
     let bytes = value::encode(&target.entry.to_stored(secret));
     // After a conflict or a failure, the next request tries again.
-    if let Err(error) = registry.write_over(target, stored, Some(bytes)).await {
+    if let Err(error) = cluster.overwrite(stored, Some(bytes)).await {
         tracing::warn!(key = target.key(), %error, "cannot record the use of a token");
     }
 }
@@ -328,13 +333,13 @@ fn bound_user(claims: &Value) -> User {
 
 /// The target of an object in the core group.
 pub(super) fn target(
-    registry: &Registry,
+    lister: &dyn Lister,
     plural: &str,
     namespace: &str,
     name: &str,
 ) -> Option<Target> {
     Some(Target {
-        entry: registry.catalog.entry("", "v1", plural)?.clone(),
+        entry: lister.catalog().entry("", "v1", plural)?.clone(),
         namespace: namespace.into(),
         name: name.into(),
         subresource: "".into(),
@@ -358,7 +363,7 @@ mod tests {
             let content = json!({"exp": now.unix_seconds() + 600, "kubernetes.io": private});
             Verified::new(Claims { content, is_legacy: false, audiences: Vec::new() })
         };
-        let check = |token: &Verified| done(token.check_bound(world.0.lister(), now));
+        let check = |token: &Verified| done(token.check_bound(world.0.reader.lister(), now));
         let target = world.target("", "serviceaccounts", "a");
         let delete = || done(world.0.delete(&target, &Default::default(), now)).unwrap();
         let first = issue();

@@ -17,7 +17,6 @@ use mainstay_net::client::Client;
 use super::accounts::Verified;
 use super::{Authentication, User, accounts};
 use crate::lister::Lister;
-use crate::registry::Registry;
 
 /// Browsers cannot set headers on a WebSocket, so they send the token as a subprotocol.
 const PROTOCOL_PREFIX: &str = "base64url.bearer.authorization.k8s.io.";
@@ -83,7 +82,7 @@ impl Authentication {
     /// token.
     pub async fn user_of_token(
         &self,
-        registry: &Registry,
+        cluster: &dyn crate::client::Client,
         token: &str,
         audiences: &[String],
         now: Now,
@@ -94,18 +93,18 @@ impl Authentication {
         {
             return Ok(known);
         }
-        match accounts::user_of_token(self, registry, token, audiences, now).await {
+        match accounts::user_of_token(self, cluster, token, audiences, now).await {
             Ok(Some(known)) => return Ok(known),
             Ok(None) => {}
             Err(reason) => reasons.push(reason),
         }
         if self.settings.bootstrap_tokens
-            && let Some(user) = bootstrap_user(registry.lister(), token, now).await
+            && let Some(user) = bootstrap_user(cluster.lister(), token, now).await
             && let Some(known) = self.with_own_audiences(user, audiences)
         {
             return Ok(known);
         }
-        match Box::pin(self.authenticate_remotely(&registry.client, token, audiences)).await {
+        match Box::pin(self.authenticate_remotely(&self.http, token, audiences)).await {
             Ok(Some(known)) => return Ok(known),
             Ok(None) => {}
             Err(reason) => reasons.push(reason),

@@ -24,8 +24,8 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
 use mainstay_net::tls::has_rejected_certificate;
 
+use crate::client::Client;
 use crate::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
-use crate::registry::Registry;
 use crate::webhook::ReviewCache;
 
 pub use mainstay_gate::User;
@@ -44,11 +44,21 @@ pub struct Authentication {
     /// The results of the OIDC and webhook authenticators.
     reviewed: RefCell<ReviewCache<bearer::CachedResult>>,
     providers: RefCell<Rc<[oidc::Provider]>>,
+    /// For the OIDC and webhook authenticators.
+    http: mainstay_net::client::Client,
 }
 
 impl Authentication {
     pub fn new(settings: Arc<Settings>) -> Authentication {
+        Authentication::with_http(settings, Default::default())
+    }
+
+    pub(crate) fn with_http(
+        settings: Arc<Settings>,
+        http: mainstay_net::client::Client,
+    ) -> Authentication {
         let authentication = Authentication {
+            http,
             verified: RefCell::new(ReviewCache::new(VERIFIED_TOKENS)),
             reviewed: RefCell::new(ReviewCache::new(REVIEWED_TOKENS)),
             providers: RefCell::new(Rc::from([])),
@@ -67,7 +77,7 @@ impl Authentication {
     /// Authenticates a request.
     pub async fn user(
         &self,
-        registry: &Registry,
+        cluster: &dyn Client,
         connection: &ConnectionInfo,
         headers: &HeaderMap,
         path: &str,
@@ -83,7 +93,7 @@ impl Authentication {
         if let Some(token) = bearer::token(headers).map_err(|()| ApiError::unauthorized())? {
             let audiences = self.settings.issuer.audiences();
             // Boxed, so that requests without a token keep a small future.
-            let known = Box::pin(self.user_of_token(registry, &token, audiences, now)).await;
+            let known = Box::pin(self.user_of_token(cluster, &token, audiences, now)).await;
             return known.map(|known| Rc::new(known.user)).map_err(|_| ApiError::unauthorized());
         }
         let is_unusable = is_unusable || has_rejected_certificate(connection);

@@ -9,9 +9,14 @@ use mainstay_machinery::status::{ApiError, FieldError, Named};
 
 use super::Settings;
 use super::accounts::{self, KINDS};
-use crate::write_context::WriteContext;
-use crate::registry::{Registry, Target};
+use crate::catalog::Target;
+use crate::lister::Lister;
 use crate::metadata::managed;
+use crate::random::Random;
+use crate::write_context::WriteContext;
+
+#[doc(hidden)]
+pub use crate::compat::access::request_token;
 
 const REQUEST: Named<'_> = Named { group: "authentication.k8s.io", kind: "TokenRequest" };
 const REQUEST_TYPE: &str = "io.k8s.api.authentication.v1.TokenRequest";
@@ -24,18 +29,19 @@ const INJECTED_SECONDS: i64 = 3607;
 const EXTENDED_SECONDS: i64 = 365 * 24 * 3600;
 
 /// Issues a token for the target's service account.
-pub async fn request_token(
-    registry: &Registry,
+pub(crate) async fn issue(
+    lister: &dyn Lister,
+    random: &Random,
     settings: &Settings,
     account: &Target,
     mut request: Object,
     context: &WriteContext,
 ) -> Result<Object, ApiError> {
     let issuer = &settings.issuer;
-    let (owner, _) = registry.load(account).await?;
+    let (owner, _) = lister.load(account).await?;
     check_names(account, &request, &owner)?;
     complete(&mut request)?;
-    let bound = bound_object(registry, account, &request).await?;
+    let bound = bound_object(lister, account, &request).await?;
     let metadata = object::metadata_mut(&mut request);
     metadata.insert("name", account.name.as_str().into());
     metadata.insert("namespace", account.namespace.as_str().into());
@@ -71,7 +77,7 @@ pub async fn request_token(
         }
     }
     let end = now + if is_extended { EXTENDED_SECONDS } else { seconds };
-    let id = registry.random.uuid();
+    let id = random.uuid();
     let claims = json!({
         "aud": request["spec"]["audiences"], "exp": end, "iat": now, "nbf": now,
         "iss": issuer.name(), "jti": id, "kubernetes.io": private,
@@ -154,7 +160,7 @@ fn complete(request: &mut Object) -> Result<(), ApiError> {
 
 /// The objects that the token is bound to, by claim. A pod's node is included for information.
 async fn bound_object(
-    registry: &Registry,
+    lister: &dyn Lister,
     account: &Target,
     request: &Object,
 ) -> Result<Vec<(&'static str, Object)>, ApiError> {
@@ -174,9 +180,9 @@ async fn bound_object(
     };
     let plural = KINDS.iter().find(|(own, _)| *own == claim).map_or("", |(_, plural)| plural);
     let namespace = if claim == "node" { "" } else { account.namespace.as_str() };
-    let target = accounts::target(registry, plural, namespace, text("name"));
+    let target = accounts::target(lister, plural, namespace, text("name"));
     let target = target.ok_or_else(ApiError::no_such_path)?;
-    let (found, _) = registry.load(&target).await?;
+    let (found, _) = lister.load(&target).await?;
     if claim == "pod" && object::text_at(&found, &["spec", "serviceAccountName"]) != account.name {
         return Err(ApiError::bad_request(format!(
             "cannot bind token for serviceaccount {:?} to pod running with different serviceaccount name.",
@@ -194,10 +200,10 @@ async fn bound_object(
     let mut bound = vec![(claim, found)];
     if claim == "pod"
         && !node.is_empty()
-        && let Some(target) = accounts::target(registry, "nodes", "", &node)
+        && let Some(target) = accounts::target(lister, "nodes", "", &node)
     {
         // The node may not be registered yet.
-        let found = registry.find(&target).await?.map(|(node, _)| node);
+        let found = lister.current(&target).await?.map(|(node, _)| node);
         let named = || mainstay_machinery::object::into_object(json!({"metadata": {"name": node}}));
         bound.push(("node", found.unwrap_or_else(named)));
     }

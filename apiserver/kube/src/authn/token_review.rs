@@ -7,12 +7,13 @@ use mainstay_machinery::status::ApiError;
 
 use super::{Authentication, bearer};
 use crate::authz::reviews::user_info;
-use crate::write_context::WriteContext;
-use crate::registry::{Registry, Target};
+use crate::catalog::Target;
+use crate::client::Client;
 use crate::metadata::managed;
+use crate::write_context::WriteContext;
 
 pub async fn review_token(
-    registry: &Registry,
+    cluster: &dyn Client,
     authentication: &Authentication,
     target: &Target,
     mut review: Object,
@@ -30,7 +31,7 @@ pub async fn review_token(
     if audiences.is_empty() {
         audiences = authentication.settings.issuer.audiences().to_vec();
     }
-    let result = authentication.user_of_token(registry, &token, &audiences, context.now).await;
+    let result = authentication.user_of_token(cluster, &token, &audiences, context.now).await;
     let status = match result {
         Ok(known) => json!({
             "authenticated": true, "audiences": known.audiences, "user": user_info(&known.user),

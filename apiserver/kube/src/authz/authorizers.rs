@@ -5,7 +5,9 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use mainstay_gate::User;
 use mainstay_gate::abac::{Attributes as AbacAttributes, Policies};
+use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_net::ConnectionInfo;
 
 use super::connection_cache::ConnectionCache;
@@ -13,11 +15,12 @@ use super::node::Related;
 use super::node::volumes::VolumeSecrets;
 use super::rule::Rule;
 use super::webhook::{DecisionCache, Webhook};
-use super::{Attributes, node};
-use crate::authn::{MASTERS_GROUP, User};
+use super::{Attributes, Authorization, node};
 use crate::limits::{RELATED_OBJECTS, WEBHOOK_DECISIONS};
-use crate::registry::Registry;
 use crate::webhook::ReviewCache;
+
+#[doc(hidden)]
+pub use crate::compat::access::{decide, decide_at_once, decide_on, list_rules as list};
 
 /// An authorizer.
 #[derive(Debug, Clone)]
@@ -36,12 +39,12 @@ pub enum Authorizer {
 
 /// One core's authorizer chain, which is replaced when its configuration changes.
 pub struct Authorizers {
-    authorizers: RefCell<Rc<[Authorizer]>>,
+    authorizers: Rc<RefCell<Rc<[Authorizer]>>>,
     /// The cached webhook decisions.
-    pub(super) webhook_cache: RefCell<DecisionCache>,
+    pub(super) webhook_cache: Rc<RefCell<DecisionCache>>,
     /// Objects that a node may read, each with the pod that justifies it.
-    pub(super) related: RefCell<ReviewCache<Related>>,
-    pub(super) volume_secrets: VolumeSecrets,
+    pub(super) related: Rc<RefCell<ReviewCache<Related>>>,
+    pub(super) volume_secrets: Rc<VolumeSecrets>,
 }
 
 impl Default for Authorizers {
@@ -53,10 +56,20 @@ impl Default for Authorizers {
 impl Authorizers {
     pub fn new(authorizers: Vec<Authorizer>) -> Authorizers {
         Authorizers {
-            authorizers: RefCell::new(authorizers.into()),
-            webhook_cache: RefCell::new(DecisionCache::new(WEBHOOK_DECISIONS)),
-            related: RefCell::new(ReviewCache::new(RELATED_OBJECTS)),
-            volume_secrets: VolumeSecrets::default(),
+            authorizers: Rc::new(RefCell::new(authorizers.into())),
+            webhook_cache: Rc::new(RefCell::new(DecisionCache::new(WEBHOOK_DECISIONS))),
+            related: Rc::new(RefCell::new(ReviewCache::new(RELATED_OBJECTS))),
+            volume_secrets: Rc::default(),
+        }
+    }
+
+    /// Another handle of the same chain.
+    pub(crate) fn share(&self) -> Authorizers {
+        Authorizers {
+            authorizers: self.authorizers.clone(),
+            webhook_cache: self.webhook_cache.clone(),
+            related: self.related.clone(),
+            volume_secrets: self.volume_secrets.clone(),
         }
     }
 
@@ -119,71 +132,120 @@ impl Decision {
     }
 }
 
-/// Runs the chain.
-pub async fn decide(registry: &Registry, user: &User, attributes: &Attributes<'_>) -> Decision {
-    decide_on(None, registry, user, attributes).await
-}
-
-/// Like [`decide`], using the connection's RBAC cache.
-pub async fn decide_on(
-    connection: Option<&ConnectionInfo>,
-    registry: &Registry,
-    user: &User,
-    attributes: &Attributes<'_>,
-) -> Decision {
-    if user.is_in(MASTERS_GROUP) {
-        return Decision::allow("");
+impl Authorization {
+    /// Runs the chain.
+    pub(crate) async fn decide(&self, user: &User, attributes: &Attributes<'_>) -> Decision {
+        self.decide_on(None, user, attributes).await
     }
-    let mut undecided = Undecided::default();
-    for authorizer in registry.authorizers.current().iter() {
-        let decision = match authorizer {
-            Authorizer::Node => match node::node_of(user) {
-                None => continue,
-                Some(name) => match Box::pin(node::authorize(registry, name, attributes)).await {
-                    Ok(()) => Decision::allow(""),
-                    Err(reason) => Decision::no_opinion(reason),
+
+    /// Like [`decide`](Self::decide), using the connection's RBAC cache.
+    pub(crate) async fn decide_on(
+        &self,
+        connection: Option<&ConnectionInfo>,
+        user: &User,
+        attributes: &Attributes<'_>,
+    ) -> Decision {
+        if user.is_in(MASTERS_GROUP) {
+            return Decision::allow("");
+        }
+        let mut undecided = Undecided::default();
+        for authorizer in self.authorizers.current().iter() {
+            let decision = match authorizer {
+                Authorizer::Node => match node::node_of(user) {
+                    None => continue,
+                    Some(name) => match Box::pin(self.authorize_node(name, attributes)).await {
+                        Ok(()) => Decision::allow(""),
+                        Err(reason) => Decision::no_opinion(reason),
+                    },
                 },
-            },
-            Authorizer::Webhook(webhook) => {
-                Box::pin(webhook.decide(registry, user, attributes)).await
+                Authorizer::Webhook(webhook) => {
+                    Box::pin(webhook.decide(self, user, attributes)).await
+                }
+                Authorizer::Rbac if let Some(connection) = connection => {
+                    let precedent = connection.remembered(ConnectionCache::default);
+                    Decision::of_roles(precedent.allows(&self.policy, user, attributes))
+                }
+                other => other.decide(self, user, attributes),
+            };
+            if decision.verdict != Verdict::NoOpinion {
+                return decision;
             }
-            Authorizer::Rbac if let Some(connection) = connection => {
-                let precedent = connection.remembered(ConnectionCache::default);
-                Decision::of_roles(precedent.allows(&registry.policy, user, attributes))
-            }
-            other => other.decide(registry, user, attributes),
-        };
-        if decision.verdict != Verdict::NoOpinion {
-            return decision;
+            undecided.add(decision);
         }
-        undecided.add(decision);
+        undecided.into()
     }
-    undecided.into()
-}
 
-/// Like [`decide`], but synchronous. `None` if the chain reaches the Node authorizer for a node, or
-/// a webhook.
-pub fn decide_at_once(
-    registry: &Registry,
-    user: &User,
-    attributes: &Attributes<'_>,
-) -> Option<Decision> {
-    if user.is_in(MASTERS_GROUP) {
-        return Some(Decision::allow(""));
-    }
-    let mut undecided = Undecided::default();
-    for authorizer in registry.authorizers.current().iter() {
-        let decision = match authorizer {
-            Authorizer::Node if node::node_of(user).is_none() => continue,
-            Authorizer::Node | Authorizer::Webhook(_) => return None,
-            other => other.decide(registry, user, attributes),
-        };
-        if decision.verdict != Verdict::NoOpinion {
-            return Some(decision);
+    /// Like [`decide`](Self::decide), but synchronous. `None` if the chain reaches the Node authorizer for a node, or
+    /// a webhook.
+    pub(crate) fn decide_at_once(
+        &self,
+        user: &User,
+        attributes: &Attributes<'_>,
+    ) -> Option<Decision> {
+        if user.is_in(MASTERS_GROUP) {
+            return Some(Decision::allow(""));
         }
-        undecided.add(decision);
+        let mut undecided = Undecided::default();
+        for authorizer in self.authorizers.current().iter() {
+            let decision = match authorizer {
+                Authorizer::Node if node::node_of(user).is_none() => continue,
+                Authorizer::Node | Authorizer::Webhook(_) => return None,
+                other => other.decide(self, user, attributes),
+            };
+            if decision.verdict != Verdict::NoOpinion {
+                return Some(decision);
+            }
+            undecided.add(decision);
+        }
+        Some(undecided.into())
     }
-    Some(undecided.into())
+
+    /// Lists the rules of a user.
+    pub(crate) fn list_rules(&self, user: &User, namespace: &str) -> Listing {
+        let mut listing = Listing::default();
+        for authorizer in self.authorizers.current().iter() {
+            match authorizer {
+                Authorizer::Node if node::node_of(user).is_some() => {
+                    listing.incomplete = true;
+                    let reason = "node authorizer does not support user rule resolution";
+                    listing.errors.push(reason.to_owned());
+                }
+                Authorizer::Webhook(_) => {
+                    listing.incomplete = true;
+                    let reason = "webhook authorizer does not support user rule resolution";
+                    listing.errors.push(reason.to_owned());
+                }
+                Authorizer::Node | Authorizer::AlwaysDeny => {}
+                Authorizer::Rbac => {
+                    let missing = self.policy.visit(user, namespace, &mut |grant| {
+                        listing.rules.push(grant.rule.clone());
+                        false
+                    });
+                    listing.errors.extend(missing);
+                }
+                Authorizer::Abac(policies) => {
+                    for policy in policies.of(user, namespace) {
+                        let verbs: Vec<String> =
+                            policy.verbs().iter().map(|&verb| verb.to_owned()).collect();
+                        if !policy.resource.is_empty() {
+                            listing.rules.push(Rule {
+                                verbs: verbs.clone(),
+                                groups: vec![policy.api_group.clone()],
+                                resources: vec![policy.resource.clone()],
+                                ..Rule::default()
+                            });
+                        }
+                        if !policy.path.is_empty() {
+                            let urls = vec![policy.path.clone()];
+                            listing.rules.push(Rule { verbs, urls, ..Rule::default() });
+                        }
+                    }
+                }
+                Authorizer::AlwaysAllow => listing.rules.extend(Rule::everything()),
+            }
+        }
+        listing
+    }
 }
 
 /// The reasons and errors of the authorizers without an opinion.
@@ -216,24 +278,6 @@ pub fn all_of(errors: &[String]) -> String {
     }
 }
 
-impl Authorizer {
-    /// The decision of a synchronous authorizer.
-    fn decide(&self, registry: &Registry, user: &User, attributes: &Attributes<'_>) -> Decision {
-        match self {
-            Authorizer::Node | Authorizer::Webhook(_) => Decision::no_opinion(""),
-            Authorizer::Rbac => Decision::of_roles(registry.policy.allows(user, attributes)),
-            Authorizer::Abac(policies) => {
-                match policies.allow(user, &abac_attributes(attributes)) {
-                    true => Decision::allow(""),
-                    false => Decision::no_opinion("No policy matched."),
-                }
-            }
-            Authorizer::AlwaysAllow => Decision::allow(""),
-            Authorizer::AlwaysDeny => Decision::no_opinion("Everything is forbidden."),
-        }
-    }
-}
-
 fn abac_attributes<'a>(attributes: &Attributes<'a>) -> AbacAttributes<'a> {
     let Attributes { verb, group, resource, namespace, path, .. } = *attributes;
     AbacAttributes { verb, api_group: group, resource, namespace, path }
@@ -248,49 +292,25 @@ pub struct Listing {
     pub errors: Vec<String>,
 }
 
-/// Lists the rules of a user.
-pub fn list(registry: &Registry, user: &User, namespace: &str) -> Listing {
-    let mut listing = Listing::default();
-    for authorizer in registry.authorizers.current().iter() {
-        match authorizer {
-            Authorizer::Node if node::node_of(user).is_some() => {
-                listing.incomplete = true;
-                let reason = "node authorizer does not support user rule resolution";
-                listing.errors.push(reason.to_owned());
-            }
-            Authorizer::Webhook(_) => {
-                listing.incomplete = true;
-                let reason = "webhook authorizer does not support user rule resolution";
-                listing.errors.push(reason.to_owned());
-            }
-            Authorizer::Node | Authorizer::AlwaysDeny => {}
-            Authorizer::Rbac => {
-                let missing = registry.policy.visit(user, namespace, &mut |grant| {
-                    listing.rules.push(grant.rule.clone());
-                    false
-                });
-                listing.errors.extend(missing);
-            }
+impl Authorizer {
+    /// The decision of a synchronous authorizer.
+    fn decide(
+        &self,
+        authorization: &Authorization,
+        user: &User,
+        attributes: &Attributes<'_>,
+    ) -> Decision {
+        match self {
+            Authorizer::Node | Authorizer::Webhook(_) => Decision::no_opinion(""),
+            Authorizer::Rbac => Decision::of_roles(authorization.policy.allows(user, attributes)),
             Authorizer::Abac(policies) => {
-                for policy in policies.of(user, namespace) {
-                    let verbs: Vec<String> =
-                        policy.verbs().iter().map(|&verb| verb.to_owned()).collect();
-                    if !policy.resource.is_empty() {
-                        listing.rules.push(Rule {
-                            verbs: verbs.clone(),
-                            groups: vec![policy.api_group.clone()],
-                            resources: vec![policy.resource.clone()],
-                            ..Rule::default()
-                        });
-                    }
-                    if !policy.path.is_empty() {
-                        let urls = vec![policy.path.clone()];
-                        listing.rules.push(Rule { verbs, urls, ..Rule::default() });
-                    }
+                match policies.allow(user, &abac_attributes(attributes)) {
+                    true => Decision::allow(""),
+                    false => Decision::no_opinion("No policy matched."),
                 }
             }
-            Authorizer::AlwaysAllow => listing.rules.extend(Rule::everything()),
+            Authorizer::AlwaysAllow => Decision::allow(""),
+            Authorizer::AlwaysDeny => Decision::no_opinion("Everything is forbidden."),
         }
     }
-    listing
 }

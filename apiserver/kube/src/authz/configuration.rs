@@ -11,13 +11,15 @@ use mainstay_gate::configuration::authorization;
 use mainstay_gate::configuration::authorization::Kind;
 use mainstay_gate::kubeconfig;
 
-use super::Settings;
 use super::authorizers::{Authorizer, Verdict};
 use super::webhook::Webhook;
+use super::{Authorization, Settings};
 use crate::config_file;
 use crate::config_file::{Shape, file_reload};
-use crate::registry::Registry;
 use crate::webhook::Reviewer;
+
+#[doc(hidden)]
+pub use crate::compat::access::reload;
 
 /// Reads an `AuthorizationConfiguration`. `policies` is the ABAC policy file, if there is one.
 pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Authorizer>, String> {
@@ -49,20 +51,22 @@ pub fn read(content: &[u8], policies: Option<&Arc<Policies>>) -> Result<Vec<Auth
     configured.into_iter().map(authorizer).collect()
 }
 
-/// Reloads the authorizers when the file changes.
-pub async fn reload(
-    settings: &Settings,
-    registry: &Registry,
-    shutdown: &Shutdown,
-    logs_changes: bool,
-) {
-    let Some(path) = &settings.file else { return };
-    file_reload::run(path, shutdown, logs_changes, |content| {
-        let authorizers = read(content, settings.policies.as_ref())?;
-        registry.authorizers.replace(authorizers);
-        Ok(())
-    })
-    .await;
+impl Authorization {
+    /// Reloads the authorizers when the file changes.
+    pub(crate) async fn reload(
+        &self,
+        settings: &Settings,
+        shutdown: &Shutdown,
+        logs_changes: bool,
+    ) {
+        let Some(path) = &settings.file else { return };
+        file_reload::run(path, shutdown, logs_changes, |content| {
+            let authorizers = read(content, settings.policies.as_ref())?;
+            self.authorizers.replace(authorizers);
+            Ok(())
+        })
+        .await;
+    }
 }
 
 /// A client for the server in a kubeconfig. Its paths are relative to the kubeconfig.

@@ -5,9 +5,10 @@
 
 use std::cell::RefCell;
 
+use mainstay_gate::User;
+
 use super::Attributes;
 use super::rbac::{Allowance, Policy};
-use crate::authn::User;
 
 /// The cache of one connection, which may carry requests of several users.
 #[derive(Default)]

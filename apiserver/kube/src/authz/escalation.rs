@@ -1,32 +1,38 @@
 //! RBAC privilege escalation prevention. A user must hold the rules of a role that they write or
 //! bind, unless they have the `escalate` or `bind` verb.
 
+use mainstay_gate::User;
+use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use super::rule::Rule;
 use super::sync::GROUP;
-use super::{Attributes, decide};
-use crate::authn::{MASTERS_GROUP, User};
-use crate::registry::{Registry, Target};
+use super::{Attributes, Authorization};
+use crate::catalog::Target;
 
-/// Rejects a role or binding that grants more than the user holds.
-pub async fn check(
-    registry: &Registry,
-    target: &Target,
-    user: &User,
-    new: &Object,
-    old: Option<&Object>,
-) -> Result<(), ApiError> {
-    let row = &target.entry.resource;
-    let only_cleans_up = || old.is_some_and(|old| without_owners(old) == without_owners(new));
-    if row.group != GROUP || user.is_in(MASTERS_GROUP) || only_cleans_up() {
-        return Ok(());
-    }
-    match row.kind.as_str() {
-        "Role" | "ClusterRole" => check_role(registry, target, user, new, old).await,
-        _ => check_binding(registry, target, user, new).await,
+#[doc(hidden)]
+pub use crate::compat::access::check_escalation as check;
+
+impl Authorization {
+    /// Rejects a role or binding that grants more than the user holds.
+    pub(crate) async fn check_escalation(
+        &self,
+        target: &Target,
+        user: &User,
+        new: &Object,
+        old: Option<&Object>,
+    ) -> Result<(), ApiError> {
+        let row = &target.entry.resource;
+        let only_cleans_up = || old.is_some_and(|old| without_owners(old) == without_owners(new));
+        if row.group != GROUP || user.is_in(MASTERS_GROUP) || only_cleans_up() {
+            return Ok(());
+        }
+        match row.kind.as_str() {
+            "Role" | "ClusterRole" => check_role(self, target, user, new, old).await,
+            _ => check_binding(self, target, user, new).await,
+        }
     }
 }
 
@@ -43,7 +49,7 @@ fn without_owners(object: &Object) -> Object {
 }
 
 async fn is_authorized(
-    registry: &Registry,
+    authorization: &Authorization,
     user: &User,
     target: &Target,
     what: (&str, &str, &str),
@@ -59,28 +65,28 @@ async fn is_authorized(
         namespace,
         ..Attributes::default()
     };
-    decide(registry, user, &attributes).await.is_allowed()
+    authorization.decide(user, &attributes).await.is_allowed()
 }
 
 async fn check_role(
-    registry: &Registry,
+    authorization: &Authorization,
     target: &Target,
     user: &User,
     new: &Object,
     old: Option<&Object>,
 ) -> Result<(), ApiError> {
     let plural = target.entry.resource.plural.as_str();
-    if is_authorized(registry, user, target, ("escalate", plural, &target.name)).await {
+    if is_authorized(authorization, user, target, ("escalate", plural, &target.name)).await {
         return Ok(());
     }
     let granted = Rule::read_all(object::list(new, "rules"));
-    confirm(registry, target, user, object::name(new), &granted)?;
+    confirm(authorization, target, user, object::name(new), &granted)?;
     let selects = |role: &Object| {
         !object::list_at(role, &["aggregationRule", "clusterRoleSelectors"]).is_empty()
     };
     // An aggregation rule can select roles that do not exist yet.
     if (selects(new) || old.is_some_and(selects))
-        && !missing(registry, target, user, &Rule::everything()).is_empty()
+        && !missing(authorization, target, user, &Rule::everything()).is_empty()
     {
         let reason = "must have cluster-admin privileges to use the aggregationRule";
         return Err(ApiError::forbidden(target.resource(), object::name(new), reason));
@@ -89,7 +95,7 @@ async fn check_role(
 }
 
 async fn check_binding(
-    registry: &Registry,
+    authorization: &Authorization,
     target: &Target,
     user: &User,
     new: &Object,
@@ -97,34 +103,39 @@ async fn check_binding(
     let reference = |field: &str| object::text_at(new, &["roleRef", field]);
     let (kind, role) = (reference("kind"), reference("name"));
     let plural = if kind == "ClusterRole" { "clusterroles" } else { "roles" };
-    if is_authorized(registry, user, target, ("bind", plural, role)).await {
+    if is_authorized(authorization, user, target, ("bind", plural, role)).await {
         return Ok(());
     }
     let granted =
-        registry.policy.rules_of_role(kind, &target.namespace, role).ok_or_else(|| {
+        authorization.policy.rules_of_role(kind, &target.namespace, role).ok_or_else(|| {
             let resource = mainstay_machinery::status::Named { group: GROUP, kind: plural };
             ApiError::not_found(resource, role)
         })?;
-    confirm(registry, target, user, object::name(new), &granted)
+    confirm(authorization, target, user, object::name(new), &granted)
 }
 
 /// Rejects rules that the user does not hold in the target's scope.
 fn confirm(
-    registry: &Registry,
+    authorization: &Authorization,
     target: &Target,
     user: &User,
     name: &str,
     granted: &[Rule],
 ) -> Result<(), ApiError> {
-    let missing = missing(registry, target, user, granted);
+    let missing = missing(authorization, target, user, granted);
     match missing.is_empty() {
         true => Ok(()),
         false => Err(ApiError::forbidden(target.resource(), name, &refusal(user, missing))),
     }
 }
 
-fn missing(registry: &Registry, target: &Target, user: &User, granted: &[Rule]) -> Vec<Rule> {
-    let own = registry.policy.rules_of(user, &target.namespace);
+fn missing(
+    authorization: &Authorization,
+    target: &Target,
+    user: &User,
+    granted: &[Rule],
+) -> Vec<Rule> {
+    let own = authorization.policy.rules_of(user, &target.namespace);
     let parts = granted.iter().flat_map(Rule::parts);
     parts.filter(|part| !own.iter().any(|rule| rule.covers(part))).collect()
 }

@@ -6,12 +6,14 @@
 
 use std::collections::BTreeMap;
 
-use mainstay_gate::{account_of, names, node_named};
+use mainstay_gate::names::MASTERS_GROUP;
+use mainstay_gate::{User, account_of, names, node_named};
 use mainstay_machinery::status::ApiError;
 
-use super::{Attributes, decide, refusal};
-use crate::authn::{MASTERS_GROUP, User};
-use crate::registry::Registry;
+use super::{Attributes, Authorization, refusal};
+
+#[doc(hidden)]
+pub use crate::compat::access::impersonate as become_user;
 
 const AUTHENTICATION: &str = "authentication.k8s.io";
 const NODES_GROUP: &str = "system:nodes";
@@ -37,30 +39,32 @@ struct Mode {
 
 /// The impersonation of one request.
 struct Impersonation<'a> {
-    registry: &'a Registry,
+    authorization: &'a Authorization,
     user: &'a User,
     /// The user in the headers.
     requested: &'a User,
     attributes: &'a Attributes<'a>,
 }
 
-/// Authorizes an impersonation. Returns the resulting user with its implicit groups, and the
-/// constrained verb that allowed it (empty for the legacy verb).
-pub async fn become_user(
-    registry: &Registry,
-    user: &User,
-    requested: &User,
-    attributes: &Attributes<'_>,
-) -> Result<(User, &'static str), ApiError> {
-    let attempt = Impersonation { registry, user, requested, attributes };
-    let mut refused = None;
-    for mode in MODES.iter().filter(|mode| mode.applies_to(user, requested)) {
-        match attempt.authorize(mode).await {
-            Ok(user) => return Ok((user, if mode.is_constrained() { mode.verb } else { "" })),
-            Err(error) => refused = refused.or(Some(error)),
+impl Authorization {
+    /// Authorizes an impersonation. Returns the resulting user with its implicit groups, and the
+    /// constrained verb that allowed it (empty for the legacy verb).
+    pub(crate) async fn impersonate(
+        &self,
+        user: &User,
+        requested: &User,
+        attributes: &Attributes<'_>,
+    ) -> Result<(User, &'static str), ApiError> {
+        let attempt = Impersonation { authorization: self, user, requested, attributes };
+        let mut refused = None;
+        for mode in MODES.iter().filter(|mode| mode.applies_to(user, requested)) {
+            match attempt.authorize(mode).await {
+                Ok(user) => return Ok((user, if mode.is_constrained() { mode.verb } else { "" })),
+                Err(error) => refused = refused.or(Some(error)),
+            }
         }
+        Err(refused.unwrap_or_else(|| refusal(user, attributes, "")))
     }
-    Err(refused.unwrap_or_else(|| refusal(user, attributes, "")))
 }
 
 impl Mode {
@@ -104,7 +108,7 @@ impl Impersonation<'_> {
     }
 
     async fn require(&self, attributes: &Attributes<'_>) -> Result<(), ApiError> {
-        let decision = decide(self.registry, self.user, attributes).await;
+        let decision = self.authorization.decide(self.user, attributes).await;
         match decision.is_allowed() {
             true => Ok(()),
             false => Err(refusal(self.user, attributes, &decision.reason())),

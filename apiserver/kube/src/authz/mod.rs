@@ -18,18 +18,33 @@ mod user_info;
 pub mod webhook;
 
 use std::path::PathBuf;
+use std::rc::Rc;
 use std::sync::Arc;
 
-pub use authorizers::{Decision, decide, decide_on};
-pub use bootstrap::objects as bootstrap_objects;
+use mainstay_gate::User;
 use mainstay_gate::abac::Policies;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::request::query::Query;
 use mainstay_machinery::status::{ApiError, Named, quoted};
 
-use self::authorizers::Authorizer;
-use crate::authn::User;
-use crate::registry::Registry;
+use self::authorizers::{Authorizer, Authorizers};
+use crate::lister::Lister;
+
+pub use authorizers::Decision;
+pub use bootstrap::objects as bootstrap_objects;
+
+#[doc(hidden)]
+pub use crate::compat::access::{authorize, decide, decide_on};
+
+/// Authorizes the requests of one core.
+pub(crate) struct Authorization {
+    pub(crate) authorizers: Authorizers,
+    /// The RBAC rules.
+    pub(crate) policy: rbac::Policy,
+    pub(crate) lister: Rc<dyn Lister>,
+    /// For authorization webhooks.
+    pub(crate) http: mainstay_net::client::Client,
+}
 
 /// The authorizers and their configuration file, if any.
 #[derive(Debug, Clone, Default)]
@@ -80,13 +95,15 @@ impl<'a> Attributes<'a> {
     }
 }
 
-/// Authorizes a request. The error is worded as by kube-apiserver.
-pub async fn authorize(
-    registry: &Registry,
-    user: &User,
-    attributes: &Attributes<'_>,
-) -> Result<(), ApiError> {
-    judge(user, attributes, &decide(registry, user, attributes).await)
+impl Authorization {
+    /// Authorizes a request. The error is worded as by kube-apiserver.
+    pub(crate) async fn authorize(
+        &self,
+        user: &User,
+        attributes: &Attributes<'_>,
+    ) -> Result<(), ApiError> {
+        judge(user, attributes, &self.decide(user, attributes).await)
+    }
 }
 
 /// Converts a decision to the request's result.

@@ -4,6 +4,8 @@ use std::cell::{OnceCell, RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
+use mainstay_gate::User;
+use mainstay_gate::names::SERVICE_ACCOUNT_PREFIX;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -11,11 +13,10 @@ use mainstay_resources::selector_matches;
 
 use super::Attributes;
 use super::rule::Rule;
-use crate::authn::{SERVICE_ACCOUNT_PREFIX, User};
 
 /// One core's index of roles and bindings, kept current by an informer.
 #[derive(Debug, Default)]
-pub struct Policy(RefCell<State>);
+pub struct Policy(Rc<RefCell<State>>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -108,6 +109,11 @@ fn key(kind: &str, namespace: &str, name: &str) -> String {
 }
 
 impl Policy {
+    /// Another handle of the same index.
+    pub(crate) fn share(&self) -> Policy {
+        Policy(self.0.clone())
+    }
+
     /// Every mutation goes through this, which invalidates all [`Allowance`]s.
     fn change(&self) -> RefMut<'_, State> {
         let mut state = self.0.borrow_mut();

@@ -6,7 +6,7 @@ use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 use mainstay_resources::validation::selectors::requirement_of_any_operator;
 
-use crate::registry::Target;
+use crate::catalog::Target;
 
 const NEEDS_VALUES: &str = "must be specified when `operator` is 'In' or 'NotIn'";
 const HAS_VALUES: &str = "may not be specified when `operator` is 'Exists' or 'DoesNotExist'";

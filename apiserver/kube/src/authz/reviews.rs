@@ -1,5 +1,6 @@
 //! Serves access reviews, rules reviews and `SelfSubjectReview`. None of them is stored.
 
+use mainstay_gate::User;
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -7,70 +8,77 @@ use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::status::ApiError;
 
-use super::authorizers::{self, Verdict, all_of};
+use super::authorizers::{Verdict, all_of};
 use super::rule::Rule;
-pub use super::user_info::user_info;
-use super::{Attributes, decide, review_rules};
-use crate::authn::User;
-use crate::write_context::WriteContext;
-use crate::registry::{Registry, Target, create};
+use super::{Attributes, Authorization, review_rules};
+use crate::catalog::Target;
 use crate::metadata::managed;
+use crate::write_context::WriteContext;
 
-/// Evaluates a review of the target's kind.
-pub async fn review(
-    registry: &Registry,
-    target: &Target,
-    user: &User,
-    mut review: Object,
-    context: &WriteContext,
-) -> Result<Object, ApiError> {
-    let kind = target.entry.resource.kind.as_str();
-    crate::metadata::new_object::wipe_new(&mut review);
-    review.remove("status");
-    create::check_namespace(target, &mut review)?;
-    match kind {
-        "SelfSubjectReview" => {
-            let time = context.now.seconds();
-            review.insert("metadata", json!({"creationTimestamp": time}));
-            review.insert("status", json!({"userInfo": user_info(user)}));
-            return Ok(review);
+pub use super::user_info::user_info;
+
+#[doc(hidden)]
+pub use crate::compat::access::review;
+
+impl Authorization {
+    /// Evaluates a review of the target's kind.
+    pub(crate) async fn review(
+        &self,
+        target: &Target,
+        user: &User,
+        mut review: Object,
+        context: &WriteContext,
+    ) -> Result<Object, ApiError> {
+        let kind = target.entry.resource.kind.as_str();
+        crate::metadata::new_object::wipe_new(&mut review);
+        review.remove("status");
+        crate::metadata::new_object::check_namespace(target, &mut review)?;
+        match kind {
+            "SelfSubjectReview" => {
+                let time = context.now.seconds();
+                review.insert("metadata", json!({"creationTimestamp": time}));
+                review.insert("status", json!({"userInfo": user_info(user)}));
+                return Ok(review);
+            }
+            "SelfSubjectRulesReview" => {
+                let status = rules_status(self, user, &review)?;
+                review.insert("metadata", json!({}));
+                review.insert("spec", json!({}));
+                review.insert("status", status);
+                return Ok(review);
+            }
+            _ => {}
         }
-        "SelfSubjectRulesReview" => {
-            let status = rules_status(registry, user, &review)?;
-            review.insert("metadata", json!({}));
-            review.insert("spec", json!({}));
-            review.insert("status", status);
-            return Ok(review);
+        managed::track_update(target.entry.schema(), target, None, &mut review, context);
+        review_rules::check(kind, target, &review)?;
+        let subject = match kind {
+            "SelfSubjectAccessReview" => user.clone(),
+            _ => user_of(&review),
+        };
+        let spec = object::map(&review, "spec").cloned().unwrap_or_default();
+        let fields = Selector::read(&spec, "fieldSelector", field_requirement);
+        let labels = Selector::read(&spec, "labelSelector", label_requirement);
+        let request =
+            Attributes { fields: &fields.text, labels: &labels.text, ..attributes(&spec) };
+        let decision = self.decide(&subject, &request).await;
+        let mut status = json!({"allowed": decision.is_allowed()});
+        if decision.verdict == Verdict::Deny {
+            status["denied"] = true.into();
         }
-        _ => {}
-    }
-    managed::track_update(target.entry.schema(), target, None, &mut review, context);
-    review_rules::check(kind, target, &review)?;
-    let subject = match kind {
-        "SelfSubjectAccessReview" => user.clone(),
-        _ => user_of(&review),
-    };
-    let spec = object::map(&review, "spec").cloned().unwrap_or_default();
-    let fields = Selector::read(&spec, "fieldSelector", field_requirement);
-    let labels = Selector::read(&spec, "labelSelector", label_requirement);
-    let request = Attributes { fields: &fields.text, labels: &labels.text, ..attributes(&spec) };
-    let decision = decide(registry, &subject, &request).await;
-    let mut status = json!({"allowed": decision.is_allowed()});
-    if decision.verdict == Verdict::Deny {
-        status["denied"] = true.into();
-    }
-    let mut problems: Vec<String> = Some(decision.error).into_iter().collect();
-    problems.extend(
-        [fields.error("fieldSelector"), labels.error("labelSelector")].into_iter().flatten(),
-    );
-    problems.retain(|problem| !problem.is_empty());
-    for (field, text) in [("reason", decision.reason), ("evaluationError", problems.join("; "))] {
-        if !text.is_empty() {
-            status[field] = text.into();
+        let mut problems: Vec<String> = Some(decision.error).into_iter().collect();
+        problems.extend(
+            [fields.error("fieldSelector"), labels.error("labelSelector")].into_iter().flatten(),
+        );
+        problems.retain(|problem| !problem.is_empty());
+        for (field, text) in [("reason", decision.reason), ("evaluationError", problems.join("; "))]
+        {
+            if !text.is_empty() {
+                status[field] = text.into();
+            }
         }
+        review.insert("status", status);
+        Ok(review)
     }
-    review.insert("status", status);
-    Ok(review)
 }
 
 fn user_of(review: &Object) -> User {
@@ -174,12 +182,16 @@ fn attributes(spec: &Object) -> Attributes<'_> {
     }
 }
 
-fn rules_status(registry: &Registry, user: &User, review: &Object) -> Result<Value, ApiError> {
+fn rules_status(
+    authorization: &Authorization,
+    user: &User,
+    review: &Object,
+) -> Result<Value, ApiError> {
     let namespace = object::text_at(review, &["spec", "namespace"]);
     if namespace.is_empty() {
         return Err(ApiError::bad_request("no namespace on request"));
     }
-    let listing = authorizers::list(registry, user, namespace);
+    let listing = authorization.list_rules(user, namespace);
     let (paths, resources): (Vec<Rule>, Vec<Rule>) =
         listing.rules.into_iter().partition(|rule| !rule.urls.is_empty());
     let values = |rules: Vec<Rule>| rules.iter().map(Rule::to_value).collect::<Vec<Value>>();

@@ -1,6 +1,6 @@
 //! A user as reviews describe it.
 
-use crate::authn::User;
+use mainstay_gate::User;
 use mainstay_json::{Value, json};
 
 /// A user as a `UserInfo`.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
+use mainstay_gate::User;
 use mainstay_gate::expression::{Condition, all_hold};
 use mainstay_json::{Value, json};
 use mainstay_machinery::request::field_selector::FieldSelector;
@@ -10,9 +11,7 @@ use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_net::metrics::{Counter, Histogram, REGISTRY};
 
 use super::authorizers::{Decision, Verdict};
-use super::{Attributes, user_info};
-use crate::authn::User;
-use crate::registry::Registry;
+use super::{Attributes, Authorization, user_info};
 use crate::webhook::{ReviewCache, Reviewer};
 
 /// Larger reviews are not cached, so that clients cannot fill memory with them.
@@ -66,7 +65,7 @@ pub(super) type DecisionCache = ReviewCache<CachedDecision>;
 impl Webhook {
     pub(super) async fn decide(
         &self,
-        registry: &Registry,
+        authorization: &Authorization,
         user: &User,
         request: &Attributes<'_>,
     ) -> Decision {
@@ -79,7 +78,7 @@ impl Webhook {
             Err(error) => return failed(error),
         }
         let key = format!("{} {spec}", self.name);
-        let cache = &registry.authorizers.webhook_cache;
+        let cache = &authorization.authorizers.webhook_cache;
         let known = cache.borrow_mut().get(&key);
         if let Some(cached) = known.filter(|cached| timer::monotonic_ms() < cached.until_ms) {
             return cached.decision;
@@ -89,7 +88,7 @@ impl Webhook {
             "kind": "SubjectAccessReview", "metadata": {}, "spec": in_version(spec, &self.version),
         });
         let begun_us = timer::monotonic_us();
-        let result = self.reviewer.review(&registry.client, &review).await;
+        let result = self.reviewer.review(&authorization.http, &review).await;
         let labels = [self.name.as_str(), if result.is_ok() { "success" } else { "error" }];
         EVALUATIONS.add(labels, 1);
         DURATION.observe(labels, timer::monotonic_us().saturating_sub(begun_us) as f64 / 1e6);

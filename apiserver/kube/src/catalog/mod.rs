@@ -1,7 +1,10 @@
 //! The catalog of served resources, each with its schema row, strategy and storage keys. Built-in
 //! resources are fixed. Custom resources follow their definitions.
 
+mod heartbeat;
+pub(crate) mod scale;
 pub mod strategy;
+mod target;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -23,12 +26,14 @@ use mainstay_resources as resources;
 use mainstay_resources::{Features, Strategy};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::registry::heartbeat::HeartbeatFields;
 use crate::crd;
 use crate::crd::conversion::Conversion;
 use crate::crd::{CustomType, Row};
 use crate::options::ApiOptions;
 use crate::storage::keys;
+
+pub(crate) use self::heartbeat::HeartbeatFields;
+pub use self::target::Target;
 
 /// One served resource of one version.
 pub struct Entry {
@@ -224,7 +229,7 @@ impl Entry {
     }
 
     /// Like [`completed`](Self::completed), for a write to a subresource.
-    pub(super) fn completed_for(&self, subresource: &str, mut object: Object) -> Object {
+    pub(crate) fn completed_for(&self, subresource: &str, mut object: Object) -> Object {
         // A status write discards the spec, but some kinds derive labels or status from it.
         let row = &self.resource;
         let has_pod_spec = self.custom.is_none()
@@ -354,11 +359,11 @@ pub struct Catalog {
     pub schema: &'static Schema,
     pub(crate) gates: Gates,
     scale: Rc<Entry>,
-    entries: ByPlural,
+    entries: Rc<ByPlural>,
     /// In discovery's order.
-    ordered: Vec<Rc<Entry>>,
-    custom: RefCell<Custom>,
-    generation: Cell<u64>,
+    ordered: Rc<[Rc<Entry>]>,
+    custom: Rc<RefCell<Custom>>,
+    generation: Rc<Cell<u64>>,
 }
 
 /// The custom resources.
@@ -412,12 +417,12 @@ impl Catalog {
     pub(crate) fn with_options(schema: &'static Schema, api: &ApiOptions) -> Catalog {
         let rows = api.runtime_config.resources(schema);
         let served = rows.into_iter().filter(|resource| resource.served);
-        let ordered: Vec<Rc<Entry>> = served
+        let ordered: Rc<[Rc<Entry>]> = served
             .map(|resource| Rc::new(Entry::of_builtin(schema, resource, api.features)))
             .collect();
         let mut entries = ByPlural::default();
         ordered.iter().for_each(|entry| entries.add(entry));
-        let (custom, generation) = (RefCell::default(), Cell::new(0));
+        let (entries, custom, generation) = (Rc::new(entries), Rc::default(), Rc::default());
         Catalog {
             schema,
             gates: api.features.gates,
@@ -426,6 +431,18 @@ impl Catalog {
             ordered,
             custom,
             generation,
+        }
+    }
+
+    /// Another handle of the same catalog.
+    pub(crate) fn share(&self) -> Catalog {
+        Catalog {
+            scale: self.scale.clone(),
+            entries: self.entries.clone(),
+            ordered: self.ordered.clone(),
+            custom: self.custom.clone(),
+            generation: self.generation.clone(),
+            ..*self
         }
     }
 

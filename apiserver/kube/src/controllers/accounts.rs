@@ -5,11 +5,12 @@ use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
-use crate::registry::{Registry, Target};
+use crate::catalog::Target;
+use crate::client::Client;
 
 const ACCOUNT: &str = "default";
 const CERTIFICATE: &str = "kube-root-ca.crt";
@@ -42,49 +43,46 @@ fn notice(
 
 /// The target of this name, or `None` if the namespace is absent or terminating.
 async fn target_in_active_namespace(
-    registry: &Registry,
+    client: &dyn Client,
     plural: &str,
     namespace: &str,
     name: &str,
 ) -> Result<Option<Target>, ApiError> {
-    let found = registry.find(&write::target(registry, "", "namespaces", namespace)?).await?;
+    let found = client.find(&write::target(client, "", "namespaces", namespace)?).await?;
     match found.is_some_and(|(namespace, _)| !object::is_being_deleted(&namespace)) {
-        true => write::target(registry, "", plural, &format!("{namespace}/{name}")).map(Some),
+        true => write::target(client, "", plural, &format!("{namespace}/{name}")).map(Some),
         false => Ok(None),
     }
 }
 
-pub(super) async fn make_account(
-    manager: &ControllerManager,
-    namespace: &str,
-) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
+pub(super) async fn make_account(manager: &Manager, namespace: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
     if let Some(target) =
-        target_in_active_namespace(registry, "serviceaccounts", namespace, ACCOUNT).await?
-        && registry.find(&target).await?.is_none()
+        target_in_active_namespace(client, "serviceaccounts", namespace, ACCOUNT).await?
+        && client.find(&target).await?.is_none()
     {
         let account =
             json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": ACCOUNT}});
-        write::create(registry, &target, account).await?;
+        write::create(client, &target, account).await?;
     }
     Ok(Next::Done)
 }
 
 pub(super) async fn publish_certificate(
-    manager: &ControllerManager,
+    manager: &Manager,
     namespace: &str,
 ) -> Result<Next, ApiError> {
     if manager.options.root_certificate.is_empty() {
         return Ok(Next::Done);
     }
-    let registry = &manager.registry;
+    let client = &*manager.client;
     let Some(target) =
-        target_in_active_namespace(registry, "configmaps", namespace, CERTIFICATE).await?
+        target_in_active_namespace(client, "configmaps", namespace, CERTIFICATE).await?
     else {
         return Ok(Next::Done);
     };
     let data = json!({"ca.crt": &*manager.options.root_certificate});
-    match registry.find(&target).await? {
+    match client.find(&target).await? {
         None => {
             let map = json!({
                 "apiVersion": "v1", "kind": "ConfigMap", "data": data,
@@ -92,12 +90,12 @@ pub(super) async fn publish_certificate(
                     "name": CERTIFICATE, "annotations": {"kubernetes.io/description": DESCRIPTION},
                 },
             });
-            write::create(registry, &target, map).await?;
+            write::create(client, &target, map).await?;
         }
         Some((map, _)) if map.get("data") == Some(&data) => {}
         Some((mut map, _)) => {
             map.insert("data", data);
-            write::update(registry, &target, map).await?;
+            write::update(client, &target, map).await?;
         }
     }
     Ok(Next::Done)

@@ -1,21 +1,19 @@
 //! Fills ClusterRoles that have an `aggregationRule` with the rules of the roles that they select.
 
-use std::rc::Rc;
-
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::request::options::{ListOptions, WriteOptions};
+use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::selector_matches;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
-use crate::reader::list::ListReader;
-use crate::registry::{Registry, Target};
+use crate::catalog::Target;
+use crate::client::Client;
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 const MANAGER: &str = "clusterrole-aggregation-controller";
@@ -26,30 +24,17 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
     is_role.then(|| Task::new(Controller::RoleAggregation, ""))
 }
 
-pub(super) async fn work(manager: &ControllerManager) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let all = write::target(registry, GROUP, "clusterroles", "")?;
-    let roles = read_all(registry, &all).await?;
+pub(super) async fn work(manager: &Manager) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let all = write::target(client, GROUP, "clusterroles", "")?;
+    let roles = client.lister().read_all(&all.entry).await?;
     for role in roles.iter().filter(|role| object::map(role, "aggregationRule").is_some()) {
         let rules = gathered(role, &roles);
         if rules != object::list(role, "rules") {
-            save(registry, &all, object::name(role), rules).await?;
+            save(client, &all, object::name(role), rules).await?;
         }
     }
     Ok(Next::Done)
-}
-
-/// All roles, in order of their names.
-async fn read_all(registry: &Rc<Registry>, all: &Target) -> Result<Vec<Object>, ApiError> {
-    let mut reader =
-        ListReader::open(registry.clone(), all.clone(), ListOptions::default()).await?;
-    let mut roles = Vec::new();
-    while let Some(chunk) = reader.next_chunk().await? {
-        for stored in chunk {
-            roles.push(registry.decode(&all.entry, &stored)?);
-        }
-    }
-    Ok(roles)
 }
 
 /// The rules of the roles that a role selects, each once.
@@ -73,7 +58,7 @@ fn gathered(role: &Object, roles: &[Object]) -> Vec<Value> {
 }
 
 async fn save(
-    registry: &Registry,
+    client: &dyn Client,
     all: &Target,
     name: &str,
     rules: Vec<Value>,
@@ -85,10 +70,10 @@ async fn save(
     let mut context = write::context(MANAGER);
     context.options = WriteOptions { force: true, ..WriteOptions::default() };
     let target = Target { name: name.into(), ..all.clone() };
-    match registry.apply(&target, role.to_string().as_bytes(), &context).await {
+    match client.apply(&target, role.to_string().as_bytes(), &context).await {
         // The role was deleted meanwhile.
         Err(error) if error.code() == http::StatusCode::NOT_FOUND => Ok(()),
-        result => result.map(drop),
+        result => result,
     }
 }
 

@@ -16,14 +16,14 @@ use mainstay_net::pki::{PROXY_CLIENT, signing};
 use time::OffsetDateTime;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
 use crate::authn::User;
 use crate::authz::Attributes;
-use crate::authz::authorizers::decide;
-use crate::registry::{Registry, Target};
+use crate::catalog::Target;
+use crate::client::Client;
 
 const GROUP: &str = "certificates.k8s.io";
 const KUBELET_CLIENT: &str = "kubernetes.io/kube-apiserver-client-kubelet";
@@ -49,9 +49,9 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Vec<Task> {
     concerned.map(|controller| Task::new(controller, event.about)).collect()
 }
 
-async fn find(registry: &Registry, name: &str) -> Result<Option<(Target, Object)>, ApiError> {
-    let target = write::target(registry, GROUP, "certificatesigningrequests", name)?;
-    let found = registry.find(&target).await?;
+async fn find(client: &dyn Client, name: &str) -> Result<Option<(Target, Object)>, ApiError> {
+    let target = write::target(client, GROUP, "certificatesigningrequests", name)?;
+    let found = client.find(&target).await?;
     Ok(found.map(|(request, _)| (target, request)))
 }
 
@@ -76,7 +76,7 @@ fn content(request: &Object) -> Vec<u8> {
 }
 
 async fn add_condition(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     mut request: Object,
     subresource: &str,
@@ -87,14 +87,14 @@ async fn add_condition(
     conditions.push(condition);
     status.insert("conditions", conditions.into());
     let target = Target { subresource: subresource.into(), ..target.clone() };
-    write::update(registry, &target, request).await?;
+    write::update(client, &target, request).await?;
     Ok(Next::Done)
 }
 
 /// Approves an authorized kubelet's client certificate request.
-pub(super) async fn approve(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let Some((target, request)) = find(registry, name).await? else { return Ok(Next::Done) };
+pub(super) async fn approve(manager: &Manager, name: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let Some((target, request)) = find(client, name).await? else { return Ok(Next::Done) };
     let is_settled =
         has_certificate(&request) || is(&request, "Approved") || is(&request, "Denied");
     if is_settled || object::text_at(&request, &["spec", "signerName"]) != KUBELET_CLIENT {
@@ -113,7 +113,7 @@ pub(super) async fn approve(manager: &ControllerManager, name: &str) -> Result<N
             subresource,
             ..Attributes::default()
         };
-        decide(registry, &user, &requested).await.is_allowed()
+        manager.authorization.decide(&user, &requested).await.is_allowed()
     };
     let message = if user.name == requested.common_name && may("selfnodeclient").await {
         "Auto approving self kubelet client certificate after SubjectAccessReview."
@@ -125,7 +125,7 @@ pub(super) async fn approve(manager: &ControllerManager, name: &str) -> Result<N
     let condition = json!({
         "type": "Approved", "status": "True", "reason": "AutoApproved", "message": message,
     });
-    add_condition(registry, &target, request, "approval", condition).await
+    add_condition(client, &target, request, "approval", condition).await
 }
 
 /// The requesting user, as the server recorded it.
@@ -193,10 +193,10 @@ fn client_refusal(usages: &[&str]) -> Option<String> {
 }
 
 /// Signs approved requests for the built-in signers.
-pub(super) async fn sign(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
+pub(super) async fn sign(manager: &Manager, name: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
     let Some(signer) = &manager.options.signer else { return Ok(Next::Done) };
-    let Some((target, mut request)) = find(registry, name).await? else { return Ok(Next::Done) };
+    let Some((target, mut request)) = find(client, name).await? else { return Ok(Next::Done) };
     let signer_name = object::text_at(&request, &["spec", "signerName"]).to_owned();
     let is_ours = [KUBELET_CLIENT, KUBELET_SERVER, CLIENT, ANY].contains(&signer_name.as_str());
     let waits = is(&request, "Approved")
@@ -222,7 +222,7 @@ pub(super) async fn sign(manager: &ControllerManager, name: &str) -> Result<Next
             let status = object::map_mut(&mut request, "status");
             status.insert("certificate", BASE64.encode(certificate).into());
             let target = Target { subresource: "status".into(), ..target };
-            write::update(registry, &target, request).await?;
+            write::update(client, &target, request).await?;
             Ok(Next::Done)
         }
         Err(reason) => {
@@ -230,7 +230,7 @@ pub(super) async fn sign(manager: &ControllerManager, name: &str) -> Result<Next
                 "type": "Failed", "status": "True", "reason": "SignerValidationFailure",
                 "message": reason,
             });
-            add_condition(registry, &target, request, "status", condition).await
+            add_condition(client, &target, request, "status", condition).await
         }
     }
 }
@@ -241,8 +241,8 @@ fn life_seconds(request: &Object) -> u64 {
 }
 
 /// Deletes a request an hour after it is finished, or after a day pending.
-pub(super) async fn clean(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
-    let Some((target, request)) = find(&manager.registry, name).await? else {
+pub(super) async fn clean(manager: &Manager, name: &str) -> Result<Next, ApiError> {
+    let Some((target, request)) = find(&*manager.client, name).await? else {
         return Ok(Next::Done);
     };
     let left = end_of(&request).unwrap_or(i64::MAX).saturating_sub(write::now().unix_seconds());
@@ -251,7 +251,7 @@ pub(super) async fn clean(manager: &ControllerManager, name: &str) -> Result<Nex
     }
     let options =
         DeleteOptions { uid: Some(object::uid(&request).to_owned()), ..DeleteOptions::default() };
-    write::delete(&manager.registry, &target, &options).await?;
+    write::delete(&*manager.client, &target, &options).await?;
     Ok(Next::Done)
 }
 

@@ -9,12 +9,12 @@ use mainstay_machinery::object;
 
 use super::event::WatchEvent;
 use super::leader_election::held_for_ms;
-use super::manager::ControllerManager;
+use super::manager::Manager;
 
 const LEASE: &str = "kube-system/kube-controller-manager";
 
 /// Observes an event of any Lease.
-pub(super) fn notice(manager: &ControllerManager, event: &WatchEvent<'_>) {
+pub(super) fn notice(manager: &Manager, event: &WatchEvent<'_>) {
     if event.about != LEASE {
         return;
     }

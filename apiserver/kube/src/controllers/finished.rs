@@ -8,7 +8,7 @@ use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
 use super::event::{WatchEvent, may_have};
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
@@ -19,10 +19,10 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
     matters.then(|| Task::new(Controller::FinishedJob, event.about))
 }
 
-pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let target = write::target(registry, "batch", "jobs", about)?;
-    let Some((job, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let target = write::target(client, "batch", "jobs", about)?;
+    let Some((job, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let Some(end) = end_of(&job).filter(|_| !object::is_being_deleted(&job)) else {
         return Ok(Next::Done);
     };
@@ -35,7 +35,7 @@ pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Nex
         propagation: Some(Propagation::Foreground),
         ..DeleteOptions::default()
     };
-    write::delete(registry, &target, &options).await?;
+    write::delete(client, &target, &options).await?;
     Ok(Next::Done)
 }
 

@@ -10,14 +10,13 @@ use std::time::Duration;
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer};
-use mainstay_json::Value;
-use mainstay_json::json;
+use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::status::ApiError;
 
 use super::write;
-use crate::registry::Registry;
+use crate::client::Client;
 
 const LEASE: &str = "kube-system/mainstay-controllers";
 
@@ -37,15 +36,15 @@ impl Lead {
     }
 
     /// Tries to hold the lease, from now until shutdown.
-    pub fn hold(&self, registry: &Rc<Registry>, shutdown: &Shutdown) {
-        let (registry, shutdown, until_ms) = (registry.clone(), shutdown.clone(), self.0.clone());
-        let identity = registry.random.uuid();
+    pub(crate) fn campaign(&self, client: Rc<dyn Client>, identity: String, shutdown: &Shutdown) {
+        let (shutdown, until_ms) = (shutdown.clone(), self.0.clone());
+
         spawn_local(async move {
             let mut observed = Observed::default();
             while !shutdown.is_requested() {
                 let started_ms = timer::monotonic_ms();
                 // After an error the lease is simply not extended.
-                if let Ok(true) = renew(&registry, &identity, &mut observed).await {
+                if let Ok(true) = renew(&*client, &identity, &mut observed).await {
                     until_ms.set(started_ms + RENEW_DEADLINE.as_millis() as u64);
                 }
                 let _stops = timer::timeout(RETRY_PERIOD, shutdown.requested()).await;
@@ -56,11 +55,11 @@ impl Lead {
 
 /// Acquires or renews the lease. Returns false if another server holds it.
 async fn renew(
-    registry: &Registry,
+    client: &dyn Client,
     identity: &str,
     observed: &mut Observed,
 ) -> Result<bool, ApiError> {
-    let target = write::target(registry, "coordination.k8s.io", "leases", LEASE)?;
+    let target = write::target(client, "coordination.k8s.io", "leases", LEASE)?;
     let now = write::now();
     let spec = json!({
         "holderIdentity": identity,
@@ -68,21 +67,21 @@ async fn renew(
         "renewTime": now.seconds().replace('Z', ".000000Z"),
     });
     let context = write::context("mainstay");
-    let Some((mut lease, _)) = registry.find(&target).await? else {
+    let Some((mut lease, _)) = client.find(&target).await? else {
         let lease = json!({
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
             "metadata": {"name": target.name, "namespace": target.namespace},
             "spec": spec,
         });
-        return Ok(registry.create(&target, into_object(lease), &context).await.is_ok());
+        return Ok(client.create(&target, into_object(lease), &context).await.is_ok());
     };
     if !observed.may_take(&lease, identity, timer::monotonic_ms()) {
         return Ok(false);
     }
     lease.insert("spec", spec);
     // The update is conditional on the resourceVersion, so only one candidate wins.
-    Ok(registry.update(&target, lease, &context).await.is_ok())
+    Ok(client.update(&target, lease, &context).await.is_ok())
 }
 
 /// The lease's last known spec, and when this server first saw it.

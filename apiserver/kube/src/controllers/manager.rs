@@ -22,11 +22,16 @@ use super::{
     ControllerOptions, accounts, aggregation, certificates, external_manager, finished, garbage,
     namespace, pods, policies, protection, quotas, ranges, tokens,
 };
+use crate::allocator::Allocator;
+use crate::authz::Authorization;
+use crate::client::Client;
 use crate::limits::{CONTROLLER_TASKS, CONTROLLER_WORKERS};
-use crate::registry::{Registry, storage_error};
 use crate::storage::informer::Informer;
 use crate::storage::keys::ROOT;
-use crate::storage::{StorageError, informer};
+use crate::storage::{StorageError, informer, storage_error};
+
+#[doc(hidden)]
+pub use crate::compat::controllers::{ControllerManager, run};
 
 /// The pause before relisting after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -47,24 +52,34 @@ pub enum Next {
 }
 
 /// What all controllers share.
-pub struct ControllerManager {
-    pub registry: Rc<Registry>,
-    pub options: ControllerOptions,
-    pub queue: RefCell<Queue>,
-    pub graph: RefCell<Graph>,
+pub(crate) struct Manager {
+    pub(super) client: Rc<dyn Client>,
+    pub(super) authorization: Rc<Authorization>,
+    pub(super) allocator: Rc<Allocator>,
+    pub(super) options: ControllerOptions,
+    pub(super) queue: RefCell<Queue>,
+    pub(super) graph: RefCell<Graph>,
     /// When each terminating namespace was first found empty, by UID.
-    pub empty_since_ms: RefCell<BTreeMap<String, u64>>,
+    pub(super) empty_since_ms: RefCell<BTreeMap<String, u64>>,
     /// All quotas, as `namespace/name`.
-    pub quotas: RefCell<BTreeSet<String>>,
+    pub(super) quotas: RefCell<BTreeSet<String>>,
     /// Until when an external kube-controller-manager holds its lease.
-    pub elsewhere_until_ms: Cell<u64>,
+    pub(super) elsewhere_until_ms: Cell<u64>,
 }
 
 /// Runs controllers until shutdown.
-pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown: &Shutdown) {
+pub(crate) async fn run_all(
+    client: Rc<dyn Client>,
+    authorization: &Rc<Authorization>,
+    allocator: &Rc<Allocator>,
+    options: &ControllerOptions,
+    shutdown: &Shutdown,
+) {
     while !shutdown.is_requested() {
-        let manager = Rc::new(ControllerManager {
-            registry: registry.clone(),
+        let manager = Rc::new(Manager {
+            client: client.clone(),
+            authorization: authorization.clone(),
+            allocator: allocator.clone(),
             options: options.clone(),
             queue: RefCell::new(Queue::new(CONTROLLER_TASKS)),
             graph: RefCell::default(),
@@ -88,32 +103,20 @@ enum Event {
     Stop,
 }
 
-impl ControllerManager {
+impl Manager {
     /// Adds tasks that are due now.
-    pub fn add(&self, tasks: impl IntoIterator<Item = Task>) {
+    pub(super) fn add(&self, tasks: impl IntoIterator<Item = Task>) {
         self.add_after(tasks, 0);
     }
 
     fn add_after(&self, tasks: impl IntoIterator<Item = Task>, after_ms: u64) {
-        let due_ms = timer::monotonic_ms() + after_ms;
-        let mut queue = self.queue.borrow_mut();
-        for task in tasks {
-            // A kube-controller-manager signs only if it was given a key, which cannot be seen from
-            // here. So it gets a head start, and what it leaves is signed here.
-            if task.controller == Controller::CertificateSigning {
-                queue.unpaused().add(task.clone(), due_ms + SIGNING_HEAD_START_MS);
-            }
-            queue.add(task, due_ms);
-        }
+        enqueue(&mut self.queue.borrow_mut(), tasks, after_ms);
     }
 
     /// Lists everything, then watches. Returns at shutdown, or when a queue overflow requires a
     /// resync.
-    async fn list_and_watch(
-        self: &Rc<ControllerManager>,
-        shutdown: &Shutdown,
-    ) -> Result<(), ApiError> {
-        let mut informer = Informer::new(&self.registry.storage, ROOT).skipping(&SKIPPED);
+    async fn list_and_watch(self: &Rc<Manager>, shutdown: &Shutdown) -> Result<(), ApiError> {
+        let mut informer = self.client.lister().informer(ROOT).skipping(&SKIPPED);
         // No task runs before the ownership graph is complete.
         while informer.synced_revision().is_none() {
             self.notice_all(informer.try_next().await.map_err(storage_error)?);
@@ -204,7 +207,7 @@ impl ControllerManager {
     }
 
     /// Processes one task and requeues it if needed.
-    async fn work(self: Rc<ControllerManager>, task: Task) {
+    async fn work(self: Rc<Manager>, task: Task) {
         let about = task.about.as_str();
         let done = match task.controller {
             Controller::GarbageCollector => garbage::work(&self, about).await,
@@ -276,5 +279,18 @@ async fn next_event<F: Future<Output = ()>>(
         Either::Left((Either::Left((event, _)), _)) => Event::Informed(event),
         Either::Left((Either::Right(_), _)) => Event::Worked,
         Either::Right(_) => Event::Stop,
+    }
+}
+
+/// Adds tasks that are due after a delay.
+pub(crate) fn enqueue(queue: &mut Queue, tasks: impl IntoIterator<Item = Task>, after_ms: u64) {
+    let due_ms = timer::monotonic_ms() + after_ms;
+    for task in tasks {
+        // A kube-controller-manager signs only if it was given a key, which cannot be seen from
+        // here. So it gets a head start, and what it leaves is signed here.
+        if task.controller == Controller::CertificateSigning {
+            queue.unpaused().add(task.clone(), due_ms + SIGNING_HEAD_START_MS);
+        }
+        queue.add(task, due_ms);
     }
 }

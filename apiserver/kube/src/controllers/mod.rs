@@ -4,10 +4,10 @@
 //! [`manager`] runs them. Each has a `notice` function that maps an event to tasks, and a `work`
 //! function that reconciles one.
 
-pub(crate) mod crd;
 pub mod accounts;
 pub mod aggregation;
 pub mod certificates;
+pub(crate) mod crd;
 pub mod event;
 pub mod external_manager;
 pub mod finished;

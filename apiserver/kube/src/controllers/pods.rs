@@ -6,7 +6,7 @@ use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
@@ -19,10 +19,10 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
     is_leaving.then(|| Task::new(Controller::PodGarbage, event.about))
 }
 
-pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let target = write::target(registry, "", "pods", about)?;
-    let Some((pod, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let target = write::target(client, "", "pods", about)?;
+    let Some((pod, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let Some(end) = parse_time(object::meta_text(&pod, "deletionTimestamp")) else {
         return Ok(Next::Done);
     };
@@ -37,7 +37,7 @@ pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Nex
     let node = object::text_at(&pod, &["spec", "nodeName"]);
     let has_node = match node {
         "" => false,
-        name => registry.find(&write::target(registry, "", "nodes", name)?).await?.is_some(),
+        name => client.find(&write::target(client, "", "nodes", name)?).await?.is_some(),
     };
     if has_node {
         return Ok(Next::Again { after_ms: RETRY_MS });
@@ -47,6 +47,6 @@ pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Nex
         grace_period_seconds: Some(0),
         ..DeleteOptions::default()
     };
-    write::delete(registry, &target, &options).await?;
+    write::delete(client, &target, &options).await?;
     Ok(Next::Done)
 }

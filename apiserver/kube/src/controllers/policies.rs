@@ -5,7 +5,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
@@ -19,15 +19,15 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
     matters.then(|| Task::new(Controller::PolicyStatus, event.about))
 }
 
-pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let mut target = write::target(registry, GROUP, PLURAL, about)?;
-    let Some((mut policy, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let mut target = write::target(client, GROUP, PLURAL, about)?;
+    let Some((mut policy, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let generation = object::integer_at(&policy, &["metadata", "generation"]);
     if generation <= object::integer_at(&policy, &["status", "observedGeneration"]) {
         return Ok(Next::Done);
     }
-    let warnings = type_check::warnings(&registry.catalog, &policy);
+    let warnings = type_check::warnings(client.catalog(), &policy);
     let mut checked = json!({});
     if !warnings.is_empty() {
         checked["expressionWarnings"] = Value::Array(warnings);
@@ -36,6 +36,6 @@ pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Nex
     status.insert("observedGeneration", generation.into());
     status.insert("typeChecking", checked);
     target.subresource = "status".into();
-    write::update(registry, &target, policy).await?;
+    write::update(client, &target, policy).await?;
     Ok(Next::Done)
 }

@@ -1,21 +1,19 @@
 //! Removes the protection finalizer from claims that no pod uses and from volumes that are not
 //! bound.
 
-use std::rc::Rc;
-
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
-use crate::reader::list::ListReader;
-use crate::registry::{Registry, Target};
+use crate::catalog::Target;
+use crate::client::Client;
+use crate::storage::Stored;
 
 const CLAIM: &str = "kubernetes.io/pvc-protection";
 const VOLUME: &str = "kubernetes.io/pv-protection";
@@ -58,40 +56,34 @@ fn claims_of(pod: &Object) -> Vec<String> {
     object::list_at(pod, &["spec", "volumes"]).iter().filter_map(claim).collect()
 }
 
-pub(super) async fn release_claim(
-    manager: &ControllerManager,
-    about: &str,
-) -> Result<Next, ApiError> {
-    let target = write::target(&manager.registry, "", "persistentvolumeclaims", about)?;
-    let Some(claim) = held(&manager.registry, &target, CLAIM).await? else { return Ok(Next::Done) };
-    if is_used(&manager.registry, &target).await? {
+pub(super) async fn release_claim(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let target = write::target(&*manager.client, "", "persistentvolumeclaims", about)?;
+    let Some(claim) = held(&*manager.client, &target, CLAIM).await? else { return Ok(Next::Done) };
+    if is_used(&*manager.client, &target).await? {
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
-    release(&manager.registry, &target, claim, CLAIM).await
+    release(&*manager.client, &target, claim, CLAIM).await
 }
 
-pub(super) async fn release_volume(
-    manager: &ControllerManager,
-    about: &str,
-) -> Result<Next, ApiError> {
-    let target = write::target(&manager.registry, "", "persistentvolumes", about)?;
-    let Some(volume) = held(&manager.registry, &target, VOLUME).await? else {
+pub(super) async fn release_volume(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let target = write::target(&*manager.client, "", "persistentvolumes", about)?;
+    let Some(volume) = held(&*manager.client, &target, VOLUME).await? else {
         return Ok(Next::Done);
     };
     if object::text_at(&volume, &["status", "phase"]) == "Bound" {
         // A phase change will queue it again.
         return Ok(Next::Done);
     }
-    release(&manager.registry, &target, volume, VOLUME).await
+    release(&*manager.client, &target, volume, VOLUME).await
 }
 
 /// The object, if it is being deleted and this finalizer holds it.
 async fn held(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     finalizer: &str,
 ) -> Result<Option<Object>, ApiError> {
-    let found = registry.find(target).await?.map(|(object, _)| object);
+    let found = client.find(target).await?.map(|(object, _)| object);
     Ok(found.filter(|object| {
         object::is_being_deleted(object)
             && object::finalizers(object).iter().any(|one| one == finalizer)
@@ -99,7 +91,7 @@ async fn held(
 }
 
 async fn release(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     mut object: Object,
     finalizer: &str,
@@ -107,25 +99,24 @@ async fn release(
     let mut finalizers = object::finalizers(&object);
     finalizers.retain(|one| one != finalizer);
     object::metadata_mut(&mut object).insert("finalizers", finalizers.into());
-    write::update(registry, target, object).await?;
+    write::update(client, target, object).await?;
     Ok(Next::Done)
 }
 
 /// Whether a scheduled pod uses the claim. Unscheduled pods can no longer start with it.
-async fn is_used(registry: &Rc<Registry>, claim: &Target) -> Result<bool, ApiError> {
-    let pods = write::target(registry, "", "pods", &format!("{}/", claim.namespace))?;
-    let mut reader =
-        ListReader::open(registry.clone(), pods.clone(), ListOptions::default()).await?;
-    while let Some(chunk) = reader.next_chunk().await? {
-        for stored in chunk {
-            let pod = registry.decode(&pods.entry, &stored)?;
+async fn is_used(client: &dyn Client, claim: &Target) -> Result<bool, ApiError> {
+    let pods = write::target(client, "", "pods", &format!("{}/", claim.namespace))?;
+    let (lister, mut is_used) = (client.lister(), false);
+    let mut check = |stored: Stored| {
+        if !is_used {
+            let pod = lister.decode(&pods.entry, &stored)?;
             let has_node = !object::text_at(&pod, &["spec", "nodeName"]).is_empty();
-            if has_node && claims_of(&pod).iter().any(|name| *name == claim.name) {
-                return Ok(true);
-            }
+            is_used = has_node && claims_of(&pod).iter().any(|name| *name == claim.name);
         }
-    }
-    Ok(false)
+        Ok(())
+    };
+    lister.scan(&pods.entry.directory(&pods.namespace), &mut check).await?;
+    Ok(is_used)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
@@ -14,7 +14,7 @@ use crate::admission::quota;
 /// The delay before recalculating, since deletions come in bursts.
 pub(super) const DELAY_MS: u64 = 500;
 
-pub(super) fn notice(manager: &ControllerManager, event: &WatchEvent<'_>) -> Vec<Task> {
+pub(super) fn notice(manager: &Manager, event: &WatchEvent<'_>) -> Vec<Task> {
     let mut quotas = manager.quotas.borrow_mut();
     let task = |about: &str| Task::new(Controller::ResourceQuota, about);
     if event.resource == "resourcequotas" {
@@ -49,7 +49,7 @@ fn has_ended(event: &WatchEvent<'_>) -> bool {
         && !phase(event.old_object())
 }
 
-pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
-    let target = write::target(&manager.registry, "", "resourcequotas", about)?;
-    quota::recount(&manager.registry, &target).await.map(|_| Next::Done)
+pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let target = write::target(&*manager.client, "", "resourcequotas", about)?;
+    quota::recount(&*manager.client, &target).await.map(|_| Next::Done)
 }

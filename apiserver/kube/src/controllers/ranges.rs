@@ -9,12 +9,13 @@ use mainstay_machinery::status::ApiError;
 use mainstay_resources::address_range::AddressRange;
 
 use super::event::WatchEvent;
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
 use crate::allocator;
-use crate::registry::Registry;
+use crate::allocator::Allocator;
+use crate::client::Client;
 
 const GROUP: &str = "networking.k8s.io";
 const PLURAL: &str = "servicecidrs";
@@ -30,10 +31,10 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
     matters.then(|| Task::new(Controller::ServiceRange, event.about))
 }
 
-pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let target = write::target(registry, GROUP, PLURAL, about)?;
-    let Some((mut range, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let target = write::target(client, GROUP, PLURAL, about)?;
+    let Some((mut range, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let mut finalizers = object::finalizers(&range);
     let is_held = finalizers.iter().any(|one| one == FINALIZER);
     if !object::is_being_deleted(&range) {
@@ -41,26 +42,19 @@ pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Nex
             finalizers.push(FINALIZER.to_owned());
             object::metadata_mut(&mut range).insert("finalizers", finalizers.into());
             // The update queues the range again.
-            write::update(registry, &target, range).await?;
+            write::update(client, &target, range).await?;
             return Ok(Next::Done);
         }
-        set_ready_condition(
-            registry,
-            about,
-            &range,
-            "True",
-            "",
-            "Kubernetes Service CIDR is ready",
-        )
-        .await?;
+        set_ready_condition(client, about, &range, "True", "", "Kubernetes Service CIDR is ready")
+            .await?;
         return Ok(Next::Done);
     }
     if !is_held {
         return Ok(Next::Done);
     }
-    if is_needed(registry, &range).await? {
+    if is_needed(&manager.allocator, &range).await? {
         let explanation = "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR";
-        set_ready_condition(registry, about, &range, "False", "Terminating", explanation).await?;
+        set_ready_condition(client, about, &range, "False", "Terminating", explanation).await?;
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
     let since = parse_time(object::meta_text(&range, "deletionTimestamp")).unwrap_or(0);
@@ -70,13 +64,13 @@ pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Nex
     }
     finalizers.retain(|one| one != FINALIZER);
     object::metadata_mut(&mut range).insert("finalizers", finalizers.into());
-    write::update(registry, &target, range).await?;
+    write::update(client, &target, range).await?;
     Ok(Next::Done)
 }
 
 /// Sets the `Ready` condition unless it is current.
 async fn set_ready_condition(
-    registry: &Registry,
+    client: &dyn Client,
     about: &str,
     range: &Object,
     status: &str,
@@ -94,7 +88,7 @@ async fn set_ready_condition(
     if is_current {
         return Ok(());
     }
-    let mut target = write::target(registry, GROUP, PLURAL, about)?;
+    let mut target = write::target(client, GROUP, PLURAL, about)?;
     target.subresource = "status".into();
     let mut context = write::context(MANAGER);
     context.options.force = true;
@@ -106,17 +100,17 @@ async fn set_ready_condition(
         "apiVersion": "networking.k8s.io/v1", "kind": "ServiceCIDR",
         "metadata": {"name": about}, "status": {"conditions": [condition]},
     });
-    registry.apply(&target, body.to_string().as_bytes(), &context).await.map(drop)
+    client.apply(&target, body.to_string().as_bytes(), &context).await
 }
 
 /// Whether a service has an address that is in no other range.
-async fn is_needed(registry: &Registry, range: &Object) -> Result<bool, ApiError> {
+async fn is_needed(allocator: &Allocator, range: &Object) -> Result<bool, ApiError> {
     let own: Vec<AddressRange> = allocator::ranges_of(range);
-    let others = allocator::other_ranges(registry, object::name(range)).await?;
+    let others = allocator.other_ranges(object::name(range)).await?;
     if own.iter().all(|one| others.iter().any(|other| other.covers(*one))) {
         return Ok(false);
     }
-    let taken = allocator::taken_addresses(registry).await?;
+    let taken = allocator.taken_addresses().await?;
     Ok(taken.into_iter().any(|address| {
         own.iter().any(|one| one.contains(address))
             && !others.iter().any(|other| other.contains(address))

@@ -11,12 +11,14 @@ use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
 
 use super::event::{WatchEvent, may_have};
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
 use crate::authn::SERVICE_ACCOUNT_PREFIX;
-use crate::registry::{Registry, Target, storage_error};
+use crate::catalog::Target;
+use crate::client::Client;
+use crate::lister::Read;
 
 const ACCOUNT_TYPE: &str = "kubernetes.io/service-account-token";
 const BOOTSTRAP_TYPE: &str = "bootstrap.kubernetes.io/token";
@@ -40,18 +42,18 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
     }
 }
 
-async fn delete(registry: &Registry, target: &Target, secret: &Object) -> Result<Next, ApiError> {
+async fn delete(client: &dyn Client, target: &Target, secret: &Object) -> Result<Next, ApiError> {
     let options =
         DeleteOptions { uid: Some(object::uid(secret).to_owned()), ..DeleteOptions::default() };
-    write::delete(registry, target, &options).await?;
+    write::delete(client, target, &options).await?;
     Ok(Next::Done)
 }
 
 /// Deletes a bootstrap token when it has expired.
-pub(super) async fn expire(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let target = write::target(registry, "", "secrets", about)?;
-    let Some((secret, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+pub(super) async fn expire(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let target = write::target(client, "", "secrets", about)?;
+    let Some((secret, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let end = BASE64.decode(object::text_at(&secret, &["data", "expiration"])).unwrap_or_default();
     let end = std::str::from_utf8(&end).ok().and_then(parse_time);
     let is_token = object::text(&secret, "type") == BOOTSTRAP_TYPE;
@@ -60,28 +62,28 @@ pub(super) async fn expire(manager: &ControllerManager, about: &str) -> Result<N
     };
     match end - write::now().unix_seconds() {
         left @ 1.. => Ok(Next::Again { after_ms: left.unsigned_abs().saturating_mul(1000) }),
-        _ => delete(registry, &target, &secret).await,
+        _ => delete(client, &target, &secret).await,
     }
 }
 
 /// Fills in the Secret of an account, or deletes it when there is no such account.
-pub(super) async fn fill(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let target = write::target(registry, "", "secrets", about)?;
+pub(super) async fn fill(manager: &Manager, about: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let target = write::target(client, "", "secrets", about)?;
     if target.name.is_empty() {
         return queue_namespace(manager, &target).await;
     }
-    let Some((mut secret, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+    let Some((mut secret, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     if object::text(&secret, "type") != ACCOUNT_TYPE || object::is_being_deleted(&secret) {
         return Ok(Next::Done);
     }
     let annotation = |name: &str| object::text_at(&secret, &["metadata", "annotations", name]);
     let account = format!("{}/{}", target.namespace, annotation(ACCOUNT_NAME));
-    let account = registry.find(&write::target(registry, "", "serviceaccounts", &account)?).await?;
+    let account = client.find(&write::target(client, "", "serviceaccounts", &account)?).await?;
     let expected_uid = annotation(ACCOUNT_UID);
     let is_it = |account: &Object| expected_uid.is_empty() || expected_uid == object::uid(account);
     let Some((account, _)) = account.filter(|(account, _)| is_it(account)) else {
-        return delete(registry, &target, &secret).await;
+        return delete(client, &target, &secret).await;
     };
     let before = secret.clone();
     let uid = object::uid(&account);
@@ -98,17 +100,13 @@ pub(super) async fn fill(manager: &ControllerManager, about: &str) -> Result<Nex
         data.insert("ca.crt", certificate.into());
     }
     if secret != before {
-        write::update(registry, &target, secret).await?;
+        write::update(client, &target, secret).await?;
     }
     Ok(Next::Done)
 }
 
 /// A legacy token that is valid while its Secret exists.
-fn token(
-    manager: &ControllerManager,
-    target: &Target,
-    account: &Object,
-) -> Result<String, ApiError> {
+fn token(manager: &Manager, target: &Target, account: &Object) -> Result<String, ApiError> {
     let (namespace, name) = (&target.namespace, object::name(account));
     let claims = json!({
         "iss": "kubernetes/serviceaccount",
@@ -124,11 +122,9 @@ fn token(
 }
 
 /// Queues all service account token Secrets of a namespace.
-async fn queue_namespace(manager: &ControllerManager, target: &Target) -> Result<Next, ApiError> {
+async fn queue_namespace(manager: &Manager, target: &Target) -> Result<Next, ApiError> {
     let directory = target.entry.directory(&target.namespace);
-    let storage = &manager.registry.storage;
-    let page = storage.range(directory.as_bytes(), directory.as_bytes(), 0, 0).await;
-    let page = page.map_err(storage_error)?;
+    let page = manager.client.records().range(&directory, b"", 0, Read::Quorum).await?;
     let concerned = page.items.iter().filter(|stored| may_have(&stored.value, ACCOUNT_TYPE));
     let task = |key: &str| {
         let name = key.strip_prefix(&directory)?;

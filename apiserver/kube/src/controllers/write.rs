@@ -10,13 +10,11 @@ use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
 
-use crate::admission;
-use crate::admission::Deletion;
 use crate::authn::User;
-use crate::catalog::Entry;
-use crate::write_context::{Warnings, WriteContext};
-use crate::registry::{Registry, Target};
+use crate::catalog::{Entry, Target};
+use crate::client::Client;
 use crate::storage::keys::ROOT;
+use crate::write_context::{Deletion, Warnings, WriteContext};
 
 /// The field manager, named as in clusters with a kube-controller-manager.
 pub const MANAGER: &str = "kube-controller-manager";
@@ -37,12 +35,12 @@ pub fn context(manager: &str) -> WriteContext {
 
 /// An object of a built-in resource by `namespace/name`, or by its name.
 pub fn target(
-    registry: &Registry,
+    client: &dyn Client,
     group: &str,
     plural: &str,
     about: &str,
 ) -> Result<Target, ApiError> {
-    let entry = registry.catalog.entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
+    let entry = client.catalog().entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
     let (namespace, name) = about.split_once('/').unwrap_or(("", about));
     Ok(Target {
         entry: entry.clone(),
@@ -53,7 +51,7 @@ pub fn target(
 }
 
 /// The target of a storage key, or `None` if no served resource owns it.
-pub fn target_of_key(registry: &Registry, key: &str) -> Option<Target> {
+pub fn target_of_key(client: &dyn Client, key: &str) -> Option<Target> {
     let path = key.strip_prefix(ROOT)?;
     let rest = |entry: &Rc<Entry>| -> Option<String> {
         let row = &entry.resource;
@@ -61,7 +59,7 @@ pub fn target_of_key(registry: &Registry, key: &str) -> Option<Target> {
         let rest = path.strip_prefix(row.storage_prefix.as_str()).filter(|_| is_stored)?;
         rest.strip_prefix('/').map(str::to_owned)
     };
-    let all = registry.catalog.all();
+    let all = client.catalog().all();
     let (entry, rest) = all.iter().find_map(|entry| Some((entry, rest(entry)?)))?;
     let (namespace, name) = match entry.resource.namespaced {
         true => rest.split_once('/')?,
@@ -76,32 +74,32 @@ pub fn target_of_key(registry: &Registry, key: &str) -> Option<Target> {
 }
 
 /// Creates an object, unless it is there.
-pub async fn create(registry: &Registry, target: &Target, object: Value) -> Result<(), ApiError> {
-    match registry.create(target, into_object(object), &context(MANAGER)).await {
+pub async fn create(client: &dyn Client, target: &Target, object: Value) -> Result<(), ApiError> {
+    match client.create(target, into_object(object), &context(MANAGER)).await {
         Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
-        result => result.map(drop),
+        result => result,
     }
 }
 
 /// Updates an object at the resourceVersion that was read. Ignores NotFound.
-pub async fn update(registry: &Registry, target: &Target, object: Object) -> Result<(), ApiError> {
-    match registry.update(target, object, &context(MANAGER)).await {
+pub async fn update(client: &dyn Client, target: &Target, object: Object) -> Result<(), ApiError> {
+    match client.update(target, object, &context(MANAGER)).await {
         Err(error) if error.code() == StatusCode::NOT_FOUND => Ok(()),
-        result => result.map(drop),
+        result => result,
     }
 }
 
 /// Deletes an object. Ignores NotFound.
 pub async fn delete(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     options: &DeleteOptions,
 ) -> Result<(), ApiError> {
     let (user, notes) = (User::server(), Warnings::default());
-    admission::delete(registry, target, &user).await?;
+
     let deletion = Deletion { user: &user, notes: &notes, of_collection: false };
-    match registry.delete_with_admission(target, options, now(), Some(deletion)).await {
+    match client.delete_as(target, options, now(), Some(deletion)).await {
         Err(error) if error.code() == StatusCode::NOT_FOUND => Ok(()),
-        result => result.map(drop),
+        result => result,
     }
 }

@@ -1,16 +1,15 @@
 //! The `api-approved.kubernetes.io` annotation, which CRDs in Kubernetes' own groups must have.
 
 use mainstay_cel::string_format;
-
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::{FieldError, quoted};
 
 const ANNOTATION: &str = "api-approved.kubernetes.io";
 const POLICY: &str = "see https://github.com/kubernetes/enhancements/pull/1111";
-pub(super) const CONDITION: &str = "KubernetesAPIApprovalPolicyConformant";
+pub(crate) const CONDITION: &str = "KubernetesAPIApprovalPolicyConformant";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum State {
+pub(crate) enum State {
     Missing,
     Invalid,
     Unapproved,
@@ -19,7 +18,7 @@ pub(super) enum State {
 
 impl State {
     /// The reason of the CRD's condition.
-    pub(super) fn reason(self) -> &'static str {
+    pub(crate) fn reason(self) -> &'static str {
         match self {
             State::Missing => "MissingAnnotation",
             State::Invalid => "InvalidAnnotation",
@@ -30,7 +29,7 @@ impl State {
 }
 
 /// Whether an annotation is the approval, which the controller needs to see.
-pub(super) fn is_annotation(key: &str) -> bool {
+pub(crate) fn is_annotation(key: &str) -> bool {
     key == ANNOTATION
 }
 
@@ -39,7 +38,7 @@ fn annotation(definition: &Object) -> &str {
 }
 
 /// The state of a CRD's approval and its description; `None` if the group is not protected.
-pub(super) fn state(definition: &Object) -> Option<(State, String)> {
+pub(crate) fn state(definition: &Object) -> Option<(State, String)> {
     let group = format!(".{}", object::text_at(definition, &["spec", "group"]));
     if !group.ends_with(".k8s.io") && !group.ends_with(".kubernetes.io") {
         return None;
@@ -68,7 +67,7 @@ fn is_url_with_host(text: &str) -> bool {
 }
 
 /// Validates the approval. An update may leave it in the state that it had.
-pub(super) fn validate(definition: &Object, old: Option<&Object>) -> Option<FieldError> {
+pub(crate) fn validate(definition: &Object, old: Option<&Object>) -> Option<FieldError> {
     let (new, detail) = state(definition)?;
     let field = format!("metadata.annotations[{ANNOTATION}]");
     match new {

@@ -9,13 +9,13 @@ use super::schema_rules::structural_violations;
 
 const NON_STRUCTURAL: &str = "NonStructuralSchema";
 
-pub(super) fn condition(kind: &str, holds: bool, reason: &str, message: &str) -> Value {
+pub(crate) fn condition(kind: &str, holds: bool, reason: &str, message: &str) -> Value {
     let status = if holds { "True" } else { "False" };
     json!({"type": kind, "status": status, "reason": reason, "message": message})
 }
 
 /// Sets a condition, keeping its transition time if its status is unchanged.
-pub(super) fn set_condition(conditions: &mut Vec<Value>, mut new: Value, now: &str) {
+pub(crate) fn set_condition(conditions: &mut Vec<Value>, mut new: Value, now: &str) {
     let position = conditions.iter().position(|old| old["type"] == new["type"]);
     let old = position.map(|position| &conditions[position]);
     let unchanged = old.is_some_and(|old| old["status"] == new["status"]);
@@ -30,7 +30,7 @@ pub(super) fn set_condition(conditions: &mut Vec<Value>, mut new: Value, now: &s
 }
 
 /// Sets a condition in a status.
-pub(super) fn set(status: &mut Object, new: Value, now: &str) {
+pub(crate) fn set(status: &mut Object, new: Value, now: &str) {
     let mut conditions = object::list(status, "conditions").to_vec();
     set_condition(&mut conditions, new, now);
     status.insert("conditions", conditions.into());
@@ -38,14 +38,14 @@ pub(super) fn set(status: &mut Object, new: Value, now: &str) {
 
 /// The change that a CRD's `NonStructuralSchema` condition needs.
 #[derive(Debug, PartialEq)]
-pub(super) enum NonStructural {
+pub(crate) enum NonStructural {
     Set(Value),
     Remove,
 }
 
 impl NonStructural {
     /// `None` if the condition is up to date.
-    pub(super) fn of(definition: &Object) -> Option<NonStructural> {
+    pub(crate) fn of(definition: &Object) -> Option<NonStructural> {
         let conditions = object::list_at(definition, &["status", "conditions"]);
         let old = conditions.iter().find(|one| one["type"] == NON_STRUCTURAL);
         let preserves =
@@ -61,7 +61,7 @@ impl NonStructural {
         }
     }
 
-    pub(super) fn apply(&self, status: &mut Object, now: &str) {
+    pub(crate) fn apply(&self, status: &mut Object, now: &str) {
         match self {
             NonStructural::Set(new) => set(status, new.clone(), now),
             NonStructural::Remove => {

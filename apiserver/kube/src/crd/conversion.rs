@@ -10,17 +10,18 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, quoted};
 use mainstay_machinery::{metadata, object};
 
+use crate::webhook::Network;
+
 pub use self::webhook::Conversion;
-use crate::registry::Registry;
 
 /// The timeout of a webhook call.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Conversion {
     /// Converts objects to `api_version`. None of them may have that version already.
-    pub async fn convert(
+    pub(crate) async fn call(
         &self,
-        registry: &Registry,
+        network: &dyn Network,
         objects: Vec<Object>,
         api_version: &str,
     ) -> Result<Vec<Object>, ApiError> {
@@ -32,12 +33,12 @@ impl Conversion {
         let Some(version) = self.review else {
             return Err(ApiError::internal("no supported conversion review versions"));
         };
-        let uid = registry.random.uuid();
+        let uid = network.random().uuid();
         let review = json!({
             "kind": "ConversionReview", "apiVersion": version,
             "request": {"uid": uid, "desiredAPIVersion": api_version, "objects": objects},
         });
-        let reply = self.callee.call(registry, &review, TIMEOUT, false).await;
+        let reply = self.callee.post(network, &review, TIMEOUT, false).await;
         let reply = reply.map_err(|detail| failed(&format!("failed: {detail}")))?;
         let converted = converted_objects(version, &uid, reply)
             .map_err(|detail| failed(&format!("failed: {detail}")))?;

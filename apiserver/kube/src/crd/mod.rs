@@ -2,10 +2,10 @@
 //! registry as built-in ones. Schemas stay JSON and drive `prune`, `defaults`, `validate`, and
 //! `types` for server-side apply.
 
-mod approval;
+pub(crate) mod approval;
 pub mod cel;
 pub mod columns;
-mod conditions;
+pub(crate) mod conditions;
 pub mod conversion;
 mod custom_type;
 mod decode;
@@ -29,6 +29,9 @@ pub use custom_type::{CustomType, Row, ScalePaths};
 pub use decode::decode;
 pub(crate) use decode::decode_tree;
 use mainstay_json::Value;
+
+#[doc(hidden)]
+pub use crate::compat::controllers::crd_informer as informer;
 
 /// The API group of CRDs.
 pub const GROUP: &str = "apiextensions.k8s.io";

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use mainstay_json::{Value, json};
 
 use super::{Discovery, Document};
-use crate::aggregation::{Remote, group_priority};
 use crate::crd::definition::by_preference;
+use crate::remotes::{Remote, group_priority};
 
 impl Discovery {
     /// Adds the remote groups to the group lists. Their resource lists are served by the remote
@@ -162,7 +162,7 @@ mod tests {
     use mainstay_machinery::schema::Schema;
 
     use super::*;
-    use crate::aggregation::Described;
+    use crate::remotes::Described;
 
     fn remote(group: &str, version: &str, priority: i64) -> Arc<Remote> {
         Arc::new(Remote {

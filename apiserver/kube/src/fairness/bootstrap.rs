@@ -21,9 +21,9 @@ use super::Configured;
 use super::controller::{GROUP, LEVELS, SCHEMAS};
 use super::level::Level;
 use crate::authn::User;
-use crate::informer;
+use crate::catalog::Target;
+use crate::client::Client;
 use crate::write_context::WriteContext;
-use crate::registry::{Registry, Target};
 
 const MANAGER: &str = "api-priority-and-fairness-config-producer-v1";
 /// The annotation that says whether the server keeps an object's spec up to date.
@@ -63,12 +63,9 @@ pub(super) fn with_mandatory_schemas(
 }
 
 /// Creates what is missing and updates what is to be kept up to date.
-pub async fn ensure(registry: &Registry) -> Result<(), ApiError> {
+pub async fn ensure(client: &dyn Client) -> Result<(), ApiError> {
     let all = |plural, kind: &'static str, specs: &'static [Named]| {
-        specs
-            .iter()
-            .cloned()
-            .map(move |(name, spec)| ensure_one(registry, plural, kind, name, spec))
+        specs.iter().cloned().map(move |(name, spec)| ensure_one(client, plural, kind, name, spec))
     };
     try_join_all(all(LEVELS, "PriorityLevelConfiguration", levels())).await?;
     try_join_all(all(SCHEMAS, "FlowSchema", schemas())).await?;
@@ -76,10 +73,10 @@ pub async fn ensure(registry: &Registry) -> Result<(), ApiError> {
 }
 
 /// Maintains the default objects until shutdown.
-pub async fn keep(registry: &Registry, shutdown: &Shutdown) {
+pub async fn keep(client: &dyn Client, shutdown: &Shutdown) {
     while timer::timeout(INTERVAL, shutdown.requested()).await.is_none() {
-        let result = match ensure(registry).await {
-            Ok(()) => remove_outdated(registry).await,
+        let result = match ensure(client).await {
+            Ok(()) => remove_outdated(client).await,
             failed => failed,
         };
         if let Err(error) = result {
@@ -88,8 +85,8 @@ pub async fn keep(registry: &Registry, shutdown: &Shutdown) {
     }
 }
 
-fn target(registry: &Registry, plural: &str, name: &str) -> Result<Target, ApiError> {
-    let entry = registry.catalog.entry(GROUP, "v1", plural).ok_or_else(ApiError::no_such_path)?;
+fn target(client: &dyn Client, plural: &str, name: &str) -> Result<Target, ApiError> {
+    let entry = client.catalog().entry(GROUP, "v1", plural).ok_or_else(ApiError::no_such_path)?;
     Ok(Target {
         entry: entry.clone(),
         namespace: "".into(),
@@ -99,13 +96,13 @@ fn target(registry: &Registry, plural: &str, name: &str) -> Result<Target, ApiEr
 }
 
 async fn ensure_one(
-    registry: &Registry,
+    client: &dyn Client,
     plural: &str,
     kind: &str,
     name: &str,
     spec: Value,
 ) -> Result<(), ApiError> {
-    let target = target(registry, plural, name)?;
+    let target = target(client, plural, name)?;
     let context = WriteContext {
         options: WriteOptions::default(),
         field_manager: MANAGER.to_owned(),
@@ -113,22 +110,22 @@ async fn ensure_one(
         warnings: Default::default(),
         user: User::server().into(),
     };
-    let Some((current, _)) = registry.find(&target).await? else {
+    let Some((current, _)) = client.find(&target).await? else {
         let object = json!({
             "apiVersion": format!("{GROUP}/v1"), "kind": kind,
             "metadata": {"name": name, "annotations": {AUTO_UPDATE: "true"}},
             "spec": spec,
         });
-        return match registry.create(&target, into_object(object), &context).await {
+        return match client.create(&target, into_object(object), &context).await {
             Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
-            result => result.map(drop),
+            result => result,
         };
     };
     let Some(revised) = revise(&current, &spec, is_mandatory(name)) else { return Ok(()) };
-    match registry.update(&target, revised, &context).await {
+    match client.update(&target, revised, &context).await {
         // The next round resolves a conflict.
         Err(error) if error.code() == http::StatusCode::CONFLICT => Ok(()),
-        result => result.map(drop),
+        result => result,
     }
 }
 
@@ -181,16 +178,16 @@ fn covers(current: &Value, expected: &Value) -> bool {
 }
 
 /// Deletes what an earlier version of this server suggested and kept up to date.
-async fn remove_outdated(registry: &Registry) -> Result<(), ApiError> {
+async fn remove_outdated(client: &dyn Client) -> Result<(), ApiError> {
     for (plural, expected) in [(SCHEMAS, schemas()), (LEVELS, levels())] {
-        let entry = target(registry, plural, "")?.entry;
-        for object in informer::read_all(registry, &entry).await? {
+        let entry = target(client, plural, "")?.entry;
+        for object in client.lister().read_all(&entry).await? {
             let name = object::name(&object);
             if expected.iter().any(|(own, _)| *own == name) || auto_update(&object) != Some(true) {
                 continue;
             }
-            let (target, now) = (target(registry, plural, name)?, Now::new(timer::wall_clock()));
-            match registry.delete(&target, &DeleteOptions::default(), now).await {
+            let (target, now) = (target(client, plural, name)?, Now::new(timer::wall_clock()));
+            match client.delete(&target, &DeleteOptions::default(), now).await {
                 Err(error) if error.code() != http::StatusCode::NOT_FOUND => return Err(error),
                 _ => {}
             }

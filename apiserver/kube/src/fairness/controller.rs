@@ -18,11 +18,9 @@ use serde::de::DeserializeOwned;
 
 use super::{Configured, Fairness};
 use crate::authn::User;
-use crate::informer::read_all;
-use crate::catalog::Entry;
+use crate::catalog::{Entry, Target};
+use crate::client::Client;
 use crate::write_context::WriteContext;
-use crate::registry::{Registry, Target};
-use crate::storage::informer::Informer;
 
 pub const GROUP: &str = "flowcontrol.apiserver.k8s.io";
 pub const SCHEMAS: &str = "flowschemas";
@@ -32,20 +30,19 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// Watches both kinds until shutdown, and updates statuses if `updates_status` is set.
 pub async fn run(
-    registry: &Rc<Registry>,
+    client: &dyn Client,
     fairness: &Fairness,
     shutdown: &Shutdown,
     updates_status: bool,
 ) {
-    let entry = |plural| registry.catalog.entry(GROUP, "v1", plural).cloned();
+    let entry = |plural| client.catalog().entry(GROUP, "v1", plural).cloned();
     let (Some(schemas), Some(levels)) = (entry(SCHEMAS), entry(LEVELS)) else { return };
     let [mut of_levels, mut of_schemas] =
-        [&levels, &schemas].map(|entry| Informer::new(&registry.storage, &entry.directory("")));
+        [&levels, &schemas].map(|entry| client.lister().informer(&entry.directory("")));
     let syncing = async {
         loop {
             select(pin!(of_levels.changed()), pin!(of_schemas.changed())).await;
-            while let Err(error) =
-                sync(registry, fairness, [&levels, &schemas], updates_status).await
+            while let Err(error) = sync(client, fairness, [&levels, &schemas], updates_status).await
             {
                 tracing::warn!(%error, "cannot apply the flow control objects, retrying");
                 timer::sleep(RETRY_AFTER).await;
@@ -57,16 +54,16 @@ pub async fn run(
 
 /// Reads all objects of both kinds, of which there are few, and applies them.
 async fn sync(
-    registry: &Registry,
+    client: &dyn Client,
     fairness: &Fairness,
     [levels, schemas]: [&Rc<Entry>; 2],
     updates_status: bool,
 ) -> Result<(), ApiError> {
-    let level_objects = read_all(registry, levels).await?;
-    let schema_objects = read_all(registry, schemas).await?;
+    let level_objects = client.lister().read_all(levels).await?;
+    let schema_objects = client.lister().read_all(schemas).await?;
     fairness.configure(configured(&level_objects), configured(&schema_objects));
     if updates_status {
-        update_statuses(registry, schemas, &level_objects, &schema_objects).await?;
+        update_statuses(client, schemas, &level_objects, &schema_objects).await?;
     }
     Ok(())
 }
@@ -89,7 +86,7 @@ fn configured<T: DeserializeOwned>(objects: &[Object]) -> Vec<Configured<T>> {
 
 /// Brings the statuses up to date.
 async fn update_statuses(
-    registry: &Registry,
+    client: &dyn Client,
     entry: &Rc<Entry>,
     levels: &[Object],
     schemas: &[Object],
@@ -101,7 +98,7 @@ async fn update_statuses(
         if has_condition(schema, &expected) {
             continue;
         }
-        match update_status(registry, entry, object::name(schema), expected).await {
+        match update_status(client, entry, object::name(schema), expected).await {
             Err(error) if error.code() != http::StatusCode::NOT_FOUND => return Err(error),
             _ => {}
         }
@@ -130,7 +127,7 @@ fn has_condition(schema: &Object, expected: &Value) -> bool {
 }
 
 async fn update_status(
-    registry: &Registry,
+    client: &dyn Client,
     entry: &Rc<Entry>,
     name: &str,
     mut condition: Value,
@@ -154,7 +151,7 @@ async fn update_status(
         "apiVersion": format!("{GROUP}/v1"), "kind": "FlowSchema", "metadata": {"name": name},
         "status": {"conditions": [condition]},
     });
-    registry.apply(&target, status.to_string().as_bytes(), &context).await.map(drop)
+    client.apply(&target, status.to_string().as_bytes(), &context).await
 }
 
 #[cfg(test)]

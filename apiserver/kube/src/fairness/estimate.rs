@@ -13,8 +13,8 @@ use mainstay_machinery::request::path::RequestInfo;
 
 use super::counts::{FlowCounts, WATCHERS};
 use super::shared::{Shared, Watched};
-use crate::registry::Registry;
 use crate::catalog::Catalog;
+use crate::reader::ObjectReader;
 use crate::request_context::RequestContext;
 use crate::storage::Storage;
 
@@ -46,15 +46,15 @@ pub(super) fn watches_one_node(resource: &str, field_selector: &str) -> bool {
 
 pub fn seats(
     shared: &Shared,
-    registry: &Registry,
+    reader: &ObjectReader,
     call: &RequestContext,
     widest: u32,
     counts: &RefCell<FlowCounts>,
 ) -> Seats {
     let info = &call.info;
     match info.verb {
-        "list" => list(shared, registry, call, widest),
-        "watch" if begins_with_state(call) => list(shared, registry, call, widest),
+        "list" => list(shared, reader, call, widest),
+        "watch" if begins_with_state(call) => list(shared, reader, call, widest),
         // A token request causes no watch event.
         "create" if info.subresource == "token" => Seats::ONE,
         "create" | "update" | "patch" | "delete" if info.is_resource => {
@@ -72,9 +72,9 @@ fn begins_with_state(call: &RequestContext) -> bool {
         || call.query.boolean("sendInitialEvents") == Some(true)
 }
 
-fn list(shared: &Shared, registry: &Registry, call: &RequestContext, widest: u32) -> Seats {
+fn list(shared: &Shared, reader: &ObjectReader, call: &RequestContext, widest: u32) -> Seats {
     let info = &call.info;
-    let entry = registry.catalog.find(&info.group, &info.version, &info.resource);
+    let entry = reader.catalog.find(&info.group, &info.version, &info.resource);
     let stored = entry.and_then(|entry| shared.size(folder(&entry.directory(""))));
     let accept = call.accept();
     let whole = accept.contains("protobuf") || accept.contains("as=");

@@ -34,11 +34,11 @@ use self::in_flight::InFlight;
 use self::level::{Level, Pass, Schema};
 use self::report::Report;
 use self::shared::{Counted, Shared, Watchers};
-use super::authn::User;
-use super::registry::Registry;
-use super::request_context::RequestContext;
-use super::response;
-use super::response::HttpResponse;
+use crate::authn::User;
+use crate::reader::ObjectReader;
+use crate::request_context::RequestContext;
+use crate::response;
+use crate::response::HttpResponse;
 
 const SCHEMA_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-flowschema-uid");
 const LEVEL_UID: HeaderName = HeaderName::from_static("x-kubernetes-pf-prioritylevel-uid");
@@ -141,7 +141,7 @@ impl Fairness {
     /// Waits until the request may run, or returns the 429 response.
     pub async fn admit(
         self: &Rc<Self>,
-        registry: &Registry,
+        reader: &ObjectReader,
         call: &Rc<RequestContext>,
         user: &User,
         deadline: Duration,
@@ -158,7 +158,7 @@ impl Fairness {
         let level = &schema.level;
         let _first = call.turn.flow.set([schema.uid.clone(), level.uid.borrow().clone()]);
         let widest = level.bounds.get().widest;
-        let seats = estimate::seats(&self.shared, registry, call, widest, &schema.counts);
+        let seats = estimate::seats(&self.shared, reader, call, widest, &schema.counts);
         let hash = flow_hash(&schema.name, attributes.distinguisher(&schema.spec));
         let pass = match Pass::acquire(&schema, &user.name, call, seats, hash) {
             Ok(pass) => pass,

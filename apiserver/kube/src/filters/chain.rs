@@ -19,14 +19,12 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
-use crate::options::cors::CorsRequest;
 use super::{deadline, shutdown};
-use crate::server::startup;
-use crate::authz::impersonation;
 use crate::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
 use crate::metrics::{Labels, Running};
+use crate::options::cors::CorsRequest;
 use crate::response::{AUDIT_ID, HttpResponse, websocket};
-use crate::server::Kube;
+use crate::server::{Kube, startup};
 use crate::{aggregation, authn, authz, handlers, metrics, proxy, response};
 
 pub use crate::request_context::RequestContext;
@@ -65,8 +63,8 @@ where
     B::Error: Into<BoxError>,
 {
     let (head, body) = request.into_parts();
-    let call = Rc::new(RequestContext::read(head, &connection, kube.registry.catalog.gates));
-    let audit_id = call.audit_id(&kube.registry.random);
+    let call = Rc::new(RequestContext::read(head, &connection, kube.reader.catalog.gates));
+    let audit_id = call.audit_id(&kube.reader.random);
     let begun_us = timer::monotonic_us();
     let is_long = proxy::is_connection(&call.info) || call.info.verb == "watch";
     let running = (!is_long).then(|| Running::short(is_write(&call.info)));
@@ -85,7 +83,7 @@ where
     let mut response =
         result.unwrap_or_else(|error| response::error(&error, call.error_representation()));
     drop(running);
-    let labels = Labels::of(&call, &kube.registry.catalog);
+    let labels = Labels::of(&call, &kube.reader.catalog);
     let took_us = timer::monotonic_us().saturating_sub(begun_us);
     metrics::record_response(&labels, response.status().as_u16(), took_us);
     response.headers_mut().insert(AUDIT_ID, audit_id.clone());
@@ -94,7 +92,7 @@ where
     if !cors_headers.is_empty() {
         response.headers_mut().extend(cors_headers);
     }
-    if terms.should_send_goaway(&kube.registry.random) {
+    if terms.should_send_goaway(&kube.reader.random) {
         response.extensions_mut().insert(GoAway);
     }
     let response = match kube.options.audit.as_ref() {
@@ -157,30 +155,30 @@ where
     B::Error: Into<BoxError>,
 {
     let deadline_ms = timer::monotonic_ms().saturating_add(limit.as_millis() as u64);
-    let registry = &kube.registry;
+    let authorization = &kube.authorization;
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
-    let mut user = kube.authentication.user(registry, connection, headers, path).await?;
+    let mut user = kube.authentication.user(kube.client(), connection, headers, path).await?;
     let auditor = kube.options.audit.as_ref();
     if let Err(rejection) = call.trail.begin(auditor, call, audit_id, &user, connection).await {
         return Ok(Reply::Now(rejection));
     }
     let attributes = authz::Attributes::of(&call.info, &call.query);
     if let Some(impersonated) = authn::impersonated(headers)? {
-        let becoming = impersonation::become_user(registry, &user, &impersonated, &attributes);
+        let becoming = authorization.impersonate(&user, &impersonated, &attributes);
         let (other, constraint) = Box::pin(becoming).await?;
         call.trail.impersonated(&other, constraint);
         user = Rc::new(other);
     }
-    if let Err(rejection) = kube.fairness.admit(registry, call, &user, limit).await {
+    if let Err(rejection) = kube.fairness.admit(&kube.reader, call, &user, limit).await {
         return Ok(Reply::Now(rejection));
     }
-    let decision = authz::decide_on(Some(connection), registry, &user, &attributes).await;
+    let decision = authorization.decide_on(Some(connection), &user, &attributes).await;
     call.trail.decided(&decision);
     authz::judge(&user, &attributes, &decision)?;
     if proxy::is_connection(&call.info) {
         if proxy::needs_create(&call.info) {
             let create = authz::Attributes { verb: "create", ..attributes };
-            authz::authorize(registry, &user, &create).await?;
+            authorization.authorize(&user, &create).await?;
         }
         let body = BoxedBody::new(body.map_err(Into::into));
         return Box::pin(proxy::serve(kube, call, connection, &user, body)).await.map(Reply::Now);

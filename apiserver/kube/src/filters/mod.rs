@@ -4,3 +4,5 @@
 pub mod chain;
 pub mod deadline;
 mod shutdown;
+
+pub use crate::options::cors;

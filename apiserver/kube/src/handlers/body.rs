@@ -9,9 +9,9 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, object};
 
 use super::ResourceRequest;
+use crate::encoding::BodyFormat;
 use crate::limits::INLINE_BODY_BYTES;
 use crate::write_context::WriteContext;
-use crate::encoding::BodyFormat;
 
 impl ResourceRequest<'_> {
     pub(super) fn decode(
@@ -31,7 +31,7 @@ impl ResourceRequest<'_> {
     ) -> Result<object::Object, ApiError> {
         let (format, body) = (self.body_format()?.into(), body.clone());
         let is_large = body.len() > INLINE_BODY_BYTES;
-        let decoding = self.kube.registry.compute(
+        let decoding = self.kube.generic_registry.compute(
             &self.target,
             context,
             is_large,

@@ -15,7 +15,7 @@ use mainstay_net::client::{Bounds, Route, TlsOptions};
 
 use super::ResourceRequest;
 use crate::health;
-use crate::registry::Registry;
+use crate::reader::ObjectReader;
 use crate::reader::selection::Selection;
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
@@ -39,11 +39,11 @@ struct Health {
 }
 
 /// The statuses of all components.
-async fn statuses(registry: &Registry) -> Vec<Object> {
-    let store = health::storage_works(registry);
+async fn statuses(reader: &ObjectReader) -> Vec<Object> {
+    let store = health::storage_works(reader);
     let (manager, scheduler) = (CONTROLLER_MANAGER, SCHEDULER);
     let (store, managing, scheduling) =
-        join3(store, probe(registry, manager.1), probe(registry, scheduler.1)).await;
+        join3(store, probe(reader, manager.1), probe(reader, scheduler.1)).await;
     vec![
         status(manager.0, &managing),
         status(scheduler.0, &scheduling),
@@ -52,13 +52,13 @@ async fn statuses(registry: &Registry) -> Vec<Object> {
 }
 
 /// Probes a local component. Its certificate is self-signed and is not verified.
-async fn probe(registry: &Registry, url: &str) -> Health {
+async fn probe(reader: &ObjectReader, url: &str) -> Health {
     let request = Request::get(url).body(bytes::Bytes::new()).expect("a good request");
     let tls = TlsOptions { unverified: true, ..TlsOptions::default() };
     let route = Route { address: None, tls: Arc::new(tls) };
     let bounds =
         Bounds { timeout: PROBE_TIMEOUT, answer_bytes: PROBE_RESPONSE_BYTES, redirects: 0 };
-    let (works, message) = match registry.client.fetch(request, &route, bounds).await {
+    let (works, message) = match reader.http.fetch(request, &route, bounds).await {
         Ok(response) => {
             let text = String::from_utf8_lossy(response.body()).into_owned();
             (response.status() == StatusCode::OK, text)
@@ -100,7 +100,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn components(&self) -> Result<HttpResponse, ApiError> {
         let options = ListOptions::read(&self.call.query, false)?;
         let selection = Selection::new(&self.target, &options)?;
-        let mut all = statuses(&self.kube.registry).await;
+        let mut all = statuses(&self.kube.reader).await;
         all.retain(|one| selection.matches_object(one));
         if self.call.info.verb == "get" {
             let one = all.pop().ok_or_else(|| self.target.not_found())?;

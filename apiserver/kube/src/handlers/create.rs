@@ -8,11 +8,9 @@ use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
-use crate::admission;
 use crate::authn::{token_request, token_review};
-use crate::authz::reviews;
-use crate::registry::Target;
-use crate::registry::create::check_namespace;
+use crate::catalog::Target;
+use crate::metadata::new_object::check_namespace;
 use crate::response::HttpResponse;
 
 impl ResourceRequest<'_> {
@@ -20,7 +18,7 @@ impl ResourceRequest<'_> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let object = self.decode_any_size(body, &context).await?;
-        let created = self.kube.registry.create(&self.target, object, &context).await;
+        let created = self.kube.generic_registry.create(&self.target, object, &context).await;
         self.saved(created?, &context).await
     }
 
@@ -38,9 +36,10 @@ impl ResourceRequest<'_> {
             false => self.decode_subresource(body, &context)?,
         };
         check_namespace(&self.target, &mut binding)?;
-        let registry = &self.kube.registry;
-        admission::admit_unstored(registry, &self.target, &mut binding, &context).await?;
-        let pods = registry.catalog.entry("", "v1", "pods").ok_or_else(ApiError::no_such_path)?;
+
+        self.kube.admission.admit_unstored(&self.target, &mut binding, &context).await?;
+        let pods =
+            self.kube.reader.catalog.entry("", "v1", "pods").ok_or_else(ApiError::no_such_path)?;
         let name = match self.is_bindings() {
             true => object::name(&binding),
             false => self.target.name.as_str(),
@@ -51,8 +50,8 @@ impl ResourceRequest<'_> {
             subresource: "binding".into(),
             ..self.target.clone()
         };
-        admission::bind(registry, &pod, &mut binding, &context).await?;
-        registry.bind(&pod, &binding, &context).await?;
+        self.kube.admission.mutate_binding(&pod, &mut binding, &context).await?;
+        self.kube.generic_registry.bind(&pod, &binding, &context).await?;
         self.plain(StatusCode::CREATED, created())
     }
 
@@ -66,10 +65,9 @@ impl ResourceRequest<'_> {
             None => DeleteOptions::default(),
         };
         check_namespace(&self.target, &mut eviction)?;
-        admission::evict(&self.kube.registry, &self.target, &self.user).await?;
-        admission::admit_unstored(&self.kube.registry, &self.target, &mut eviction, &context)
-            .await?;
-        self.kube.registry.evict(&self.target, &eviction, options, &context).await?;
+        self.kube.admission.permit_eviction(&self.target, &self.user).await?;
+        self.kube.admission.admit_unstored(&self.target, &mut eviction, &context).await?;
+        self.kube.generic_registry.evict(&self.target, &eviction, options, &context).await?;
         self.plain(StatusCode::CREATED, created())
     }
 
@@ -78,10 +76,11 @@ impl ResourceRequest<'_> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let mut request = self.decode_subresource(body, &context)?;
-        let (registry, settings) = (&self.kube.registry, &self.kube.authentication.settings);
-        admission::admit_unstored(registry, &self.target, &mut request, &context).await?;
+        let (reader, settings) = (&*self.kube.reader, &self.kube.authentication.settings);
+        self.kube.admission.admit_unstored(&self.target, &mut request, &context).await?;
         let response =
-            token_request::request_token(registry, settings, &self.target, request, &context).await;
+            token_request::issue(reader, &reader.random, settings, &self.target, request, &context)
+                .await;
         self.plain(StatusCode::CREATED, response?)
     }
 
@@ -91,14 +90,20 @@ impl ResourceRequest<'_> {
         let context = self.context(options);
         let mut review = self.decode(body, &context)?;
         check_namespace(&self.target, &mut review)?;
-        let registry = &self.kube.registry;
-        admission::admit_unstored(registry, &self.target, &mut review, &context).await?;
+
+        self.kube.admission.admit_unstored(&self.target, &mut review, &context).await?;
         let response = if self.target.entry.resource.kind == "TokenReview" {
             let authentication = &self.kube.authentication;
-            token_review::review_token(registry, authentication, &self.target, review, &context)
-                .await?
+            token_review::review_token(
+                self.kube.client(),
+                authentication,
+                &self.target,
+                review,
+                &context,
+            )
+            .await?
         } else {
-            reviews::review(registry, &self.target, &self.user, review, &context).await?
+            self.kube.authorization.review(&self.target, &self.user, review, &context).await?
         };
         self.plain(StatusCode::CREATED, response)
     }

@@ -6,22 +6,21 @@ use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
-use crate::admission;
-use crate::admission::Deletion;
-use crate::registry::delete::{Deleted, success_status};
+use crate::encoding;
 use crate::reader::list::ListReader;
+use crate::registry::delete::{Deleted, success_status};
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
-use crate::encoding;
+use crate::write_context::Deletion;
 
 impl ResourceRequest<'_> {
     pub(super) async fn delete(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let (options, orphan_dependents) = self.delete_options(body)?;
         self.warn_of_orphans(&options);
-        admission::delete(&self.kube.registry, &self.target, &self.user).await?;
+        self.kube.admission.permit_delete(&self.target, &self.user).await?;
         let deletion =
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: false };
-        let registry = &self.kube.registry;
+        let registry = &self.kube.generic_registry;
         let deleted = registry
             .delete_with_admission(&self.target, &options, self.now(), Some(deletion))
             .await?;
@@ -43,8 +42,9 @@ impl ResourceRequest<'_> {
         let (options, _) = self.delete_options(body)?;
         let list = ListOptions::read(&self.call.query, false)?;
         let representation = self.call.representation(self.offer())?;
-        let registry = &self.kube.registry;
-        let mut reader = ListReader::open(registry.clone(), self.target.clone(), list).await?;
+        let registry = &self.kube.generic_registry;
+        let mut reader =
+            ListReader::start(self.kube.reader.clone(), self.target.clone(), list).await?;
         let head = reader.head().await?;
         let deletion =
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: true };
@@ -57,7 +57,7 @@ impl ResourceRequest<'_> {
             gzip: false,
             now: self.now(),
         };
-        lists::from_reader(registry, &self.target.entry, &head, reader, style).await
+        lists::from_reader(&self.kube.reader, &self.target.entry, &head, reader, style).await
     }
 
     /// The options, and `orphanDependents` as it was sent.

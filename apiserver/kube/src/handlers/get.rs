@@ -15,12 +15,12 @@ impl ResourceRequest<'_> {
             return Err(ApiError::bad_request(reason));
         }
         let version = read_resource_version(self.call.query.text("resourceVersion"))?;
-        let stored = self.kube.registry.get_stored(&self.target, version).await?;
+        let stored = self.kube.reader.get_stored(&self.target, version).await?;
         self.stored(&stored, representation)
     }
 
     pub(super) async fn get_scale(&self) -> Result<HttpResponse, ApiError> {
-        let scale = self.kube.registry.get_scale(&self.target).await?;
+        let scale = self.kube.generic_registry.get_scale(&self.target).await?;
         self.scale(scale)
     }
 }

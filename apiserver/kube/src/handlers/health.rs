@@ -4,7 +4,7 @@ use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::query::Query;
 
 use crate::limits::STORAGE_CHECK_TIMEOUT;
-use crate::registry::Registry;
+use crate::reader::ObjectReader;
 use crate::storage::cache::Fault;
 use crate::storage::{Storage, StorageError};
 
@@ -104,8 +104,8 @@ pub struct Report {
 }
 
 /// Whether a read reaches the storage.
-pub async fn storage_works(registry: &Registry) -> bool {
-    in_time(registry.storage.get(b"/registry/health")).await.is_ok()
+pub async fn storage_works(reader: &ObjectReader) -> bool {
+    in_time(reader.storage.get(b"/registry/health")).await.is_ok()
 }
 
 async fn in_time<T>(reading: impl Future<Output = Result<T, StorageError>>) -> Result<(), String> {

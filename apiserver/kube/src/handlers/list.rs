@@ -12,10 +12,10 @@ impl ResourceRequest<'_> {
     pub(super) async fn list(&self) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let options = ListOptions::read(&self.call.query, false)?;
-        let registry = self.kube.registry.clone();
+
         let gzip = response::accepts_gzip(&self.call.head.headers);
         let include = IncludeObject::read(&self.call.query);
         let style = lists::Style { representation, include, gzip, now: self.now() };
-        lists::list(registry, self.target.clone(), options, style).await
+        lists::collection(self.kube.reader.clone(), self.target.clone(), options, style).await
     }
 }

@@ -1,6 +1,5 @@
 //! Routes a request to the handler of its verb, or to the non-resource paths.
 
-mod metrics;
 mod body;
 mod components;
 mod create;
@@ -8,6 +7,7 @@ mod delete;
 mod get;
 pub mod health;
 mod list;
+mod metrics;
 pub mod non_resource;
 mod patch;
 mod reply;
@@ -16,6 +16,7 @@ mod update;
 mod watch;
 
 use std::ops::Deref;
+use std::pin::pin;
 use std::rc::Rc;
 
 use bytes::Bytes;
@@ -27,12 +28,13 @@ use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
 
 use self::target::find_target;
+use self::update::Begun;
 use crate::authn::User;
-use crate::registry::Target;
-use crate::write_context::{Warnings, WriteContext};
+use crate::catalog::Target;
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
+use crate::write_context::{Warnings, WriteContext};
 use crate::{detached, response};
 
 /// Handles an authorized request.
@@ -69,21 +71,33 @@ pub(crate) async fn begin_write<G: 'static>(
     };
     let request = ResourceRequest { kube, call, target, user };
     request.check_accept()?;
-    if let Some(heartbeat) = request.recognize_heartbeat(&body).await? {
-        // It only waits for the next commit now. With seats, a level could pass no more heartbeats
-        // per commit than it has seats. An external etcd needs that protection.
-        if kube.registry.storage.is_embedded() {
-            drop(call.turn.take());
+    let mut update = None;
+    if matches!(call.info.verb, "update" | "patch") {
+        request.warn_of_deprecation();
+        match request.begin_update(&body).await? {
+            Begun::General(general, context) => update = Some((general, context)),
+            Begun::Heartbeat(heartbeat) => {
+                // It only waits for the next commit now. With seats, a level could pass no more heartbeats
+                // per commit than it has seats. An external etcd needs that protection.
+                if kube.reader.storage.is_embedded() {
+                    drop(call.turn.take());
+                }
+                let storing = heartbeat.store(kube.generic_registry.clone(), request.target);
+                return Ok(Box::pin(storing.inspect(|_| drop(guard))));
+            }
         }
-        let storing = heartbeat.store(kube.registry.clone(), request.target);
-        return Ok(Box::pin(storing.inspect(|_| drop(guard))));
     }
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
     let (working, waiting) = detached::detach(async move {
         let _guard = guard;
         let request = ResourceRequest { kube: &kube, call: &call, target, user };
-        let response =
-            crate::storage::with_deadline(deadline_ms, std::pin::pin!(route(request, body))).await;
+        let writing = async {
+            match update {
+                Some((update, context)) => request.finish_update(update, &body, context).await,
+                None => route(request, body).await,
+            }
+        };
+        let response = crate::storage::with_deadline(deadline_ms, pin!(writing)).await;
         // A client that has disconnected gets no response, but its audit event is still complete.
         call.trail.annotate(&call.warnings);
         response
@@ -103,18 +117,16 @@ pub async fn heartbeat(
 ) -> Result<Option<impl Future<Output = Result<HttpResponse, ApiError>> + use<>>, ApiError> {
     let Some(target) = find_target(kube, call)? else { return Ok(None) };
     let request = ResourceRequest { kube, call, target, user: user.clone() };
-    let heartbeat = request.recognize_heartbeat(body).await?;
-    Ok(heartbeat.map(|heartbeat| heartbeat.store(kube.registry.clone(), request.target)))
+    if call.info.verb != "update" || request.target.entry.pulse.is_none() {
+        return Ok(None);
+    }
+    let Begun::Heartbeat(heartbeat) = request.begin_update(body).await? else { return Ok(None) };
+    Ok(Some(heartbeat.store(kube.generic_registry.clone(), request.target)))
 }
 
 async fn route(handler: ResourceRequest<'_>, body: Bytes) -> Result<HttpResponse, ApiError> {
-    let ResourceRequest { call, target, .. } = &handler;
-    let of_custom = || target.entry.custom.as_ref()?.deprecation.as_deref();
-    if let Some(warning) = deprecation(target).or_else(of_custom) {
-        call.warnings.add(warning);
-        call.warnings.annotate("k8s.io/deprecated", "true");
-    }
-
+    let call = handler.call;
+    handler.warn_of_deprecation();
     // Large futures are boxed to keep the future of a read small.
     match (call.info.verb, call.info.subresource.as_str()) {
         ("get", "scale") => Box::pin(handler.get_scale()).await,
@@ -131,8 +143,7 @@ async fn route(handler: ResourceRequest<'_>, body: Bytes) -> Result<HttpResponse
         }
         ("create", "") => Box::pin(handler.create(&body)).await,
 
-        ("update", _) => Box::pin(handler.update(&body)).await,
-        ("patch", _) => Box::pin(handler.patch(&body)).await,
+        ("update" | "patch", _) => Box::pin(handler.update(&body)).await,
         ("delete", "") => Box::pin(handler.delete(&body)).await,
         ("deletecollection", "") => Box::pin(handler.delete_collection(&body)).await,
         _ => Err(ApiError::method_not_allowed()),
@@ -148,18 +159,34 @@ struct ResourceRequest<'a> {
 }
 
 impl ResourceRequest<'_> {
+    fn warn_of_deprecation(&self) {
+        let ResourceRequest { call, target, .. } = self;
+        let of_custom = || target.entry.custom.as_ref()?.deprecation.as_deref();
+        if let Some(warning) = deprecation(target).or_else(of_custom) {
+            call.warnings.add(warning);
+            call.warnings.annotate("k8s.io/deprecated", "true");
+        }
+    }
+
     fn now(&self) -> Now {
         Now::new(timer::wall_clock())
     }
 
     fn context(&self, options: WriteOptions) -> Write<'_> {
-        let context = WriteContext {
+        self.attach(self.detached_context(options))
+    }
+
+    fn detached_context(&self, options: WriteOptions) -> WriteContext {
+        WriteContext {
             field_manager: options.field_manager_or_agent(&self.call.head.headers),
             options,
             now: self.now(),
             warnings: Default::default(),
             user: self.user.clone(),
-        };
+        }
+    }
+
+    fn attach(&self, context: WriteContext) -> Write<'_> {
         Write { context, of_request: &self.call.warnings }
     }
 }

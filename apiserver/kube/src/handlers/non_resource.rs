@@ -14,12 +14,11 @@ use mainstay_net::metrics::endpoint;
 
 use crate::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
 use crate::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
-use crate::server::startup;
 use crate::health::Check;
 use crate::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
-use crate::server::Kube;
+use crate::server::{Kube, startup};
 use crate::{fairness, health, metrics, response};
 
 pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
@@ -27,7 +26,9 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
     let first = path.trim_start_matches('/').split('/').next().unwrap_or("");
     match first {
         "healthz" | "livez" | "readyz" => return Ok(health_report(kube, call).await),
-        "metrics" if path == "/metrics" => return Ok(Box::pin(metrics::serve(kube, call)).await),
+        "metrics" if path == "/metrics" => {
+            return Ok(Box::pin(super::metrics::serve(kube, call)).await);
+        }
         "metrics" if path == "/metrics/slis" => {
             return Ok(endpoint::metrics(&call.head.headers, metrics::health::page()));
         }
@@ -54,7 +55,7 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
     let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
     let known = match parts[..] {
         ["api", _] => true,
-        ["apis", group, _] => kube.registry.catalog.has_builtin_group(group),
+        ["apis", group, _] => kube.reader.catalog.has_builtin_group(group),
         _ => false,
     };
     if known { Err(ApiError::no_such_path()) } else { Ok(response::page_not_found()) }
@@ -144,7 +145,7 @@ async fn as_protobuf(kube: &Kube, document: &Document) -> Result<Document, ApiEr
         document.compressed();
         Ok::<_, String>(document)
     };
-    kube.registry.slices.offload(encode).await.map_err(ApiError::internal)
+    kube.reader.slices.offload(encode).await.map_err(ApiError::internal)
 }
 
 const JSON: &str = "application/json";
@@ -281,7 +282,7 @@ fn root(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
         "/version",
     ];
     let mut paths: Vec<String> = OTHERS.iter().map(|path| (*path).to_owned()).collect();
-    for entry in kube.registry.catalog.all() {
+    for entry in kube.reader.catalog.all() {
         let row = &entry.resource;
         if row.group.is_empty() {
             paths.push(format!("/api/{}", row.version));
@@ -300,24 +301,22 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
     let has_started = |kube: &Kube| kube.is_bootstrapped() && startup::is_synced(kube);
     let bootstrapped =
         has_started(kube) || startup::wait(kube, HEALTH_BOOTSTRAP_WAIT, has_started).await;
-    let is_stalled =
-        kube.registry.storage.disk_is_stalled() && !call.info.path.starts_with("/livez");
+    let is_stalled = kube.reader.storage.disk_is_stalled() && !call.info.path.starts_with("/livez");
     let runs = |name: &str| health::runs_check(&call.info.path, &call.query, name);
     let facts = health::Facts {
         stopping: kube.shutdown.is_announced(),
         bootstrapped,
-        storage_works: !runs("etcd")
-            || (!is_stalled && health::storage_works(&kube.registry).await),
+        storage_works: !runs("etcd") || (!is_stalled && health::storage_works(&kube.reader).await),
     };
     let mut checks = facts.checks();
     if call.info.path.starts_with("/readyz") {
         let is_encrypted = kube.options.encryption.is_some();
-        checks.extend(health::storage_readiness(&*kube.registry.storage, is_encrypted, runs).await);
+        checks.extend(health::storage_readiness(&*kube.reader.storage, is_encrypted, runs).await);
     }
     if let Some(configured) = &kube.options.encryption
         && !call.info.path.starts_with("/livez")
     {
-        let services = configured.health(&kube.registry.random).await;
+        let services = configured.health(&kube.reader.random).await;
         let kms_checks = services.into_iter().map(|(name, result)| Check::elsewhere(name, result));
         checks.extend(kms_checks);
     }

@@ -1,4 +1,4 @@
-//! PATCH: the three kinds of patch, and server-side apply.
+//! Reads a PATCH: one of the three kinds of patch, or a server-side apply.
 
 use bytes::Bytes;
 use http::StatusCode;
@@ -6,12 +6,15 @@ use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
-use crate::registry::patch::PatchKind;
-use crate::response::HttpResponse;
 use crate::encoding;
+use crate::registry::patch::PatchKind;
+use crate::registry::update_request::BodyKind;
 
 impl ResourceRequest<'_> {
-    pub(super) async fn patch(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+    pub(super) fn read_patch(
+        &self,
+        body: &Bytes,
+    ) -> Result<(WriteOptions, BodyKind, Bytes), ApiError> {
         self.call.trail.sent(body);
         let content_type = self.call.header(http::header::CONTENT_TYPE);
         let applied = encoding::json_of_cbor_patch(content_type, body, self.call.gates())?;
@@ -25,17 +28,7 @@ impl ResourceRequest<'_> {
         }
 
         let options = WriteOptions::read_patch(&self.call.query, kind == PatchKind::Apply)?;
-        let context = self.context(options);
-        let registry = &self.kube.registry;
-        if self.target.subresource == "scale" {
-            let scale = Box::pin(registry.patch_scale(&self.target, kind, body, &context)).await;
-            return self.scale(scale?);
-        }
-        if let Some(stored) = registry.renew_by_patch(&self.target, kind, body, &context).await? {
-            return self.stored(&stored, self.call.representation(self.offer())?);
-        }
-        let saved = registry.patch(&self.target, kind, body, &context).await;
-        self.saved(saved?, &context).await
+        Ok((options, BodyKind::Patch(kind), body.clone()))
     }
 }
 

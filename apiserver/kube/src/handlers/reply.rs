@@ -8,12 +8,12 @@ use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
-use crate::write_context::WriteContext;
 use crate::registry::update::Saved;
 use crate::response;
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
 use crate::storage::Stored;
+use crate::write_context::WriteContext;
 
 impl ResourceRequest<'_> {
     /// Custom objects have no protobuf form.
@@ -91,11 +91,16 @@ impl ResourceRequest<'_> {
     ) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
-        let (registry, entry) = (&self.kube.registry, &self.target.entry);
+        let (reader, entry) = (&self.kube.reader, &self.target.entry);
         if entry.is_converted_to_store() {
-            saved = Box::pin(registry.read_back(entry, saved, context.options.dry_run)).await?;
+            saved = Box::pin(self.kube.generic_registry.read_back(
+                entry,
+                saved,
+                context.options.dry_run,
+            ))
+            .await?;
         }
-        Ok(lists::saved(registry, entry, saved, representation, include, self.now()))
+        Ok(lists::saved(reader, entry, saved, representation, include, self.now()))
     }
 
     /// Responds with a stored object.
@@ -105,7 +110,7 @@ impl ResourceRequest<'_> {
         representation: Representation,
     ) -> Result<HttpResponse, ApiError> {
         let include = IncludeObject::read(&self.call.query);
-        let (registry, entry) = (&self.kube.registry, &self.target.entry);
-        lists::stored(registry, entry, stored, representation, include, self.now())
+        let (reader, entry) = (&self.kube.reader, &self.target.entry);
+        lists::stored(reader, entry, stored, representation, include, self.now())
     }
 }

@@ -3,15 +3,14 @@
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 
-use crate::registry::Target;
-use crate::catalog::Entry;
+use crate::catalog::{Entry, Target};
 use crate::request_context::RequestContext;
 use crate::server::Kube;
 
 /// Resolves the resource that the path names. Returns `None` for an unknown API group.
 pub(super) fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<Target>, ApiError> {
     let info = &call.info;
-    let catalog = &kube.registry.catalog;
+    let catalog = &kube.reader.catalog;
     let Some(entry) = catalog.find(&info.group, &info.version, &info.resource) else {
         return if catalog.has_builtin_group(&info.group) {
             Err(ApiError::no_such_path())

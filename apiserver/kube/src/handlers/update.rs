@@ -1,6 +1,6 @@
-//! PUT. A write takes the first of three paths that applies: a heartbeat that is recognized by
-//! its fingerprint, a heartbeat that edits the stored text, or the registry's read-modify-write loop.
+//! PUT and PATCH.
 
+use std::pin::pin;
 use std::rc::Rc;
 
 use bytes::Bytes;
@@ -12,17 +12,24 @@ use mainstay_machinery::request::negotiation::{Encoding, Representation};
 use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
 
-use super::ResourceRequest;
-use crate::limits::HEARTBEAT_BYTES;
-use crate::write_context::WriteContext;
-use crate::registry::{FastUpdate, Registry, Target};
+use crate::catalog::Target;
+use crate::handlers::ResourceRequest;
+use crate::registry::GenericRegistry;
+use crate::registry::update_request::{BodyKind, GeneralUpdate, Heartbeat, Update, Updated};
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
+use crate::write_context::WriteContext;
 use crate::{metrics, response};
 
+/// An update that has begun.
+pub(super) enum Begun {
+    Heartbeat(PendingHeartbeat),
+    General(GeneralUpdate, WriteContext),
+}
+
 /// A recognized heartbeat that is ready to be stored.
-pub(super) struct Heartbeat {
-    update: FastUpdate,
+pub(super) struct PendingHeartbeat {
+    heartbeat: Heartbeat,
     /// The response, if it can be copied from the request.
     echo: Option<Echo>,
     representation: Representation,
@@ -30,27 +37,22 @@ pub(super) struct Heartbeat {
     now: Now,
 }
 
-impl Heartbeat {
+impl PendingHeartbeat {
     /// An `async fn` would reserve space for the arguments twice, and many heartbeats wait at once.
     #[allow(clippy::manual_async_fn)]
     pub(super) fn store(
         self,
-        registry: Rc<Registry>,
+        registry: Rc<GenericRegistry>,
         target: Target,
     ) -> impl Future<Output = Result<HttpResponse, ApiError>> {
         async move {
-            let Some(stored) = registry.store_fast_update(&target.entry, &self.update).await?
-            else {
-                // The concurrent write may have been a deletion.
-                Box::pin(registry.find(&target)).await?.ok_or_else(|| target.not_found())?;
-                return Err(ApiError::modified(target.resource(), &target.name));
-            };
+            let stored = self.heartbeat.store(&registry, &target).await?;
             match self.echo.and_then(|echo| echo.at(stored.revision)) {
                 Some(object) => {
                     Ok(response::encoded(StatusCode::OK, object.into(), Encoding::Protobuf))
                 }
                 None => lists::stored(
-                    &registry,
+                    &registry.reader,
                     &target.entry,
                     &stored,
                     self.representation,
@@ -63,49 +65,74 @@ impl Heartbeat {
 }
 
 impl ResourceRequest<'_> {
-    pub(super) async fn recognize_heartbeat(
-        &self,
-        body: &Bytes,
-    ) -> Result<Option<Heartbeat>, ApiError> {
-        let call = self.call;
-        if call.info.verb != "update"
-            || body.len() > HEARTBEAT_BYTES
-            || self.target.entry.pulse.is_none()
-        {
-            return Ok(None);
+    pub(super) async fn update(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
+        match self.begin_update(body).await? {
+            Begun::Heartbeat(heartbeat) => {
+                heartbeat.store(self.kube.generic_registry.clone(), self.target.clone()).await
+            }
+            Begun::General(update, context) => self.finish_update(update, body, context).await,
         }
-        let context = self.context(WriteOptions::read(&call.query, "UpdateOptions")?);
-        let format = self.body_format()?.into();
-        let representation = call.representation(self.offer())?;
-        let recognized = self.kube.registry.recognize(&self.target, format, body, &context).await?;
-        let Some((update, echo)) = recognized else { return Ok(None) };
+    }
+
+    pub(super) async fn begin_update(&self, body: &Bytes) -> Result<Begun, ApiError> {
+        let call = self.call;
+        let (options, kind, sent) = match call.info.verb {
+            "patch" => self.read_patch(body)?,
+            _ => {
+                let options = WriteOptions::read(&call.query, "UpdateOptions")?;
+                (options, BodyKind::Object(self.body_format()?.into()), body.clone())
+            }
+        };
+        let (registry, context) = (&self.kube.generic_registry, self.detached_context(options));
+        let (heartbeat, echo) =
+            match registry.begin_update(&self.target, kind, sent, &context).await? {
+                Update::General(update) => return Ok(Begun::General(update, context)),
+                Update::Heartbeat(heartbeat, echo) => (heartbeat, echo),
+            };
         metrics::heartbeat();
         self.decode_for_audit(body, &context)?;
+        let representation = call.representation(self.offer())?;
         let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
         let (echo, include) =
             (echo.filter(|_| representation == plain), IncludeObject::read(&call.query));
-        Ok(Some(Heartbeat { update, echo, representation, include, now: context.now }))
+        Ok(Begun::Heartbeat(PendingHeartbeat {
+            heartbeat,
+            echo,
+            representation,
+            include,
+            now: context.now,
+        }))
     }
 
-    pub(super) async fn update(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let context = self.context(WriteOptions::read(&self.call.query, "UpdateOptions")?);
-        let registry = &self.kube.registry;
-        if self.target.subresource == "scale" {
-            let scale = self.decode_subresource(body, &context)?;
-            let scale = Box::pin(registry.update_scale(&self.target, scale, &context)).await;
-            return self.scale(scale?);
-        }
-        let format = self.body_format()?.into();
-        let decoded = self.decode_for_audit(body, &context)?;
-        if let Some(stored) = registry.renew(&self.target, format, body, &context).await? {
-            return self.stored(&stored, self.call.representation(self.offer())?);
-        }
-        let object = match decoded {
-            Some(object) => object,
-            None => self.decode_any_size(body, &context).await?,
+    pub(super) async fn finish_update(
+        &self,
+        update: GeneralUpdate,
+        body: &Bytes,
+        context: WriteContext,
+    ) -> Result<HttpResponse, ApiError> {
+        let context = &*self.attach(context);
+        let is_scale = self.target.subresource == "scale";
+        let decoded = match self.call.info.verb == "update" && !is_scale {
+            true => self.decode_for_audit(body, context)?,
+            false => None,
         };
-        let saved = Box::pin(registry.update(&self.target, object, &context)).await;
-        self.saved(saved?, &context).await
+        let object = async {
+            match decoded {
+                Some(object) => Ok(object),
+                None if is_scale => self.decode_subresource(body, context),
+                None => self.decode_any_size(body, context).await,
+            }
+        };
+        let updated =
+            update.run(&self.kube.generic_registry, &self.target, context, pin!(object)).await;
+
+        match updated? {
+            Updated::Renewed(stored) => {
+                self.stored(&stored, self.call.representation(self.offer())?)
+            }
+            Updated::Saved(saved) => self.saved(saved, context).await,
+            Updated::Scale(scale) => self.scale(scale),
+        }
     }
 
     /// Decodes the body if the audit record needs it, even where the heartbeat fast path does not.

@@ -8,9 +8,9 @@ use mainstay_net::BoxedBody;
 
 use super::ResourceRequest;
 use crate::metrics::{Labels, Running};
-use crate::registry::storage_error;
 use crate::response::HttpResponse;
 use crate::response::shape::IncludeObject;
+use crate::storage::storage_error;
 use crate::watch::WatchRequest;
 use crate::{response, watch};
 
@@ -24,7 +24,7 @@ impl ResourceRequest<'_> {
         {
             // Without a version and without the state, the watch starts at the present.
             let directory = self.target.entry.directory("");
-            let newest = self.kube.registry.storage.newest_revision(directory.as_bytes()).await;
+            let newest = self.kube.reader.storage.newest_revision(directory.as_bytes()).await;
             options.resource_version = Some(newest.map_err(storage_error)?);
         }
         let turn_to_end = self.kube.turn_to_end();
@@ -33,12 +33,13 @@ impl ResourceRequest<'_> {
             options,
             representation,
             include: IncludeObject::read(&self.call.query),
-            seconds: self.kube.options.terms.watch_seconds(&self.kube.registry.random),
+            seconds: self.kube.options.terms.watch_seconds(&self.kube.reader.random),
             phase: self.call.phase,
             held: self.call.turn.take(),
         };
-        let events = watch::open(self.kube.registry.clone(), request, end).await?;
-        let running = Running::watch(&Labels::of(self.call, &self.kube.registry.catalog));
+        let events =
+            watch::start(self.kube.reader.clone(), self.kube.feeds.clone(), request, end).await?;
+        let running = Running::watch(&Labels::of(self.call, &self.kube.reader.catalog));
         let events = events.map(move |event| {
             // Counted as long as the stream exists.
             let _open = &running;

@@ -14,7 +14,7 @@ use mainstay_machinery::schema::{Schema, TypeId};
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::certificates;
 
-use crate::registry::Target;
+use crate::catalog::Target;
 use crate::write_context::WriteContext;
 
 // Built once, since every write needs one.
@@ -37,9 +37,7 @@ fn with_request<T>(
     let filter: &FieldFilter = match target.subresource.as_str() {
         // A certificate request's spec and status belong to the server and the signer.
         "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
-        name @ ("approval" | "status") => {
-            crate::metadata::status::field_filter(entry, name)
-        }
+        name @ ("approval" | "status") => crate::metadata::status::field_filter(entry, name),
         "finalize" => &NO_STATUS,
         "" if entry.has_subresource("status") && !entry.strategy.whole_updates => &NO_STATUS,
         _ => &EVERYTHING,

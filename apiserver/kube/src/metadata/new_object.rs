@@ -3,9 +3,10 @@
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::metadata::{MetadataRules, known_finalizers, validate};
 use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::status::ApiError;
 use mainstay_machinery::status::FieldError;
 
-use crate::catalog::Entry;
+use crate::catalog::{Entry, Target};
 use crate::random::Random;
 
 /// Names that are generated end in five random characters, within this many bytes.
@@ -56,6 +57,27 @@ pub fn validate_new(object: &Object, entry: &Entry) -> Vec<FieldError> {
 /// What a client can't set in a new object.
 const SET_BY_SERVER: [&str; 5] =
     ["uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink"];
+
+/// Defaults the object's namespace to the path's and rejects a mismatch.
+pub fn check_namespace(target: &Target, object: &mut Object) -> Result<(), ApiError> {
+    let metadata = object::metadata_mut(object);
+    let namespaced = target.entry.resource.namespaced;
+    match object::text(metadata, "namespace") {
+        "" if namespaced => {
+            metadata.insert("namespace", target.namespace.as_str().into());
+        }
+        _ if !namespaced => {
+            metadata.remove("namespace");
+        }
+        own if own != target.namespace => {
+            return Err(ApiError::bad_request(
+                "the namespace of the provided object does not match the namespace sent on the request",
+            ));
+        }
+        _ => {}
+    }
+    Ok(())
+}
 
 #[cfg(test)]
 mod tests {

@@ -4,11 +4,14 @@ pub(crate) mod health;
 mod requests;
 pub(crate) mod watch_cache;
 
+use std::sync::OnceLock;
+
+use mainstay_engine::runtime::store::StoreStatus;
 use mainstay_net::metrics::{Encoder, MetricType, REGISTRY};
-pub(crate) use page::serve;
-pub use page::set_store_page;
+
 pub use requests::{Labels, Running, heartbeat, record_response};
-pub use watch_cache::indexed_list;
+
+pub use crate::reader::index::indexed_list;
 
 /// Renders the metrics that do not depend on a server's state.
 pub fn render(kubernetes_version: &str) -> String {
@@ -23,4 +26,12 @@ pub fn render(kubernetes_version: &str) -> String {
     )
     .sample(&[("git_version", kubernetes_version)], 1);
     page.finish()
+}
+
+pub(crate) static STORE_PAGE: OnceLock<fn(&StoreStatus, u64) -> String> = OnceLock::new();
+
+/// Sets what renders the metrics of an embedded store from its status and its size on disk. They
+/// belong to the etcd API, which this crate does not depend on.
+pub fn set_store_page(render: fn(&StoreStatus, u64) -> String) {
+    STORE_PAGE.get_or_init(|| render);
 }

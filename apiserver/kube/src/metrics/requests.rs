@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::metrics::{Counter, Encoder, Gauge, Histogram, REGISTRY};
 
-use super::watch_cache::INDEXED_LISTS;
 use crate::catalog::Catalog;
+use crate::reader::index::INDEXED_LISTS;
 use crate::request_context::RequestContext;
 
 /// kube-apiserver's bucket bounds in seconds, preceded by five for faster requests.

@@ -1,7 +1,5 @@
 //! The work of the watch cache and the indexes, which serve all cores of the process.
 
-use std::sync::atomic::{AtomicU64, Ordering};
-
 use mainstay_net::metrics::{Counter, Encoder, MetricType, REGISTRY};
 
 use crate::catalog::Entry;
@@ -28,12 +26,6 @@ pub(crate) static WAKE_UPS: Counter<3> = Counter::new(
 );
 pub(crate) static EVENTS: Counter<3> =
     Counter::new(&REGISTRY, "apiserver_watch_events_total", "Changes sent to watchers.", &LABELS);
-pub(super) static INDEXED_LISTS: AtomicU64 = AtomicU64::new(0);
-
-/// Counts a list served from an index.
-pub fn indexed_list() {
-    INDEXED_LISTS.fetch_add(1, Ordering::Relaxed);
-}
 
 /// Adds to a counter of a resource.
 pub(crate) fn count(counter: &'static Counter<3>, entry: &Entry, amount: usize) {
@@ -44,7 +36,7 @@ pub(crate) fn count(counter: &'static Counter<3>, entry: &Entry, amount: usize) 
 }
 
 /// Renders the number of resources in each partition.
-pub(super) fn encode(partition_sizes: &[usize], encoder: &mut Encoder) {
+pub(crate) fn encode(partition_sizes: &[usize], encoder: &mut Encoder) {
     let family = encoder.family(
         "mainstay_watch_cache_resources",
         MetricType::Gauge,

@@ -14,26 +14,26 @@ impl PortRange {
     /// The default of `--service-node-port-range`.
     pub const USUAL: PortRange = PortRange { first: 30_000, last: 32_767 };
 
-    pub(super) fn len(self) -> usize {
+    pub(crate) fn len(self) -> usize {
         usize::from(self.last - self.first) + 1
     }
 
-    pub(super) fn contains(self, port: i64) -> bool {
+    pub(crate) fn contains(self, port: i64) -> bool {
         self.offset(port).is_some()
     }
 
-    pub(super) fn offset(self, port: i64) -> Option<usize> {
+    pub(crate) fn offset(self, port: i64) -> Option<usize> {
         let range = i64::from(self.first)..=i64::from(self.last);
         range.contains(&port).then(|| (port - i64::from(self.first)) as usize)
     }
 
     /// How many ports at the start of the range are given out last, because users pick fixed ports there
     /// (KEP-3668).
-    pub(super) fn static_band(self) -> usize {
+    pub(crate) fn static_band(self) -> usize {
         if self.len() <= 16 { 0 } else { (self.len() / 32).clamp(16, 128) }
     }
 
-    pub(super) fn port(self, offset: usize) -> i64 {
+    pub(crate) fn port(self, offset: usize) -> i64 {
         i64::from(self.first) + offset as i64
     }
 }

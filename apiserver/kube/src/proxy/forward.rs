@@ -101,7 +101,7 @@ pub async fn forward(
     if let Some(links) = &links {
         links.set_forwarded_uri(&upstream.path, request.headers_mut());
     }
-    let response = kube.registry.client.send(request, &upstream.route, upstream.patience).await;
+    let response = kube.reader.http.send(request, &upstream.route, upstream.patience).await;
     let response = response.map_err(|error| {
         unavailable(format!("error trying to reach service: {}", error.failure))
     })?;
@@ -146,7 +146,7 @@ async fn upgrade(
     upstream: &Upstream,
     request: Request<BoxedBody>,
 ) -> Result<HttpResponse, ApiError> {
-    let upgraded = kube.registry.client.upgrade(request, &upstream.route, upstream.patience).await;
+    let upgraded = kube.reader.http.upgrade(request, &upstream.route, upstream.patience).await;
     match upgraded.map_err(dial_error)? {
         Upgrade::Switched(response, backend) => {
             connection.takeover.set(move |client| raw::pass_on(client, backend));

@@ -12,7 +12,8 @@ use mainstay_machinery::status::{ApiError, Named};
 use mainstay_net::client::{Route, TlsOptions};
 
 use super::{ProxyRequest, unavailable};
-use crate::registry::{Registry, Target};
+use crate::catalog::Target;
+use crate::reader::ObjectReader;
 
 /// A proxy backend.
 pub(super) struct Backend {
@@ -87,25 +88,25 @@ fn parse_port(port: &str) -> Result<u16, ApiError> {
 
 /// Loads a core v1 object.
 pub(super) async fn load(
-    registry: &Registry,
+    reader: &ObjectReader,
     plural: &str,
     namespace: &str,
     name: &str,
 ) -> Result<Object, ApiError> {
-    let entry = registry.catalog.entry("", "v1", plural).ok_or_else(ApiError::no_such_path)?;
+    let entry = reader.catalog.entry("", "v1", plural).ok_or_else(ApiError::no_such_path)?;
     let target = Target {
         entry: entry.clone(),
         namespace: namespace.into(),
         name: name.into(),
         subresource: "".into(),
     };
-    Ok(registry.load(&target).await?.0)
+    Ok(reader.load(&target).await?.0)
 }
 
 /// A node's kubelet, or another of its ports.
 pub(super) async fn node(request: &ProxyRequest<'_>) -> Result<Backend, ApiError> {
     let named = ProxyName::parse(&request.target.name, "node")?;
-    let node = load(&request.kube.registry, "nodes", "", named.name).await?;
+    let node = load(&request.kube.reader, "nodes", "", named.name).await?;
     let kubelet = request.kube.kubelets.of_node(&node)?;
     let found = look_up(&kubelet.host, kubelet.port).await;
     let found = found
@@ -129,7 +130,7 @@ pub(super) async fn node(request: &ProxyRequest<'_>) -> Result<Backend, ApiError
 /// A pod's given port, or its first declared one.
 pub(super) async fn pod(request: &ProxyRequest<'_>) -> Result<Backend, ApiError> {
     let named = ProxyName::parse(&request.target.name, "pod")?;
-    let pod = load(&request.kube.registry, "pods", &request.target.namespace, named.name).await?;
+    let pod = load(&request.kube.reader, "pods", &request.target.namespace, named.name).await?;
     let ip = object::list_at(&pod, &["status", "podIPs"]).first();
     let ip: Option<IpAddr> = ip.and_then(|ip| ip["ip"].as_str()?.parse().ok());
     let ip = ip.filter(|ip| is_allowed(*ip)).ok_or_else(not_allowed)?;
@@ -150,10 +151,10 @@ fn first_port(pod: &Object) -> Option<u16> {
 /// One of the pods behind a service.
 pub(super) async fn service(request: &ProxyRequest<'_>) -> Result<Backend, ApiError> {
     let named = ProxyName::parse(&request.target.name, "service")?;
-    let (registry, namespace) = (&request.kube.registry, request.target.namespace.as_str());
-    let service = load(registry, "services", namespace, named.name).await?;
+    let (reader, namespace) = (&request.kube.reader, request.target.namespace.as_str());
+    let service = load(reader, "services", namespace, named.name).await?;
     let port = port_name(&service, &named)?;
-    let endpoints = load(registry, "endpoints", namespace, named.name).await;
+    let endpoints = load(reader, "endpoints", namespace, named.name).await;
     // Missing Endpoints are reported as a missing Service.
     let endpoints = endpoints.map_err(|error| match error.code() {
         StatusCode::NOT_FOUND => {
@@ -165,8 +166,8 @@ pub(super) async fn service(request: &ProxyRequest<'_>) -> Result<Backend, ApiEr
     if subsets.is_empty() {
         return Err(no_endpoints(named.name));
     }
-    for (address, port) in candidates(subsets, port, registry.random.below(u64::from(u32::MAX))) {
-        if let Some(ip) = address_of_pod(registry, namespace, address).await {
+    for (address, port) in candidates(subsets, port, reader.random.below(u64::from(u32::MAX))) {
+        if let Some(ip) = address_of_pod(reader, namespace, address).await {
             return match is_allowed(ip) {
                 true => Ok(backend(named.scheme, ip, port)),
                 false => Err(not_allowed()),
@@ -212,12 +213,12 @@ fn candidates<'a>(subsets: &'a [Value], port: &str, random: u64) -> Vec<(&'a Val
 
 /// The address, if it belongs to a pod in the same namespace. Otherwise anyone who can write
 /// Endpoints could make this server connect anywhere.
-async fn address_of_pod(registry: &Registry, namespace: &str, address: &Value) -> Option<IpAddr> {
+async fn address_of_pod(reader: &ObjectReader, namespace: &str, address: &Value) -> Option<IpAddr> {
     let (ip, pod) = (address["ip"].as_str()?, &address["targetRef"]);
     if pod["namespace"].as_str() != Some(namespace) {
         return None;
     }
-    let pod = load(registry, "pods", namespace, pod["name"].as_str()?).await.ok()?;
+    let pod = load(reader, "pods", namespace, pod["name"].as_str()?).await.ok()?;
     let ips = object::list_at(&pod, &["status", "podIPs"]);
     ips.iter().any(|one| one["ip"] == ip).then(|| ip.parse().ok())?
 }

@@ -21,14 +21,14 @@ const ERROR_BYTES: usize = 50_000;
 pub(super) async fn serve(proxied: &ProxyRequest<'_>) -> Result<HttpResponse, ApiError> {
     let (target, query) = (&proxied.target, &proxied.call.query);
     let parameters = parameters(query, &target.name)?;
-    let registry = &proxied.kube.registry;
-    let pod = load(registry, "pods", &target.namespace, &target.name).await?;
+    let reader = &proxied.kube.reader;
+    let pod = load(reader, "pods", &target.namespace, &target.name).await?;
     let container = container(&pod, query.text("container"))?;
     let node = object::text_at(&pod, &["spec", "nodeName"]);
     if node.is_empty() {
         return Ok(response::nothing());
     }
-    let kubelet = proxied.kube.kubelets.of_node(&load(registry, "nodes", "", node).await?)?;
+    let kubelet = proxied.kube.kubelets.of_node(&load(reader, "nodes", "", node).await?)?;
     let path = format!("/containerLogs/{}/{}/{container}", target.namespace, target.name);
     let query_text = match parameters.is_empty() {
         true => String::new(),
@@ -41,7 +41,7 @@ pub(super) async fn serve(proxied: &ProxyRequest<'_>) -> Result<HttpResponse, Ap
     if query.boolean("insecureSkipTLSVerifyBackend").unwrap_or(false) {
         route = without_check(&route);
     }
-    let response = registry.client.send(request, &route, RESPONSE_TIMEOUT).await;
+    let response = reader.http.send(request, &route, RESPONSE_TIMEOUT).await;
     let response = response.map_err(|error| ApiError::internal(error.to_string()))?;
     if !(200..=206).contains(&response.status().as_u16()) {
         let code = response.status();

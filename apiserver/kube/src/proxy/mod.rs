@@ -16,19 +16,19 @@ mod translate;
 
 use std::rc::Rc;
 
-pub use forward::{RESPONSE_TIMEOUT, Upstream, forward};
 use http::StatusCode;
-pub use kubelets::{KubeletOptions, Kubelets};
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::{BoxedBody, ConnectionInfo};
 
-use super::admission;
-use super::authn::User;
-use super::registry::Target;
-use super::request_context::RequestContext;
-use super::response::HttpResponse;
-use super::server::Kube;
+use crate::authn::User;
+use crate::catalog::Target;
+use crate::request_context::RequestContext;
+use crate::response::HttpResponse;
+use crate::server::Kube;
+
+pub use crate::kubelets::{KubeletOptions, Kubelets};
+pub use forward::{RESPONSE_TIMEOUT, Upstream, forward};
 
 /// A request to be proxied.
 pub struct ProxyRequest<'a> {
@@ -66,7 +66,7 @@ pub async fn serve(
     body: BoxedBody,
 ) -> Result<HttpResponse, ApiError> {
     let info = &call.info;
-    let entry = kube.registry.catalog.find("", &info.version, &info.resource);
+    let entry = kube.reader.catalog.find("", &info.version, &info.resource);
     let entry = entry.ok_or_else(ApiError::no_such_path)?;
     if entry.resource.namespaced == info.namespace.is_empty() || info.name.is_empty() {
         return Err(ApiError::no_such_path());
@@ -95,7 +95,7 @@ pub async fn serve(
     };
     if info.subresource != "log" {
         let path = if is_proxy { split_path(call.head.uri.path()).1 } else { "" };
-        admission::connect(&kube.registry, &target, user, call, path).await?;
+        kube.admission.admit_connection(&target, user, &call.warnings, &call.query, path).await?;
     }
     let request = ProxyRequest { kube, call, connection, target };
     match info.subresource.as_str() {

@@ -18,8 +18,8 @@ pub(super) async fn serve(
     body: BoxedBody,
 ) -> Result<HttpResponse, ApiError> {
     let (target, query) = (&request.target, &request.call.query);
-    let registry = &request.kube.registry;
-    let pod = load(registry, "pods", &target.namespace, &target.name).await?;
+    let reader = &request.kube.reader;
+    let pod = load(reader, "pods", &target.namespace, &target.name).await?;
     let (namespace, name) = (&target.namespace, &target.name);
     let (path, parameters) = match target.subresource.as_str() {
         "portforward" => (format!("/portForward/{namespace}/{name}"), ports(query)?),
@@ -33,7 +33,7 @@ pub(super) async fn serve(
     if node.is_empty() {
         return Err(ApiError::bad_request(format!("pod {name} does not have a host assigned")));
     }
-    let node = load(registry, "nodes", "", node).await?;
+    let node = load(reader, "nodes", "", node).await?;
     let kubelet = request.kube.kubelets.of_node(&node)?;
     let upstream = Upstream {
         scheme: "https",

@@ -68,7 +68,7 @@ pub(super) async fn serve(
         .header("x-stream-protocol-version", version)
         .body(BoxedBody::empty())
         .map_err(|error| ApiError::internal(error.to_string()))?;
-    let client = &request.kube.registry.client;
+    let client = &request.kube.reader.http;
     let upgraded = client.upgrade(upgrade, &upstream.route, upstream.patience).await;
     let kubelet = match upgraded.map_err(dial_error)? {
         Upgrade::Switched(_, kubelet) => kubelet,

@@ -12,15 +12,15 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use crate::registry::Registry;
-use crate::catalog::Entry;
+use super::ObjectReader;
 use super::form_cache::FormCache;
 use super::lengths::Lengths;
+use crate::catalog::Entry;
 use crate::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
 use crate::storage::Stored;
 
 /// The caches of one core.
-pub struct ObjectCache {
+pub(crate) struct ObjectCache {
     /// Derived forms, shared with the other cores.
     pub(crate) forms: Arc<FormCache>,
     /// Objects that admission reads on every write: namespaces, service accounts, quotas and
@@ -29,7 +29,7 @@ pub struct ObjectCache {
     /// Recently written objects. A new pod is soon bound, updated and deleted.
     written: RefCell<RevisionCache<Written>>,
     /// Item lengths for protobuf lists that exceed the write-ahead buffer.
-    pub lengths: Lengths,
+    pub(crate) lengths: Lengths,
 }
 
 /// An object, and the bytes that it was stored as.
@@ -55,34 +55,38 @@ impl ObjectCache {
     }
 }
 
-impl Registry {
-    /// A cached [`decode`](Registry::decode) for frequently read objects. A key must always be read
+impl ObjectReader {
+    /// A cached [`decode`](ObjectReader::decode) for frequently read objects. A key must always be read
     /// through the same entry.
-    pub fn decode_cached(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError> {
-        if let Some(object) = self.kept.objects.borrow().get(stored) {
+    pub(crate) fn decode_cached(
+        &self,
+        entry: &Entry,
+        stored: &Stored,
+    ) -> Result<Rc<Object>, ApiError> {
+        if let Some(object) = self.cache.objects.borrow().get(stored) {
             return Ok(object);
         }
         let object = Rc::new(self.decode(entry, stored)?);
-        self.kept.objects.borrow_mut().put(stored, object.clone(), stored.value.len());
+        self.cache.objects.borrow_mut().put(stored, object.clone(), stored.value.len());
         Ok(object)
     }
 
     /// Caches an object that was just written, for its next update.
-    pub fn remember(&self, entry: &Entry, stored: &Stored, object: Object) {
+    pub(crate) fn remember(&self, entry: &Entry, stored: &Stored, object: Object) {
         // Events are numerous and rarely updated, and would evict pods.
         // A custom object decodes differently after its CRD changes.
         let is_json = !stored.value.starts_with(mainstay_machinery::value::PROTOBUF_PREFIX);
         if is_json && entry.splice.is_some() && !entry.strategy.expires && entry.custom.is_none() {
             debug_assert_eq!(self.decode(entry, stored).as_ref().ok(), Some(&object));
             let written = Written { object, value: stored.value.clone() };
-            self.kept.written.borrow_mut().put(stored, written, stored.value.len());
+            self.cache.written.borrow_mut().put(stored, written, stored.value.len());
         }
     }
 
-    /// Like [`decode`](Registry::decode), taking the object out of the write cache if it is there.
-    pub fn recall(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
+    /// Like [`decode`](ObjectReader::decode), taking the object out of the write cache if it is there.
+    pub(crate) fn recall(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
         let written = match entry.splice {
-            Some(_) => self.kept.written.borrow_mut().take(stored),
+            Some(_) => self.cache.written.borrow_mut().take(stored),
             None => None,
         };
         // An external etcd that was restored from a backup reuses revisions.
@@ -197,28 +201,28 @@ mod tests {
     #[test]
     fn what_was_written_is_remembered_once() {
         let world = World::new();
-        let registry = &world.0;
+        let reader = &world.0.reader;
         let config = |value: &str| json!({"metadata": {"name": "c", "namespace": "ns"}, "data": {"a": value}});
         world.create("", "configmaps", config("1")).unwrap();
         let target = world.target("", "configmaps", "c");
-        let get = || done(registry.storage.get(target.key().as_bytes())).unwrap().0.unwrap();
+        let get = || done(reader.storage.get(target.key().as_bytes())).unwrap().0.unwrap();
         let stored = get();
-        let decoded = registry.decode(&target.entry, &stored).unwrap();
-        registry.remember(&target.entry, &stored, decoded.clone());
-        assert_eq!(registry.kept.written.borrow().all.len(), 1);
+        let decoded = reader.decode(&target.entry, &stored).unwrap();
+        reader.remember(&target.entry, &stored, decoded.clone());
+        assert_eq!(reader.cache.written.borrow().all.len(), 1);
         let later = Stored { revision: stored.revision + 1, ..stored.clone() };
         for stored in [&stored, &stored, &later] {
             let mut expected = decoded.clone();
             value::set_revision(&mut expected, stored.revision);
-            assert_eq!(registry.recall(&target.entry, stored).unwrap(), expected);
-            assert!(registry.kept.written.borrow().all.is_empty());
+            assert_eq!(reader.recall(&target.entry, stored).unwrap(), expected);
+            assert!(reader.cache.written.borrow().all.is_empty());
         }
         // The same revision after a restore from backup.
-        registry.remember(&target.entry, &stored, decoded);
+        reader.remember(&target.entry, &stored, decoded);
         let restored =
             Bytes::from(String::from_utf8_lossy(&stored.value).replace(r#""1""#, r#""2""#));
         let restored = Stored { value: restored, ..stored };
-        let object = registry.recall(&target.entry, &restored).unwrap();
+        let object = reader.recall(&target.entry, &restored).unwrap();
         assert_eq!(object["data"], json!({"a": "2"}));
     }
 

@@ -5,14 +5,14 @@ use std::rc::Rc;
 use mainstay_machinery::request::options::{ListOptions, VersionMatch};
 use mainstay_machinery::status::ApiError;
 
-use super::index::{Freshness, Scope, Term};
+use super::ObjectReader;
+use super::index::{Freshness, Scope, Term, indexed_list};
 use super::selection::Selection;
-use crate::registry::{Registry, Target, storage_error};
+use crate::catalog::Target;
 use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
-use crate::metrics;
 use crate::slices::Slice;
 use crate::storage::continue_token::ContinueToken;
-use crate::storage::{StorageError, Stored};
+use crate::storage::{StorageError, Stored, storage_error};
 
 /// A list's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub struct ListHead {
 /// Reads a list in chunks. A clone continues from the same key at the same revision.
 #[derive(Clone)]
 pub struct ListReader {
-    registry: Rc<Registry>,
+    reader: Rc<ObjectReader>,
     selection: Selection,
     directory: String,
     /// The key prefix: the resource's directory, or the key of the one requested object.
@@ -58,22 +58,22 @@ struct Chunk {
 
 impl ListReader {
     /// Reads the first chunk, so that errors occur before the response starts.
-    pub async fn open(
-        registry: Rc<Registry>,
+    pub(crate) async fn start(
+        reader: Rc<ObjectReader>,
         target: Target,
         options: ListOptions,
     ) -> Result<ListReader, ApiError> {
         let selection = Selection::new(&target, &options)?;
         let directory = target.entry.directory(&target.namespace);
-        let start = Start::of(&registry, &options, &directory).await?;
+        let start = Start::of(&reader, &options, &directory).await?;
         let one = !target.name.is_empty()
             && (!target.namespace.is_empty() || !target.entry.resource.namespaced);
         let prefix = match one {
             true => target.entry.key(&target.namespace, &target.name),
             false => directory.clone(),
         };
-        let mut reader = ListReader {
-            registry,
+        let mut chunks = ListReader {
+            reader,
             selection,
             directory,
             prefix,
@@ -90,29 +90,29 @@ impl ListReader {
         };
         let has_token = !options.continue_token.is_empty();
         if start.revision > 0 {
-            let storage = &reader.registry.storage;
-            let checking = storage.check_history(reader.directory.as_bytes(), start.revision);
-            checking.await.map_err(|error| reader.first_error(error, has_token))?;
+            let storage = &chunks.reader.storage;
+            let checking = storage.check_history(chunks.directory.as_bytes(), start.revision);
+            checking.await.map_err(|error| chunks.first_error(error, has_token))?;
         }
-        let terms = if one { Vec::new() } else { reader.selection.index_terms() };
+        let terms = if one { Vec::new() } else { chunks.selection.index_terms() };
         let freshness = match start.revision {
-            0 if reader.allows_stale => Freshness::Local,
+            0 if chunks.allows_stale => Freshness::Local,
             0 => Freshness::Linearizable,
             revision => Freshness::Exactly(revision),
         };
-        let indexes = reader.registry.by_node.as_ref();
+        let indexes = chunks.reader.indexes.as_ref();
         let is_indexed = indexes.is_some_and(|indexes| indexes.has(&target.entry, &terms));
-        if is_indexed && reader.read_index(&terms, freshness).await? {
-            return Ok(reader);
+        if is_indexed && chunks.read_index(&terms, freshness).await? {
+            return Ok(chunks);
         }
-        let chunk = reader.read_chunk().await;
-        let chunk = chunk.map_err(|error| reader.first_error(error, has_token))?;
+        let chunk = chunks.read_chunk().await;
+        let chunk = chunk.map_err(|error| chunks.first_error(error, has_token))?;
         let needs_index =
             !is_indexed && start.revision == 0 && chunk.items.len() + chunk.remaining > BY_NODE_FEW;
-        if !(needs_index && reader.read_index(&terms, freshness).await?) {
-            reader.first = Some(reader.in_version(chunk).await?);
+        if !(needs_index && chunks.read_index(&terms, freshness).await?) {
+            chunks.first = Some(chunks.in_version(chunk).await?);
         }
-        Ok(reader)
+        Ok(chunks)
     }
 
     /// The response to a failure of the first read.
@@ -125,18 +125,18 @@ impl ListReader {
 
     /// Takes the list's candidates from an index. Returns false if none can serve it.
     async fn read_index(&mut self, terms: &[Term], freshness: Freshness) -> Result<bool, ApiError> {
-        let Some(indexes) = &self.registry.by_node else { return Ok(false) };
+        let Some(indexes) = &self.reader.indexes else { return Ok(false) };
         let scope = Scope { prefix: self.prefix.clone(), start: self.next_key.clone() };
         let selecting = indexes.select(&self.selection.entry, terms, scope, freshness);
         let Some(page) = selecting.await.map_err(storage_error)? else { return Ok(false) };
-        metrics::indexed_list();
+        indexed_list();
         self.revision = page.revision;
         self.indexed = Some(page.items.into());
         Ok(true)
     }
 
     /// Takes all further chunks from `selected`, which holds the whole list, instead of the store.
-    pub(super) fn continue_from(&mut self, selected: Vec<Stored>) {
+    pub(crate) fn continue_from(&mut self, selected: Vec<Stored>) {
         self.indexed = Some(selected.into());
     }
 
@@ -163,11 +163,11 @@ impl ListReader {
         let mut head = ListHead { revision: self.revision, continue_token: None, remaining: None };
         let mut count = 0;
         while let Some(chunk) = self.next().await? {
-            let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
+            let _slice = turn_to_select(&self.reader, &self.selection, &chunk).await;
             let mut behind = chunk.remaining + chunk.items.len();
             for stored in chunk.items {
                 behind -= 1;
-                if !self.selection.matches_stored(&self.registry, &stored)? {
+                if !self.selection.matches_stored(&self.reader, &stored)? {
                     continue;
                 }
                 count += 1;
@@ -198,10 +198,10 @@ impl ListReader {
                 self.left -= chunk.items.len();
                 return Ok(Some(chunk.items));
             }
-            let _slice = turn_to_select(&self.registry, &self.selection, &chunk).await;
+            let _slice = turn_to_select(&self.reader, &self.selection, &chunk).await;
             let mut selected = Vec::with_capacity(chunk.items.len());
             for stored in chunk.items {
-                if self.left > 0 && self.selection.matches_stored(&self.registry, &stored)? {
+                if self.left > 0 && self.selection.matches_stored(&self.reader, &stored)? {
                     self.left -= 1;
                     selected.push(stored);
                 }
@@ -239,7 +239,7 @@ impl ListReader {
         let entry = &self.selection.entry;
         if entry.conversion().is_some() {
             let values = chunk.items.iter_mut().map(|stored| &mut stored.value).collect();
-            self.registry.bring_to_version(entry, values).await?;
+            self.reader.bring_to_version(entry, values).await?;
         }
         Ok(chunk)
     }
@@ -255,7 +255,7 @@ impl ListReader {
             let (items, after) = rest.split_at(limit.min(rest.len()));
             return Ok(Chunk { items: items.to_vec(), remaining: after.len() });
         }
-        let storage = &self.registry.storage;
+        let storage = &self.reader.storage;
         let (prefix, start, revision) = (self.prefix.as_bytes(), &self.next_key, self.revision);
         if self.is_single && revision == 0 && start[..] <= *prefix {
             let (found, revision) = match self.allows_stale {
@@ -300,14 +300,14 @@ impl ListReader {
 
 /// Filtering a large chunk takes a time slice even if nothing matches.
 async fn turn_to_select<'a>(
-    registry: &'a Registry,
+    reader: &'a ObjectReader,
     selection: &Selection,
     chunk: &Chunk,
 ) -> Option<Slice<'a>> {
     if selection.selects_all() || chunk.items.len() <= LIST_DECODED_AT_ONCE {
         return None;
     }
-    Some(registry.slices.turn().await)
+    Some(reader.slices.turn().await)
 }
 
 /// Where a list starts, and at which revision.
@@ -319,7 +319,7 @@ struct Start {
 
 impl Start {
     async fn of(
-        registry: &Registry,
+        reader: &ObjectReader,
         options: &ListOptions,
         directory: &str,
     ) -> Result<Start, ApiError> {
@@ -343,7 +343,7 @@ impl Start {
         if exact {
             return Ok(Start { revision: version, key });
         }
-        registry.wait_for(directory, version).await?;
+        reader.wait_for(directory, version).await?;
         Ok(Start { revision: 0, key })
     }
 }

@@ -1,23 +1,27 @@
-//! The [`Lister`] on the registry's storage.
+//! The reader as the parts below it see it.
 
 use std::rc::Rc;
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use crate::catalog::{Catalog, Entry};
+use super::ObjectReader;
 use super::index::Freshness;
-use crate::registry::{Registry, storage_error};
-use crate::lister::{Listed, Lister, Read};
-use crate::storage::{Page, Stored};
+use crate::catalog::{Catalog, Entry};
+use crate::lister::{Listed, Lister, Read, Records};
+use crate::random::Random;
+use crate::services;
+use crate::storage::informer::Informer;
+use crate::storage::{LocalFuture, Page, Stored, list_each, storage_error};
+use crate::webhook::{Network, ServiceAddress};
 
-impl Registry {
+impl ObjectReader {
     pub(crate) fn lister(&self) -> &dyn Lister {
         self
     }
 
     /// The record at a key, in the version of `entry`.
-    pub(super) async fn read_record(
+    pub(crate) async fn read_record(
         &self,
         entry: &Entry,
         key: &[u8],
@@ -37,7 +41,7 @@ impl Registry {
     }
 }
 
-impl Lister for Registry {
+impl Lister for ObjectReader {
     fn catalog(&self) -> &Catalog {
         &self.catalog
     }
@@ -78,10 +82,36 @@ impl Lister for Registry {
         build: bool,
     ) -> Listed<'a, Option<Page>> {
         Box::pin(async move {
-            let indexes = self.by_node.as_ref().filter(|indexes| build || indexes.has_nodes(entry));
+            let indexes = self.indexes.as_ref().filter(|indexes| build || indexes.has_nodes(entry));
             let Some(indexes) = indexes else { return Ok(None) };
             indexes.on_node(entry, namespace, node, Freshness::Local).await.map_err(storage_error)
         })
+    }
+
+    fn scan<'a>(
+        &'a self,
+        directory: &'a str,
+        each: &'a mut dyn FnMut(Stored) -> Result<(), ApiError>,
+    ) -> Listed<'a, ()> {
+        Box::pin(list_each(&*self.storage, directory, storage_error, each))
+    }
+
+    fn informer(&self, directory: &str) -> Informer {
+        Informer::new(&self.storage, directory)
+    }
+
+    fn decode_value(
+        &self,
+        entry: &Entry,
+        key: &[u8],
+        value: &[u8],
+        revision: i64,
+    ) -> Result<Object, ApiError> {
+        ObjectReader::decode_value(self, entry, key, value, revision)
+    }
+
+    fn convert<'a>(&'a self, from: &'a Entry, to: &'a Entry, object: Object) -> Listed<'a, Object> {
+        Box::pin(ObjectReader::convert(self, from, to, object))
     }
 
     fn object(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError> {
@@ -90,5 +120,60 @@ impl Lister for Registry {
             true => self.decode_cached(entry, stored),
             false => self.decode(entry, stored).map(Rc::new),
         }
+    }
+}
+
+impl Records for ObjectReader {
+    fn get<'a>(&'a self, key: &'a [u8], read: Read) -> Listed<'a, Option<Stored>> {
+        let reading = match read {
+            Read::Local => self.storage.get_recent(key),
+            Read::Quorum => self.storage.get(key),
+        };
+        Box::pin(async move { Ok(reading.await.map_err(storage_error)?.0) })
+    }
+
+    fn range<'a>(
+        &'a self,
+        directory: &'a str,
+        start: &'a [u8],
+        limit: usize,
+        read: Read,
+    ) -> Listed<'a, Page> {
+        let (directory, start) = (directory.as_bytes(), start.max(directory.as_bytes()));
+        let reading = match read {
+            Read::Local => self.storage.range_recent(directory, start, limit, 0),
+            Read::Quorum => self.storage.range(directory, start, limit, 0),
+        };
+        Box::pin(async move { reading.await.map_err(storage_error) })
+    }
+
+    fn decode_stored(&self, stored: &Stored) -> Result<Object, ApiError> {
+        ObjectReader::decode_stored(self, &stored.key, &stored.value, stored.revision)
+    }
+}
+
+impl Network for ObjectReader {
+    fn http(&self) -> &mainstay_net::client::Client {
+        &self.http
+    }
+
+    fn random(&self) -> &Random {
+        &self.random
+    }
+
+    fn resolve<'a>(
+        &'a self,
+        namespace: &'a str,
+        name: &'a str,
+        port: u16,
+    ) -> LocalFuture<'a, Result<ServiceAddress, String>> {
+        Box::pin(services::resolve(
+            self,
+            &self.random,
+            self.routes_to_endpoints,
+            namespace,
+            name,
+            port,
+        ))
     }
 }

@@ -1,4 +1,5 @@
-//! The read side of the registry.
+//! The read side of the registry: gets, lists and their selectors, and the conversion between stored
+//! bytes and objects.
 
 mod cache;
 pub(crate) mod form_cache;
@@ -11,3 +12,105 @@ mod read;
 pub mod selectable;
 pub mod selection;
 mod versions;
+
+use std::rc::Rc;
+use std::sync::LazyLock;
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+use mainstay_machinery::value;
+use mainstay_resources::address_range::ServiceRanges;
+use memchr::memmem::Finder;
+
+use crate::catalog::{Catalog, Entry, Target};
+use crate::encoding;
+use crate::lister::Read;
+use crate::random::Random;
+use crate::slices::Slices;
+use crate::storage::{Storage, Stored};
+
+pub(crate) use self::cache::ObjectCache;
+pub(crate) use self::lengths::Lengths;
+
+/// Reads and decodes the objects of all resources, on one core.
+#[doc(hidden)]
+pub struct ObjectReader {
+    pub(crate) storage: Rc<dyn Storage>,
+    pub(crate) catalog: Catalog,
+    pub(crate) random: Random,
+    /// The ranges of Service cluster IPs, which give old Services their IP family.
+    pub(crate) service_addresses: ServiceRanges,
+    /// For webhooks, kubelets and aggregated API servers.
+    pub(crate) http: mainstay_net::client::Client,
+    /// `--enable-aggregator-routing`.
+    pub(crate) routes_to_endpoints: bool,
+    pub(crate) cache: ObjectCache,
+    /// The label and field indexes.
+    pub(crate) indexes: Option<index::Indexes>,
+    /// Time slicing for long work.
+    pub(crate) slices: Rc<Slices>,
+}
+
+impl ObjectReader {
+    /// The object as stored, in the version of the request, or 404.
+    pub(crate) async fn load(&self, target: &Target) -> Result<(Object, Stored), ApiError> {
+        match self.find(target).await? {
+            Some(found) => Ok(found),
+            None => Err(target.not_found()),
+        }
+    }
+
+    /// The object as stored, in the version of the request.
+    pub(crate) async fn find(&self, target: &Target) -> Result<Option<(Object, Stored)>, ApiError> {
+        let found = self.read_record(&target.entry, target.key().as_bytes(), Read::Quorum).await?;
+        let Some(stored) = found else { return Ok(None) };
+        Ok(Some((self.recall(&target.entry, &stored)?, stored)))
+    }
+
+    /// Decodes stored bytes into the version that `entry` serves.
+    pub(crate) fn decode(&self, entry: &Entry, stored: &Stored) -> Result<Object, ApiError> {
+        self.decode_value(entry, &stored.key, &stored.value, stored.revision)
+    }
+
+    pub(crate) fn decode_value(
+        &self,
+        entry: &Entry,
+        key: &[u8],
+        bytes: &[u8],
+        revision: i64,
+    ) -> Result<Object, ApiError> {
+        let mut object = entry.from_stored(self.decode_stored(key, bytes, revision)?);
+        if !bytes.starts_with(value::PROTOBUF_PREFIX) {
+            // Stored templates can have this member, which no update would match.
+            static NULL_TIME: LazyLock<Finder<'static>> =
+                LazyLock::new(|| Finder::new(r#""creationTimestamp":null"#));
+            if entry.custom.is_none() && NULL_TIME.find(bytes).is_some() {
+                entry.canonicalize(&mut object);
+            }
+            return Ok(object);
+        }
+        // kube-apiserver stored it, possibly in a version that lacked some defaults.
+        let family = self.service_addresses.first.family();
+        mainstay_resources::on_read::complete(&entry.resource, &mut object, family);
+        Ok(entry.completed(object))
+    }
+
+    /// Decodes stored bytes in the version that they are stored in.
+    pub(crate) fn decode_stored(
+        &self,
+        key: &[u8],
+        bytes: &[u8],
+        revision: i64,
+    ) -> Result<Object, ApiError> {
+        let object = if bytes.starts_with(value::PROTOBUF_PREFIX) {
+            let mut object = encoding::decode_stored_protobuf(self.catalog.schema, key, bytes)
+                .map_err(ApiError::internal)?;
+            value::set_revision(&mut object, revision);
+            object
+        } else {
+            value::decode(key, bytes, revision)
+                .map_err(|error| ApiError::internal(error.to_string()))?
+        };
+        Ok(object)
+    }
+}

@@ -2,14 +2,15 @@
 
 use mainstay_machinery::status::ApiError;
 
-use crate::registry::{Registry, Target, storage_error};
+use super::ObjectReader;
+use crate::catalog::Target;
 use crate::limits::FRESHNESS_WAIT;
 use crate::lister::Read;
-use crate::storage::{Storage, StorageError, Stored};
+use crate::storage::{Storage, StorageError, Stored, storage_error};
 
-impl Registry {
+impl ObjectReader {
     /// The stored bytes of one object, not older than `min_revision`. With 0 the read needs no quorum.
-    pub async fn get_stored(
+    pub(crate) async fn get_stored(
         &self,
         target: &Target,
         min_revision: Option<i64>,
@@ -23,7 +24,7 @@ impl Registry {
     }
 
     /// Waits up to `FRESHNESS_WAIT` for the store of a directory to reach a revision.
-    pub async fn wait_for(&self, directory: &str, revision: i64) -> Result<(), ApiError> {
+    pub(crate) async fn wait_for(&self, directory: &str, revision: i64) -> Result<(), ApiError> {
         wait_for(&*self.storage, directory.as_bytes(), revision).await
     }
 }

@@ -12,9 +12,9 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 use mainstay_resources::fields;
 
-use crate::registry::Registry;
-use crate::catalog::Entry;
+use super::ObjectReader;
 use super::form_cache::Version;
+use crate::catalog::Entry;
 use crate::storage::Stored;
 
 /// A stored object whose labels and fields are read lazily and cached. All readers must use
@@ -46,13 +46,17 @@ impl SelectableFields {
     }
 
     /// Its labels, if it has any.
-    pub fn labels(&self, registry: &Registry, entry: &Entry) -> Result<Option<&Object>, ApiError> {
+    pub fn labels(
+        &self,
+        reader: &ObjectReader,
+        entry: &Entry,
+    ) -> Result<Option<&Object>, ApiError> {
         if let Some(known) = self.labels.get() {
             return Ok(known.as_object());
         }
         let labels = match glance(&self.value, ["metadata", "labels"]) {
             Some(labels) => labels,
-            None => object::labels(self.object(registry, entry)?)
+            None => object::labels(self.object(reader, entry)?)
                 .cloned()
                 .map_or(Value::Null, Value::Object),
         };
@@ -62,16 +66,16 @@ impl SelectableFields {
     /// A field as selectors compare it.
     pub fn field(
         &self,
-        registry: &Registry,
+        reader: &ObjectReader,
         entry: &Entry,
         field: &str,
     ) -> Result<String, ApiError> {
-        self.field_text(registry, entry, field).map(String::from)
+        self.field_text(reader, entry, field).map(String::from)
     }
 
     pub(crate) fn field_text(
         &self,
-        registry: &Registry,
+        reader: &ObjectReader,
         entry: &Entry,
         field: &str,
     ) -> Result<Text, ApiError> {
@@ -84,7 +88,7 @@ impl SelectableFields {
             self.is_in_stored_text(entry, field).then(|| glance(&self.value, field.split('.')));
         let text = match glanced.flatten() {
             Some(value) => fields::text(Some(&value)),
-            None => fields::value(&row.group, &row.plural, self.object(registry, entry)?, field),
+            None => fields::value(&row.group, &row.plural, self.object(reader, entry)?, field),
         };
         let text = Text::from(text);
         known.push((field.into(), text.clone()));
@@ -98,7 +102,7 @@ impl SelectableFields {
     /// Whether the [`field`](SelectableFields::field) equals `expected`.
     pub fn has(
         &self,
-        registry: &Registry,
+        reader: &ObjectReader,
         entry: &Entry,
         field: &str,
         expected: &str,
@@ -108,7 +112,7 @@ impl SelectableFields {
         {
             return Ok(false);
         }
-        Ok(self.field_text(registry, entry, field)? == expected)
+        Ok(self.field_text(reader, entry, field)? == expected)
     }
 
     /// Whether the stored text has the field as clients see it.
@@ -125,18 +129,18 @@ impl SelectableFields {
     }
 
     /// The whole object.
-    pub fn object(&self, registry: &Registry, entry: &Entry) -> Result<&Object, ApiError> {
+    pub fn object(&self, reader: &ObjectReader, entry: &Entry) -> Result<&Object, ApiError> {
         if let Some(known) = self.object.get() {
             return Ok(known);
         }
-        let object = registry.decode_value(entry, &self.key, &self.value, self.revision)?;
+        let object = reader.decode_value(entry, &self.key, &self.value, self.revision)?;
         Ok(self.object.get_or_init(|| object))
     }
 
     /// Decodes as much of the object as `shape` needs, without caching it.
     pub fn for_shape(
         &self,
-        registry: &Registry,
+        reader: &ObjectReader,
         entry: &Entry,
         shape: Shape,
     ) -> Result<Object, ApiError> {
@@ -152,7 +156,7 @@ impl SelectableFields {
             value::set_revision(&mut object, self.revision);
             return Ok(object);
         }
-        registry.decode_value(entry, &self.key, &self.value, self.revision)
+        reader.decode_value(entry, &self.key, &self.value, self.revision)
     }
 }
 
@@ -162,13 +166,13 @@ mod tests {
     use mainstay_machinery::request::negotiation::Encoding;
 
     use super::*;
-    use crate::registry::tests::World;
     use crate::encoding::encode_value;
+    use crate::registry::tests::World;
 
     #[test]
     fn fields_and_labels_are_those_of_the_tree_however_it_is_stored() {
         let world = World::new();
-        let (registry, entry) = (&*world.0, &*world.target("", "pods", "").entry);
+        let (reader, entry) = (&*world.0.reader, &*world.target("", "pods", "").entry);
         let pod = json!({
             "kind": "Pod", "apiVersion": "v1",
             "metadata": {"name": "p", "namespace": "ns", "labels": {"nodeName": "decoy"}},
@@ -183,9 +187,9 @@ mod tests {
                 for wanted in [&expected, "decoy", "absent", ""] {
                     let selectable =
                         SelectableFields::new(Bytes::new(), encode_value(&pod, encoding, false), 5);
-                    let has = selectable.has(registry, entry, field, wanted).unwrap();
+                    let has = selectable.has(reader, entry, field, wanted).unwrap();
                     assert_eq!(has, wanted == expected, "{field}={wanted} in {encoding:?}");
-                    assert_eq!(selectable.labels(registry, entry).unwrap(), object::labels(tree));
+                    assert_eq!(selectable.labels(reader, entry).unwrap(), object::labels(tree));
                     let needs_tree =
                         encoding != Encoding::Json || !fields::is_plain("", "pods", field);
                     assert_eq!(selectable.object.get().is_some(), needs_tree, "{field}");

@@ -12,10 +12,10 @@ use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_resources::fields;
 
-use crate::catalog::Entry;
+use super::ObjectReader;
 use super::index::{IndexKey, Term};
 use super::selectable::SelectableFields;
-use crate::registry::{Registry, Target};
+use crate::catalog::{Entry, Target};
 use crate::limits::INDEXED_TERMS;
 use crate::storage::Stored;
 
@@ -80,7 +80,7 @@ impl Selection {
     }
 
     /// Whether a stored object is selected.
-    pub fn matches_stored(&self, registry: &Registry, stored: &Stored) -> Result<bool, ApiError> {
+    pub fn matches_stored(&self, reader: &ObjectReader, stored: &Stored) -> Result<bool, ApiError> {
         // Most objects of a list fail here, without any allocation.
         if let Some((key, expected)) = self.exact_label()
             && let Some(label) = glance(&stored.value, ["metadata", "labels", key])
@@ -88,16 +88,16 @@ impl Selection {
         {
             return Ok(false);
         }
-        Ok(self.selects_all() || self.matches(registry, &SelectableFields::of(stored))?)
+        Ok(self.selects_all() || self.matches(reader, &SelectableFields::of(stored))?)
     }
 
     /// Whether a shared object is selected. Reads only as much of it as needed.
     pub fn matches(
         &self,
-        registry: &Registry,
+        reader: &ObjectReader,
         selectable: &SelectableFields,
     ) -> Result<bool, ApiError> {
-        self.selector.matches(registry, &self.entry, selectable)
+        self.selector.matches(reader, &self.entry, selectable)
     }
 
     /// A non-metadata field that must equal one value. Watches are indexed by it.
@@ -134,21 +134,20 @@ impl Selection {
 impl Selector {
     pub(crate) fn matches(
         &self,
-        registry: &Registry,
+        reader: &ObjectReader,
         entry: &Entry,
         selectable: &SelectableFields,
     ) -> Result<bool, ApiError> {
-        if !self.labels.is_empty()
-            && !self.labels.matches_value(selectable.labels(registry, entry)?)
+        if !self.labels.is_empty() && !self.labels.matches_value(selectable.labels(reader, entry)?)
         {
             return Ok(false);
         }
         for FieldRequirement { field, equal, value } in self.fields.requirements() {
-            if selectable.has(registry, entry, field, value)? != *equal {
+            if selectable.has(reader, entry, field, value)? != *equal {
                 return Ok(false);
             }
         }
-        Ok(self.name.is_empty() || selectable.has(registry, entry, "metadata.name", &self.name)?)
+        Ok(self.name.is_empty() || selectable.has(reader, entry, "metadata.name", &self.name)?)
     }
 
     pub(crate) fn exact_field(&self) -> Option<(&str, &str)> {

@@ -7,16 +7,16 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 
-use crate::registry::Registry;
+use super::ObjectReader;
 use crate::catalog::Entry;
 use crate::crd::conversion::Conversion;
-use crate::limits::{CONVERSION_BYTES, REMOTE_JSON_BYTES};
 use crate::encoding;
+use crate::limits::{CONVERSION_BYTES, REMOTE_JSON_BYTES};
 use crate::storage::Stored;
 
-impl Registry {
+impl ObjectReader {
     /// Converts stored values to the version of `entry`. Does nothing without a webhook.
-    pub async fn bring_to_version(
+    pub(crate) async fn bring_to_version(
         &self,
         entry: &Entry,
         mut values: Vec<&mut Bytes>,
@@ -69,7 +69,7 @@ impl Registry {
     }
 
     /// Converts one stored record.
-    pub(super) async fn in_version(
+    pub(crate) async fn in_version(
         &self,
         entry: &Entry,
         mut stored: Stored,
@@ -83,7 +83,7 @@ impl Registry {
     }
 
     /// The bytes to store for an object of `entry`.
-    pub async fn encode(&self, entry: &Entry, object: &Object) -> Result<Bytes, ApiError> {
+    pub(crate) async fn encode(&self, entry: &Entry, object: &Object) -> Result<Bytes, ApiError> {
         let stored_version = entry.stored_api_version();
         if entry.api_version == stored_version {
             let json = value::encode(object);
@@ -102,7 +102,7 @@ impl Registry {
     }
 
     /// Converts an object between two versions of its resource.
-    pub async fn convert(
+    pub(crate) async fn convert(
         &self,
         from: &Entry,
         to: &Entry,
@@ -119,7 +119,7 @@ impl Registry {
     }
 
     /// Like [`convert`](Self::convert), but a field that was removed stays absent.
-    pub(super) async fn convert_without_defaults(
+    pub(crate) async fn convert_without_defaults(
         &self,
         from: &Entry,
         to: &Entry,
@@ -135,24 +135,24 @@ impl Registry {
 }
 
 async fn convert_one(
-    registry: &Registry,
+    reader: &ObjectReader,
     conversion: &Conversion,
     object: Object,
     api_version: &str,
 ) -> Result<Object, ApiError> {
     // Boxed, because the webhook call is a large future.
-    let converted = Box::pin(conversion.convert(registry, vec![object], api_version)).await?;
+    let converted = Box::pin(conversion.call(reader, vec![object], api_version)).await?;
     converted.into_iter().next().ok_or_else(|| ApiError::internal("no objects returned"))
 }
 
 async fn convert_stored(
-    registry: &Registry,
+    reader: &ObjectReader,
     conversion: &Conversion,
     entry: &Entry,
     waiting: Vec<(&mut Bytes, Object)>,
 ) -> Result<(), ApiError> {
     let (slots, objects): (Vec<&mut Bytes>, Vec<Object>) = waiting.into_iter().unzip();
-    let converting = conversion.convert(registry, objects, &entry.api_version);
+    let converting = conversion.call(reader, objects, &entry.api_version);
     let converted = Box::pin(converting).await?;
     for (slot, object) in slots.into_iter().zip(converted) {
         *slot = value::encode(&object);

@@ -8,15 +8,15 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::{Conversion, Version, Versions};
 use mainstay_machinery::status::ApiError;
 
-use crate::catalog::Entry;
-use crate::write_context::WriteContext;
+use super::GenericRegistry;
 use super::edit::Edit;
 use super::update::{Change, confine};
-use super::{Registry, Target};
-use crate::metadata::managed;
+use crate::catalog::{Entry, Target};
 use crate::limits::CONVERSIONS_PER_VERSION;
+use crate::metadata::managed;
+use crate::write_context::WriteContext;
 
-impl Registry {
+impl GenericRegistry {
     /// The served versions, other than that of `entry`, in which `old` has a manager whose paths may
     /// differ. Without a webhook, all versions of a custom resource have the same paths.
     pub(super) fn versions_of_managers(&self, entry: &Entry, old: &Object) -> Vec<Rc<Entry>> {
@@ -27,7 +27,7 @@ impl Registry {
         {
             return Vec::new();
         }
-        let mut others = self.catalog.equivalents(entry);
+        let mut others = self.reader.catalog.equivalents(entry);
         others.retain(|other| {
             managers.iter().any(|one| one["apiVersion"] == other.api_version.as_str())
         });
@@ -69,6 +69,7 @@ impl Registry {
             };
             let from = entry(object::text(&needed.object, "apiVersion"));
             match self
+                .reader
                 .convert_without_defaults(from, entry(&needed.api_version), &needed.object)
                 .await
             {
@@ -97,7 +98,7 @@ fn tracked(
     old: &Object,
     context: &WriteContext,
 ) -> Result<Change, ApiError> {
-    match Registry::changed(target, versions, edit, old, context)? {
+    match GenericRegistry::changed(target, versions, edit, old, context)? {
         Change::Untracked(mut new) => {
             confine(target, &mut new, old);
             managed::track_across(target, versions, old, &mut new, context);

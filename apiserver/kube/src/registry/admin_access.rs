@@ -5,14 +5,14 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError};
 
-use super::super::registry::Registry;
+use crate::reader::ObjectReader;
 
 const LABEL: &str = "resource.kubernetes.io/admin-access";
 
 /// Returns an error if a new ResourceClaim or ResourceClaimTemplate requests admin access that its
 /// namespace does not allow.
 pub async fn check(
-    registry: &Registry,
+    reader: &ObjectReader,
     plural: &str,
     object: &Object,
 ) -> Result<Option<FieldError>, ApiError> {
@@ -25,12 +25,12 @@ pub async fn check(
     let requests_admin_access =
         |request: &Value| request["exactly"]["adminAccess"] == Value::Bool(true);
     let Some(index) = requests.iter().position(requests_admin_access) else { return Ok(None) };
-    check_label(registry, object, format!("spec.devices.requests[{index}].adminAccess")).await
+    check_label(reader, object, format!("spec.devices.requests[{index}].adminAccess")).await
 }
 
 /// Returns an error if a status write allocates admin access that the claim's namespace does not allow.
 pub(super) async fn check_status(
-    registry: &Registry,
+    reader: &ObjectReader,
     new: &Object,
     old: &Object,
 ) -> Result<Option<FieldError>, ApiError> {
@@ -40,19 +40,19 @@ pub(super) async fn check_status(
     };
     let (Some(index), None) = (granted(new), granted(old)) else { return Ok(None) };
     let field = format!("status.allocation.devices.results[{index}].adminAccess");
-    check_label(registry, new, field).await
+    check_label(reader, new, field).await
 }
 
 async fn check_label(
-    registry: &Registry,
+    reader: &ObjectReader,
     object: &Object,
     field: String,
 ) -> Result<Option<FieldError>, ApiError> {
     let is_labelled =
         |namespace: &Object| object::text_at(namespace, &["metadata", "labels", LABEL]) == "true";
-    if let Some(entry) = registry.catalog.entry("", "v1", "namespaces") {
+    if let Some(entry) = reader.catalog.entry("", "v1", "namespaces") {
         let found =
-            registry.lister().find_if(entry, "", object::namespace(object), is_labelled).await?;
+            reader.lister().find_if(entry, "", object::namespace(object), is_labelled).await?;
         if found.as_deref().is_some_and(is_labelled) {
             return Ok(None);
         }

@@ -4,12 +4,12 @@ use bytes::Bytes;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
+use super::GenericRegistry;
+use crate::admission::quota::{Charge, QuotaUpdate};
 use crate::catalog::Entry;
-use crate::write_context::WriteContext;
-use super::hooks::{Admission as _, Allocator as _, Charge};
-use super::{Registry, storage_error};
 use crate::lister::Read;
-use crate::storage::{Attempts, Stored, Write, Written};
+use crate::storage::{Attempts, SideWrite, Stored, Write, Written, storage_error};
+use crate::write_context::{WriteContext, server_context};
 
 /// One compare-and-swap of an object.
 pub(super) struct Commit<'a> {
@@ -29,15 +29,18 @@ pub(super) enum Committed {
     Conflict(Option<Stored>),
 }
 
-impl Registry {
+impl GenericRegistry {
     /// Stores `new`, or deletes the object without one. `new` receives its allocations.
     pub(super) async fn commit(
         &self,
         commit: Commit<'_>,
         new: Option<&mut Object>,
     ) -> Result<Committed, ApiError> {
-        let allocates =
-            self.changes_allocations(commit.entry, commit.old.map(|(old, _)| old), new.as_deref());
+        let allocates = self.allocator.changes_allocations(
+            commit.entry,
+            commit.old.map(|(old, _)| old),
+            new.as_deref(),
+        );
         if allocates || commit.charge.is_some_and(|charge| !charge.quotas.is_empty()) {
             return Box::pin(self.commit_with_side_writes(commit, new, allocates)).await;
         }
@@ -57,7 +60,7 @@ impl Registry {
         let old = commit.old.map(|(old, _)| old);
         let queue = match commit.charge.and_then(|charge| charge.quotas.first()) {
             Some(quota) => Some(quota.key()),
-            None => self.allocation_queue(old, new.as_deref()).map(str::to_owned),
+            None => self.allocator.allocation_queue(old, new.as_deref()).map(str::to_owned),
         };
         let mut attempts =
             queue.as_ref().map_or_else(Attempts::unqueued, |_| Attempts::new(&*self.storage));
@@ -71,7 +74,7 @@ impl Registry {
             read = Read::Quorum;
             let mut allocated = new.as_deref().cloned();
             if allocates {
-                side_writes.extend(self.allocate(old, allocated.as_mut(), false).await?);
+                side_writes.extend(self.allocator.allocate(old, allocated.as_mut(), false).await?);
             }
             let write = self.write_of(&commit, allocated.as_ref()).await?;
             let (value, expected) = (write.value.clone(), write.expected_revision);
@@ -88,6 +91,25 @@ impl Registry {
         }
     }
 
+    /// The writes that charge the quotas, or the object's rejection. Each is admitted like any update.
+    pub(crate) async fn charge(
+        &self,
+        charge: Charge<'_>,
+        new: &Object,
+        old: Option<&Object>,
+        read: Read,
+    ) -> Result<Vec<SideWrite>, ApiError> {
+        let mut writes = Vec::new();
+        for QuotaUpdate { target, new, old, stored } in
+            self.admission.charge_quotas(charge, new, old, read).await?
+        {
+            writes.push(
+                Box::pin(self.update_beside(target, new, &old, &stored, &server_context())).await?,
+            );
+        }
+        Ok(writes)
+    }
+
     /// A copy of an invalid Service with the node ports that it would get. kube-apiserver allocates before it
     /// validates, so it reports an unavailable port first, and the shared ports of duplicates.
     pub(super) async fn with_node_ports(
@@ -97,13 +119,13 @@ impl Registry {
         new: &Object,
         context: &WriteContext,
     ) -> Result<Option<Object>, ApiError> {
-        if !self.changes_allocations(entry, old, Some(new))
-            || self.allocation_queue(None, Some(new)).is_none()
+        if !self.allocator.changes_allocations(entry, old, Some(new))
+            || self.allocator.allocation_queue(None, Some(new)).is_none()
         {
             return Ok(None);
         }
         let mut trial = new.clone();
-        Box::pin(self.allocate(old, Some(&mut trial), context.options.dry_run)).await?;
+        Box::pin(self.allocator.allocate(old, Some(&mut trial), context.options.dry_run)).await?;
         Ok(Some(trial))
     }
 
@@ -115,15 +137,15 @@ impl Registry {
         new: &mut Object,
     ) -> Result<(), ApiError> {
         Box::pin(self.charge(charge, new, old, Read::Quorum)).await?;
-        if self.changes_allocations(&charge.target.entry, old, Some(new)) {
-            Box::pin(self.allocate(old, Some(new), true)).await?;
+        if self.allocator.changes_allocations(&charge.target.entry, old, Some(new)) {
+            Box::pin(self.allocator.allocate(old, Some(new), true)).await?;
         }
         Ok(())
     }
 
     async fn write_of(&self, commit: &Commit<'_>, new: Option<&Object>) -> Result<Write, ApiError> {
         let value = match new {
-            Some(new) => Some(self.encode(commit.entry, new).await?),
+            Some(new) => Some(self.reader.encode(commit.entry, new).await?),
             None => None,
         };
         Ok(Write {

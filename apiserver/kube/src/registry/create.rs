@@ -7,19 +7,24 @@ use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::{metadata, names, object, value};
 
+use super::GenericRegistry;
 use super::commit::{Commit, Committed};
-use crate::write_context::WriteContext;
-use super::hooks::{Admission as _, Allocator as _, Charge};
-use super::offload::is_large;
 use super::update::Saved;
-use super::{Registry, Target};
-use crate::metadata::managed;
+use crate::admission::quota::Charge;
+use crate::catalog::Target;
 use crate::limits::GENERATE_NAME_TRIES;
+use crate::metadata::managed;
+use crate::slices::is_large;
 use crate::storage::Stored;
+use crate::write_context::WriteContext;
+use crate::write_context::server_context;
 
-impl Registry {
+#[doc(hidden)]
+pub use crate::metadata::new_object::check_namespace;
+
+impl GenericRegistry {
     /// Creates `object`, as decoded from a request, in the namespace of `target`.
-    pub async fn create(
+    pub(crate) async fn create(
         &self,
         target: &Target,
         mut object: Object,
@@ -39,7 +44,7 @@ impl Registry {
     }
 
     /// Like [`create`](Self::create), for an object whose managed fields are up to date.
-    pub async fn create_tracked(
+    pub(crate) async fn create_tracked(
         &self,
         target: &Target,
         mut object: Object,
@@ -47,7 +52,10 @@ impl Registry {
     ) -> Result<Saved, ApiError> {
         // Admission sees the name that the client gave, if any.
         let target = &Target { name: object::name(&object).into(), ..target.clone() };
-        self.mutate_create(target, &mut object, context).await?;
+        if self.admission.provisions_namespaces() {
+            Box::pin(self.provision_namespace(target, context)).await?;
+        }
+        self.admission.mutate_create(target, &mut object, context).await?;
         check_namespace(target, &mut object)?;
         dedup_owners_after_admission(&mut object, context);
         // Only a generated name is retried, which needs a copy of the object.
@@ -56,7 +64,8 @@ impl Registry {
         }
         let mut tries = GENERATE_NAME_TRIES;
         loop {
-            let generated = crate::metadata::new_object::generated_name(&object, &self.random);
+            let generated =
+                crate::metadata::new_object::generated_name(&object, &self.reader.random);
             let mut attempt = object.clone();
             let retry = generated.is_some();
             if let Some(name) = generated {
@@ -72,6 +81,23 @@ impl Registry {
         }
     }
 
+    /// Creates the namespace of `target` if admission asks for that.
+    pub(crate) async fn provision_namespace(
+        &self,
+        target: &Target,
+        context: &WriteContext,
+    ) -> Result<(), ApiError> {
+        let Some((target, namespace)) = self.admission.missing_namespace(target, context).await?
+        else {
+            return Ok(());
+        };
+        let context = WriteContext { now: context.now, ..server_context() };
+        match Box::pin(self.create(&target, namespace, &context)).await {
+            Err(error) if error.status().reason != "AlreadyExists" => Err(error),
+            _ => Ok(()),
+        }
+    }
+
     async fn create_named(
         &self,
         target: &Target,
@@ -80,7 +106,7 @@ impl Registry {
     ) -> Result<Saved, ApiError> {
         let entry = &target.entry;
         let version = object::metadata_mut(&mut object).remove("resourceVersion");
-        crate::metadata::new_object::fill_new(&mut object, context.now, &self.random);
+        crate::metadata::new_object::fill_new(&mut object, context.now, &self.reader.random);
         if entry.has_subresource("status") && !entry.strategy.keeps_status_on_create {
             object.remove("status");
         }
@@ -92,9 +118,9 @@ impl Registry {
         // kube-apiserver applies defaults again when it decodes what it stored.
         (entry.strategy.defaults)(&mut object);
         entry.canonicalize_to_store(&mut object);
-        self.prepare_allocations(entry, &mut object, None).await?;
+        self.allocator.prepare(entry, &mut object, None).await?;
         let plural = entry.resource.plural.as_str();
-        let access = super::admin_access::check(self, plural, &object).await?;
+        let access = super::admin_access::check(&self.reader, plural, &object).await?;
         let mut errors: Vec<FieldError> = access.into_iter().collect();
         errors.extend(self.compute(target, context, false, [&object], validate).await);
         if !errors.is_empty()
@@ -115,7 +141,7 @@ impl Registry {
         for warning in super::strategy::warnings(entry, &object, None) {
             context.warnings.add(warning);
         }
-        let quotas = self.admit_create(target, &object, context).await?;
+        let quotas = self.admission.validate_create(target, &object, context).await?;
         if !context.options.dry_run {
             refuse_version(version.as_ref())?;
         }
@@ -125,7 +151,7 @@ impl Registry {
             value::set_revision(&mut object, stored.revision);
             // A Lease has the same rules on create and on update.
             if entry.pulse.is_some() {
-                self.vouched.mark_validated(&stored.key, stored.revision);
+                self.validated.mark_validated(&stored.key, stored.revision);
             }
         }
         Ok(Saved { object, created: true, stored })
@@ -145,7 +171,7 @@ impl Registry {
         if context.options.dry_run {
             self.commit_dry_run(charge, None, object).await?;
             let named = Target { name: name.into(), ..target.clone() };
-            return match self.find(&named).await? {
+            return match self.reader.find(&named).await? {
                 Some((found, _)) => Err(exists(&found)),
                 None => Ok(None),
             };
@@ -154,7 +180,7 @@ impl Registry {
         match self.commit(commit, Some(object)).await? {
             Committed::Done(stored) => Ok(Some(stored)),
             Committed::Conflict(found) => {
-                let found = found.map(|found| self.decode(entry, &found)).transpose()?;
+                let found = found.map(|found| self.reader.decode(entry, &found)).transpose()?;
                 Err(exists(&found.unwrap_or_default()))
             }
         }
@@ -194,27 +220,6 @@ fn check_custom(target: &Target, object: &Object) -> Result<(), ApiError> {
 fn already_exists(target: &Target, name: &str, found: &Object) -> ApiError {
     let error = ApiError::already_exists(target.resource(), name);
     if object::is_being_deleted(found) { error.prefixed("object is being deleted") } else { error }
-}
-
-/// Defaults the object's namespace to the path's and rejects a mismatch.
-pub fn check_namespace(target: &Target, object: &mut Object) -> Result<(), ApiError> {
-    let metadata = object::metadata_mut(object);
-    let namespaced = target.entry.resource.namespaced;
-    match object::text(metadata, "namespace") {
-        "" if namespaced => {
-            metadata.insert("namespace", target.namespace.as_str().into());
-        }
-        _ if !namespaced => {
-            metadata.remove("namespace");
-        }
-        own if own != target.namespace => {
-            return Err(ApiError::bad_request(
-                "the namespace of the provided object does not match the namespace sent on the request",
-            ));
-        }
-        _ => {}
-    }
-    Ok(())
 }
 
 /// Mutating webhooks can also introduce duplicate owners.

@@ -7,13 +7,14 @@
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
-use super::{Registry, Target};
+use crate::catalog::Target;
 use crate::lister::Read;
+use crate::reader::ObjectReader;
 use crate::storage::Stored;
 
 /// The reads of the attempts of one write.
 pub(super) struct Current<'a> {
-    registry: &'a Registry,
+    reader: &'a ObjectReader,
     target: &'a Target,
     next: Next,
     /// The revision of the last read, or 0 for no object, if that read was local.
@@ -27,9 +28,9 @@ enum Next {
 }
 
 impl<'a> Current<'a> {
-    pub(super) fn new(registry: &'a Registry, target: &'a Target, dry_run: bool) -> Current<'a> {
+    pub(super) fn new(reader: &'a ObjectReader, target: &'a Target, dry_run: bool) -> Current<'a> {
         let read = if dry_run { Read::Quorum } else { Read::Local };
-        Current { registry, target, next: Next::Read(read), unconfirmed: None }
+        Current { reader, target, next: Next::Read(read), unconfirmed: None }
     }
 
     /// The object for the next attempt.
@@ -44,7 +45,7 @@ impl<'a> Current<'a> {
             }
         };
         let Some(stored) = found else { return Ok(None) };
-        Ok(Some((self.registry.recall(&self.target.entry, &stored)?, stored)))
+        Ok(Some((self.reader.recall(&self.target.entry, &stored)?, stored)))
     }
 
     /// Whether the last object was current. If not, the attempt must be repeated.
@@ -69,7 +70,7 @@ impl<'a> Current<'a> {
     }
 
     async fn record(&self, read: Read) -> Result<Option<Stored>, ApiError> {
-        self.registry.read_record(&self.target.entry, self.target.key().as_bytes(), read).await
+        self.reader.read_record(&self.target.entry, self.target.key().as_bytes(), read).await
     }
 }
 

@@ -9,11 +9,12 @@ use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::{object, value};
 
+use super::GenericRegistry;
 use super::commit::{Commit, Committed};
 use super::current::Current;
-use super::hooks::{Admission as _, Deletion};
-use super::{Registry, Target, storage_error};
-use crate::storage::{Attempts, Stored, Write, Written};
+use crate::catalog::Target;
+use crate::storage::{Attempts, Stored, Write, Written, storage_error};
+use crate::write_context::Deletion;
 
 /// The result of a deletion.
 #[derive(Debug)]
@@ -34,9 +35,9 @@ pub(super) enum Plan {
     Nothing,
 }
 
-impl Registry {
+impl GenericRegistry {
     /// Deletes an object without admission.
-    pub async fn delete(
+    pub(crate) async fn delete(
         &self,
         target: &Target,
         options: &DeleteOptions,
@@ -46,7 +47,7 @@ impl Registry {
     }
 
     /// Deletes an object. With a `deletion`, webhooks and policies are called.
-    pub async fn delete_with_admission(
+    pub(crate) async fn delete_with_admission(
         &self,
         target: &Target,
         options: &DeleteOptions,
@@ -54,7 +55,7 @@ impl Registry {
         deletion: Option<Deletion<'_>>,
     ) -> Result<Deleted, ApiError> {
         let mut attempts = Attempts::new(&*self.storage);
-        let (mut current, mut marked) = (Current::new(self, target, options.dry_run), None);
+        let (mut current, mut marked) = (Current::new(&self.reader, target, options.dry_run), None);
         loop {
             attempts.next(|| target.key()).await?;
             let attempt = async {
@@ -65,7 +66,7 @@ impl Registry {
                 };
                 check_preconditions_of(target, options, &old)?;
                 if let Some(deletion) = deletion {
-                    self.admit_delete(target, &old, options, deletion).await?;
+                    self.admission.admit_delete(target, &old, options, deletion).await?;
                 }
                 Ok(match plan(target, options, &old, now) {
                     Plan::Nothing => current.confirm().await?.then_some(Deleted::Marked(old)),
@@ -103,7 +104,7 @@ impl Registry {
         new: &mut Object,
         stored: &Stored,
     ) -> Result<Option<i64>, ApiError> {
-        let bytes = self.encode(&target.entry, new).await?;
+        let bytes = self.reader.encode(&target.entry, new).await?;
         let revision = self.write_over(target, stored, Some(bytes)).await?;
         Ok(revision.inspect(|revision| value::set_revision(new, *revision)))
     }
@@ -122,7 +123,7 @@ impl Registry {
     }
 
     /// Replaces or deletes the revision that was read. Returns `None` on a conflict.
-    pub async fn write_over(
+    pub(crate) async fn write_over(
         &self,
         target: &Target,
         stored: &Stored,

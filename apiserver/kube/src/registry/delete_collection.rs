@@ -1,7 +1,5 @@
 //! Deleting all objects that match selectors.
 
-use std::rc::Rc;
-
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use http::StatusCode;
 use mainstay_machinery::clock::Now;
@@ -9,17 +7,18 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
 use mainstay_machinery::status::ApiError;
 
-use super::hooks::{Admission as _, Deletion};
-use crate::reader::list::ListReader;
-use super::{Registry, Target};
+use super::GenericRegistry;
+use crate::catalog::Target;
 use crate::limits::{DELETIONS_IN_FLIGHT, ORDERED_DELETIONS};
+use crate::reader::list::ListReader;
 use crate::storage::Stored;
+use crate::write_context::Deletion;
 
-impl Registry {
+impl GenericRegistry {
     /// Deletes the objects that `list` selects and passes each one's last state to `deleted`, since a
     /// collection may not fit in memory. Returns the list's revision.
-    pub async fn delete_collection(
-        self: &Rc<Self>,
+    pub(crate) async fn delete_collection(
+        &self,
         target: &Target,
         list: ListOptions,
         options: &DeleteOptions,
@@ -27,11 +26,11 @@ impl Registry {
         now: Now,
         deleted: &mut dyn FnMut(Object),
     ) -> Result<i64, ApiError> {
-        let mut reader = ListReader::open(self.clone(), target.clone(), list).await?;
+        let mut reader = ListReader::start(self.reader.clone(), target.clone(), list).await?;
         while let Some(chunk) = reader.next_chunk().await? {
             self.delete_chunk(target, &chunk, options, deletion, now).await?;
             for stored in &chunk {
-                deleted(self.decode(&target.entry, stored)?);
+                deleted(self.reader.decode(&target.entry, stored)?);
             }
         }
         Ok(reader.revision())
@@ -63,15 +62,16 @@ impl Registry {
         Ok(())
     }
 
-    /// Deletes the objects of a list, a chunk at a time.
-    pub(crate) async fn delete_listed(
+    /// Deletes all objects of a collection, a chunk at a time.
+    pub(super) async fn delete_all(
         &self,
         target: &Target,
-        mut reader: ListReader,
         options: &DeleteOptions,
         deletion: Deletion<'_>,
         now: Now,
     ) -> Result<(), ApiError> {
+        let mut reader =
+            ListReader::start(self.reader.clone(), target.clone(), ListOptions::default()).await?;
         while let Some(chunk) = reader.next_chunk().await? {
             self.delete_chunk(target, &chunk, options, deletion, now).await?;
         }
@@ -92,7 +92,7 @@ impl Registry {
             let (namespace, name) = path.split_once('/').unwrap_or(("", &path));
             let one = Target { name: name.into(), namespace: namespace.into(), ..target.clone() };
             async move {
-                self.permit_delete(&one, deletion.user).await?;
+                self.admission.permit_delete(&one, deletion.user).await?;
                 match self.delete_with_admission(&one, options, now, Some(deletion)).await {
                     Err(error) if error.code() != StatusCode::NOT_FOUND => Err(error),
                     _ => Ok(()),

@@ -8,18 +8,19 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::Versions;
 use mainstay_machinery::status::{ApiError, FieldError};
 
-use crate::write_context::WriteContext;
-use super::create::{check_namespace, dedup_owners_after_admission, warn_of_repeated_owners};
+use super::GenericRegistry;
+use super::create::{dedup_owners_after_admission, warn_of_repeated_owners};
 use super::current::Current;
-use super::hooks::Admission as _;
-use super::offload::is_large_value;
 use super::patch::{PatchKind, read_configuration};
 use super::patched::Patch;
 use super::update::{Change, Saved, check_name, check_version, requested_version};
-use super::{Registry, Target};
-use crate::metadata::managed;
+use crate::catalog::Target;
 use crate::limits::CREATE_RACES;
+use crate::metadata::managed;
+use crate::metadata::new_object::check_namespace;
+use crate::slices::is_large_value;
 use crate::storage::{Attempts, Stored};
+use crate::write_context::WriteContext;
 
 /// What a request does to an object.
 #[derive(Clone)]
@@ -71,7 +72,7 @@ impl Edit {
     }
 }
 
-impl Registry {
+impl GenericRegistry {
     /// Applies an edit to the current object, again after each conflict, and creates the object if the
     /// edit allows that.
     pub(super) async fn modify(
@@ -85,7 +86,7 @@ impl Registry {
             false => Attempts::new(&*self.storage),
         };
         let (mut current, mut create_races) =
-            (Current::new(self, target, context.options.dry_run), 0);
+            (Current::new(&self.reader, target, context.options.dry_run), 0);
         loop {
             attempts.next(|| target.key()).await?;
             let outcome = match current.read().await? {
@@ -148,11 +149,11 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<Change, ApiError> {
         if matches!(edit, Edit::Replace(_)) {
-            return Registry::changed(target, &Versions::default(), edit, old, context);
+            return GenericRegistry::changed(target, &Versions::default(), edit, old, context);
         }
         let shared = edit.clone();
         self.compute(target, context, edit.is_large(), [old], move |target, context, [old]| {
-            Registry::changed(target, &Versions::default(), &shared, old, context)
+            GenericRegistry::changed(target, &Versions::default(), &shared, old, context)
         })
         .await
     }
@@ -165,7 +166,7 @@ impl Registry {
         old: &Object,
         context: &WriteContext,
     ) -> Result<Change, ApiError> {
-        let new = Registry::edited(target, versions, edit, old, context)?;
+        let new = GenericRegistry::edited(target, versions, edit, old, context)?;
         match edit {
             Edit::Replace(_) => check_preconditions(target, &new, old, context)?,
             _ => check_version(target, requested_version(&new)?, old)?,
@@ -183,9 +184,9 @@ impl Registry {
     ) -> Result<Object, ApiError> {
         let mut new = match edit {
             Edit::Replace(object) => return Ok(object.clone()),
-            Edit::Patch(patch) => Registry::patched(target, patch, old, context)?,
+            Edit::Patch(patch) => GenericRegistry::patched(target, patch, old, context)?,
             Edit::Apply(applied) => {
-                Registry::applied(target, versions, Some(old), applied, context)?
+                GenericRegistry::applied(target, versions, Some(old), applied, context)?
             }
         };
         dedup_owners_after_admission(&mut new, context);
@@ -202,7 +203,7 @@ impl Registry {
     ) -> Result<Object, ApiError> {
         let merged =
             managed::apply_across(target.entry.schema(), target, versions, live, applied, context)?;
-        Registry::read_applied(target, merged, context)
+        GenericRegistry::read_applied(target, merged, context)
     }
 
     /// An apply creates a missing object. So does a PUT without preconditions, for some kinds.
@@ -219,7 +220,7 @@ impl Registry {
                     && matches!(object::meta_text(object, "resourceVersion"), "" | "0")
                     && object::uid(object).is_empty() =>
             {
-                self.authorize_create(target, context).await?;
+                self.admission.authorize_create(target, context).await?;
                 self.create(target, object.clone(), context).await
             }
             Edit::Apply(applied) => {
@@ -230,12 +231,18 @@ impl Registry {
                     edit.is_large(),
                     [],
                     move |target, context, []| {
-                        Registry::applied(target, &Versions::default(), None, &applied, context)
+                        GenericRegistry::applied(
+                            target,
+                            &Versions::default(),
+                            None,
+                            &applied,
+                            context,
+                        )
                     },
                 );
                 let mut new = merged.await?;
                 check_new(target, &mut new)?;
-                self.authorize_create(target, context).await?;
+                self.admission.authorize_create(target, context).await?;
                 self.create_tracked(target, new, context).await
             }
             _ => Err(target.not_found()),

@@ -5,10 +5,10 @@ use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
-use super::Target;
 use super::delete::Deleted;
 use super::patch::PatchKind;
 use super::tests::{World, done, later};
+use crate::catalog::Target;
 
 fn delete(world: &World, target: &Target, options: DeleteOptions, after_seconds: u64) -> Deleted {
     done(world.0.delete(target, &options, later(after_seconds))).unwrap()
@@ -60,7 +60,7 @@ fn a_pod_is_marked_before_it_is_removed() {
         "one revision for MODIFIED, one for DELETED"
     );
     assert!(object::is_being_deleted(&gone));
-    assert!(done(world.0.find(&target)).unwrap().is_none());
+    assert!(done(world.0.reader.find(&target)).unwrap().is_none());
 }
 
 #[test]
@@ -105,7 +105,7 @@ fn finalize_is_tracked_and_completes_a_deletion() {
     let terminating = marked(delete(&world, &target, with_policy(Propagation::Foreground), 0));
     assert_eq!(object::finalizers(&terminating), ["foregroundDeletion"]);
     update(&world, &finalize, into_object(json!({"metadata": {"name": "ns"}}))).unwrap();
-    assert!(done(world.0.find(&target)).unwrap().is_none());
+    assert!(done(world.0.reader.find(&target)).unwrap().is_none());
 }
 
 #[test]

@@ -5,10 +5,10 @@ use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_resources as resources;
 
-use crate::catalog::Entry;
-use crate::write_context::WriteContext;
 use super::delete::Plan;
+use crate::catalog::Entry;
 use crate::crd;
+use crate::write_context::WriteContext;
 
 /// The message of the `Available` condition of an APIService that this server serves itself.
 pub(crate) const LOCAL_API_SERVICE_MESSAGE: &str = "Local APIServices are always available";

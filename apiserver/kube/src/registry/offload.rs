@@ -7,16 +7,17 @@
 use std::rc::Rc;
 
 use mainstay_gate::User;
-use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
+use super::GenericRegistry;
+use crate::catalog::Target;
+use crate::limits::INLINE_CEL_COST;
+use crate::slices::is_large;
 use crate::write_context::WriteContext;
-use super::{Registry, Target};
-use crate::crd;
-use crate::limits::{INLINE_CEL_COST, INLINE_VALUES};
+use crate::{crd, slices};
 
-impl Registry {
+impl GenericRegistry {
     /// Calls `work` with `objects`. It runs on another thread if they are large, if `is_large` says
     /// that what it captured is, or if it may compile patterns or CEL.
     pub(crate) async fn compute<const N: usize, T: Send + 'static>(
@@ -27,7 +28,7 @@ impl Registry {
         objects: [&Object; N],
         work: impl FnOnce(&Target, &WriteContext, [&Object; N]) -> T + Send + 'static,
     ) -> T {
-        if is_large || may_compile(target) || objects.iter().copied().any(self::is_large) {
+        if is_large || may_compile(target) || objects.iter().copied().any(slices::is_large) {
             // Boxed to keep the future of a small write small.
             return Box::pin(self.compute_elsewhere(target, context, objects, work)).await;
         }
@@ -55,7 +56,7 @@ impl Registry {
             let context = WriteContext { options, field_manager, now, warnings, user };
             (work(&target, &context, objects.each_ref()), context.warnings)
         };
-        let (result, warnings) = self.slices.offload(job).await;
+        let (result, warnings) = self.reader.slices.offload(job).await;
         context.warnings.absorb(&warnings);
         result
     }
@@ -102,13 +103,4 @@ fn may_compile(target: &Target) -> bool {
                 && target.subresource.is_empty()
         }
     }
-}
-
-/// Whether an object exceeds [`INLINE_VALUES`]. Looks at no more than that many values.
-pub(crate) fn is_large(object: &Object) -> bool {
-    object.extent(INLINE_VALUES).is_none()
-}
-
-pub(crate) fn is_large_value(value: &Value) -> bool {
-    value.extent(INLINE_VALUES).is_none()
 }

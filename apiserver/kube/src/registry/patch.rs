@@ -6,11 +6,12 @@ use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::status::ApiError;
 
-use crate::write_context::WriteContext;
+use super::GenericRegistry;
 use super::edit::Edit;
 use super::update::Saved;
-use super::{Registry, Target};
+use crate::catalog::Target;
 use crate::limits::INLINE_BODY_BYTES;
+use crate::write_context::WriteContext;
 
 /// The four ways to patch, by content type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,9 +35,9 @@ impl PatchKind {
     }
 }
 
-impl Registry {
+impl GenericRegistry {
     /// Applies a patch of any kind.
-    pub async fn patch(
+    pub(crate) async fn patch(
         &self,
         target: &Target,
         kind: PatchKind,
@@ -62,7 +63,7 @@ impl Registry {
     }
 
     /// Server-side apply: creates the object or merges the manager's configuration into it.
-    pub async fn apply(
+    pub(crate) async fn apply(
         &self,
         target: &Target,
         body: &[u8],

@@ -12,10 +12,11 @@ use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
 use mainstay_machinery::status::{ApiError, FieldError, Named, quoted};
 
-use crate::write_context::WriteContext;
+use super::GenericRegistry;
 use super::patch::PatchKind;
-use super::{Registry, Target};
+use crate::catalog::Target;
 use crate::limits::WARNINGS_PER_REQUEST;
+use crate::write_context::WriteContext;
 
 /// A parsed patch.
 pub(super) struct Patch {
@@ -68,7 +69,7 @@ fn check_operation(operation: &Node<'_>, path: &str, problems: &mut Vec<String>)
     repeated_keys(operation, path, problems);
 }
 
-impl Registry {
+impl GenericRegistry {
     /// Patches the old object and checks the result as if it were a request body.
     pub(super) fn patched(
         target: &Target,

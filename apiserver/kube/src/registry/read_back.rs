@@ -3,11 +3,11 @@
 use mainstay_machinery::object;
 use mainstay_machinery::status::ApiError;
 
-use super::Registry;
-use crate::catalog::Entry;
+use super::GenericRegistry;
 use super::update::Saved;
+use crate::catalog::Entry;
 
-impl Registry {
+impl GenericRegistry {
     /// The written object as the next read returns it: without the fields that the storage version
     /// cannot hold, and with that version's defaults.
     pub(crate) async fn read_back(
@@ -18,11 +18,11 @@ impl Registry {
     ) -> Result<Saved, ApiError> {
         let mut value = match &saved.stored {
             Some(stored) => stored.value.clone(),
-            None if dry_run => self.encode(entry, &saved.object).await?,
+            None if dry_run => self.reader.encode(entry, &saved.object).await?,
             None => return Ok(saved),
         };
-        self.bring_to_version(entry, vec![&mut value]).await?;
-        let mut read = self.decode_value(entry, b"", &value, 0)?;
+        self.reader.bring_to_version(entry, vec![&mut value]).await?;
+        let mut read = self.reader.decode_value(entry, b"", &value, 0)?;
         if let Some(written) = object::metadata(&saved.object) {
             object::copy_field(written, object::metadata_mut(&mut read), "resourceVersion");
         }

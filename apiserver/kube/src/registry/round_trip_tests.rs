@@ -7,10 +7,10 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object::{self, into_object};
 use mainstay_machinery::request::options::DeleteOptions;
 
-use super::Target;
 use super::patch::PatchKind;
 use super::tests::{World, done, later};
-use crate::authz::{Attributes, node};
+use crate::authz::Attributes;
+use crate::catalog::Target;
 use crate::storage::memory::Memory;
 use crate::storage::{
     ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, Written,
@@ -161,8 +161,10 @@ fn every_verb_takes_the_round_trips_that_its_promise_needs() {
         ("create a pod", 1, &|| create("pods", pod("p"))),
         ("create a Service", 1, &|| create("services", service("ClusterIP"))),
         ("allocate a node port", 2, &|| create("services", service("NodePort"))),
-        ("get", 1, &|| drop(done(registry.get_stored(&config, None)).unwrap())),
-        ("get at version 0", 0, &|| drop(done(registry.get_stored(&config, Some(0))).unwrap())),
+        ("get", 1, &|| drop(done(registry.reader.get_stored(&config, None)).unwrap())),
+        ("get at version 0", 0, &|| {
+            drop(done(registry.reader.get_stored(&config, Some(0))).unwrap())
+        }),
         ("list", 1, &|| drop(world.list("").unwrap())),
         ("list at version 0", 0, &|| drop(world.list("resourceVersion=0").unwrap())),
         ("update", 1, &|| drop(world.update("configmaps", "c", map("c", "2")).unwrap())),
@@ -171,7 +173,9 @@ fn every_verb_takes_the_round_trips_that_its_promise_needs() {
         ("apply a new object", 1, &|| apply("1")),
         ("apply", 1, &|| apply("2")),
         ("bind", 1, &|| done(registry.bind(&target, &binding, &context)).unwrap()),
-        ("authorize a kubelet", 0, &|| done(node::authorize(registry, "n", &secret)).unwrap()),
+        ("authorize a kubelet", 0, &|| {
+            done(registry.admission.authorization.authorize_node("n", &secret)).unwrap()
+        }),
         ("patch a status", 1, &|| merge(&status, json!({"status": {"phase": "Running"}}))),
         ("evict", 4, &|| {
             drop(done(registry.evict(&target, &eviction, options.clone(), &context)).unwrap())
@@ -200,7 +204,7 @@ fn a_member_that_lags_decides_as_a_current_one() {
     // A patch changes nothing only in the stale object.
     member.misses(|| set("a", "4").unwrap());
     set("a", "3").unwrap();
-    assert_eq!(done(world.0.load(&target)).unwrap().0["data"]["a"], "3");
+    assert_eq!(done(world.0.reader.load(&target)).unwrap().0["data"]["a"], "3");
     // Preconditions name a version that has not arrived.
     let mut newer = member.misses(|| set("a", "5").unwrap());
     newer.insert("data", json!({"a": "6"}));
@@ -241,7 +245,8 @@ fn quota_is_charged_with_the_object_and_freed_at_once() {
     world.create("", "resourcequotas", quota).unwrap();
     let create = |name| world.create("", "pods", pod(name));
     let used = || {
-        let (quota, _) = done(world.0.load(&world.target("", "resourcequotas", "q"))).unwrap();
+        let (quota, _) =
+            done(world.0.reader.load(&world.target("", "resourcequotas", "q"))).unwrap();
         object::text_at(&quota, &["status", "used", "pods"]).to_owned()
     };
     create("a").unwrap();

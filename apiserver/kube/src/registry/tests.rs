@@ -15,16 +15,18 @@ use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
 use mainstay_resources::address_range::ServiceRanges;
 
-use crate::catalog::Catalog;
-use crate::write_context::WriteContext;
+use super::GenericRegistry;
+use super::Setup;
 use super::delete::Deleted;
-use crate::reader::list::ListReader;
 use super::patch::PatchKind;
 use super::update::Change;
-use super::{Registry, Target};
-use crate::admission::Deletion;
+use crate::admission::plugins::Enabled;
+use crate::catalog::{Catalog, Target};
 use crate::random::Random;
+use crate::reader::ObjectReader;
+use crate::reader::list::ListReader;
 use crate::storage::memory::Memory;
+use crate::write_context::{Deletion, WriteContext};
 
 fn now() -> Now {
     later(0)
@@ -43,7 +45,7 @@ pub(crate) fn done<T>(future: impl Future<Output = T>) -> T {
 /// Names, continue token and remaining count.
 type ListedPage = (Vec<String>, Option<String>, Option<usize>);
 
-pub(crate) struct World(pub(crate) Rc<Registry>);
+pub(crate) struct World(pub(crate) Rc<GenericRegistry>);
 
 impl World {
     /// An empty cluster with the namespace `ns`.
@@ -52,30 +54,29 @@ impl World {
     }
 
     pub(crate) fn on(storage: Rc<dyn crate::storage::Storage>) -> World {
-        let registry = Registry {
+        World::with(storage, Setup::default())
+    }
+
+    fn with(storage: Rc<dyn crate::storage::Storage>, setup: Setup) -> World {
+        let reader = ObjectReader {
             storage,
             catalog: Catalog::new(Schema::builtin()),
             random: Random::default(),
             service_addresses: ServiceRanges::parse("10.0.0.0/24").unwrap(),
-            choices: Default::default(),
-            policy: Default::default(),
-            admission: Default::default(),
-            extensions: Default::default(),
-            client: Default::default(),
-            authorizers: Default::default(),
-            vouched: Default::default(),
-            kept: Default::default(),
-            feeds: Default::default(),
-            by_node: None,
+            http: Default::default(),
+            routes_to_endpoints: false,
+            cache: Default::default(),
+            indexes: None,
             slices: Default::default(),
         };
+        let registry = GenericRegistry::new(Rc::new(reader), setup);
         let world = World(Rc::new(registry));
         world.create("", "namespaces", json!({"metadata": {"name": "ns"}})).unwrap();
         world
     }
 
     pub(crate) fn target(&self, group: &str, plural: &str, name: &str) -> Target {
-        let entry = self.0.catalog.entry(group, "v1", plural).unwrap().clone();
+        let entry = self.0.reader.catalog.entry(group, "v1", plural).unwrap().clone();
         let namespace = if entry.resource.namespaced { "ns" } else { "" };
         Target { entry, namespace: namespace.into(), name: name.into(), subresource: "".into() }
     }
@@ -106,7 +107,7 @@ impl World {
         let map = json!({"kind": "ConfigMap", "apiVersion": "v1", "metadata": metadata, "data": {"k": "<v>"}});
         self.create("", "configmaps", map).unwrap();
         let target = self.target("", "configmaps", name);
-        let stored = done(self.0.get_stored(&target, None)).unwrap();
+        let stored = done(self.0.reader.get_stored(&target, None)).unwrap();
         assert!(target.entry.serves_as_stored(&stored.value));
         (target, stored)
     }
@@ -130,13 +131,13 @@ impl World {
     }
 
     fn get(&self, target: &Target) -> Result<Object, ApiError> {
-        done(self.0.load(target)).map(|(object, _)| object)
+        done(self.0.reader.load(target)).map(|(object, _)| object)
     }
 
     pub(super) fn list(&self, query: &str) -> Result<ListedPage, ApiError> {
         let options = ListOptions::read(&Query::parse(query), false)?;
         let target = self.target("", "configmaps", "");
-        let mut reader = done(ListReader::open(self.0.clone(), target, options))?;
+        let mut reader = done(ListReader::start(self.0.reader.clone(), target, options))?;
         let mut names = Vec::new();
         let mut take = |items: Vec<crate::storage::Stored>| {
             names.extend(items.iter().map(|stored| {
@@ -401,7 +402,7 @@ fn node_ports_of_services_that_were_not_stored_are_free() {
     is_free(30_300);
 
     let target = world.target("", "services", "a");
-    let (old, stored) = done(world.0.load(&target)).unwrap();
+    let (old, stored) = done(world.0.reader.load(&target)).unwrap();
     let labels = json!({"metadata": {"labels": {"winner": "other"}}});
     world.merge(&target, labels).unwrap();
     let mut late = old.clone();
@@ -435,4 +436,19 @@ fn a_collection_is_deleted_object_by_object() {
     assert_eq!(done(deleted), Ok(4));
     assert_eq!(names, ["a", "c"]);
     assert_eq!(world.list("").unwrap().0, ["b"]);
+}
+
+#[test]
+fn a_missing_namespace_is_provisioned_except_in_a_dry_run() {
+    let mut settings = crate::admission::Settings::default();
+    settings.enabled = Enabled::select(&["NamespaceAutoProvision".to_owned()], &[]).unwrap();
+    let setup = Setup { admission: settings.into(), ..Setup::default() };
+    let world = World::with(Rc::new(Memory::default()), setup);
+    let target = Target { namespace: "new".into(), ..world.target("", "configmaps", "") };
+    let (namespace, mut context) = (world.target("", "namespaces", "new"), world.context());
+    for dry_run in [true, false] {
+        context.options.dry_run = dry_run;
+        let created = done(world.0.create(&target, into_object(config_map("x")), &context));
+        assert_eq!((created.is_ok(), world.get(&namespace).is_ok()), (!dry_run, !dry_run));
+    }
 }

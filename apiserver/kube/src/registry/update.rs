@@ -10,16 +10,17 @@ use mainstay_machinery::{metadata, names, object, value};
 use mainstay_resources as resources;
 use mainstay_resources::validation::ratchet::ratchet;
 
-use crate::catalog::Entry;
+use super::GenericRegistry;
 use super::commit::{Commit, Committed};
-use crate::write_context::WriteContext;
-use super::create::{check_namespace, dedup_owners_after_admission};
+use super::create::dedup_owners_after_admission;
 use super::edit::Edit;
-use super::hooks::{Admission as _, Allocator as _, Charge};
-use super::offload::is_large;
-use super::{Registry, Target};
+use crate::admission::quota::Charge;
+use crate::catalog::{Entry, Target};
 use crate::metadata::managed;
+use crate::metadata::new_object::check_namespace;
+use crate::slices::is_large;
 use crate::storage::{SideWrite, Stored};
+use crate::write_context::WriteContext;
 
 /// An object after a write.
 #[derive(Debug)]
@@ -49,9 +50,9 @@ pub(super) enum Change {
     Tracked(Object),
 }
 
-impl Registry {
+impl GenericRegistry {
     /// Replaces the object with `object`, as decoded from a request.
-    pub async fn update(
+    pub(crate) async fn update(
         &self,
         target: &Target,
         object: Object,
@@ -98,13 +99,13 @@ impl Registry {
         }
         value::set_revision(&mut new, stored.revision);
         if entry.strategy.has_heartbeats(&target.subresource) {
-            self.vouched.mark_validated(&stored.key, stored.revision);
+            self.validated.mark_validated(&stored.key, stored.revision);
         }
         Ok(Some(Saved { stored: Some(stored), ..Saved::changed(new) }))
     }
 
     /// An update as a write that another object's transaction carries.
-    pub(crate) async fn update_beside(
+    pub(super) async fn update_beside(
         &self,
         target: &Target,
         new: Object,
@@ -117,7 +118,7 @@ impl Registry {
         Ok(SideWrite {
             key: stored.key.clone(),
             expected_revision: stored.revision,
-            value: Some(self.encode(&target.entry, &new).await?),
+            value: Some(self.reader.encode(&target.entry, &new).await?),
             previous: Some(stored.value.clone()),
         })
     }
@@ -135,35 +136,38 @@ impl Registry {
         let (Change::Untracked(new) | Change::Tracked(new)) = &change;
         let prepared =
             self.compute(target, context, is_large(new), [old], |target, context, [old]| {
-                Registry::prepare(target, change, old, context)
+                GenericRegistry::prepare(target, change, old, context)
             });
         let mut new = prepared.await?;
-        if self.mutate_update(target, &mut new, old, context).await? {
+        if self.admission.mutate_update(target, &mut new, old, context).await? {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
             dedup_owners_after_admission(&mut new, context);
-            new = Registry::prepare(target, Change::Tracked(new), old, context)?;
+            new = GenericRegistry::prepare(target, Change::Tracked(new), old, context)?;
         } else if entry.resource.kind == "Pod" && generation(&new) != generation(old) {
             // Plugins restore fields that a client omits, such as the priority.
             set_generation(target, &mut new, old);
         }
         if target.subresource.is_empty() {
-            self.prepare_allocations(entry, &mut new, Some(old)).await?;
+            self.allocator.prepare(entry, &mut new, Some(old)).await?;
         }
-        let mut errors =
-            self.compute(target, context, false, [&new, old], Registry::validate_update).await;
+        let mut errors = self
+            .compute(target, context, false, [&new, old], GenericRegistry::validate_update)
+            .await;
         if !errors.is_empty()
             && let Some(trial) = self.with_node_ports(entry, Some(old), &new, context).await?
         {
-            errors = Registry::validate_update(target, context, [&trial, old]);
+            errors = GenericRegistry::validate_update(target, context, [&trial, old]);
         }
         errors = self.check_rules(target, &new, Some(old), errors, context).await;
         if target.subresource == "status"
             && entry.resource.plural == "resourceclaims"
             && entry.resource.group == "resource.k8s.io"
         {
-            let access = Box::pin(super::admin_access::check_status(self, &new, old)).await?;
-            let denied = self.authorize_claim_status(target, verb, [&new, old], &context.user);
+            let access =
+                Box::pin(super::admin_access::check_status(&self.reader, &new, old)).await?;
+            let denied =
+                self.admission.authorize_claim_status(target, verb, [&new, old], &context.user);
             errors = access.into_iter().chain(Box::pin(denied).await).chain(errors).collect();
         }
         if !errors.is_empty() {
@@ -178,7 +182,7 @@ impl Registry {
         let empty = Object::new();
         let before = object::metadata(old).unwrap_or(&empty);
         object::copy_field(before, object::metadata_mut(&mut new), "resourceVersion");
-        let quotas = self.admit_update(target, &new, old, context).await?;
+        let quotas = self.admission.validate_update(target, &new, old, context).await?;
         Ok((new, quotas))
     }
 

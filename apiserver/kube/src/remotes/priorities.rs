@@ -31,21 +31,21 @@ const BUILTIN: [Group; 21] = [
 ];
 
 /// The priorities of a built-in group version; `None` if it has no APIService.
-pub(super) fn builtin(group: &str, version: &str) -> Option<(i64, i64)> {
+pub(crate) fn builtin(group: &str, version: &str) -> Option<(i64, i64)> {
     let (_, priority, versions) = BUILTIN.iter().find(|(name, ..)| *name == group)?;
     let (_, of_version) = versions.iter().find(|(name, _)| *name == version)?;
     Some((*priority, *of_version))
 }
 
 /// The priorities of any custom group and version.
-pub(super) fn custom() -> (i64, i64) {
+pub(crate) fn custom() -> (i64, i64) {
     CUSTOM
 }
 
 /// The priority of a locally served group.
 pub fn of_group(group: &str) -> i64 {
     // This group cannot be delegated, and always comes first.
-    if group == crate::aggregation::GROUP {
+    if group == super::GROUP {
         return i64::MAX;
     }
     BUILTIN.iter().find(|(name, ..)| *name == group).map_or(CUSTOM.0, |(_, priority, _)| *priority)

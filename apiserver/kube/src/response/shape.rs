@@ -7,8 +7,12 @@ use mainstay_machinery::request::query::Query;
 use mainstay_resources::table::RowCell;
 use mainstay_resources::{autoscalers, table};
 
-use crate::crd;
 use crate::catalog::Entry;
+use crate::crd;
+use crate::encoding::TEMPLATE_GENERATION;
+
+#[doc(hidden)]
+pub use crate::encoding::inner_annotations;
 
 /// What shaping needs to know besides the object.
 pub struct ShapeContext<'a> {
@@ -137,14 +141,6 @@ pub fn shape_list(
             with(head(&kind, &context.entry.api_version, metadata), "items", items.into())
         }
     }
-}
-
-const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
-
-/// Annotations of DaemonSets and autoscalers that kube-apiserver converts to internal fields, so
-/// that their partial metadata omits them.
-pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
-    autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION])
 }
 
 /// An object's `PartialObjectMetadata`, without the inner annotations of any resource.

@@ -15,13 +15,14 @@ use crate::server::Kube;
 
 /// Whether all custom and aggregated resources are known.
 pub(crate) fn knows_all_resources(kube: &Kube) -> bool {
-    kube.registry.catalog.is_synced() && kube.options.aggregated.is_synced()
+    kube.reader.catalog.is_synced() && kube.options.aggregated.is_synced()
 }
 
 /// Whether the roles and the admission configuration are known too.
 pub(crate) fn is_synced(kube: &Kube) -> bool {
-    let registry = &kube.registry;
-    knows_all_resources(kube) && registry.policy.is_synced() && registry.extensions.is_synced()
+    knows_all_resources(kube)
+        && kube.authorization.policy.is_synced()
+        && kube.admission.extensions.is_synced()
 }
 
 /// Waits for a condition or for shutdown. Returns whether the condition holds.
@@ -38,7 +39,7 @@ pub(crate) async fn wait(kube: &Kube, timeout: Duration, holds: impl Fn(&Kube) -
 /// Delays a request whose response depends on custom or aggregated resources until they are known.
 pub(crate) async fn wait_for_resources(kube: &Kube, info: &RequestInfo) -> Result<(), ApiError> {
     let is_affected = ["/apis", "/openapi"].iter().any(|start| info.path.starts_with(start))
-        && kube.registry.catalog.entry(&info.group, &info.version, &info.resource).is_none();
+        && kube.reader.catalog.entry(&info.group, &info.version, &info.resource).is_none();
     if !is_affected || wait(kube, STARTUP_WAIT, knows_all_resources).await {
         return Ok(());
     }

@@ -9,6 +9,7 @@ mod codec;
 pub mod continue_token;
 pub mod embedded;
 pub mod encryption;
+mod error;
 pub(crate) mod informer;
 pub mod keys;
 mod leases;
@@ -25,10 +26,11 @@ use std::pin::Pin;
 
 use bytes::Bytes;
 
+use self::cache::Versions;
 use crate::limits::LIST_CHUNK_RECORDS;
 
-use self::cache::Versions;
 pub(crate) use self::codec::{Codec, Normalize};
+pub use self::error::storage_error;
 pub use self::transaction::SideWrite;
 pub use self::write_queue::WriteQueues;
 pub(crate) use self::write_queue::{Attempts, time_left, with_deadline};

@@ -15,26 +15,26 @@ use super::event::{Event, convert_changes};
 use super::feed::{Feed, Gap};
 use crate::limits::FEED_BACKFILL_TIMEOUT;
 use crate::metrics::watch_cache::{self, CHANGES};
-use crate::registry::Registry;
+use crate::reader::ObjectReader;
 
 /// Tries to give a feed all changes after a revision.
 pub(super) async fn request(
     feed: &Rc<Feed>,
-    registry: &Rc<Registry>,
+    reader: &Rc<ObjectReader>,
     after: i64,
     shutdown: &Shutdown,
 ) {
     if !feed.shared.needs_backfill(after) {
         return;
     }
-    let (feed, registry, shutdown) = (feed.clone(), registry.clone(), shutdown.clone());
+    let (feed, reader, shutdown) = (feed.clone(), reader.clone(), shutdown.clone());
     let (running, finished) = oneshot::channel::<()>();
     // A task of its own, because other watches wait for it whether or not this client reads.
     spawn_local(async move {
         let filling = async {
             let _turn = feed.shared.backfilling.lock().await;
             if let Some(gap) = feed.shared.begin_backfill(after) {
-                let events = timer::timeout(FEED_BACKFILL_TIMEOUT, read(&feed, &registry, &gap));
+                let events = timer::timeout(FEED_BACKFILL_TIMEOUT, read(&feed, &reader, &gap));
                 feed.shared.end_backfill(&gap, events.await.flatten());
             }
         };
@@ -45,10 +45,10 @@ pub(super) async fn request(
 }
 
 /// The changes of a gap, or `None` if they are too many or cannot be read.
-async fn read(feed: &Feed, registry: &Registry, gap: &Gap) -> Option<Vec<Event>> {
+async fn read(feed: &Feed, reader: &ObjectReader, gap: &Gap) -> Option<Vec<Event>> {
     let directory = feed.entry.directory("");
     let mut changes =
-        registry.storage.watch(directory.as_bytes(), false, gap.after + 1).await.ok()?;
+        reader.storage.watch(directory.as_bytes(), false, gap.after + 1).await.ok()?;
     let (mut events, mut bytes, mut revision) = (Vec::new(), 0, gap.after);
     // A stream that has no more changes does not end its wait, so its progress is polled.
     let mut interval = Duration::from_millis(1);
@@ -66,7 +66,7 @@ async fn read(feed: &Feed, registry: &Registry, gap: &Gap) -> Option<Vec<Event>>
         };
         revision = batch.revision;
         batch.changes.retain(|change| change.revision <= gap.until);
-        convert_changes(registry, &feed.entry, &mut batch.changes, true).await.ok()?;
+        convert_changes(reader, &feed.entry, &mut batch.changes, true).await.ok()?;
         for change in batch.changes {
             let event = Event::new(change);
             bytes += event.size();

@@ -7,8 +7,8 @@ use mainstay_json::Text;
 use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::status::ApiError;
 
-use crate::registry::Registry;
 use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selector;
 use crate::storage::Change;
@@ -16,7 +16,7 @@ use crate::storage::Change;
 /// Converts changes to the version of `entry` if that needs a webhook. The previous value of an update
 /// matters only `for_selectors`.
 pub(super) async fn convert_changes(
-    registry: &Registry,
+    reader: &ObjectReader,
     entry: &Entry,
     changes: &mut [Change],
     for_selectors: bool,
@@ -31,7 +31,7 @@ pub(super) async fn convert_changes(
         }
         values.extend(change.value.as_mut());
     }
-    Box::pin(registry.bring_to_version(entry, values)).await
+    Box::pin(reader.bring_to_version(entry, values)).await
 }
 
 /// One change of one object, in the version of one resource.
@@ -66,10 +66,16 @@ impl Event {
     }
 
     /// Reads these fields and the labels ahead of their use. An error recurs there.
-    pub(super) fn read(&self, fields: &[String], labels: bool, entry: &Entry, registry: &Registry) {
+    pub(super) fn read(
+        &self,
+        fields: &[String],
+        labels: bool,
+        entry: &Entry,
+        reader: &ObjectReader,
+    ) {
         for selectable in self.before.iter().chain(&self.after) {
-            fields.iter().for_each(|field| drop(selectable.field_text(registry, entry, field)));
-            drop(labels.then(|| selectable.labels(registry, entry)));
+            fields.iter().for_each(|field| drop(selectable.field_text(reader, entry, field)));
+            drop(labels.then(|| selectable.labels(reader, entry)));
         }
     }
 
@@ -79,10 +85,10 @@ impl Event {
         &self,
         selector: &Selector,
         entry: &Entry,
-        registry: &Registry,
+        reader: &ObjectReader,
     ) -> Result<Option<(&'static str, &SelectableFields)>, ApiError> {
         let selected = |selectable: &Option<SelectableFields>| match selectable {
-            Some(selectable) => selector.matches(registry, entry, selectable),
+            Some(selectable) => selector.matches(reader, entry, selectable),
             None => Ok(false),
         };
         let (was_selected, is_selected) = (selected(&self.before)?, selected(&self.after)?);
@@ -119,11 +125,11 @@ impl Event {
         &self,
         field: &str,
         entry: &Entry,
-        registry: &Registry,
+        reader: &ObjectReader,
     ) -> Result<Vec<Text>, ApiError> {
         let mut values = Vec::with_capacity(2);
         for selectable in self.before.iter().chain(&self.after) {
-            values.push(selectable.field_text(registry, entry, field)?);
+            values.push(selectable.field_text(reader, entry, field)?);
         }
         values.dedup();
         Ok(values)
@@ -133,11 +139,11 @@ impl Event {
     pub(super) fn labels(
         &self,
         entry: &Entry,
-        registry: &Registry,
+        reader: &ObjectReader,
     ) -> Result<Vec<String>, ApiError> {
         let mut labels = Vec::new();
         for selectable in self.before.iter().chain(&self.after) {
-            let own = selectable.labels(registry, entry)?.into_iter().flatten();
+            let own = selectable.labels(reader, entry)?.into_iter().flatten();
             labels.extend(own.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?))));
         }
         labels.sort_unstable();

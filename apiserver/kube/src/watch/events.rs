@@ -12,14 +12,14 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value;
 
 use super::event::Event;
+use crate::catalog::Entry;
+use crate::encoding::encode_value;
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::ENCODINGS;
-use crate::registry::Registry;
-use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 use crate::reader::form_cache::Version;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selection;
-use crate::encoding::encode_value;
 use crate::response::forms::{Form, Forms, shape_code};
 use crate::response::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
@@ -32,7 +32,7 @@ const INITIAL_EVENTS_END: &str = "k8s.io/initial-events-end";
 
 /// Writes the events of one watch.
 pub(super) struct EventWriter<'a> {
-    pub registry: &'a Registry,
+    pub reader: &'a ObjectReader,
     pub entry: &'a Entry,
     pub selection: &'a Selection,
     pub representation: Representation,
@@ -45,9 +45,8 @@ pub(super) struct EventWriter<'a> {
 impl EventWriter<'_> {
     /// The event for a change, if it matches this watch.
     pub(super) fn event(&mut self, event: &Event) -> Result<Option<Bytes>, ApiError> {
-        let (registry, entry) = (self.registry, self.entry);
-        let Some((kind, object)) = event.classify(&self.selection.selector, entry, registry)?
-        else {
+        let (reader, entry) = (self.reader, self.entry);
+        let Some((kind, object)) = event.classify(&self.selection.selector, entry, reader)? else {
             return Ok(None);
         };
         let Representation { encoding, shape, .. } = self.representation;
@@ -57,12 +56,12 @@ impl EventWriter<'_> {
             watch_cache::count(&ENCODINGS, entry, 1);
             if !is_shared || !entry.serves_as_stored(&object.value) {
                 // The event keeps the tree for the other formats.
-                object.object(registry, entry)?;
+                object.object(reader, entry)?;
             }
             // A deletion has the previous value with a revision that is not its own.
             let forms = self.message_form().map(|form| match kind {
                 "DELETED" => Forms::uncached(form),
-                _ => Forms::of_write(registry, entry, form),
+                _ => Forms::of_write(reader, entry, form),
             });
             let mut out = Vec::new();
             self.write(kind, object, forms, &mut out)?;
@@ -78,7 +77,7 @@ impl EventWriter<'_> {
         bytes: usize,
         out: &mut Vec<u8>,
     ) -> Result<(), ApiError> {
-        let forms = self.message_form().map(|form| Forms::new(self.registry, self.entry, form));
+        let forms = self.message_form().map(|form| Forms::new(self.reader, self.entry, form));
         while out.len() < bytes
             && let Some(Stored { key, value, revision, .. }) = objects.next()
         {
@@ -100,11 +99,11 @@ impl EventWriter<'_> {
         messages: Option<Forms>,
         out: &mut Vec<u8>,
     ) -> Result<(), ApiError> {
-        let (registry, entry, shape) = (self.registry, self.entry, self.representation.shape);
+        let (reader, entry, shape) = (self.reader, self.entry, self.representation.shape);
         if let Some(messages) = messages {
-            let message = match messages.cached(registry, object.version()) {
+            let message = match messages.cached(reader, object.version()) {
                 Some(message) => message,
-                None => messages.make(registry, entry, object)?,
+                None => messages.make(reader, entry, object)?,
             };
             let type_meta = match shape {
                 Shape::PartialMetadata(version) => {
@@ -114,7 +113,7 @@ impl EventWriter<'_> {
             };
             put_watch_frame(kind, type_meta, &message, out);
         } else if !self.splice(kind, object.version(), out) {
-            self.tree(kind, object.for_shape(registry, entry, shape)?, out);
+            self.tree(kind, object.for_shape(reader, entry, shape)?, out);
         }
         Ok(())
     }
@@ -142,7 +141,7 @@ impl EventWriter<'_> {
         if matches!(shape, Shape::Table(_)) {
             return self.encode_bookmark(&digits, ends_initial_events).into();
         }
-        let cache = &self.registry.kept.forms;
+        let cache = &self.reader.cache.forms;
         let form = ("bookmark", encoding as u8, shape_code(shape), ends_initial_events);
         let id = cache.id(self.entry, form);
         let version = Version { key: &digits.len().to_ne_bytes(), value: b"", revision: 0 };
@@ -172,7 +171,7 @@ impl EventWriter<'_> {
             "kind": row.kind, "apiVersion": self.entry.api_version, "metadata": metadata,
         });
         if self.representation.shape == Shape::Object && self.entry.custom.is_none() {
-            normalize(self.registry.catalog.schema, row.type_id, &mut object);
+            normalize(self.reader.catalog.schema, row.type_id, &mut object);
         }
         let mut out = Vec::new();
         self.tree("BOOKMARK", into_object(object), &mut out);
@@ -259,13 +258,13 @@ mod tests {
     #[test]
     fn each_form_of_one_event_is_what_its_tree_gives() {
         let world = World::new();
-        let (registry, (target, stored)) = (&*world.0, world.stored_map("m"));
+        let (reader, (target, stored)) = (&*world.0.reader, world.stored_map("m"));
         let Stored { key, value, revision, .. } = stored.clone();
         let event = Event::new(Change { key, revision, value: Some(value), previous: None });
         for shape in [Shape::Object, Shape::PartialMetadata(MetaVersion::V1)] {
             for encoding in [Encoding::Protobuf, Encoding::Json, Encoding::Cbor] {
                 let mut writer = EventWriter {
-                    registry,
+                    reader,
                     entry: &target.entry,
                     selection: &Selection::new(&target, &Default::default()).unwrap(),
                     representation: Representation { encoding, shape, pretty: false },
@@ -274,7 +273,7 @@ mod tests {
                     include: IncludeObject::Metadata,
                 };
                 let [mut tree, mut initial] = <[Vec<u8>; 2]>::default();
-                writer.tree("ADDED", registry.decode(&target.entry, &stored).unwrap(), &mut tree);
+                writer.tree("ADDED", reader.decode(&target.entry, &stored).unwrap(), &mut tree);
                 writer.initial(&mut [stored.clone()].into_iter(), 1, &mut initial).unwrap();
                 let change = writer.event(&event).unwrap().unwrap().to_vec();
                 for revision in [7, 8, 9, 1234, 9876, 9877, i64::MAX] {

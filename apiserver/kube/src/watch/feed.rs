@@ -17,11 +17,11 @@ use slab::Slab;
 
 use super::event::Event;
 use super::index::Index;
+use crate::catalog::Entry;
 use crate::limits::{
     FEED_BACKFILL_BYTES, FEED_BACKFILL_CHANGES, FEED_BYTES, FEED_CHANGES, FEED_SLICE,
 };
-use crate::registry::Registry;
-use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 use crate::reader::selection::{Selection, Selector};
 use crate::storage::Change;
 
@@ -110,8 +110,8 @@ impl Feed {
     }
 
     /// Appends the changes of whole revisions and wakes the matching watches.
-    pub fn add(&self, changes: impl Iterator<Item = Change>, registry: &Registry) {
-        self.shared.append(changes, &self.entry, registry).into_iter().for_each(Waker::wake);
+    pub fn add(&self, changes: impl Iterator<Item = Change>, reader: &ObjectReader) {
+        self.shared.append(changes, &self.entry, reader).into_iter().for_each(Waker::wake);
     }
 
     /// Subscribes a watch that has everything up to `after`. Returns `None` if later changes have
@@ -120,7 +120,7 @@ impl Feed {
         self: &Rc<Self>,
         interest: Interest,
         after: i64,
-        _registry: &Registry,
+        _reader: &ObjectReader,
     ) -> Option<Subscription> {
         let state = &mut *self.shared.lock();
         if state.is_over || after < state.evicted_revision {
@@ -148,19 +148,18 @@ impl SharedFeed {
         &self,
         changes: impl Iterator<Item = Change>,
         entry: &Entry,
-        registry: &Registry,
+        reader: &ObjectReader,
     ) -> Vec<Waker> {
         let (fields, labels) = self.lock().index.reads();
         let events: Vec<Arc<Event>> = changes.map(Event::new).map(Arc::new).collect();
         let mut woken = Vec::new();
         for of_revision in events.chunk_by(|one, next| one.revision == next.revision) {
-            of_revision.iter().for_each(|event| event.read(&fields, labels, entry, registry));
+            of_revision.iter().for_each(|event| event.read(&fields, labels, entry, reader));
             let state = &mut *self.lock();
             for event in of_revision {
-                for slot in state.index.concerned(event, entry, registry) {
+                for slot in state.index.concerned(event, entry, reader) {
                     let subscriber = &mut state.subscribers[slot];
-                    if subscriber.waiting.is_none()
-                        && subscriber.filter.wants(event, entry, registry)
+                    if subscriber.waiting.is_none() && subscriber.filter.wants(event, entry, reader)
                     {
                         subscriber.waiting = Some(event.revision);
                         woken.extend(subscriber.waker.take());
@@ -309,8 +308,8 @@ impl Filter {
     }
 
     /// Whether a change matches, or matching fails with an error.
-    fn wants(&self, event: &Event, entry: &Entry, registry: &Registry) -> bool {
-        self.covers(event) && !matches!(event.classify(&self.selector, entry, registry), Ok(None))
+    fn wants(&self, event: &Event, entry: &Entry, reader: &ObjectReader) -> bool {
+        self.covers(event) && !matches!(event.classify(&self.selector, entry, reader), Ok(None))
     }
 }
 

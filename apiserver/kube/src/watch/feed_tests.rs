@@ -60,7 +60,11 @@ struct Watch {
 fn observe(world: &World, interest: &Interest, event: &Event) -> Option<(i64, String)> {
     let in_directory = event.key.starts_with(interest.directory.as_bytes());
     let (kind, observed) = event
-        .classify(&interest.selection.selector, &world.target("", "pods", "").entry, &world.0)
+        .classify(
+            &interest.selection.selector,
+            &world.target("", "pods", "").entry,
+            &world.0.reader,
+        )
         .unwrap()?;
     let text = format!("{kind} {}", String::from_utf8_lossy(&observed.value));
     in_directory.then_some((event.revision, text))
@@ -93,7 +97,7 @@ impl Watch {
             }
             let after = history.last().map_or(0, |last| last.revision);
             self.from_revision = after + 1;
-            self.subscription = feed.join(self.interest.clone(), after, &world.0);
+            self.subscription = feed.join(self.interest.clone(), after, &world.0.reader);
             return;
         };
         let mut count = 0;
@@ -156,7 +160,7 @@ proptest! {
                         }
                     }
                     history.extend(changes.iter().cloned());
-                    feed.add(changes.into_iter(), &world.0);
+                    feed.add(changes.into_iter(), &world.0.reader);
                     feed.shared.reached(revision);
                 }
                 Move::GoOn(watch, count) => watches[watch].go_on(&world, &feed, &history, count),
@@ -172,7 +176,7 @@ proptest! {
                     let earlier = history.iter().filter(|one| one.revision <= after);
                     let earlier = earlier.filter_map(|one| observe(&world, &watch.interest, &Event::new(one.clone())));
                     watch.observed.replace(earlier.collect());
-                    watch.subscription = feed.join(watch.interest.clone(), after, &world.0);
+                    watch.subscription = feed.join(watch.interest.clone(), after, &world.0.reader);
                     prop_assert!(watch.subscription.is_some());
                 }
             }
@@ -196,14 +200,14 @@ fn dropping_a_subscription_leaves_the_others_intact() {
     let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
     let join = || {
         let interest = Watch::new(&world, "", "").interest;
-        feed.join(interest, 0, &world.0).expect("nothing is gone")
+        feed.join(interest, 0, &world.0.reader).expect("nothing is gone")
     };
     let mut subscriptions: Vec<Subscription> = (0..6).map(|_| join()).collect();
     // The first, one in the middle, the last, and then the others.
     for (revision, gone) in [(1, 0), (2, 2), (3, 3), (4, 0), (5, 1), (6, 0)] {
         subscriptions.remove(gone);
         let pod = (0, 0, 0, 0);
-        feed.add([change(revision, pod, None, Some(pod))].into_iter(), &world.0);
+        feed.add([change(revision, pod, None, Some(pod))].into_iter(), &world.0.reader);
         feed.shared.reached(revision);
         for subscription in &subscriptions {
             let mut observed = Vec::new();
@@ -223,7 +227,7 @@ fn change_wakes_only_matching_watches() {
     let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
     let join = |query: &str, namespace: &str| {
         let interest = Watch::new(&world, query, namespace).interest;
-        feed.join(interest, 0, &world.0).expect("nothing is gone")
+        feed.join(interest, 0, &world.0.reader).expect("nothing is gone")
     };
     let is_ready = |subscription: &Subscription| {
         let waker = futures_util::task::noop_waker();
@@ -231,11 +235,11 @@ fn change_wakes_only_matching_watches() {
     };
     let subscriptions = [join(QUERIES[1], ""), join("", "n1"), join("", ""), join(QUERIES[3], "")];
     let moved = change(1, (0, 0, 1, 0), Some((0, 0, 0, 0)), Some((0, 0, 1, 0)));
-    feed.add([moved].into_iter(), &world.0);
+    feed.add([moved].into_iter(), &world.0.reader);
     assert_eq!(subscriptions.each_ref().map(is_ready), [true, false, true, false]);
     // The slow watch must resume on its own. The one that matches nothing has missed nothing.
     let other = |revision| change(revision, (0, 1, 1, 0), None, Some((0, 1, 1, 0)));
-    feed.add((2..FEED_CHANGES as i64 + 3).map(other), &world.0);
+    feed.add((2..FEED_CHANGES as i64 + 3).map(other), &world.0.reader);
     feed.shared.reached(FEED_CHANGES as i64 + 2);
     let step = |subscription: &Subscription| subscription.deliver(|_| Ok(false)).unwrap();
     assert_eq!(step(&subscriptions[0]), Step::Gone { from_revision: 1 });
@@ -256,7 +260,7 @@ fn index_returns_only_watches_of_the_changed_labels() {
     let (before, after) = ((0, 0, 0, 7), (0, 0, 0, 8));
     let event = Event::new(change(1, before, Some(before), Some(after)));
     let entry = world.target("", "pods", "").entry;
-    assert_eq!(index.concerned(&event, &entry, &world.0), [7, 8, 107, 108]);
+    assert_eq!(index.concerned(&event, &entry, &world.0.reader), [7, 8, 107, 108]);
 }
 
 #[test]

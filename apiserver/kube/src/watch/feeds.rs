@@ -15,9 +15,9 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
 
 use super::feed::{Feed, SharedFeed};
-use super::filler::Reader;
-use crate::registry::Registry;
+use super::filler::Filler;
 use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 
 /// The feeds of all cores.
 #[derive(Default)]
@@ -27,8 +27,8 @@ pub(crate) struct FeedTable(Mutex<Table>);
 struct Table {
     /// By resource and version, each with its partition.
     feeds: HashMap<String, (Weak<SharedFeed>, Option<usize>)>,
-    /// Passes a new feed's reader to the core of each partition. It holds at most one per watch.
-    partitions: Vec<mpsc::UnboundedSender<Reader>>,
+    /// Passes a new feed's filler to the core of each partition. It holds at most one per watch.
+    partitions: Vec<mpsc::UnboundedSender<Filler>>,
 }
 
 fn name_of(entry: &Entry) -> String {
@@ -64,6 +64,11 @@ impl Feeds {
         Feeds { table, partition: Cell::new(None), can_backfill }
     }
 
+    /// Another handle of the same feeds, for the same core.
+    pub(crate) fn share(&self) -> Feeds {
+        Feeds { table: self.table.clone(), partition: self.partition.clone(), ..*self }
+    }
+
     fn lock(&self) -> MutexGuard<'_, Table> {
         self.table.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -78,17 +83,17 @@ impl Feeds {
     }
 
     /// Makes this core fill its share of the feeds.
-    pub(crate) fn start_partition(registry: &Rc<Registry>, shutdown: &Shutdown) {
-        let (sender, mut readers) = mpsc::unbounded::<Reader>();
-        let mut table = registry.feeds.lock();
-        registry.feeds.partition.set(Some(table.partitions.len()));
+    pub(crate) fn start_partition(&self, reader: &Rc<ObjectReader>, shutdown: &Shutdown) {
+        let (sender, mut fillers) = mpsc::unbounded::<Filler>();
+        let mut table = self.lock();
+        self.partition.set(Some(table.partitions.len()));
         table.partitions.push(sender);
         drop(table);
-        let (registry, shutdown) = (registry.clone(), shutdown.clone());
+        let (reader, shutdown) = (reader.clone(), shutdown.clone());
         spawn_local(async move {
             let serving = async {
-                while let Some(reader) = readers.next().await {
-                    reader.spawn(&registry, &shutdown);
+                while let Some(filler) = fillers.next().await {
+                    filler.spawn(&reader, &shutdown);
                 }
             };
             select(pin!(serving), pin!(shutdown.requested())).await;
@@ -103,7 +108,7 @@ impl Feeds {
     /// The feed of a resource. A new feed starts after `revision`.
     pub(super) fn of(
         &self,
-        registry: &Rc<Registry>,
+        reader: &Rc<ObjectReader>,
         entry: &Rc<Entry>,
         revision: i64,
         shutdown: &Shutdown,
@@ -117,17 +122,17 @@ impl Feeds {
         // Among equals this core is best, since it has a watch to wake anyway.
         let partition = (0..sizes.len()).min_by_key(|one| (sizes[*one], Some(*one) != own));
         table.feeds.insert(name_of(entry), (Arc::downgrade(&shared), partition));
-        let reader = Reader::new(shared.clone(), entry.detached(), revision);
+        let filler = Filler::new(shared.clone(), entry.detached(), revision);
         let unassigned = match partition {
             Some(partition) => table.partitions[partition]
-                .unbounded_send(reader)
+                .unbounded_send(filler)
                 .err()
                 .map(mpsc::TrySendError::into_inner),
-            None => Some(reader),
+            None => Some(filler),
         };
         drop(table);
-        if let Some(reader) = unassigned {
-            reader.spawn(registry, shutdown);
+        if let Some(filler) = unassigned {
+            filler.spawn(reader, shutdown);
         }
         Rc::new(Feed { entry: entry.clone(), shared })
     }

@@ -11,46 +11,46 @@ use mainstay_engine::runtime::{spawn_local, timer, yield_now};
 
 use super::event::convert_changes;
 use super::feed::SharedFeed;
+use crate::catalog::Entry;
 use crate::limits::{
     FEED_BACKFILL_WINDOW_MS, FEED_IDLE_INTERVAL, FEED_LINGER_MS, FEED_SLICE, FEED_WAKE_UPS,
 };
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::{CHANGES, WAKE_UPS};
-use crate::registry::Registry;
-use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 use crate::storage::{Change, Changes};
 
 /// Ends its feed when it is dropped, also by a panic. The feed's watches fall back to their own cursors,
 /// and get any error there.
-pub(super) struct Reader {
+pub(super) struct Filler {
     feed: Arc<SharedFeed>,
     entry: Entry,
     /// It reads the changes after this revision.
     revision: i64,
 }
 
-impl Drop for Reader {
+impl Drop for Filler {
     fn drop(&mut self) {
         self.feed.end();
     }
 }
 
-impl Reader {
-    pub(super) fn new(feed: Arc<SharedFeed>, entry: Entry, revision: i64) -> Reader {
-        Reader { feed, entry, revision }
+impl Filler {
+    pub(super) fn new(feed: Arc<SharedFeed>, entry: Entry, revision: i64) -> Filler {
+        Filler { feed, entry, revision }
     }
 
-    pub(super) fn spawn(self, registry: &Rc<Registry>, shutdown: &Shutdown) {
-        let (registry, shutdown) = (registry.clone(), shutdown.clone());
+    pub(super) fn spawn(self, reader: &Rc<ObjectReader>, shutdown: &Shutdown) {
+        let (reader, shutdown) = (reader.clone(), shutdown.clone());
         spawn_local(async move {
-            select(pin!(self.run(&registry)), pin!(shutdown.requested())).await;
+            select(pin!(self.run(&reader)), pin!(shutdown.requested())).await;
         });
     }
 
-    async fn run(&self, registry: &Registry) {
-        let Reader { feed, entry, revision } = self;
+    async fn run(&self, reader: &ObjectReader) {
+        let Filler { feed, entry, revision } = self;
         let directory = entry.directory("");
-        let watched = registry.storage.watch(directory.as_bytes(), false, revision + 1).await;
+        let watched = reader.storage.watch(directory.as_bytes(), false, revision + 1).await;
         let Ok(mut changes) = watched else { return };
         let mut used_ms = timer::monotonic_ms();
         let mut backfill_until_ms = Some(used_ms + FEED_BACKFILL_WINDOW_MS);
@@ -69,10 +69,10 @@ impl Reader {
             }
             match happened {
                 Some(Ok(mut batch)) => {
-                    if convert_changes(registry, entry, &mut batch.changes, true).await.is_err() {
+                    if convert_changes(reader, entry, &mut batch.changes, true).await.is_err() {
                         return;
                     }
-                    take(feed, entry, registry, batch).await;
+                    take(feed, entry, reader, batch).await;
                 }
                 Some(Err(_)) => return,
                 None => {
@@ -87,7 +87,7 @@ impl Reader {
 }
 
 /// Adds changes in slices, so that watches run before the feed evicts them.
-async fn take(feed: &SharedFeed, entry: &Entry, registry: &Registry, batch: Changes) {
+async fn take(feed: &SharedFeed, entry: &Entry, reader: &ObjectReader, batch: Changes) {
     watch_cache::count(&CHANGES, entry, batch.changes.len());
     let mut changes = batch.changes.into_iter().peekable();
     while changes.peek().is_some() {
@@ -98,7 +98,7 @@ async fn take(feed: &SharedFeed, entry: &Entry, registry: &Registry, batch: Chan
         }) {
             slice.push(change);
         }
-        let mut woken = feed.append(slice.into_iter(), entry, registry).into_iter();
+        let mut woken = feed.append(slice.into_iter(), entry, reader).into_iter();
         watch_cache::count(&WAKE_UPS, entry, woken.len());
         loop {
             woken.by_ref().take(FEED_WAKE_UPS).for_each(Waker::wake);

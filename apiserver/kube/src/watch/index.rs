@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use super::event::Event;
 use super::feed::Filter;
-use crate::registry::Registry;
 use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 
 /// Subscriber slots by required value.
 type Buckets = HashMap<String, Vec<usize>>;
@@ -79,7 +79,7 @@ impl Index {
         &self,
         event: &Event,
         entry: &Entry,
-        registry: &Registry,
+        reader: &ObjectReader,
     ) -> Vec<usize> {
         let mut found = Vec::new();
         let (directory, name) = event.split_key();
@@ -92,11 +92,11 @@ impl Index {
             found.extend(unlabelled.into_iter().flatten());
             // Labels are read only if some watch selects by label.
             if buckets.len() > usize::from(unlabelled.is_some()) {
-                look_up(buckets, event.labels(entry, registry).ok(), &mut found);
+                look_up(buckets, event.labels(entry, reader).ok(), &mut found);
             }
         }
         for (field, buckets) in &self.fields {
-            look_up(buckets, event.values_of(field, entry, registry).ok(), &mut found);
+            look_up(buckets, event.values_of(field, entry, reader).ok(), &mut found);
         }
         found
     }

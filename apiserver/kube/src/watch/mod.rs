@@ -11,11 +11,15 @@ mod feed;
 #[cfg(test)]
 mod feed_tests;
 mod feeds;
-mod index;
 mod filler;
+mod index;
 mod stream;
 
 pub use feed::{Feed, Interest};
 pub(crate) use feeds::FeedTable;
 pub use feeds::Feeds;
-pub use stream::{WatchRequest, open};
+pub use stream::WatchRequest;
+pub(crate) use stream::start;
+
+#[doc(hidden)]
+pub use crate::compat::reads::watch as open;

@@ -25,16 +25,18 @@ use super::bookmarks::Bookmarks;
 use super::event::{Event, convert_changes};
 use super::events::{EventWriter, write_error};
 use super::feed::{Feed, Interest, Step, Subscription};
+use super::feeds::Feeds;
+use crate::catalog::Target;
 use crate::fairness::Held;
 use crate::fairness::shared::Counted;
 use crate::limits::LIST_CHUNK_BYTES;
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::{CHANGES, EVENTS};
+use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
 use crate::reader::selection::Selection;
-use crate::registry::{Registry, Target, storage_error};
 use crate::response::shape::IncludeObject;
-use crate::storage::{ChangeStream, Changes, StorageError, Stored};
+use crate::storage::{ChangeStream, Changes, StorageError, Stored, storage_error};
 
 /// A watch request.
 pub struct WatchRequest {
@@ -51,7 +53,8 @@ pub struct WatchRequest {
 }
 
 struct Watch {
-    registry: Rc<Registry>,
+    reader: Rc<ObjectReader>,
+    feeds: Rc<Feeds>,
     request: WatchRequest,
     selection: Rc<Selection>,
     /// The state that the watch starts from, while it is being sent.
@@ -95,7 +98,7 @@ enum Happened {
 }
 
 struct Initial {
-    reader: ListReader,
+    chunks: ListReader,
     /// The unsent objects of the current chunk.
     rest: vec::IntoIter<Stored>,
     /// Whether a bookmark marks the end of the initial events.
@@ -103,8 +106,9 @@ struct Initial {
 }
 
 /// Starts a watch. Failures before the response starts are errors. Later ones are ERROR events.
-pub async fn open(
-    registry: Rc<Registry>,
+pub(crate) async fn start(
+    reader: Rc<ObjectReader>,
+    feeds: Rc<Feeds>,
     request: WatchRequest,
     shutdown: Shutdown,
 ) -> Result<impl Stream<Item = Result<Bytes, BoxError>> + use<>, ApiError> {
@@ -114,17 +118,17 @@ pub async fn open(
     let mut initial = None;
     let mut start_revision = version + 1;
     if wants_state {
-        registry.wait_for(&request.target.entry.directory(""), version).await?;
+        reader.wait_for(&request.target.entry.directory(""), version).await?;
         let options = ListOptions {
             labels: request.options.labels.clone(),
             fields: request.options.fields.clone(),
             resource_version: request.options.resource_version.filter(|version| *version == 0),
             ..ListOptions::default()
         };
-        let reader = ListReader::open(registry.clone(), request.target.clone(), options).await?;
-        start_revision = reader.revision() + 1;
+        let chunks = ListReader::start(reader.clone(), request.target.clone(), options).await?;
+        start_revision = chunks.revision() + 1;
         let bookmark = request.options.send_initial_events && request.options.allow_bookmarks;
-        initial = Some(Box::new(Initial { reader, rest: vec::IntoIter::default(), bookmark }));
+        initial = Some(Box::new(Initial { chunks, rest: vec::IntoIter::default(), bookmark }));
     }
     let now_ms = timer::monotonic_ms();
     let seconds = request.options.timeout_seconds.filter(|seconds| *seconds > 0);
@@ -135,7 +139,8 @@ pub async fn open(
             .ending_at(now_ms, deadline_ms);
     // Boxed, because it is moved with every event.
     let mut watch = Box::new(Watch {
-        registry,
+        reader,
+        feeds,
         request,
         selection,
         initial,
@@ -195,7 +200,7 @@ impl Watch {
         } else {
             target.entry.directory(&target.namespace)
         };
-        let storage = &self.registry.storage;
+        let storage = &self.reader.storage;
         match storage.watch(range.as_bytes(), single, self.start_revision).await {
             Ok(changes) => {
                 self.source = Source::Own(changes);
@@ -230,7 +235,7 @@ impl Watch {
         let entry = &self.request.target.entry;
         let Some(custom) = &entry.custom else { return false };
         let row = &entry.resource;
-        match self.registry.catalog.find(&row.group, &row.version, &row.plural) {
+        match self.reader.catalog.find(&row.group, &row.version, &row.plural) {
             Some(current) => !current
                 .custom
                 .as_ref()
@@ -265,7 +270,7 @@ impl Watch {
                 Happened::Changes(Ok(mut batch)) => {
                     let (entry, selects) =
                         (&self.request.target.entry, !self.selection.selects_all());
-                    Box::pin(convert_changes(&self.registry, entry, &mut batch.changes, selects))
+                    Box::pin(convert_changes(&self.reader, entry, &mut batch.changes, selects))
                         .await?;
                     self.write_changes(batch, &mut out)?;
                 }
@@ -333,7 +338,7 @@ impl Watch {
 
     /// Resumes from the resource's feed if that has all later changes, which the store may have compacted.
     fn join_running_feed(&mut self) -> bool {
-        let feed = self.registry.feeds.running(&self.request.target.entry);
+        let feed = self.feeds.running(&self.request.target.entry);
         if let Some(feed) = feed.filter(|_| self.initial.is_none()) {
             self.join(&feed, self.start_revision - 1);
         }
@@ -344,25 +349,25 @@ impl Watch {
     /// Joins the feed without reading the store, if the feed has or can get the changes to resume
     /// with.
     async fn resume(&mut self) {
-        let (registry, entry) = (&self.registry, &self.request.target.entry);
-        if !registry.feeds.can_backfill() {
+        let (reader, entry) = (&self.reader, &self.request.target.entry);
+        if !self.feeds.can_backfill() {
             return;
         }
         let after = self.start_revision - 1;
-        let revision = registry.storage.revision(entry.directory("").as_bytes());
-        let feed = registry.feeds.of(registry, entry, revision, &self.shutdown);
-        backfill::request(&feed, registry, after, &self.shutdown).await;
+        let revision = reader.storage.revision(entry.directory("").as_bytes());
+        let feed = self.feeds.of(reader, entry, revision, &self.shutdown);
+        backfill::request(&feed, reader, after, &self.shutdown).await;
         self.join(&feed, after);
     }
 
     /// Switches to the shared feed once this watch has caught up with the store.
     fn share(&mut self) {
         let Source::Own(changes) = &self.source else { return };
-        let (registry, entry) = (&self.registry, &self.request.target.entry);
+        let (reader, entry) = (&self.reader, &self.request.target.entry);
         let Some(revision) = changes.synced_revision() else { return };
         // The client's resourceVersion may be ahead of this member.
-        let known = revision.min(registry.storage.revision(entry.directory("").as_bytes()));
-        let feed = registry.feeds.of(registry, entry, known, &self.shutdown);
+        let known = revision.min(reader.storage.revision(entry.directory("").as_bytes()));
+        let feed = self.feeds.of(reader, entry, known, &self.shutdown);
         self.join(&feed, revision.max(self.start_revision - 1));
     }
 
@@ -373,7 +378,7 @@ impl Watch {
             directory: entry.directory(namespace),
             everywhere: namespace.is_empty() || !entry.resource.namespaced,
         };
-        if let Some(subscription) = feed.join(interest, after, &self.registry) {
+        if let Some(subscription) = feed.join(interest, after, &self.reader) {
             self.source = Source::Shared(subscription);
         }
     }
@@ -415,7 +420,7 @@ impl Watch {
 
     fn writer<'a>(&'a self, columns_sent: &'a mut bool) -> EventWriter<'a> {
         EventWriter {
-            registry: &self.registry,
+            reader: &self.reader,
             entry: &self.request.target.entry,
             selection: &self.selection,
             representation: self.request.representation,
@@ -432,7 +437,7 @@ impl Watch {
             && let Some(mut initial) = self.initial.take()
         {
             if initial.rest.len() == 0 {
-                initial.rest = initial.reader.next_chunk().await?.unwrap_or_default().into_iter();
+                initial.rest = initial.chunks.next_chunk().await?.unwrap_or_default().into_iter();
             }
             let mut writer = self.writer(&mut columns_sent);
             if initial.rest.len() > 0 {

@@ -8,9 +8,8 @@ use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Route};
 
-use super::{Callee, CalleeLocation, ServiceAddress, resolve, response};
+use super::{Callee, CalleeLocation, Network, ServiceAddress, response};
 use crate::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
-use crate::registry::Registry;
 use crate::storage::time_left;
 
 const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
@@ -21,9 +20,9 @@ impl Callee {
     ///
     /// # Errors
     /// There is no response, or it is not JSON.
-    pub async fn call(
+    pub(crate) async fn post(
         &self,
-        registry: &Registry,
+        network: &dyn Network,
         review: &Value,
         timeout: Duration,
         sends_timeout: bool,
@@ -40,7 +39,8 @@ impl Callee {
         let (url, address) = match &self.location {
             CalleeLocation::Url { .. } => (display_url.clone(), None),
             CalleeLocation::Service { namespace, name, port, path } => {
-                match resolve(registry, namespace, name, *port)
+                match network
+                    .resolve(namespace, name, *port)
                     .await
                     .map_err(|reason| failed(&reason))?
                 {
@@ -63,7 +63,7 @@ impl Callee {
         let route = Route { address, tls: self.tls.clone() };
         let bounds =
             Bounds { timeout, answer_bytes: WEBHOOK_RESPONSE_BYTES, redirects: WEBHOOK_REDIRECTS };
-        let response = registry.client.fetch(request, &route, bounds).await;
+        let response = network.http().fetch(request, &route, bounds).await;
         let response = response.map_err(|error| failed(&error.failure.to_string()))?;
         response::read(&response)
     }

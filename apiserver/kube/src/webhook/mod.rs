@@ -2,6 +2,7 @@
 //! conversion, and [`Reviewer`] for authentication, authorization and audit.
 
 mod call;
+mod network;
 mod response;
 mod review_cache;
 mod reviewer;
@@ -16,9 +17,10 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_net::client::TlsOptions;
 
+pub(crate) use self::network::Network;
+pub use self::network::ServiceAddress;
 pub use self::review_cache::ReviewCache;
 pub use self::reviewer::Reviewer;
-pub use crate::services::{ServiceAddress, resolve};
 
 /// A webhook's `clientConfig`: its location and CA bundle.
 #[derive(Debug, Clone)]

@@ -12,7 +12,7 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_resources::expressions::{Expression, ExpressionError, REQUEST_RESOURCE};
 
-use super::attributes::{Attributes, VersionedObjects};
+use super::attributes::{AdmissionRequest, VersionedObjects};
 use super::authorizer::CelAuthorizer;
 
 /// The values that expressions can read from a request.
@@ -32,7 +32,7 @@ const HIDDEN_METADATA: [&str; 3] = ["managedFields", "ownerReferences", "selfLin
 
 impl<'a> Inputs<'a> {
     pub fn new(
-        request: &'a Attributes<'_>,
+        request: &'a AdmissionRequest<'_>,
         versioned: &'a VersionedObjects,
         namespace: Option<&Object>,
         params: Option<&'a Object>,
@@ -49,7 +49,7 @@ impl<'a> Inputs<'a> {
             request: request.request(&versioned.entry),
             namespace,
             params,
-            rights: CelAuthorizer::new(request.registry, request.user),
+            rights: CelAuthorizer::new(&request.admission().authorization, request.user),
             of_request: ResourceAttributes {
                 group: &request.target.entry.resource.group,
                 resource: &request.target.entry.resource.plural,

@@ -10,11 +10,14 @@ use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::schema::{GroupVersionKind, Resource};
 use mainstay_machinery::status::{ApiError, Named};
 
+use crate::admission::Admission;
 use crate::authn::User;
+use crate::catalog::{Entry, Target};
 use crate::limits::INLINE_CEL_COST;
-use crate::catalog::Entry;
 use crate::write_context::Warnings;
-use crate::registry::{Registry, Target};
+
+#[doc(hidden)]
+pub use crate::compat::admission::Attributes;
 
 pub const NAMESPACES: Named<'static> = Named { group: "", kind: "namespaces" };
 
@@ -39,9 +42,9 @@ impl Operation {
     }
 }
 
-/// The attributes of a request, except for its objects.
-pub struct Attributes<'a> {
-    pub registry: &'a Registry,
+/// The attributes of a request, except for its objects. A reference to one with any `S` coerces to the
+/// default.
+pub struct AdmissionRequest<'a, S: ?Sized = dyn AsRef<Admission> + 'a> {
     pub operation: Operation,
     pub target: &'a Target,
     /// The name in the request; empty when the server generates it.
@@ -56,6 +59,8 @@ pub struct Attributes<'a> {
     namespace: OnceCell<Rc<Object>>,
     /// The work that expressions may still do on the executor.
     pub(super) inline_budget: Cell<Budget>,
+    /// Leads to the [`Admission`]. Its name is a released one.
+    pub registry: S,
 }
 
 /// The incoming object (`None` for a delete) and the stored one.
@@ -73,16 +78,22 @@ pub struct VersionedObjects {
     pub old: Option<Object>,
 }
 
-impl<'a> Attributes<'a> {
+impl AsRef<Admission> for Admission {
+    fn as_ref(&self) -> &Admission {
+        self
+    }
+}
+
+impl<'a, S> AdmissionRequest<'a, S> {
     pub fn new(
-        registry: &'a Registry,
+        admission: S,
         operation: Operation,
         target: &'a Target,
         user: &'a User,
         notes: &'a Warnings,
-    ) -> Attributes<'a> {
-        Attributes {
-            registry,
+    ) -> AdmissionRequest<'a, S> {
+        AdmissionRequest {
+            registry: admission,
             operation,
             target,
             name: target.name.to_string(),
@@ -94,6 +105,12 @@ impl<'a> Attributes<'a> {
             namespace: OnceCell::new(),
             inline_budget: Cell::new(Budget::new(INLINE_CEL_COST)),
         }
+    }
+}
+
+impl<S: AsRef<Admission> + ?Sized> AdmissionRequest<'_, S> {
+    pub(crate) fn admission(&self) -> &Admission {
+        self.registry.as_ref()
     }
 
     fn resource(&self) -> &Resource {
@@ -122,7 +139,7 @@ impl<'a> Attributes<'a> {
     pub fn equivalents(&self) -> &[Rc<Entry>] {
         self.equivalents.get_or_init(|| {
             let part = &self.target.subresource;
-            let mut others = self.registry.catalog.equivalents(&self.target.entry);
+            let mut others = self.admission().lister.catalog().equivalents(&self.target.entry);
             others.retain(|entry| part.is_empty() || entry.has_subresource(part));
             others
         })
@@ -145,7 +162,7 @@ impl<'a> Attributes<'a> {
         if let Some(known) = self.namespace.get() {
             return Ok(known.clone());
         }
-        let found = self.registry.lister().find("", "namespaces", "", name).await?;
+        let found = self.admission().lister.find("", "namespaces", "", name).await?;
         let found = found.ok_or_else(|| ApiError::not_found(NAMESPACES, name))?;
         Ok(self.namespace.get_or_init(|| found).clone())
     }
@@ -189,7 +206,7 @@ impl<'a> Attributes<'a> {
         let has_own_kind = self.kind_in(from) != from.gvk();
         match Rc::ptr_eq(from, to) || has_own_kind {
             true => Ok(object),
-            false => self.registry.convert(from, to, object).await,
+            false => self.admission().lister.convert(from, to, object).await,
         }
     }
 

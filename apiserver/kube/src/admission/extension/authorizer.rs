@@ -11,9 +11,7 @@ use std::rc::Rc;
 use mainstay_cel::{Attributes as CelAttributes, Authorizer, Decision};
 
 use crate::authn::{SERVICE_ACCOUNT_PREFIX, User};
-use crate::authz::authorizers::{decide, decide_at_once};
-use crate::authz::{Attributes, authorizers};
-use crate::registry::Registry;
+use crate::authz::{Attributes, Authorization, authorizers};
 
 /// Asynchronous checks for one object and one policy. More than the cost budget allows.
 const MAX_DEFERRED_CHECKS: usize = 100;
@@ -21,7 +19,7 @@ const MAX_DEFERRED_CHECKS: usize = 100;
 #[derive(Clone)]
 pub(super) struct CelAuthorizer<'a> {
     /// `None` on another thread.
-    registry: Option<&'a Registry>,
+    authorization: Option<&'a Authorization>,
     user: &'a User,
     checks: Rc<RefCell<DeferredChecks>>,
 }
@@ -114,13 +112,13 @@ fn checks(decision: authorizers::Decision) -> Decision {
 }
 
 impl<'a> CelAuthorizer<'a> {
-    pub(super) fn new(registry: &'a Registry, user: &'a User) -> CelAuthorizer<'a> {
-        CelAuthorizer { registry: Some(registry), user, checks: Rc::default() }
+    pub(super) fn new(authorization: &'a Authorization, user: &'a User) -> CelAuthorizer<'a> {
+        CelAuthorizer { authorization: Some(authorization), user, checks: Rc::default() }
     }
 
     /// An authorizer for another thread, which knows only the decisions in `checks`.
     pub(super) fn detached(user: &'a User, checks: DeferredChecks) -> CelAuthorizer<'a> {
-        CelAuthorizer { registry: None, user, checks: Rc::new(RefCell::new(checks)) }
+        CelAuthorizer { authorization: None, user, checks: Rc::new(RefCell::new(checks)) }
     }
 
     pub(super) fn take_checks(&self) -> DeferredChecks {
@@ -134,10 +132,12 @@ impl<'a> CelAuthorizer<'a> {
     /// Resolves the check that the last evaluation deferred. Returns false if there is none.
     pub(super) async fn resolve_pending(&self) -> bool {
         let pending = self.checks.borrow_mut().pending.take();
-        let (Some(check), Some(registry)) = (pending, self.registry) else { return false };
+        let (Some(check), Some(authorization)) = (pending, self.authorization) else {
+            return false;
+        };
         let account = check.account();
         let user = account.as_ref().unwrap_or(self.user);
-        let decision = decide(registry, user, &check.attributes()).await;
+        let decision = authorization.decide(user, &check.attributes()).await;
         self.checks.borrow_mut().decisions.insert(check, checks(decision));
         true
     }
@@ -148,8 +148,9 @@ impl Authorizer for CelAuthorizer<'_> {
         let check = Check::new(account, query);
         let account = check.account();
         let user = account.as_ref().unwrap_or(self.user);
-        let decide = |registry| decide_at_once(registry, user, &check.attributes());
-        if let Some(decision) = self.registry.and_then(decide) {
+        let decide =
+            |authorization: &Authorization| authorization.decide_at_once(user, &check.attributes());
+        if let Some(decision) = self.authorization.and_then(decide) {
             return checks(decision);
         }
         let mut known = self.checks.borrow_mut();

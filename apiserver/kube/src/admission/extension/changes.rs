@@ -4,9 +4,10 @@ use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::patch::apply::check_managed_fields;
 
-use super::attributes::Attributes;
+use super::attributes::AdmissionRequest;
+use crate::admission::Admission;
 use crate::catalog::Entry;
-use crate::registry::offload::{is_large, is_large_value};
+use crate::slices::{is_large, is_large_value};
 
 const BAD_MANAGERS: &str = ".metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: ";
 
@@ -17,7 +18,7 @@ pub(crate) enum ChangeError<E> {
     Decode(String),
 }
 
-impl Attributes<'_> {
+impl<S: AsRef<Admission> + ?Sized> AdmissionRequest<'_, S> {
     /// Decodes and defaults `changed`, a mutation of `before`, as if a client had sent it.
     pub fn read_changed(
         &self,
@@ -50,7 +51,7 @@ impl Attributes<'_> {
         };
         let (changed, warning) = if is_large(before) || is_large_value(patch) {
             let (entry, before, patch) = (entry.detached(), before.clone(), patch.clone());
-            self.registry.slices.offload(move || work(&entry, &before, &patch)).await?
+            self.admission().slices.offload(move || work(&entry, &before, &patch)).await?
         } else {
             work(entry, before, patch)?
         };

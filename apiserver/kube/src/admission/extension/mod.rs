@@ -12,6 +12,8 @@ mod phases;
 pub mod reinvocation;
 pub mod sync;
 
+use std::rc::Rc;
+
 use mainstay_machinery::object::Object;
 
 use self::cache::{ConfigCache, Policies};
@@ -22,15 +24,23 @@ pub const GROUP: &str = "admissionregistration.k8s.io";
 /// One core's cache of all webhooks and policies.
 #[derive(Debug, Default)]
 pub struct Extensions {
-    /// `--enable-aggregator-routing`.
-    pub(crate) routes_to_endpoints: std::cell::Cell<bool>,
-    mutating_policies: Policies,
-    mutating_webhooks: ConfigCache<Hook>,
-    validating_policies: Policies,
-    validating_webhooks: ConfigCache<Hook>,
+    mutating_policies: Rc<Policies>,
+    mutating_webhooks: Rc<ConfigCache<Hook>>,
+    validating_policies: Rc<Policies>,
+    validating_webhooks: Rc<ConfigCache<Hook>>,
 }
 
 impl Extensions {
+    /// Another handle of the same cache.
+    pub(crate) fn share(&self) -> Extensions {
+        Extensions {
+            mutating_policies: self.mutating_policies.clone(),
+            mutating_webhooks: self.mutating_webhooks.clone(),
+            validating_policies: self.validating_policies.clone(),
+            validating_webhooks: self.validating_webhooks.clone(),
+        }
+    }
+
     /// Makes requests wait for the initial sync.
     pub fn expect(&self) {
         self.mutating_policies.bound.expect();

@@ -3,15 +3,16 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::attributes::{Attributes, Objects};
+use mainstay_engine::runtime::timer;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::ApiError;
+
+use super::attributes::{AdmissionRequest, Objects};
 use super::cache::ConfigCache;
 use super::reinvocation::Rounds;
 use super::{Extensions, GROUP};
 use crate::admission::plugins::Plugin;
 use crate::admission::{policy, webhook};
-use mainstay_engine::runtime::timer;
-use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
 
 /// How long a request waits for the initial sync, as in kube-apiserver.
 const READY_WAIT: Duration = Duration::from_secs(10);
@@ -19,7 +20,7 @@ const READY_STEP: Duration = Duration::from_millis(10);
 
 impl Extensions {
     /// Whether no rule matches this request, regardless of its objects.
-    pub fn ignore(&self, request: &Attributes<'_>) -> bool {
+    pub fn ignore(&self, request: &AdmissionRequest<'_>) -> bool {
         let policies = [&self.mutating_policies.bound, &self.validating_policies.bound];
         let hooks = [&self.mutating_webhooks, &self.validating_webhooks];
         policies
@@ -33,7 +34,7 @@ impl Extensions {
     /// Runs one round of mutating policies and webhooks. Returns whether the object changed.
     pub async fn change(
         &self,
-        request: &Attributes<'_>,
+        request: &AdmissionRequest<'_>,
         object: &mut Option<Object>,
         old: Option<&Object>,
         rounds: &mut Rounds,
@@ -53,7 +54,7 @@ impl Extensions {
     /// Runs the validating policies and webhooks.
     pub async fn check(
         &self,
-        request: &Attributes<'_>,
+        request: &AdmissionRequest<'_>,
         objects: Objects<'_>,
     ) -> Result<(), ApiError> {
         if is_on(request, Plugin::ValidatingAdmissionPolicy) {
@@ -68,7 +69,7 @@ impl Extensions {
     }
 }
 
-fn is_on(request: &Attributes<'_>, plugin: Plugin) -> bool {
+fn is_on(request: &AdmissionRequest<'_>, plugin: Plugin) -> bool {
     let row = &request.target.entry.resource;
     let is_exempt = match plugin {
         Plugin::MutatingAdmissionPolicy | Plugin::ValidatingAdmissionPolicy => {
@@ -77,7 +78,7 @@ fn is_on(request: &Attributes<'_>, plugin: Plugin) -> bool {
         // A broken webhook must not prevent its own repair.
         _ => row.group == GROUP,
     };
-    !is_exempt && request.registry.admission.enabled.has(plugin)
+    !is_exempt && request.admission().settings.enabled.has(plugin)
 }
 
 /// Policies guard webhook configurations, but not themselves. Nor do they see token and access reviews,
@@ -92,7 +93,7 @@ fn is_exempt_from_policies(group: &str, plural: &str) -> bool {
 
 impl<T> ConfigCache<T> {
     /// The configuration. Waits for the initial sync, so that no request bypasses it at startup.
-    async fn get(&self, request: &Attributes<'_>) -> Result<Rc<[T]>, ApiError> {
+    async fn get(&self, request: &AdmissionRequest<'_>) -> Result<Rc<[T]>, ApiError> {
         let steps = READY_WAIT.as_millis() / READY_STEP.as_millis();
         for _ in 0..steps {
             if self.is_synced() {

@@ -14,12 +14,14 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use super::GROUP;
+use crate::admission::Admission;
 use crate::admission::policy::definition::Policy;
 use crate::admission::webhook::hook::Hook;
-use crate::informer;
 use crate::informer::Event;
 use crate::limits::INLINE_EXPRESSION_BYTES;
-use crate::registry::Registry;
+
+#[doc(hidden)]
+pub use crate::compat::admission::sync_extensions as run;
 
 const PLURALS: [&str; 6] = [
     "mutatingadmissionpolicies",
@@ -30,43 +32,47 @@ const PLURALS: [&str; 6] = [
     "validatingwebhookconfigurations",
 ];
 
-/// Watches the configuration until shutdown.
-pub async fn run(registry: &Registry, shutdown: &Shutdown) {
-    // Requests must not wait for a resource that `--runtime-config` disables.
-    for plural in
-        PLURALS.iter().filter(|plural| registry.catalog.entry(GROUP, "v1", plural).is_none())
-    {
-        registry.extensions.set(plural, &[]);
+impl Admission {
+    /// Watches the configuration until shutdown.
+    pub(crate) async fn sync_extensions(&self, shutdown: &Shutdown) {
+        // Requests must not wait for a resource that `--runtime-config` disables.
+        for plural in PLURALS
+            .iter()
+            .filter(|plural| self.lister.catalog().entry(GROUP, "v1", plural).is_none())
+        {
+            self.extensions.set(plural, &[]);
+        }
+        // By resource and name.
+        let known = RefCell::<BTreeMap<String, BTreeMap<String, Object>>>::default();
+        // The resources that wait for the compiler. The one that it works on may be queued again.
+        let (queued, compiling) = (RefCell::new(BTreeSet::new()), RefCell::new(None));
+        let (queue, mut next) = mpsc::unbounded::<String>();
+        let objects_of =
+            |plural: &str| known.borrow()[plural].values().cloned().collect::<Vec<_>>();
+        let informing = self.lister.inform(shutdown, GROUP, &PLURALS, |entry, change| {
+            let plural = &entry.resource.plural;
+            if !apply(known.borrow_mut().entry(plural.clone()).or_default(), change) {
+                return;
+            }
+            let all = objects_of(plural);
+            let is_waiting =
+                queued.borrow().contains(plural) || compiling.borrow().as_ref() == Some(plural);
+            if !is_waiting && !is_slow_to_compile(&all) {
+                self.extensions.set(plural, &all);
+            } else if queued.borrow_mut().insert(plural.clone()) {
+                queue.unbounded_send(plural.clone()).expect("the receiver lives as long");
+            }
+        });
+        let compiler = async {
+            while let Some(plural) = next.next().await {
+                queued.borrow_mut().remove(&plural);
+                compiling.replace(Some(plural.clone()));
+                set_compiling_elsewhere(self, &plural, objects_of(&plural)).await;
+                compiling.replace(None);
+            }
+        };
+        select(pin!(informing), pin!(compiler)).await;
     }
-    // By resource and name.
-    let known = RefCell::<BTreeMap<String, BTreeMap<String, Object>>>::default();
-    // The resources that wait for the compiler. The one that it works on may be queued again.
-    let (queued, compiling) = (RefCell::new(BTreeSet::new()), RefCell::new(None));
-    let (queue, mut next) = mpsc::unbounded::<String>();
-    let objects_of = |plural: &str| known.borrow()[plural].values().cloned().collect::<Vec<_>>();
-    let informing = informer::run(registry, shutdown, GROUP, &PLURALS, |entry, change| {
-        let plural = &entry.resource.plural;
-        if !apply(known.borrow_mut().entry(plural.clone()).or_default(), change) {
-            return;
-        }
-        let all = objects_of(plural);
-        let is_waiting =
-            queued.borrow().contains(plural) || compiling.borrow().as_ref() == Some(plural);
-        if !is_waiting && !is_slow_to_compile(&all) {
-            registry.extensions.set(plural, &all);
-        } else if queued.borrow_mut().insert(plural.clone()) {
-            queue.unbounded_send(plural.clone()).expect("the receiver lives as long");
-        }
-    });
-    let compiler = async {
-        while let Some(plural) = next.next().await {
-            queued.borrow_mut().remove(&plural);
-            compiling.replace(Some(plural.clone()));
-            set_compiling_elsewhere(registry, &plural, objects_of(&plural)).await;
-            compiling.replace(None);
-        }
-    };
-    select(pin!(informing), pin!(compiler)).await;
 }
 
 /// Returns whether the set is complete afterwards.
@@ -100,21 +106,21 @@ fn is_slow_to_compile(objects: &[Object]) -> bool {
 }
 
 /// Like [`Extensions::set`](super::Extensions::set), with the compilation on another thread.
-async fn set_compiling_elsewhere(registry: &Registry, plural: &str, objects: Vec<Object>) {
-    let extensions = &registry.extensions;
+async fn set_compiling_elsewhere(admission: &Admission, plural: &str, objects: Vec<Object>) {
+    let extensions = &admission.extensions;
     let (policies, hooks) = match plural.starts_with("mutating") {
         true => (&extensions.mutating_policies, &extensions.mutating_webhooks),
         false => (&extensions.validating_policies, &extensions.validating_webhooks),
     };
     if plural.ends_with("webhookconfigurations") {
         let compile = move || objects.iter().flat_map(Hook::read_all).collect();
-        return hooks.set(registry.slices.offload(compile).await);
+        return hooks.set(admission.slices.offload(compile).await);
     }
     if plural.ends_with("policies") {
         let new: Vec<_> =
             objects.iter().filter(|one| !policies.has_compiled(one)).cloned().collect();
         let compile = move || Vec::from_iter(new.into_iter().map(|one| (Policy::read(&one), one)));
-        for (policy, object) in registry.slices.offload(compile).await {
+        for (policy, object) in admission.slices.offload(compile).await {
             policies.add_compiled(&object, policy);
         }
     }
@@ -141,10 +147,14 @@ mod tests {
             is_slow_to_compile(std::slice::from_ref(&long)) && !is_slow_to_compile(&[policy(9)])
         );
         let world = World::new();
-        let extensions = &world.0.extensions;
+        let extensions = &world.0.admission.extensions;
         let binding = into_object(json!({"spec": {"policyName": "p"}}));
         extensions.set("validatingadmissionpolicybindings", &[binding]);
-        done(set_compiling_elsewhere(&world.0, "validatingadmissionpolicies", vec![long.clone()]));
+        done(set_compiling_elsewhere(
+            &world.0.admission,
+            "validatingadmissionpolicies",
+            vec![long.clone()],
+        ));
         assert!(
             extensions.validating_policies.has_compiled(&long) && !extensions.refuses_nothing()
         );

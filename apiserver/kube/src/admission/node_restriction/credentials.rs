@@ -89,7 +89,7 @@ async fn authorize_audience(request: WriteRequest<'_>, audience: &str) -> Result
         ..Attributes::default()
     };
     let user = &request.context.user;
-    let decision = request.server.authorize(user, &attributes).await;
+    let decision = request.authorize(user, &attributes).await;
     if decision.is_allowed() {
         return Ok(());
     }

@@ -12,8 +12,8 @@ use mainstay_machinery::status::{ApiError, quoted};
 use super::attempt::WriteRequest;
 use crate::authn::User;
 use crate::authz::node::{LEASE_NAMESPACE, node_of};
+use crate::catalog::Target;
 use crate::lister::Lister;
-use crate::registry::Target;
 
 const CLAIM_STATUS_ONLY: &str = "may only update PVC status";
 

@@ -14,7 +14,7 @@ fn owners(object: &Object) -> &[Value] {
 }
 
 async fn is_authorized(attempt: WriteRequest<'_>, attributes: Attributes<'_>) -> bool {
-    attempt.server.authorize(&attempt.context.user, &attributes).await.is_allowed()
+    attempt.authorize(&attempt.context.user, &attributes).await.is_allowed()
 }
 
 pub(in super::super) async fn check(

@@ -3,12 +3,12 @@
 use mainstay_json::json;
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
-use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::{ApiError, Named};
 
 use super::super::attempt::WriteRequest;
-use crate::authn::User;
-use crate::registry::Target;
+use crate::admission::Admission;
+use crate::admission::plugins::Plugin;
+use crate::catalog::Target;
 use crate::write_context::WriteContext;
 
 pub(in super::super) fn everything(
@@ -44,34 +44,35 @@ pub(in super::super) async fn absent_namespace(attempt: WriteRequest<'_>) -> Res
     Err(ApiError::not_found(Named { group: "", kind: "namespaces" }, name))
 }
 
-/// NamespaceAutoProvision: creates the object's namespace if it does not exist.
-pub(in super::super) async fn make_namespace(attempt: WriteRequest<'_>) -> Result<(), ApiError> {
-    let name = &attempt.target.namespace;
-    let catalog = attempt.lister.catalog();
-    let Some(entry) = catalog.entry("", "v1", "namespaces") else { return Ok(()) };
-    if attempt.context.options.dry_run
-        || !attempt.target.entry.resource.namespaced
-        || attempt.lister.find("", "namespaces", "", name).await?.is_some()
-    {
-        return Ok(());
+impl Admission {
+    pub(crate) fn provisions_namespaces(&self) -> bool {
+        self.settings.enabled.has(Plugin::NamespaceAutoProvision)
     }
-    let target = Target {
-        entry: entry.clone(),
-        namespace: "".into(),
-        name: name.clone(),
-        subresource: "".into(),
-    };
-    let context = WriteContext {
-        options: WriteOptions::default(),
-        field_manager: "kube-apiserver".to_owned(),
-        now: attempt.context.now,
-        warnings: Default::default(),
-        user: User::server().into(),
-    };
-    let namespace =
-        into_object(json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}));
-    match attempt.server.provision(&target, namespace, &context).await {
-        Err(error) if error.status().reason != "AlreadyExists" => Err(error),
-        _ => Ok(()),
+
+    /// NamespaceAutoProvision: the namespace to create before an object of `target`, if it is missing.
+    pub(crate) async fn missing_namespace(
+        &self,
+        target: &Target,
+        context: &WriteContext,
+    ) -> Result<Option<(Target, Object)>, ApiError> {
+        let name = &target.namespace;
+        let Some(entry) = self.lister.catalog().entry("", "v1", "namespaces") else {
+            return Ok(None);
+        };
+        if context.options.dry_run
+            || !target.entry.resource.namespaced
+            || self.lister.find("", "namespaces", "", name).await?.is_some()
+        {
+            return Ok(None);
+        }
+        let target = Target {
+            entry: entry.clone(),
+            namespace: "".into(),
+            name: name.clone(),
+            subresource: "".into(),
+        };
+        let namespace =
+            json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
+        Ok(Some((target, into_object(namespace))))
     }
 }

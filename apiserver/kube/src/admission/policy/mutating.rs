@@ -13,7 +13,7 @@ use super::metrics;
 use super::mutation::{MutationError, change};
 use super::params::{self, PolicyMatch};
 use crate::admission::extension::activation::Inputs;
-use crate::admission::extension::attributes::{Attributes, Objects};
+use crate::admission::extension::attributes::{AdmissionRequest, Objects};
 use crate::admission::extension::reinvocation::Rounds;
 use crate::catalog::Entry;
 
@@ -38,7 +38,7 @@ impl Invocation<'_> {
 /// Runs all matching policies. Returns whether the object changed.
 pub async fn run(
     policies: &[Bound],
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     object: &mut Option<Object>,
     old: Option<&Object>,
     rounds: &mut Rounds,
@@ -95,7 +95,7 @@ fn failed(
 
 async fn invocations<'a>(
     policies: &'a [Bound],
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     objects: Objects<'_>,
     failures: &mut Vec<Failure>,
 ) -> Vec<Invocation<'a>> {
@@ -127,7 +127,7 @@ async fn invocations<'a>(
 
 async fn invoke(
     invocation: &Invocation<'_>,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     object: &mut Option<Object>,
     old: Option<&Object>,
     rounds: &mut Rounds,
@@ -189,7 +189,11 @@ async fn invoke(
     Ok(has_changed)
 }
 
-fn rejection(request: &Attributes<'_>, object: Option<&Object>, failures: &[Failure]) -> ApiError {
+fn rejection(
+    request: &AdmissionRequest<'_>,
+    object: Option<&Object>,
+    failures: &[Failure],
+) -> ApiError {
     let name = request.display_name(object);
     let error = ApiError::forbidden(request.target.resource(), &name, "");
     let mut details = error.status().details.clone().unwrap_or_default();

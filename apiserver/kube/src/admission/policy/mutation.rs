@@ -10,7 +10,7 @@ use mainstay_machinery::status::{ApiError, quoted};
 
 use super::definition::{Mutation, Policy};
 use crate::admission::extension::activation::{Activation, Inputs};
-use crate::admission::extension::attributes::Attributes;
+use crate::admission::extension::attributes::AdmissionRequest;
 use crate::admission::extension::changes::ChangeError;
 use crate::catalog::Entry;
 
@@ -27,7 +27,7 @@ pub(super) async fn change(
     policy: &Policy,
     index: usize,
     facts: &Inputs<'_>,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     entry: &Entry,
 ) -> Result<Option<Object>, MutationError> {
     let Some(object) = facts.object else { return Ok(None) };

@@ -8,10 +8,10 @@ use mainstay_machinery::object::Object;
 use mainstay_resources::selector_matches;
 
 use super::definition::{Binding, ParamKind, ParamRef, Policy};
-use crate::admission::extension::attributes::{Attributes, Objects};
+use crate::admission::Admission;
+use crate::admission::extension::attributes::{AdmissionRequest, Objects};
+use crate::catalog::{Entry, Target};
 use crate::lister::{Lister, Read};
-use crate::catalog::Entry;
-use crate::registry::{Registry, Target};
 
 /// The most parameter objects that one binding may select. Each costs one evaluation.
 const MAX_PARAMS: usize = 1000;
@@ -31,7 +31,7 @@ pub(super) enum PolicyMatch {
 /// The policy is misconfigured.
 pub(super) async fn match_policy(
     policy: &Policy,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     objects: Objects<'_>,
 ) -> Result<PolicyMatch, String> {
     let configured = |reason: String| format!("failed to configure policy: {reason}");
@@ -39,13 +39,13 @@ pub(super) async fn match_policy(
     if !selected.map_err(|error| configured(error.to_string()))? {
         return Ok(PolicyMatch::Unmatched);
     }
-    let source = policy.params.as_ref().map(|kind| resource(request.registry, kind));
+    let source = policy.params.as_ref().map(|kind| resource(request.admission(), kind));
     Ok(PolicyMatch::Matched(source.transpose().map_err(configured)?))
 }
 
 /// The resource that serves a `paramKind`.
-fn resource(registry: &Registry, kind: &ParamKind) -> Result<Rc<Entry>, String> {
-    let all = registry.catalog.all();
+fn resource(admission: &Admission, kind: &ParamKind) -> Result<Rc<Entry>, String> {
+    let all = admission.lister.catalog().all();
     let is_it = |entry: &&Rc<Entry>| {
         entry.api_version == kind.api_version
             && entry.resource.kind == kind.kind
@@ -65,7 +65,7 @@ fn resource(registry: &Registry, kind: &ParamKind) -> Result<Rc<Entry>, String> 
 /// The binding is misconfigured.
 pub(super) async fn of_binding(
     binding: &Binding,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     objects: Objects<'_>,
     source: Option<&Rc<Entry>>,
 ) -> Result<Vec<Option<Object>>, String> {
@@ -85,7 +85,7 @@ pub(super) async fn of_binding(
 /// The parameter objects; the policy is evaluated once for each. A policy without parameters gets
 /// one `None`.
 async fn collect(
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     entry: Option<&Rc<Entry>>,
     reference: Option<&ParamRef>,
 ) -> Result<Vec<Option<Object>>, String> {
@@ -107,7 +107,7 @@ async fn collect(
             return Err(reason.to_owned());
         }
     }
-    let lister = request.registry.lister();
+    let lister = &*request.admission().lister;
     let found = match &reference.selector {
         None => {
             let Target { entry, namespace, name, .. } = &target;

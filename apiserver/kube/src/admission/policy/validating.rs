@@ -11,7 +11,7 @@ use super::evaluation::{Annotation, Decision, evaluate};
 use super::metrics;
 use super::params::{self, PolicyMatch};
 use crate::admission::extension::activation::Inputs;
-use crate::admission::extension::attributes::{Attributes, Objects};
+use crate::admission::extension::attributes::{AdmissionRequest, Objects};
 
 /// The maximum length of an audit annotation, in bytes.
 const ANNOTATION_BYTES: usize = 10 * 1024;
@@ -26,7 +26,7 @@ struct Denial {
 /// Evaluates all policies against a request.
 pub async fn run(
     policies: &[Bound],
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     objects: Objects<'_>,
 ) -> Result<(), ApiError> {
     let mut denials = Vec::new();
@@ -41,7 +41,7 @@ pub async fn run(
 
 async fn run_policy(
     bound: &Bound,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     objects: Objects<'_>,
     denials: &mut Vec<Denial>,
 ) -> Result<(), ApiError> {
@@ -146,7 +146,7 @@ fn denied_by(policy: &Policy, binding: Option<&Binding>, message_text: &str) -> 
 fn act(
     policy: &Policy,
     binding: &Binding,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     index: usize,
     message_text: String,
     reason: String,
@@ -184,7 +184,7 @@ fn truncate(mut value: String) -> String {
     value
 }
 
-fn rejection(request: &Attributes<'_>, objects: Objects<'_>, denial: &Denial) -> ApiError {
+fn rejection(request: &AdmissionRequest<'_>, objects: Objects<'_>, denial: &Denial) -> ApiError {
     let name = request.display_name(objects.new);
     let reason = if denial.reason.is_empty() { "Invalid" } else { denial.reason.as_str() };
     let code = match reason {

@@ -12,30 +12,40 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::ApiError;
 
 use self::usage::{Amounts, add, is_resource_claim, missing_resources, usage, usage_at};
+use super::Admission;
 use super::attempt::is_pod;
-use crate::authn::User;
-use crate::lister::Read;
-use crate::write_context::WriteContext;
-use crate::registry::hooks::Charge;
-use crate::registry::{Registry, Target, storage_error};
-use crate::storage::{Attempts, LocalFuture, SideWrite};
+use crate::catalog::Target;
+use crate::client::Client;
+use crate::lister::{Lister, Read};
+use crate::storage::Stored;
+use crate::write_context::{WriteContext, server_context};
 
 #[doc(hidden)]
 pub use crate::compat::charges;
 
-/// The field manager of usage updates.
-const MANAGER: &str = "kube-apiserver";
-/// Objects read per page.
-const CHUNK: usize = 500;
+/// A write and the quotas that it adds usage to.
+#[derive(Clone, Copy)]
+pub(crate) struct Charge<'a> {
+    pub(crate) target: &'a Target,
+    pub(crate) quotas: &'a [Target],
+    pub(crate) context: &'a WriteContext,
+}
+
+/// An update of a quota's usage, which the registry commits with the object that it counts.
+pub(crate) struct QuotaUpdate<'a> {
+    pub(crate) target: &'a Target,
+    pub(crate) new: Object,
+    pub(crate) old: Object,
+    pub(crate) stored: Stored,
+}
 
 /// The quotas that a write adds usage to. Rejects an object that lacks what they need to count it.
 pub(super) async fn select(
-    registry: &Registry,
+    admission: &Admission,
     target: &Target,
     new: &Object,
     old: Option<&Object>,
@@ -45,12 +55,12 @@ pub(super) async fn select(
     if !row.namespaced || !matches!(target.subresource.as_str(), "" | "resize") {
         return Ok(selected);
     }
-    let Some(quotas) = registry.catalog.entry("", "v1", "resourcequotas") else {
+    let Some(quotas) = admission.lister.catalog().entry("", "v1", "resourcequotas") else {
         return Ok(selected);
     };
-    let all = registry.lister().list("", "resourcequotas", &target.namespace).await?;
+    let all = admission.lister.list("", "resourcequotas", &target.namespace).await?;
     // An update that uses nothing more passes even if the quotas have changed since the create.
-    let limited = &registry.admission.limited_resources;
+    let limited = &admission.settings.limited_resources;
     if !limited.is_empty()
         && old.is_none_or(|old| !increase(usage(row, new), &usage(row, old)).is_empty())
         && let Some(reason) = limited.uncovered(&all, row, new)
@@ -79,13 +89,13 @@ pub(super) async fn select(
 }
 
 /// Recounts a quota's usage and stores it if it changed. Returns `true` when that is done.
-pub async fn recount(registry: &Registry, quota: &Target) -> Result<bool, ApiError> {
+pub async fn recount(client: &dyn Client, quota: &Target) -> Result<bool, ApiError> {
     let of_quota = Target { subresource: "status".into(), ..quota.clone() };
-    let mut attempts = Attempts::new(&*registry.storage);
+    let mut attempts = client.attempts();
     loop {
         attempts.next(|| of_quota.key()).await?;
-        let Some((quota, _)) = registry.find(&of_quota).await? else { return Ok(true) };
-        let used = count(registry, &quota, &of_quota).await?;
+        let Some((quota, _)) = client.find(&of_quota).await? else { return Ok(true) };
+        let used = count(client.lister(), &quota, &of_quota).await?;
         let known = read(object::at(&quota, &["status", "used"]));
         let same = known.len() == used.len()
             && used.iter().all(|(name, amount)| {
@@ -93,7 +103,7 @@ pub async fn recount(registry: &Registry, quota: &Target) -> Result<bool, ApiErr
             });
         let hard = |field: &str| object::at(&quota, &[field, "hard"]);
         if (same && object::same(hard("spec"), hard("status")))
-            || save(registry, &of_quota, quota, &used).await?
+            || save(client, &of_quota, quota, &used).await?
         {
             return Ok(true);
         }
@@ -142,53 +152,52 @@ fn read(amounts: Option<&Value>) -> Amounts {
         .collect()
 }
 
-/// The writes that charge an object's new usage to the selected quotas, or its rejection. A dry run
-/// needs no writes.
-pub(crate) async fn charge(
-    registry: &Registry,
-    charge: Charge<'_>,
-    new: &Object,
-    old: Option<&Object>,
-    read: Read,
-) -> Result<Vec<SideWrite>, ApiError> {
-    let (Charge { target, quotas, context }, mut writes) = (charge, Vec::new());
-    for of_quota in quotas {
-        let (entry, key) = (&of_quota.entry, of_quota.key());
-        let mut read = read;
-        let found = loop {
-            let Some(stored) = registry.lister().record(entry, key.as_bytes(), read).await? else {
-                break None;
-            };
-            let quota = registry.decode(entry, &stored)?;
-            let (delta, hard) = (delta(target, &quota, new, old), hard_of(&quota));
-            let mut used = self::read(object::at(&quota, &["status", "used"]));
-            if !hard.keys().all(|name| used.contains_key(name))
-                || !exceeded_of(&delta, &used, &hard).is_empty()
-            {
-                // No transaction would notice that a rejection is stale.
-                if std::mem::replace(&mut read, Read::Quorum) == Read::Local {
-                    continue;
+impl Admission {
+    /// The updates that charge an object's new usage to the selected quotas, or its rejection. A dry run
+    /// needs none.
+    pub(crate) async fn charge_quotas<'a>(
+        &self,
+        charge: Charge<'a>,
+        new: &Object,
+        old: Option<&Object>,
+        read: Read,
+    ) -> Result<Vec<QuotaUpdate<'a>>, ApiError> {
+        let (Charge { target, quotas, context }, mut updates) = (charge, Vec::new());
+        for of_quota in quotas {
+            let (entry, key) = (&of_quota.entry, of_quota.key());
+            let mut read = read;
+            let found = loop {
+                let Some(stored) = self.lister.record(entry, key.as_bytes(), read).await? else {
+                    break None;
+                };
+                let quota = self.lister.decode(entry, &stored)?;
+                let (delta, hard) = (delta(target, &quota, new, old), hard_of(&quota));
+                let mut used = self::read(object::at(&quota, &["status", "used"]));
+                if !hard.keys().all(|name| used.contains_key(name))
+                    || !exceeded_of(&delta, &used, &hard).is_empty()
+                {
+                    // No transaction would notice that a rejection is stale.
+                    if std::mem::replace(&mut read, Read::Quorum) == Read::Local {
+                        continue;
+                    }
+                    used = count(&*self.lister, &quota, of_quota).await?;
                 }
-                used = count(registry, &quota, of_quota).await?;
-            }
-            let exceeded = exceeded_of(&delta, &used, &hard);
-            if !exceeded.is_empty() {
-                let reason = exceeded_message(&of_quota.name, &exceeded, &delta, &used, &hard);
-                return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
-            }
-            delta.iter().for_each(|(name, amount)| add(&mut used, name, amount.clone()));
-            break Some((quota, stored, used));
-        };
-        let Some((quota, stored, used)) = found.filter(|_| !context.options.dry_run) else {
-            continue;
-        };
-        let (charged, context) = (with_usage(quota.clone(), &used), own_context());
-        // Boxed because the update is admitted in turn.
-        let updating: LocalFuture<'_, _> =
-            Box::pin(registry.update_beside(of_quota, charged, &quota, &stored, &context));
-        writes.push(updating.await?);
+                let exceeded = exceeded_of(&delta, &used, &hard);
+                if !exceeded.is_empty() {
+                    let reason = exceeded_message(&of_quota.name, &exceeded, &delta, &used, &hard);
+                    return Err(ApiError::forbidden(target.resource(), object::name(new), &reason));
+                }
+                delta.iter().for_each(|(name, amount)| add(&mut used, name, amount.clone()));
+                break Some((quota, stored, used));
+            };
+            let Some((quota, stored, used)) = found.filter(|_| !context.options.dry_run) else {
+                continue;
+            };
+            let new = with_usage(quota.clone(), &used);
+            updates.push(QuotaUpdate { target: of_quota, new, old: quota, stored });
+        }
+        Ok(updates)
     }
-    Ok(writes)
 }
 
 /// The resources whose limit would be exceeded.
@@ -232,7 +241,7 @@ fn exceeded_message(
 /// Counts the usage of every resource that a quota limits. The result is valid for the revision
 /// that was read, because any later charge changes the quota.
 async fn count(
-    registry: &Registry,
+    lister: &dyn Lister,
     quota: &Object,
     of_quota: &Target,
 ) -> Result<Amounts, ApiError> {
@@ -240,7 +249,7 @@ async fn count(
     let hard = hard_of(quota);
     let zero = Quantity::parse("0").expect("zero is a quantity");
     let mut used: Amounts = hard.keys().map(|name| (name.clone(), zero.clone())).collect();
-    for entry in registry.catalog.all() {
+    for entry in lister.catalog().all() {
         let row = &entry.resource;
         let is_counted = row.namespaced && row.stored && row.gvk() == row.stored_as;
         let possible = usage(row, &Object::new());
@@ -256,25 +265,18 @@ async fn count(
             name: "".into(),
             subresource: "".into(),
         };
-        let directory = entry.directory(namespace);
-        let mut start = directory.clone().into_bytes();
-        loop {
-            let page = registry.storage.range(directory.as_bytes(), &start, CHUNK, 0).await;
-            let page = page.map_err(storage_error)?;
-            for stored in &page.items {
-                let object = registry.decode(&entry, stored)?;
-                if counts(&target, quota, &object) {
-                    for (name, amount) in usage_at(row, &object, now) {
-                        if hard.contains_key(&name) {
-                            add(&mut used, &name, amount);
-                        }
+        let mut add_usage = |stored: Stored| {
+            let object = lister.decode(&entry, &stored)?;
+            if counts(&target, quota, &object) {
+                for (name, amount) in usage_at(row, &object, now) {
+                    if hard.contains_key(&name) {
+                        add(&mut used, &name, amount);
                     }
                 }
             }
-            let Some(last) = page.items.last().filter(|_| page.remaining > 0) else { break };
-            start = last.key.to_vec();
-            start.push(0);
-        }
+            Ok(())
+        };
+        lister.scan(&entry.directory(namespace), &mut add_usage).await?;
     }
     Ok(used)
 }
@@ -289,26 +291,16 @@ fn with_usage(mut quota: Object, used: &Amounts) -> Object {
     quota
 }
 
-fn own_context() -> WriteContext {
-    WriteContext {
-        options: WriteOptions::default(),
-        field_manager: MANAGER.to_owned(),
-        now: Now::new(timer::wall_clock()),
-        warnings: Default::default(),
-        user: User::server().into(),
-    }
-}
-
 /// Stores the usage. Returns `false` on a conflict.
 async fn save(
-    registry: &Registry,
+    client: &dyn Client,
     of_quota: &Target,
     quota: Object,
     used: &Amounts,
 ) -> Result<bool, ApiError> {
-    match Box::pin(registry.update(of_quota, with_usage(quota, used), &own_context())).await {
+    match client.update(of_quota, with_usage(quota, used), &server_context()).await {
         Err(error) if error.status().reason == "Conflict" => Ok(false),
-        result => result.map(|_| true),
+        result => result.map(|()| true),
     }
 }
 

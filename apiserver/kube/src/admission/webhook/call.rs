@@ -8,7 +8,7 @@ use super::metrics;
 use super::metrics::Outcome;
 use super::review::{self, Verdict};
 use crate::admission::extension::activation::Inputs;
-use crate::admission::extension::attributes::{Attributes, Objects, VersionedObjects};
+use crate::admission::extension::attributes::{AdmissionRequest, Objects, VersionedObjects};
 
 /// Why a webhook did not admit a request.
 #[derive(Debug)]
@@ -28,7 +28,7 @@ impl CallError {
 /// The objects in the version that the webhook matches; `None` if it does not match.
 pub(super) async fn match_hook(
     hook: &Hook,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     objects: Objects<'_>,
 ) -> Result<Option<VersionedObjects>, ApiError> {
     let Some(entry) = hook.matching.entry(request) else { return Ok(None) };
@@ -58,7 +58,7 @@ pub(super) async fn match_hook(
 pub(super) async fn call(
     hook: &Hook,
     kind: Kind,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     versioned: &VersionedObjects,
 ) -> Result<Verdict, CallError> {
     let begun_us = timer::monotonic_us();
@@ -76,7 +76,7 @@ pub(super) async fn call(
 async fn send_review(
     hook: &Hook,
     kind: Kind,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     versioned: &VersionedObjects,
 ) -> Result<Verdict, CallError> {
     if request.dry_run && !hook.takes_dry_runs {
@@ -87,15 +87,15 @@ async fn send_review(
         let reason = "could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)";
         return Err(CallError::failed(hook, reason));
     };
-    let uid = request.registry.random.uuid();
+    let uid = request.admission().network.random().uuid();
     let body = review::review_request(version, &uid, request, versioned);
     let credentials = match kind {
-        Kind::Mutating => &request.registry.admission.mutating_credentials,
-        Kind::Validating => &request.registry.admission.validating_credentials,
+        Kind::Mutating => &request.admission().settings.mutating_credentials,
+        Kind::Validating => &request.admission().settings.validating_credentials,
     };
     let identified = credentials.of(&hook.callee.authority()).map(|user| hook.callee.with(user));
     let callee = identified.as_ref().unwrap_or(&hook.callee);
-    let response = callee.call(request.registry, &body, hook.timeout, true).await;
+    let response = callee.post(&*request.admission().network, &body, hook.timeout, true).await;
     let response = response.and_then(|response| match review::unreadable(version, &response) {
         Some(reason) => Err(reason),
         None => Ok(response),

@@ -9,7 +9,7 @@ use mainstay_machinery::status::{ApiError, quoted};
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
 use super::review::Patch;
-use crate::admission::extension::attributes::{Attributes, Objects, VersionedObjects};
+use crate::admission::extension::attributes::{AdmissionRequest, Objects, VersionedObjects};
 use crate::admission::extension::changes::ChangeError;
 use crate::admission::extension::reinvocation::Rounds;
 
@@ -17,7 +17,7 @@ use crate::admission::extension::reinvocation::Rounds;
 /// delete.
 pub async fn run(
     hooks: &[Hook],
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     object: &mut Option<Object>,
     old: Option<&Object>,
     rounds: &mut Rounds,
@@ -58,7 +58,7 @@ pub async fn run(
 /// Calls one webhook. Returns the patched object if it differs.
 async fn invoke(
     hook: &Hook,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     versioned: &VersionedObjects,
     position: &str,
 ) -> Result<Option<Object>, ApiError> {
@@ -83,7 +83,7 @@ async fn invoke(
 
 async fn patched(
     hook: &Hook,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     versioned: &VersionedObjects,
     patch: &Patch,
     position: &str,

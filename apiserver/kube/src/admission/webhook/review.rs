@@ -10,7 +10,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, quoted};
 
 use super::hook::{Kind, ReviewVersion};
-use crate::admission::extension::attributes::{Attributes, VersionedObjects};
+use crate::admission::extension::attributes::{AdmissionRequest, VersionedObjects};
 
 const KIND: &str = "AdmissionReview";
 /// The name of the scheme in kube-apiserver's decoding errors.
@@ -48,7 +48,7 @@ impl ReviewVersion {
 pub(super) fn review_request(
     version: ReviewVersion,
     uid: &str,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     versioned: &VersionedObjects,
 ) -> Value {
     let mut sent = request.request(&versioned.entry);

@@ -5,12 +5,12 @@ use mainstay_machinery::status::ApiError;
 
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
-use crate::admission::extension::attributes::{Attributes, Objects, VersionedObjects};
+use crate::admission::extension::attributes::{AdmissionRequest, Objects, VersionedObjects};
 
 /// Calls every matching webhook.
 pub async fn run(
     hooks: &[Hook],
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     objects: Objects<'_>,
 ) -> Result<(), ApiError> {
     let mut matched = Vec::new();
@@ -29,7 +29,7 @@ pub async fn run(
 async fn invoke(
     index: usize,
     hook: &Hook,
-    request: &Attributes<'_>,
+    request: &AdmissionRequest<'_>,
     versioned: &VersionedObjects,
 ) -> Result<(), ApiError> {
     match call(hook, Kind::Validating, request, versioned).await {

@@ -5,14 +5,17 @@ pub(crate) mod volumes;
 
 use std::sync::LazyLock;
 
+use mainstay_gate::User;
 use mainstay_machinery::gates::{Gate, Gates};
 use mainstay_machinery::request::field_selector::FieldSelector;
-pub(crate) use relations::Related;
 
 use super::rule::Rule;
-use super::{Attributes, bootstrap_objects};
-use crate::authn::User;
-use crate::registry::Registry;
+use super::{Attributes, Authorization, bootstrap_objects};
+
+pub(crate) use relations::Related;
+
+#[doc(hidden)]
+pub use crate::compat::access::authorize_node as authorize;
 
 const NODES_GROUP: &str = "system:nodes";
 const NODE_PREFIX: &str = "system:node:";
@@ -40,29 +43,29 @@ fn refuse(reason: impl Into<String>) -> Precheck {
     Precheck::Refuse(reason.into())
 }
 
-/// Authorizes a node's request. The error is the reason for having no opinion, and may be empty.
-pub async fn authorize(
-    registry: &Registry,
-    node: &str,
-    request: &Attributes<'_>,
-) -> Result<(), String> {
-    if node.is_empty() {
-        return Err(format!("unknown node for user {NODE_PREFIX:?}"));
-    }
-    match precheck(node, request, registry.catalog.gates) {
-        Precheck::Allow => Ok(()),
-        Precheck::Refuse(reason) => Err(reason),
-        Precheck::FixedRules => fixed_rules(request),
-        Precheck::Related if request.name.is_empty() => Err("No Object name found".to_owned()),
-        Precheck::Related => {
-            match relations::is_related(registry.lister(), &registry.authorizers, node, request)
-                .await
-            {
-                Ok(true) => Ok(()),
-                Ok(false) => {
-                    Err(format!("no relationship found between node '{node}' and this object"))
+impl Authorization {
+    /// Authorizes a node's request. The error is the reason for having no opinion, and may be empty.
+    pub(crate) async fn authorize_node(
+        &self,
+        node: &str,
+        request: &Attributes<'_>,
+    ) -> Result<(), String> {
+        if node.is_empty() {
+            return Err(format!("unknown node for user {NODE_PREFIX:?}"));
+        }
+        match precheck(node, request, self.lister.catalog().gates) {
+            Precheck::Allow => Ok(()),
+            Precheck::Refuse(reason) => Err(reason),
+            Precheck::FixedRules => fixed_rules(request),
+            Precheck::Related if request.name.is_empty() => Err("No Object name found".to_owned()),
+            Precheck::Related => {
+                match relations::is_related(&*self.lister, &self.authorizers, node, request).await {
+                    Ok(true) => Ok(()),
+                    Ok(false) => {
+                        Err(format!("no relationship found between node '{node}' and this object"))
+                    }
+                    Err(error) => Err(error.status().message.clone()),
                 }
-                Err(error) => Err(error.status().message.clone()),
             }
         }
     }

@@ -7,9 +7,9 @@ use std::collections::HashMap;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::object::{self, Object};
 
-use crate::informer::{self, Event};
+use crate::authz::Authorization;
+use crate::informer::Event;
 use crate::pod_references::{NamespacedName, claim_of_volume, node_secrets_of_volume};
-use crate::registry::Registry;
 
 /// Claim names by namespace, each with the number of volumes that are bound to it.
 type Claims = HashMap<String, HashMap<String, usize>>;
@@ -77,20 +77,23 @@ impl Index {
 }
 
 /// Keeps the index current until shutdown.
-pub(crate) async fn run(registry: &Registry, shutdown: &Shutdown) {
-    informer::run(registry, shutdown, "", &["persistentvolumes"], |_, event| {
-        let mut index = registry.authorizers.volume_secrets.0.borrow_mut();
-        match event {
-            Event::Found(volume) | Event::Set(volume) => index.put(volume),
-            Event::Removed(volume) => index.remove(object::name(volume)),
-            Event::Only(names) => {
-                let is_gone = |name: &&String| !names.contains(&(String::new(), (*name).clone()));
-                let gone: Vec<String> = index.volumes.keys().filter(is_gone).cloned().collect();
-                gone.iter().for_each(|name| index.remove(name));
+pub(crate) async fn run(authorization: &Authorization, shutdown: &Shutdown) {
+    authorization
+        .lister
+        .inform(shutdown, "", &["persistentvolumes"], |_, event| {
+            let mut index = authorization.authorizers.volume_secrets.0.borrow_mut();
+            match event {
+                Event::Found(volume) | Event::Set(volume) => index.put(volume),
+                Event::Removed(volume) => index.remove(object::name(volume)),
+                Event::Only(names) => {
+                    let is_gone =
+                        |name: &&String| !names.contains(&(String::new(), (*name).clone()));
+                    let gone: Vec<String> = index.volumes.keys().filter(is_gone).cloned().collect();
+                    gone.iter().for_each(|name| index.remove(name));
+                }
             }
-        }
-    })
-    .await;
+        })
+        .await;
 }
 
 #[cfg(test)]

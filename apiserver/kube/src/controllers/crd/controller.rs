@@ -8,26 +8,26 @@ use mainstay_engine::runtime::timer;
 use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::request::options::{DeleteOptions, ListOptions, WriteOptions};
+use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 
-use crate::crd::conditions;
+use crate::catalog::{Entry, Target};
+use crate::client::Client;
 use crate::crd::conditions::{NonStructural, condition};
 use crate::crd::definition::{is_true, storage_row};
-use crate::crd::{CLEANUP_FINALIZER, approval, names};
-use crate::catalog::Entry;
-use crate::write_context::WriteContext;
-use crate::reader::list::ListReader;
-use crate::registry::{Registry, Target};
+use crate::crd::{CLEANUP_FINALIZER, approval, conditions, names};
+use crate::limits::LIST_CHUNK_RECORDS;
+use crate::lister::Read;
 use crate::storage::Stored;
+use crate::write_context::WriteContext;
 
 /// The field manager of status writes.
 const MANAGER: &str = "kube-apiserver";
 
 /// Tracks all CRDs and reconciles those with pending work.
-pub(super) struct CrdController {
-    registry: Rc<Registry>,
+pub(super) struct CrdController<'a> {
+    client: &'a dyn Client,
     /// The catalog entry of CRDs.
     entry: Rc<Entry>,
     /// All CRDs by name, without their large fields.
@@ -38,11 +38,11 @@ pub(super) struct CrdController {
     non_structural: BTreeMap<String, NonStructural>,
 }
 
-impl CrdController {
-    pub(super) fn new(registry: &Rc<Registry>, entry: &Rc<Entry>) -> CrdController {
-        let (registry, entry) = (registry.clone(), entry.clone());
+impl<'a> CrdController<'a> {
+    pub(super) fn new(client: &'a dyn Client, entry: &Rc<Entry>) -> CrdController<'a> {
+        let entry = entry.clone();
         let (outlines, open, non_structural) = Default::default();
-        CrdController { registry, entry, outlines, open, non_structural }
+        CrdController { client, entry, outlines, open, non_structural }
     }
 
     /// Records the current state of a CRD.
@@ -120,7 +120,7 @@ impl CrdController {
     ) -> Result<(), ApiError> {
         let target = self.target(object::name(outline), "status");
         // A concurrent change produces its own event, which triggers another pass.
-        let Some((mut new, _)) = self.registry.find(&target).await? else { return Ok(()) };
+        let Some((mut new, _)) = self.client.find(&target).await? else { return Ok(()) };
         if !is_same_version(&new, outline) {
             return Ok(());
         }
@@ -132,10 +132,10 @@ impl CrdController {
             warnings: Default::default(),
             user: crate::authn::User::server().into(),
         };
-        match self.registry.update(&target, new, &context).await {
+        match self.client.update(&target, new, &context).await {
             Err(error) if error.status().reason == "Conflict" => Ok(()),
             Err(error) if error.code() == http::StatusCode::NOT_FOUND => Ok(()),
-            result => result.map(drop),
+            result => result,
         }
     }
 
@@ -170,7 +170,7 @@ impl CrdController {
             tracing::warn!(name, %error, "cannot update the status of a CustomResourceDefinition");
         }
         let target = self.target(name, "");
-        let Some((mut current, stored)) = self.registry.find(&target).await? else {
+        let Some((mut current, stored)) = self.client.find(&target).await? else {
             return Ok(true);
         };
         if object::uid(&current) != object::uid(outline) {
@@ -191,7 +191,7 @@ impl CrdController {
                 Some(value::encode(&self.entry.to_stored(current)))
             }
         };
-        Ok(self.registry.write_over(&target, &stored, bytes).await?.is_some())
+        self.client.overwrite(&stored, bytes).await
     }
 
     /// Deletes the objects of a CRD. Returns the reason and message of its last `Terminating`
@@ -205,14 +205,14 @@ impl CrdController {
         let Some(row) = storage_row(definition) else {
             return Ok(Some(("NeverEstablished", "resource was never established")));
         };
-        let mut built_in = self.registry.catalog.entries().iter();
+        let mut built_in = self.client.catalog().entries().iter();
         if built_in.any(|entry| entry.resource.storage_prefix == row.resource.storage_prefix) {
             return Ok(Some((
                 "OverlappingBuiltInResource",
                 "instances overlap with built-in resources in storage",
             )));
         }
-        let is_empty = delete_objects(&self.registry, Rc::new(Entry::of_custom(row)), now).await?;
+        let is_empty = delete_objects(self.client, Rc::new(Entry::of_custom(row)), now).await?;
         Ok(is_empty.then_some(("InstanceDeletionCompleted", "removed all instances")))
     }
 }
@@ -253,42 +253,40 @@ fn is_same_version(left: &Object, right: &Object) -> bool {
 }
 
 /// Deletes all objects of a resource. Returns true if there were none.
-async fn delete_objects(
-    registry: &Rc<Registry>,
-    entry: Rc<Entry>,
-    now: Now,
-) -> Result<bool, ApiError> {
+async fn delete_objects(client: &dyn Client, entry: Rc<Entry>, now: Now) -> Result<bool, ApiError> {
     let all = Target {
         entry: entry.clone(),
         namespace: "".into(),
         name: "".into(),
         subresource: "".into(),
     };
-    let mut reader =
-        ListReader::open(registry.clone(), all.clone(), ListOptions::default()).await?;
-    let mut none = true;
-    while let Some(chunk) = reader.next_chunk().await? {
-        for stored in chunk {
-            none = false;
-            delete_object(registry, &all, &stored, now).await?;
+    let (directory, mut start) = (entry.directory(""), Vec::new());
+    loop {
+        let page =
+            client.records().range(&directory, &start, LIST_CHUNK_RECORDS, Read::Quorum).await?;
+        for stored in &page.items {
+            delete_object(client, &all, stored, now).await?;
+        }
+        match page.items.last() {
+            Some(last) if page.remaining > 0 => start = [&last.key[..], b"\0"].concat(),
+            last => return Ok(last.is_none() && start.is_empty()),
         }
     }
-    Ok(none)
 }
 
 async fn delete_object(
-    registry: &Registry,
+    client: &dyn Client,
     all: &Target,
     stored: &Stored,
     now: Now,
 ) -> Result<(), ApiError> {
-    let object = registry.decode(&all.entry, stored)?;
+    let object = client.lister().decode(&all.entry, stored)?;
     let one = Target {
         name: object::name(&object).into(),
         namespace: object::namespace(&object).into(),
         ..all.clone()
     };
-    match registry.delete(&one, &DeleteOptions::default(), now).await {
+    match client.delete(&one, &DeleteOptions::default(), now).await {
         Err(error) if error.code() != http::StatusCode::NOT_FOUND => Err(error),
         _ => Ok(()),
     }

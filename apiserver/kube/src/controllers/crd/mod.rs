@@ -12,12 +12,11 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 
 use self::controller::CrdController;
-use crate::crd::{GROUP, PLURAL};
-use crate::registry::Registry;
 use crate::catalog::Entry;
-use crate::storage::Change;
-use crate::storage::Stored;
-use crate::storage::informer::{Event, Informer};
+use crate::client::Client;
+use crate::crd::{GROUP, PLURAL};
+use crate::storage::informer::Event;
+use crate::storage::{Change, Stored};
 
 /// The delay before failed or unfinished work is retried.
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -26,16 +25,15 @@ const IDLE: Duration = Duration::from_secs(60);
 
 /// Watches CRDs until shutdown. `reconciles` is set on the one core that writes their status and
 /// finalizes them.
-pub async fn run(registry: &Rc<Registry>, shutdown: &Shutdown, reconciles: bool) {
-    select(pin!(inform(registry, reconciles)), pin!(shutdown.requested())).await;
+pub async fn run(client: &dyn Client, shutdown: &Shutdown, reconciles: bool) {
+    select(pin!(inform(client, reconciles)), pin!(shutdown.requested())).await;
 }
 
-async fn inform(registry: &Rc<Registry>, reconciles: bool) {
-    let Some(entry) = registry.catalog.entry(GROUP, "v1", PLURAL).cloned() else { return };
-    let mut informer = Informer::new(&registry.storage, &entry.directory(""));
-    let controller = reconciles.then(|| CrdController::new(registry, &entry));
-    let mut handler =
-        Handler { registry: registry.clone(), entry, controller, unlisted: HashSet::new() };
+async fn inform(client: &dyn Client, reconciles: bool) {
+    let Some(entry) = client.catalog().entry(GROUP, "v1", PLURAL).cloned() else { return };
+    let mut informer = client.lister().informer(&entry.directory(""));
+    let controller = reconciles.then(|| CrdController::new(client, &entry));
+    let mut handler = Handler { client, entry, controller, unlisted: HashSet::new() };
     loop {
         // Name conflicts can only be decided on a complete list.
         let busy = match &mut handler.controller {
@@ -52,20 +50,20 @@ async fn inform(registry: &Rc<Registry>, reconciles: bool) {
 }
 
 /// Applies CRD changes to the catalog and the controller.
-struct Handler {
-    registry: Rc<Registry>,
+struct Handler<'a> {
+    client: &'a dyn Client,
     /// The catalog entry of CRDs.
     entry: Rc<Entry>,
-    controller: Option<CrdController>,
+    controller: Option<CrdController<'a>>,
     /// The known CRDs that the list in progress has not contained so far.
     unlisted: HashSet<String>,
 }
 
-impl Handler {
+impl Handler<'_> {
     fn handle(&mut self, event: Event) {
         match event {
             Event::Listing => {
-                self.unlisted = self.registry.catalog.definitions().into_iter().collect()
+                self.unlisted = self.client.catalog().definitions().into_iter().collect()
             }
             Event::Listed(items) => {
                 for stored in items {
@@ -75,7 +73,7 @@ impl Handler {
             }
             Event::Synced => {
                 std::mem::take(&mut self.unlisted).iter().for_each(|name| self.remove(name));
-                self.registry.catalog.set_syncing(false);
+                self.client.catalog().set_syncing(false);
             }
             Event::Changed(changes) => {
                 for Change { key, revision, value, .. } in changes {
@@ -92,9 +90,9 @@ impl Handler {
 
     fn set(&mut self, stored: &Stored) {
         let name = name_of(&stored.key);
-        match self.registry.decode(&self.entry, stored) {
+        match self.client.lister().decode(&self.entry, stored) {
             Ok(definition) => {
-                self.registry.catalog.set_definition(&definition);
+                self.client.catalog().set_definition(&definition);
                 if let Some(controller) = &mut self.controller {
                     controller.set(&name, definition);
                 }
@@ -107,7 +105,7 @@ impl Handler {
     }
 
     fn remove(&mut self, name: &str) {
-        self.registry.catalog.remove_definition(name);
+        self.client.catalog().remove_definition(name);
         if let Some(controller) = &mut self.controller {
             controller.remove(name);
         }

@@ -13,15 +13,16 @@ use mainstay_machinery::status::ApiError;
 
 use self::graph::Check;
 use super::event::{Metadata, OwnerReference, WatchEvent, may_have};
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
+use crate::catalog::Target;
+use crate::client::Client;
 use crate::limits::DELETIONS_IN_FLIGHT;
-use crate::registry::{Registry, Target};
 
 /// Updates the graph and returns the resulting tasks.
-pub(super) fn notice(manager: &ControllerManager, event: &WatchEvent<'_>) -> Vec<Task> {
+pub(super) fn notice(manager: &Manager, event: &WatchEvent<'_>) -> Vec<Task> {
     let mut graph = manager.graph.borrow_mut();
     let checks = match event.new {
         Some(bytes) => {
@@ -60,7 +61,7 @@ fn task(check: Check) -> Task {
     Task::new(Controller::GarbageCollector, about)
 }
 
-pub(super) async fn work(manager: &ControllerManager, about: &str) -> Result<Next, ApiError> {
+pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
     match about.split_once(' ') {
         Some(("owner", uid)) => check_owner(manager, uid).await,
         Some(("dependent", key)) => check_dependent(manager, key).await,
@@ -80,11 +81,11 @@ enum Owner {
 
 /// Looks up an owner in its dependents' namespace, or at cluster scope.
 async fn find_owner(
-    registry: &Registry,
+    client: &dyn Client,
     reference: &OwnerReference,
     namespace: &str,
 ) -> Result<Owner, ApiError> {
-    let all = registry.catalog.all();
+    let all = client.catalog().all();
     let is_it = |entry: &&std::rc::Rc<crate::catalog::Entry>| {
         entry.resource.kind == reference.kind
             && entry.api_version == reference.api_version
@@ -107,7 +108,7 @@ async fn find_owner(
         name: reference.name.as_str().into(),
         subresource: "".into(),
     };
-    let Some((owner, _)) = registry.find(&target).await? else { return Ok(Owner::Absent) };
+    let Some((owner, _)) = client.find(&target).await? else { return Ok(Owner::Absent) };
     if object::uid(&owner) != reference.uid {
         return Ok(Owner::Absent);
     }
@@ -117,10 +118,10 @@ async fn find_owner(
 }
 
 /// Queues all dependents of an absent or waiting owner.
-async fn check_owner(manager: &ControllerManager, uid: &str) -> Result<Next, ApiError> {
+async fn check_owner(manager: &Manager, uid: &str) -> Result<Next, ApiError> {
     let known = manager.graph.borrow().owner(uid);
     let Some((reference, namespace)) = known else { return Ok(Next::Done) };
-    if find_owner(&manager.registry, &reference, &namespace).await? != Owner::There {
+    if find_owner(&*manager.client, &reference, &namespace).await? != Owner::There {
         let dependents = manager.graph.borrow().dependents_of(uid);
         manager.add(dependents.into_iter().map(|key| task(Check::Dependent(key))));
     }
@@ -128,16 +129,16 @@ async fn check_owner(manager: &ControllerManager, uid: &str) -> Result<Next, Api
 }
 
 /// Deletes an object whose owners are all gone, or else removes its dangling references.
-async fn check_dependent(manager: &ControllerManager, key: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
+async fn check_dependent(manager: &Manager, key: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let Some((target, object)) = load(client, key).await? else { return Ok(Next::Done) };
     let metadata = Metadata::of(&object).unwrap_or_default();
     if metadata.is_terminating() || metadata.owners().is_empty() {
         return Ok(Next::Done);
     }
     let (mut solid, mut gone, mut waiting) = (0, Vec::new(), 0);
     for reference in metadata.owners() {
-        match find_owner(registry, reference, &target.namespace).await? {
+        match find_owner(client, reference, &target.namespace).await? {
             Owner::There => solid += 1,
             Owner::Waiting => {
                 waiting += 1;
@@ -149,14 +150,14 @@ async fn check_dependent(manager: &ControllerManager, key: &str) -> Result<Next,
     if solid > 0 {
         return match gone.is_empty() {
             true => Ok(Next::Done),
-            false => save_owners(registry, &target, object, |owner| !names(owner, &gone)).await,
+            false => save_owners(client, &target, object, |owner| !names(owner, &gone)).await,
         };
     }
     let own = manager.graph.borrow().dependents_of(object::uid(&object));
     let has_waiting_dependents = waiting > 0 && !own.is_empty();
     if has_waiting_dependents && manager.graph.borrow().any_waits(&own) && blocks(&object) {
         // Break the cycle, or each would wait for the other forever.
-        return release_owners(registry, &target, object).await;
+        return release_owners(client, &target, object).await;
     }
     let propagation = match () {
         () if has_waiting_dependents => Propagation::Foreground,
@@ -170,14 +171,14 @@ async fn check_dependent(manager: &ControllerManager, key: &str) -> Result<Next,
         propagation: Some(propagation),
         ..DeleteOptions::default()
     };
-    write::delete(registry, &target, &options).await?;
+    write::delete(client, &target, &options).await?;
     Ok(Next::Done)
 }
 
 /// Orphans or deletes a terminating object's dependents, then removes its finalizer.
-async fn check_terminating(manager: &ControllerManager, key: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let Some((target, object)) = load(registry, key).await? else { return Ok(Next::Done) };
+async fn check_terminating(manager: &Manager, key: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let Some((target, object)) = load(client, key).await? else { return Ok(Next::Done) };
     let metadata = Metadata::of(&object).unwrap_or_default();
     if !metadata.is_terminating() {
         return Ok(Next::Done);
@@ -187,15 +188,15 @@ async fn check_terminating(manager: &ControllerManager, key: &str) -> Result<Nex
         let dependents = manager.graph.borrow().dependents_of(&uid);
         let (uid, dependents) = (uid.as_str(), stream::iter(dependents));
         let orphan = async |key: String| {
-            if let Some((target, dependent)) = load(registry, &key).await? {
-                save_owners(registry, &target, dependent, |owner| !names(owner, &[uid])).await?;
+            if let Some((target, dependent)) = load(client, &key).await? {
+                save_owners(client, &target, dependent, |owner| !names(owner, &[uid])).await?;
             }
             Ok::<(), ApiError>(())
         };
         // One conflict does not stop the others, or a retry could make little progress.
         let results = dependents.map(orphan).buffer_unordered(DELETIONS_IN_FLIGHT);
         results.fold(Ok(()), async |all, one| all.and(one)).await?;
-        return remove_finalizer(registry, &target, object, ORPHAN_FINALIZER).await;
+        return remove_finalizer(client, &target, object, ORPHAN_FINALIZER).await;
     }
     if !metadata.has_finalizer(FOREGROUND_FINALIZER) {
         return Ok(Next::Done);
@@ -204,12 +205,12 @@ async fn check_terminating(manager: &ControllerManager, key: &str) -> Result<Nex
     if manager.graph.borrow().is_blocked(&uid) {
         return Ok(Next::Done);
     }
-    remove_finalizer(registry, &target, object, FOREGROUND_FINALIZER).await
+    remove_finalizer(client, &target, object, FOREGROUND_FINALIZER).await
 }
 
-async fn load(registry: &Registry, key: &str) -> Result<Option<(Target, Object)>, ApiError> {
-    let Some(target) = write::target_of_key(registry, key) else { return Ok(None) };
-    let found = registry.find(&target).await?;
+async fn load(client: &dyn Client, key: &str) -> Result<Option<(Target, Object)>, ApiError> {
+    let Some(target) = write::target_of_key(client, key) else { return Ok(None) };
+    let found = client.find(&target).await?;
     Ok(found.map(|(object, _)| (target, object)))
 }
 
@@ -224,7 +225,7 @@ fn blocks(object: &Object) -> bool {
 
 /// Keeps only the owner references for which `stays` is true.
 async fn save_owners(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     mut object: Object,
     stays: impl Fn(&Value) -> bool,
@@ -240,13 +241,13 @@ async fn save_owners(
         true => drop(metadata.remove("ownerReferences")),
         false => drop(metadata.insert("ownerReferences", owners.into())),
     }
-    write::update(registry, target, object).await?;
+    write::update(client, target, object).await?;
     Ok(Next::Done)
 }
 
 /// Clears `blockOwnerDeletion` on all owner references.
 async fn release_owners(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     mut object: Object,
 ) -> Result<Next, ApiError> {
@@ -256,12 +257,12 @@ async fn release_owners(
             owner["blockOwnerDeletion"] = false.into();
         }
     }
-    write::update(registry, target, object).await?;
+    write::update(client, target, object).await?;
     Ok(Next::Again { after_ms: 0 })
 }
 
 async fn remove_finalizer(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     mut object: Object,
     name: &str,
@@ -270,6 +271,6 @@ async fn remove_finalizer(
     finalizers.retain(|one| one != name);
     let metadata = object::metadata_mut(&mut object);
     metadata.insert("finalizers", finalizers.into());
-    write::update(registry, target, object).await?;
+    write::update(client, target, object).await?;
     Ok(Next::Done)
 }

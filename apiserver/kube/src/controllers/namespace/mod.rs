@@ -7,21 +7,20 @@ use std::rc::Rc;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::request::options::{DeleteOptions, ListOptions, Propagation};
+use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
 use self::conditions::Remaining;
 use super::event::{Metadata, WatchEvent};
-use super::manager::{ControllerManager, Next};
+use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
 use super::write;
-use crate::admission::Deletion;
 use crate::authn::User;
-use crate::catalog::Entry;
-use crate::write_context::Warnings;
-use crate::reader::list::ListReader;
-use crate::registry::{Registry, Target, storage_error};
+use crate::catalog::{Entry, Target};
+use crate::client::Client;
+use crate::lister::Read;
+use crate::write_context::{Deletion, Warnings};
 
 const FINALIZER: &str = "kubernetes";
 /// The recheck interval of a namespace that is not yet empty.
@@ -38,16 +37,16 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
 }
 
 /// Deletes a namespace's contents, then, when there were none for a while, its finalizer.
-pub(super) async fn work(manager: &ControllerManager, name: &str) -> Result<Next, ApiError> {
-    let registry = &manager.registry;
-    let target = write::target(registry, "", "namespaces", name)?;
-    let Some((namespace, _)) = registry.find(&target).await? else { return Ok(Next::Done) };
+pub(super) async fn work(manager: &Manager, name: &str) -> Result<Next, ApiError> {
+    let client = &*manager.client;
+    let target = write::target(client, "", "namespaces", name)?;
+    let Some((namespace, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let finalizers = object::list_at(&namespace, &["spec", "finalizers"]);
     if !object::is_being_deleted(&namespace) || !finalizers.iter().any(|one| one == FINALIZER) {
         return Ok(Next::Done);
     }
-    let remaining = empty(registry, name).await;
-    update_conditions(registry, &target, &namespace, &remaining).await?;
+    let remaining = empty(client, name).await;
+    update_conditions(client, &target, &namespace, &remaining).await?;
     let (uid, now_ms) = (object::uid(&namespace), timer::monotonic_ms());
     if !remaining.is_nothing() {
         manager.empty_since_ms.borrow_mut().remove(uid);
@@ -57,18 +56,18 @@ pub(super) async fn work(manager: &ControllerManager, name: &str) -> Result<Next
     if let left_ms @ 1.. = (since_ms + EMPTY_FOR_MS).saturating_sub(now_ms) {
         return Ok(Next::Again { after_ms: left_ms.min(RETRY_MS) });
     }
-    finalize(registry, &target).await?;
+    finalize(client, &target).await?;
     manager.empty_since_ms.borrow_mut().remove(uid);
     Ok(Next::Done)
 }
 
 /// Deletes a namespace's contents and returns what remains. A failure of one kind does not stop the
 /// others, but the pods must be gone first, so that none outlives its network policies (CVE-2024-7598).
-async fn empty(registry: &Rc<Registry>, name: &str) -> Remaining {
+async fn empty(client: &dyn Client, name: &str) -> Remaining {
     let mut remaining = Remaining::default();
     let is_pods =
         |entry: &Entry| entry.resource.group.is_empty() && entry.resource.plural == "pods";
-    let mut entries = registry.catalog.all();
+    let mut entries = client.catalog().all();
     entries.sort_by_key(|entry| !is_pods(entry));
     for entry in &entries {
         let row = &entry.resource;
@@ -77,7 +76,7 @@ async fn empty(registry: &Rc<Registry>, name: &str) -> Remaining {
         if !row.namespaced || !row.stored || !is_known {
             continue;
         }
-        if let Err(error) = empty_of(registry, entry, name, &mut remaining).await {
+        if let Err(error) = empty_of(client, entry, name, &mut remaining).await {
             remaining.errors.push(error.to_string());
         }
         if is_pods(entry) && !remaining.is_nothing() {
@@ -88,15 +87,14 @@ async fn empty(registry: &Rc<Registry>, name: &str) -> Remaining {
 }
 
 async fn empty_of(
-    registry: &Rc<Registry>,
+    client: &dyn Client,
     entry: &Rc<Entry>,
     namespace: &str,
     remaining: &mut Remaining,
 ) -> Result<(), ApiError> {
     let directory = entry.directory(namespace);
-    let range =
-        |limit| registry.storage.range(directory.as_bytes(), directory.as_bytes(), limit, 0);
-    if range(1).await.map_err(storage_error)?.items.is_empty() {
+    let range = |limit| client.records().range(&directory, b"", limit, Read::Quorum);
+    if range(1).await?.items.is_empty() {
         return Ok(());
     }
     let target = Target {
@@ -109,9 +107,8 @@ async fn empty_of(
         DeleteOptions { propagation: Some(Propagation::Background), ..DeleteOptions::default() };
     let (user, notes) = (User::server(), Warnings::default());
     let deletion = Deletion { user: &user, notes: &notes, of_collection: true };
-    let reader = ListReader::open(registry.clone(), target.clone(), ListOptions::default()).await?;
-    registry.delete_listed(&target, reader, &options, deletion, write::now()).await?;
-    let page = range(SAMPLED_OBJECTS).await.map_err(storage_error)?;
+    client.delete_as(&target, &options, write::now(), Some(deletion)).await?;
+    let page = range(SAMPLED_OBJECTS).await?;
     let count = page.items.len() + page.remaining;
     if count == 0 {
         return Ok(());
@@ -130,7 +127,7 @@ async fn empty_of(
 
 /// Writes into the status what is left, when that has changed.
 async fn update_conditions(
-    registry: &Registry,
+    client: &dyn Client,
     target: &Target,
     namespace: &Object,
     remaining: &Remaining,
@@ -141,16 +138,16 @@ async fn update_conditions(
     }
     object::metadata_mut(&mut new).remove("resourceVersion");
     let status = Target { subresource: "status".into(), ..target.clone() };
-    write::update(registry, &status, new).await
+    write::update(client, &status, new).await
 }
 
 /// Removes the finalizer `kubernetes`, as any client can by way of `finalize`.
-async fn finalize(registry: &Registry, target: &Target) -> Result<(), ApiError> {
-    let Some((mut namespace, _)) = registry.find(target).await? else { return Ok(()) };
+async fn finalize(client: &dyn Client, target: &Target) -> Result<(), ApiError> {
+    let Some((mut namespace, _)) = client.find(target).await? else { return Ok(()) };
     let spec = object::map_mut(&mut namespace, "spec");
     let mut finalizers = object::list(spec, "finalizers").to_vec();
     finalizers.retain(|finalizer| finalizer != FINALIZER);
     spec.insert("finalizers".to_owned(), finalizers.into());
     let target = Target { subresource: "finalize".into(), ..target.clone() };
-    write::update(registry, &target, namespace).await
+    write::update(client, &target, namespace).await
 }

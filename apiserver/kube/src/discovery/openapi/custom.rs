@@ -14,8 +14,8 @@ use mainstay_json::{Map, Value};
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 
 use super::{Document, Form, OpenApi, custom_schema, document, hash_of_text, paths, schemas};
-use crate::aggregation::Remote;
 use crate::crd::schema::{CustomSchema, Packed};
+use crate::remotes::Remote;
 
 /// The documents of the custom resources of one generation. Each is made at its first use.
 #[derive(Debug, Default)]

@@ -2,25 +2,15 @@
 
 mod objects;
 
-use self::objects;
-use crate::metrics::{render, watch_cache};
+use mainstay_net::metrics::endpoint::{self, View};
+use mainstay_net::metrics::{Encoder, Prefixes, REGISTRY, process, summary};
+
 use crate::discovery::KUBERNETES_VERSION;
+use crate::metrics::{STORE_PAGE, render, watch_cache};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
 use crate::{aggregation, fairness};
-use mainstay_engine::runtime::store::StoreStatus;
-use mainstay_net::metrics::endpoint::{self, View};
-use mainstay_net::metrics::{Encoder, Prefixes, REGISTRY, process, summary};
-use std::sync::OnceLock;
-
-static STORE_PAGE: OnceLock<fn(&StoreStatus, u64) -> String> = OnceLock::new();
-
-/// Sets what renders the metrics of an embedded store from its status and its size on disk. They
-/// belong to the etcd API, which this crate does not depend on.
-pub fn set_store_page(render: fn(&StoreStatus, u64) -> String) {
-    STORE_PAGE.get_or_init(|| render);
-}
 
 /// Serves `/metrics`.
 pub(crate) async fn serve(kube: &Kube, call: &RequestContext) -> HttpResponse {
@@ -43,12 +33,12 @@ async fn page(kube: &Kube) -> String {
             String::new()
         }
     };
-    objects::encode(&kube.registry, &mut encoder).await;
-    watch_cache::encode(&kube.registry.feeds.partition_sizes(), &mut encoder);
+    objects::encode(&kube.reader, &mut encoder).await;
+    watch_cache::encode(&kube.feeds.partition_sizes(), &mut encoder);
     page += &encoder.finish();
     // Custom resources come and go, and their series must not pile up.
     REGISTRY.remove(["group", "version", "resource"], |[group, version, resource]| {
-        !resource.is_empty() && kube.registry.catalog.find(group, version, resource).is_none()
+        !resource.is_empty() && kube.reader.catalog.find(group, version, resource).is_none()
     });
     page += &render(KUBERNETES_VERSION);
     if let Some(auditor) = &kube.options.audit {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
 
-use crate::registry::Registry;
+use crate::reader::ObjectReader;
 
 /// Counting reads the index of every resource, so scrapes share a result for as long as
 /// kube-apiserver's default interval.
@@ -24,12 +24,12 @@ fn counts() -> MutexGuard<'static, Counts> {
     COUNTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-pub(super) async fn encode(registry: &Registry, page: &mut Encoder) {
+pub(super) async fn encode(reader: &ObjectReader, page: &mut Encoder) {
     let now_ms = timer::monotonic_ms();
     let is_due = counts().0.is_none_or(|at_ms| now_ms >= at_ms + INTERVAL_MS);
     if is_due {
         counts().0 = Some(now_ms);
-        if let Some(counted) = timer::timeout(TIMEOUT, Box::pin(count(registry))).await {
+        if let Some(counted) = timer::timeout(TIMEOUT, Box::pin(count(reader))).await {
             counts().1 = counted;
         }
     }
@@ -39,9 +39,9 @@ pub(super) async fn encode(registry: &Registry, page: &mut Encoder) {
     }
 }
 
-async fn count(registry: &Registry) -> BTreeMap<String, usize> {
+async fn count(reader: &ObjectReader) -> BTreeMap<String, usize> {
     let mut counts = BTreeMap::new();
-    for entry in registry.catalog.all().iter().filter(|entry| entry.resource.stored) {
+    for entry in reader.catalog.all().iter().filter(|entry| entry.resource.stored) {
         let name = format!("{}.{}", entry.resource.plural, entry.resource.group);
         let name = name.trim_end_matches('.').to_owned();
         // Events are served in two groups, and some resources in several versions.
@@ -49,7 +49,7 @@ async fn count(registry: &Registry) -> BTreeMap<String, usize> {
             continue;
         }
         let directory = entry.directory("");
-        let page = registry.storage.range(directory.as_bytes(), directory.as_bytes(), 1, 0).await;
+        let page = reader.storage.range(directory.as_bytes(), directory.as_bytes(), 1, 0).await;
         // A resource that cannot be read, for want of its encryption key perhaps, is left out.
         if let Ok(page) = page {
             counts.insert(name, page.items.len() + page.remaining);

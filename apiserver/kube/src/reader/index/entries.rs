@@ -14,10 +14,10 @@ const STRIPES: usize = 1024;
 
 /// The keys of a list.
 #[derive(Debug, Clone)]
-pub(in crate::registry) struct Scope {
-    pub(in crate::registry) prefix: String,
+pub(in crate::reader) struct Scope {
+    pub(in crate::reader) prefix: String,
     /// The first key.
-    pub(in crate::registry) start: Vec<u8>,
+    pub(in crate::reader) start: Vec<u8>,
 }
 
 struct Indexed {

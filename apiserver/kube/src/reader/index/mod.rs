@@ -10,15 +10,15 @@ mod entries;
 mod task;
 
 use std::collections::HashMap;
-use std::rc::{Rc, Weak};
-use std::sync::atomic::AtomicUsize;
+use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_channel::{mpsc, oneshot};
 use mainstay_engine::runtime::signal::Shutdown;
 
 use self::task::Lookup;
-use crate::registry::Registry;
+use super::ObjectReader;
 use crate::catalog::Entry;
 use crate::limits::{BY_NODE_WAITERS, INDEXED_OBJECTS, INDEXES, LIST_CHUNK_RECORDS};
 use crate::storage::{Page, StorageError};
@@ -77,7 +77,8 @@ pub(crate) struct IndexTable {
 /// One core's access to the indexes.
 pub struct Indexes {
     table: Arc<IndexTable>,
-    registry: Weak<Registry>,
+    /// The reader that an index runs on, unless it has been dropped.
+    reader: Rc<dyn Fn() -> Option<Rc<ObjectReader>>>,
     shutdown: Shutdown,
 }
 
@@ -86,17 +87,21 @@ fn name_of(entry: &Entry, key: &IndexKey) -> (String, IndexKey) {
 }
 
 impl Indexes {
-    /// Creates indexes that only `registry` uses.
-    pub fn new(registry: Weak<Registry>, shutdown: Shutdown) -> Indexes {
-        Indexes::sharing(Arc::default(), registry, shutdown)
-    }
-
     pub(crate) fn sharing(
         table: Arc<IndexTable>,
-        registry: Weak<Registry>,
+        reader: impl Fn() -> Option<Rc<ObjectReader>> + 'static,
         shutdown: Shutdown,
     ) -> Indexes {
-        Indexes { table, registry, shutdown }
+        Indexes { table, reader: Rc::new(reader), shutdown }
+    }
+
+    /// Another handle of the same indexes.
+    pub(crate) fn share(&self) -> Indexes {
+        Indexes {
+            table: self.table.clone(),
+            reader: self.reader.clone(),
+            shutdown: self.shutdown.clone(),
+        }
     }
 
     fn queues(&self) -> MutexGuard<'_, Queues> {
@@ -139,11 +144,11 @@ impl Indexes {
     ) -> Result<Option<Page>, StorageError> {
         // A conversion webhook may change labels and fields.
         let is_possible = !terms.is_empty() && entry.conversion().is_none();
-        let Some(registry) = self.registry.upgrade().filter(|_| is_possible) else {
+        let Some(reader) = (self.reader)().filter(|_| is_possible) else {
             return Ok(None);
         };
         // An empty read gives the revision that the index must reach, or fails if that is compacted.
-        let (storage, nothing) = (&registry.storage, entry.key("", "/").into_bytes());
+        let (storage, nothing) = (&reader.storage, entry.key("", "/").into_bytes());
         let revision = match freshness {
             Freshness::Local if storage.is_embedded() => storage.revision(&nothing),
             Freshness::Local => {
@@ -170,7 +175,7 @@ impl Indexes {
                 let (reply, response) = oneshot::channel();
                 let (values, scope) = (values.clone(), scope.clone());
                 let lookup = Lookup { values, scope, limit, revision, is_exact, reply };
-                self.submit(&registry, entry, key, lookup);
+                self.submit(&reader, entry, key, lookup);
                 if let Ok(page) = response.await {
                     return Ok(Some(page));
                 }
@@ -180,7 +185,7 @@ impl Indexes {
     }
 
     /// Queues a lookup, or drops it if there are too many lookups or indexes.
-    fn submit(&self, registry: &Rc<Registry>, entry: &Rc<Entry>, key: &IndexKey, lookup: Lookup) {
+    fn submit(&self, reader: &Rc<ObjectReader>, entry: &Rc<Entry>, key: &IndexKey, lookup: Lookup) {
         let (name, mut queues) = (name_of(entry, key), self.queues());
         if let Some(queue) = queues.get_mut(&name).filter(|queue| !queue.is_closed()) {
             return drop(queue.try_send(lookup));
@@ -195,6 +200,13 @@ impl Indexes {
         queues.insert(name, queue);
         drop(queues);
         let total_bytes = key.is_limited().then(|| self.table.limited_bytes.clone());
-        task::spawn(registry, entry, key.clone(), total_bytes, lookups, &self.shutdown);
+        task::spawn(reader, entry, key.clone(), total_bytes, lookups, &self.shutdown);
     }
+}
+
+pub(crate) static INDEXED_LISTS: AtomicU64 = AtomicU64::new(0);
+
+/// Counts a list served from an index.
+pub fn indexed_list() {
+    INDEXED_LISTS.fetch_add(1, Ordering::Relaxed);
 }

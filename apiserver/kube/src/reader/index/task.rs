@@ -16,11 +16,11 @@ use mainstay_json::{Text, Value};
 
 use super::IndexKey;
 use super::entries::{Entries, Scope};
+use crate::catalog::Entry;
 use crate::limits::{
     BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY, LIST_DECODED_AT_ONCE,
 };
-use crate::registry::Registry;
-use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::storage::informer::{Event, Informer};
 use crate::storage::{Change, Page, StorageError, Stored};
@@ -47,7 +47,7 @@ enum Failure {
 }
 
 struct Index {
-    registry: Rc<Registry>,
+    reader: Rc<ObjectReader>,
     entry: Rc<Entry>,
     key: IndexKey,
     entries: Entries,
@@ -59,16 +59,16 @@ struct Index {
 
 /// Starts an index on this core.
 pub(super) fn spawn(
-    registry: &Rc<Registry>,
+    reader: &Rc<ObjectReader>,
     entry: &Rc<Entry>,
     key: IndexKey,
     total_bytes: Option<Arc<AtomicUsize>>,
     mut lookups: mpsc::Receiver<Lookup>,
     shutdown: &Shutdown,
 ) {
-    let informer = Informer::new(&registry.storage, &entry.directory(""));
-    let (registry, entry, entries) = (registry.clone(), entry.clone(), Entries::new());
-    let index = Index { registry, entry, key, entries, informer, total_bytes, counted_bytes: 0 };
+    let informer = Informer::new(&reader.storage, &entry.directory(""));
+    let (reader, entry, entries) = (reader.clone(), entry.clone(), Entries::new());
+    let index = Index { reader, entry, key, entries, informer, total_bytes, counted_bytes: 0 };
     let serving = async move {
         if let Err(Failure::Content) = index.serve(&mut lookups).await {
             timer::timeout(INDEX_RETRY, lookups.count()).await;
@@ -142,9 +142,9 @@ impl Index {
         match event.map_err(|_| Failure::Storage)? {
             Event::Listing | Event::Synced => {}
             Event::Listed(items) => {
-                let (registry, mut items) = (self.registry.clone(), items.into_iter());
+                let (reader, mut items) = (self.reader.clone(), items.into_iter());
                 while items.len() > 0 {
-                    let _slice = registry.slices.turn().await;
+                    let _slice = reader.slices.turn().await;
                     for Stored { key, value, revision, .. } in
                         items.by_ref().take(LIST_DECODED_AT_ONCE)
                     {
@@ -179,11 +179,9 @@ impl Index {
     fn value_of(&self, key: &Bytes, value: Bytes) -> Result<Option<Text>, Failure> {
         let object = SelectableFields::new(key.clone(), value, 0);
         let value = match &self.key {
-            IndexKey::Field(field) => {
-                object.field_text(&self.registry, &self.entry, field).map(Some)
-            }
+            IndexKey::Field(field) => object.field_text(&self.reader, &self.entry, field).map(Some),
             IndexKey::Label(label) => object
-                .labels(&self.registry, &self.entry)
+                .labels(&self.reader, &self.entry)
                 .map(|labels| labels?.get(label).and_then(Value::as_str).map(Text::from)),
         };
         value.map_err(|_| Failure::Content)

@@ -13,11 +13,11 @@ use super::super::tests::{World, done, later};
 use crate::admission::Settings;
 use crate::admission::plugins::Enabled;
 use crate::authn::User;
-use crate::registry::Target;
-use crate::write_context::WriteContext;
-use crate::registry::patch::PatchKind;
+use crate::catalog::Target;
 use crate::catalog::strategy::strategy_of;
+use crate::registry::patch::PatchKind;
 use crate::storage::{Stored, Write};
+use crate::write_context::WriteContext;
 
 const NODE: &str = r#"{"metadata": {"name": "x", "labels": {"b": "2", "a": "1"}, "annotations": {"a": "<}>"}}, "spec": {"podCIDR": "10.1.0.0/24"},
     "status": {"capacity": {"cpu": "8", "memory": "32Gi"}, "images": [{"names": ["a]}\"", "b"], "sizeBytes": 12}],
@@ -372,7 +372,8 @@ fn admission_that_applies_disables_the_fast_path() {
     let mut node = Node::settled();
     let mut settings = Settings::default();
     settings.enabled = Enabled::select(&["EventRateLimit".to_owned()], &[]).unwrap();
-    Rc::get_mut(&mut node.world.0).unwrap().admission = settings.into();
+    let admission = &mut Rc::get_mut(&mut node.world.0).unwrap().admission;
+    Rc::get_mut(admission).unwrap().settings = settings.into();
     assert!(!node.patch("kubelet", &body));
 }
 
@@ -391,7 +392,7 @@ fn other_writes_skip_the_fast_path() {
         let renewed = done(registry.renew_by_patch(target, kind, body.as_bytes(), &context));
         assert_eq!(renewed.unwrap(), None, "{kind:?} {}", target.subresource);
     }
-    let (object, _) = done(registry.load(&node.target)).unwrap();
+    let (object, _) = done(registry.reader.load(&node.target)).unwrap();
     let object = serde_json::to_string(&object).unwrap().replace("22:15:00", "22:20:00");
     for target in [&node.target, &whole] {
         let renewed = done(registry.renew(target, Format::Json, object.as_bytes(), &context));

@@ -12,38 +12,14 @@ use mainstay_machinery::codec::protobuf::heartbeat;
 use mainstay_machinery::codec::protobuf::heartbeat::{Echo, Parts, Sent};
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
-use mainstay_machinery::schema::{FieldKind, Schema, TypeId};
 use memchr::memmem::Finder;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::difference::text;
+use crate::catalog::HeartbeatFields;
 
 const TIME_BYTES: usize = "2006-01-02T15:04:05Z".len();
 const MICRO_TIME_BYTES: usize = "2006-01-02T15:04:05.000000Z".len();
-
-/// Locates the fields that change in a resource's heartbeats.
-pub struct HeartbeatFields {
-    /// JSON names of the resourceVersion, the renewed time and the `managedFields` time.
-    names: [Finder<'static>; 3],
-    /// Protobuf field numbers of the renewed time.
-    numbers: [u32; 2],
-}
-
-impl HeartbeatFields {
-    /// Returns `None` unless `renewed` is exactly one member of a struct.
-    pub(in crate::registry) fn of(
-        schema: &Schema,
-        type_id: TypeId,
-        renewed: &[[&str; 2]],
-    ) -> Option<HeartbeatFields> {
-        let [[field, member]] = renewed else { return None };
-        let holder = schema.type_def(type_id).field(field)?;
-        let FieldKind::Struct(id) = holder.kind else { return None };
-        let numbers = [holder.protobuf, schema.type_def(id).field(member)?.protobuf];
-        let finder = |name| Finder::new(&format!("\"{name}\":")).into_owned();
-        Some(HeartbeatFields { names: ["resourceVersion", member, "time"].map(finder), numbers })
-    }
-}
 
 /// The offsets of the first digits of the stored timestamps that every heartbeat changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

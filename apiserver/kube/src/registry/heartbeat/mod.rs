@@ -30,15 +30,13 @@ use self::difference::{Difference, Renewed};
 use self::fingerprint::Heartbeat;
 use self::owner::Writer;
 use self::validated::Form;
-use crate::catalog::Entry;
-use crate::write_context::WriteContext;
-use super::hooks::Admission as _;
+use super::GenericRegistry;
 use super::patch::PatchKind;
-use super::{Registry, Target, storage_error};
+use crate::catalog::{Entry, Target};
 use crate::encoding;
-use crate::storage::{Stored, Write, Written};
+use crate::storage::{Stored, Write, Written, storage_error};
+use crate::write_context::WriteContext;
 
-pub(super) use self::fingerprint::HeartbeatFields;
 pub use self::validated::ValidatedRevisions;
 
 /// A new version of an object that is yet to be stored.
@@ -64,11 +62,11 @@ enum Outcome {
     Renewed(Bytes),
 }
 
-impl Registry {
+impl GenericRegistry {
     /// Recognizes a heartbeat with the previous one's fingerprint. Returns the write, and the
     /// protobuf response if it can be copied from the request. Other updates go to
-    /// [`renew`](Registry::renew).
-    pub async fn recognize(
+    /// [`renew`](GenericRegistry::renew).
+    pub(crate) async fn recognize(
         &self,
         target: &Target,
         format: Format,
@@ -82,7 +80,9 @@ impl Registry {
             return Ok(None);
         };
         let (key, revision) = (target.key().into_bytes(), heartbeat.revision);
-        let Some(form) = self.vouched.form(&key, revision, heartbeat.form) else { return Ok(None) };
+        let Some(form) = self.validated.form(&key, revision, heartbeat.form) else {
+            return Ok(None);
+        };
         let Some(found) = self.version(&key, revision).await? else { return Ok(None) };
         let now = context.now.seconds();
         let Some(value) = heartbeat.applied(&found.value, form.offsets, &now) else {
@@ -92,8 +92,8 @@ impl Registry {
         Ok(Some((FastUpdate::of(found, value, Some(form)), echo)))
     }
 
-    /// Like [`renew`](Registry::renew), for a patch.
-    pub async fn renew_by_patch(
+    /// Like [`renew`](GenericRegistry::renew), for a patch.
+    pub(crate) async fn renew_by_patch(
         &self,
         target: &Target,
         kind: PatchKind,
@@ -126,7 +126,7 @@ impl Registry {
         let key = target.key();
         let (found, _) = self.storage.get_recent(key.as_bytes()).await.map_err(storage_error)?;
         let is_validated =
-            |found: &Stored| !found.stale && self.vouched.has(&found.key, found.revision);
+            |found: &Stored| !found.stale && self.validated.has(&found.key, found.revision);
         let Some(found) = found.filter(is_validated) else { return Ok(None) };
         match edit(&found.value) {
             Some(Outcome::Renewed(value)) => {
@@ -146,7 +146,7 @@ impl Registry {
         target.entry.strategy.has_heartbeats(&target.subresource)
             && target.entry.splice.is_some()
             && !context.options.dry_run
-            && self.ignores_heartbeats(target, context)
+            && self.admission.ignores_heartbeats(target, context)
     }
 
     fn heartbeat<'a>(
@@ -158,7 +158,7 @@ impl Registry {
     ) -> Option<Heartbeat<'a>> {
         let entry = &target.entry;
         let pulse = entry.pulse.as_ref()?;
-        let writer = self.vouched.writer(&context.field_manager, &entry.api_version);
+        let writer = self.validated.writer(&context.field_manager, &entry.api_version);
         match format {
             Format::Json => Heartbeat::in_json(sent, pulse, writer),
             Format::Protobuf => Heartbeat::in_protobuf(sent, pulse, writer),
@@ -168,7 +168,7 @@ impl Registry {
 
     /// Stores an update on the fast path and returns the new record. `None` means that nothing was
     /// written and the ordinary path applies.
-    pub async fn renew(
+    pub(crate) async fn renew(
         &self,
         target: &Target,
         format: Format,
@@ -187,7 +187,7 @@ impl Registry {
         let heartbeat = self.heartbeat(target, format, sent, context);
         let key = target.key();
         // Nor need one whose revision is not validated. In JSON, only the parser is sure of it.
-        let is_unknown = |one: &Heartbeat<'_>| !self.vouched.has(key.as_bytes(), one.revision);
+        let is_unknown = |one: &Heartbeat<'_>| !self.validated.has(key.as_bytes(), one.revision);
         if format == Format::Protobuf && heartbeat.as_ref().is_some_and(is_unknown) {
             return Ok(None);
         }
@@ -202,7 +202,7 @@ impl Registry {
         };
         let Some(sent) = sent else { return Ok(None) };
         let Some(revision) = difference::revision(&sent) else { return Ok(None) };
-        if !self.vouched.has(key.as_bytes(), revision) {
+        if !self.validated.has(key.as_bytes(), revision) {
             return Ok(None);
         }
         let Some(found) = self.version(key.as_bytes(), revision).await? else { return Ok(None) };
@@ -241,7 +241,7 @@ impl Registry {
     }
 
     /// Returns the new record, or `None` on a conflict. Safe to cancel.
-    pub async fn store_fast_update(
+    pub(crate) async fn store_fast_update(
         &self,
         entry: &Entry,
         update: &FastUpdate,
@@ -255,7 +255,7 @@ impl Registry {
         let Written::Done(revision) = writing.await.map_err(storage_error)? else {
             return Ok(None);
         };
-        self.vouched.replace(&update.key, revision, update.form);
+        self.validated.replace(&update.key, revision, update.form);
         let (key, value) = (update.key.clone(), update.value.clone());
         Ok(Some(Stored { key, value, revision, stale: false, first: false }))
     }

@@ -130,7 +130,7 @@ mod tests {
             (expected, dry.warnings.take()),
             "{body}"
         );
-        assert_eq!(renewed, done(registry.load(&target)).unwrap().1);
+        assert_eq!(renewed, done(registry.reader.load(&target)).unwrap().1);
         true
     }
 

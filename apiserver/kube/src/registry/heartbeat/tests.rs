@@ -8,7 +8,7 @@ use mainstay_machinery::value;
 use proptest::prelude::*;
 
 use super::super::tests::{World, done};
-use crate::registry::Target;
+use crate::catalog::Target;
 use crate::encoding;
 use crate::storage::Stored;
 
@@ -144,7 +144,7 @@ impl Renewing {
     fn send(&mut self, manager: &str, seconds: u64, changes: &[Change]) {
         let Renewing { world, target, format, .. } = self;
         let (registry, format) = (&world.0, *format);
-        let (object, _) = done(registry.load(target)).unwrap();
+        let (object, _) = done(registry.reader.load(target)).unwrap();
         let mut body = body(target, &Value::Object(object), changes).into_bytes();
         if format == Format::Protobuf {
             let Ok(decoded) = target.entry.decode_body(Format::Json, &body) else { return };
@@ -280,7 +280,10 @@ fn webhooks_and_policies_see_what_their_rules_name() {
             let node = Renewing::new("coordination.k8s.io", "leases", LEASE, Format::Json);
             let registry = &node.world.0;
             let set = |plural: &str, object| {
-                registry.extensions.set(&format!("{kind}{plural}"), &[into_object(object)])
+                registry
+                    .admission
+                    .extensions
+                    .set(&format!("{kind}{plural}"), &[into_object(object)])
             };
             let rules = json!([{"apiGroups": ["*"], "apiVersions": ["*"], "resources": [resource], "operations": [operation]}]);
             if is_policy {
@@ -292,7 +295,7 @@ fn webhooks_and_policies_see_what_their_rules_name() {
             }
             let may_renew = || registry.allows_fast_path(&node.target, &node.world.context());
             assert_eq!(may_renew(), is_ignored, "{kind} {is_policy} {resource} {operation}");
-            registry.extensions.expect();
+            registry.admission.extensions.expect();
             assert!(!may_renew(), "before they are read nothing passes by them");
         }
     }

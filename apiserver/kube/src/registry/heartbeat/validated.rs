@@ -1,8 +1,8 @@
 //! Records which revisions came from an ordinary write on this core, and the fingerprint of their
 //! writer's requests.
 
-use std::cell::RefCell;
 use std::hash::{BuildHasher, RandomState};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hashbrown::HashTable;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -37,7 +37,8 @@ pub(super) struct Form {
 /// on a collision, an object written directly to the store could be renewed without validation.
 #[derive(Debug)]
 pub struct ValidatedRevisions {
-    tables: RefCell<Vec<HashTable<Version>>>,
+    /// Only one core locks them. A `RefCell` would do if the type were not released as `Send`.
+    tables: Arc<Mutex<Vec<HashTable<Version>>>>,
     /// Random per process.
     seed: u64,
 }
@@ -45,13 +46,22 @@ pub struct ValidatedRevisions {
 impl Default for ValidatedRevisions {
     fn default() -> ValidatedRevisions {
         ValidatedRevisions {
-            tables: RefCell::new(vec![HashTable::new(); TABLES]),
+            tables: Arc::new(Mutex::new(vec![HashTable::new(); TABLES])),
             seed: RandomState::new().hash_one(0),
         }
     }
 }
 
 impl ValidatedRevisions {
+    /// Another handle of the same set.
+    pub(crate) fn share(&self) -> ValidatedRevisions {
+        ValidatedRevisions { tables: self.tables.clone(), seed: self.seed }
+    }
+
+    fn tables(&self) -> MutexGuard<'_, Vec<HashTable<Version>>> {
+        self.tables.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// The writer's hash, which seeds its fingerprints.
     pub(super) fn writer(&self, manager: &str, api_version: &str) -> u64 {
         let manager = xxh3_64_with_seed(manager.as_bytes(), self.seed);
@@ -66,8 +76,7 @@ impl ValidatedRevisions {
 
     fn version(&self, key: &[u8], revision: i64) -> Option<Version> {
         let (table, key_hash) = self.locate(key);
-        let known =
-            *self.tables.borrow()[table].find(key_hash, |known| known.key_hash == key_hash)?;
+        let known = *self.tables()[table].find(key_hash, |known| known.key_hash == key_hash)?;
         (known.revision == revision as u32).then_some(known)
     }
 
@@ -91,7 +100,7 @@ impl ValidatedRevisions {
             offsets: form.map_or(TimeOffsets { renewed: 0, managed: 0 }, |form| form.offsets),
             form: form.map_or(0, |form| form.number & !1 | u64::from(form.is_own)),
         };
-        let table = &mut self.tables.borrow_mut()[table];
+        let table = &mut self.tables()[table];
         if let Some(before) = table.find_mut(key_hash, |known| known.key_hash == key_hash) {
             *before = version;
             return;
@@ -147,9 +156,6 @@ mod tests {
         (0..1_000_000).for_each(mark_validated);
         assert!((0..1_000_000).all(|number: i64| validated.has(&number.to_le_bytes(), number)));
         (1_000_000..VALIDATED_OBJECTS as i64 * 11 / 10).for_each(mark_validated);
-        assert!(
-            validated.tables.borrow().iter().map(HashTable::len).sum::<usize>()
-                <= VALIDATED_OBJECTS
-        );
+        assert!(validated.tables().iter().map(HashTable::len).sum::<usize>() <= VALIDATED_OBJECTS);
     }
 }

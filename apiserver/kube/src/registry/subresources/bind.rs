@@ -6,16 +6,17 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{object, value};
 
-use crate::write_context::WriteContext;
+use crate::catalog::Target;
+use crate::registry::GenericRegistry;
 use crate::registry::current::Current;
-use crate::registry::{Registry, Target};
 use crate::storage::{Attempts, Stored};
+use crate::write_context::WriteContext;
 
 const BINDINGS: Named<'_> = Named { group: "", kind: "pods/binding" };
 
-impl Registry {
+impl GenericRegistry {
     /// Assigns a pod to a node. The binding must name the same pod as `pod`.
-    pub async fn bind(
+    pub(crate) async fn bind(
         &self,
         pod: &Target,
         binding: &Object,
@@ -27,7 +28,7 @@ impl Registry {
         }
         check(binding)?;
         let mut attempts = Attempts::new(&*self.storage);
-        let mut current = Current::new(self, pod, context.options.dry_run);
+        let mut current = Current::new(&self.reader, pod, context.options.dry_run);
         loop {
             attempts.next(|| pod.key()).await?;
             let found = current.read().await?;
@@ -53,12 +54,12 @@ impl Registry {
         if context.options.dry_run {
             return Ok(Some(()));
         }
-        let value = self.encode(&pod.entry, &new).await?;
+        let value = self.reader.encode(&pod.entry, &new).await?;
         let written = self.write_over(pod, &stored, Some(value.clone())).await?;
         Ok(written.map(|revision| {
             value::set_revision(&mut new, revision);
             let stored = Stored { value, revision, stale: false, first: false, ..stored };
-            self.remember(&pod.entry, &stored, new);
+            self.reader.remember(&pod.entry, &stored, new);
         }))
     }
 }

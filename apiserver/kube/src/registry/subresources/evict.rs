@@ -8,20 +8,20 @@ use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_resources::selector_matches;
 
-use crate::bootstrap::server_context;
+use crate::catalog::Target;
 use crate::limits::DISRUPTED_PODS;
-use crate::write_context::WriteContext;
+use crate::registry::GenericRegistry;
 use crate::registry::delete::{Deleted, check_preconditions};
-use crate::registry::{Registry, Target, storage_error};
-use crate::storage::Attempts;
+use crate::storage::{Attempts, storage_error};
+use crate::write_context::{WriteContext, server_context};
 
 const VIOLATED: &str = "Cannot evict pod as it would violate the pod's disruption budget.";
 const BUDGET: Named<'_> = Named { group: "policy", kind: "poddisruptionbudget" };
 const PROCESSING_RETRY_SECONDS: u32 = 10;
 
-impl Registry {
+impl GenericRegistry {
     /// Deletes a pod if its disruption budget, if any, allows it.
-    pub async fn evict(
+    pub(crate) async fn evict(
         &self,
         pod: &Target,
         eviction: &Object,
@@ -34,7 +34,7 @@ impl Registry {
         let mut has_disruption = false;
         loop {
             attempts.next(|| pod.key()).await?;
-            let (mut found, stored) = self.load(pod).await?;
+            let (mut found, stored) = self.reader.load(pod).await?;
             check_preconditions(Named { group: "", kind: "Pod" }, &options, &found)?;
             if !has_disruption && !is_free_to_go(&found) {
                 has_disruption = self.disrupt(pod, &found, options.dry_run, context.now).await?;
@@ -44,7 +44,7 @@ impl Registry {
             if !options.dry_run && set_disruption_target(&mut found, context.now) {
                 self.validate_marked(pod, [&found, &before], context).await?;
                 // A conflict repeats the decision, since the pod may have become ready meanwhile.
-                let marked = self.encode(&pod.entry, &found).await?;
+                let marked = self.reader.encode(&pod.entry, &found).await?;
                 let Some(revision) = self.write_over(pod, &stored, Some(marked)).await? else {
                     continue;
                 };
@@ -66,8 +66,9 @@ impl Registry {
         context: &WriteContext,
     ) -> Result<(), ApiError> {
         let status = Target { subresource: "status".into(), ..pod.clone() };
-        let errors =
-            self.compute(&status, context, false, [new, old], Registry::validate_update).await;
+        let errors = self
+            .compute(&status, context, false, [new, old], GenericRegistry::validate_update)
+            .await;
         if errors.is_empty() {
             return Ok(());
         }
@@ -82,7 +83,7 @@ impl Registry {
         dry_run: bool,
         now: Now,
     ) -> Result<bool, ApiError> {
-        let Some(entry) = self.catalog.entry("policy", "v1", "poddisruptionbudgets") else {
+        let Some(entry) = self.reader.catalog.entry("policy", "v1", "poddisruptionbudgets") else {
             return Ok(false);
         };
         let budgets = self.budgets_of(pod, found).await?;
@@ -103,7 +104,7 @@ impl Registry {
         let mut attempts = Attempts::new(&*self.storage);
         loop {
             attempts.next(|| target.key()).await?;
-            let Some((budget, _)) = self.find(&target).await? else { return Ok(false) };
+            let Some((budget, _)) = self.reader.find(&target).await? else { return Ok(false) };
             if may_go_unhealthy(found, &budget) {
                 return Ok(false);
             }
@@ -120,7 +121,7 @@ impl Registry {
 
     /// The budgets whose selectors select the pod.
     async fn budgets_of(&self, pod: &Target, found: &Object) -> Result<Vec<Object>, ApiError> {
-        let Some(entry) = self.catalog.entry("policy", "v1", "poddisruptionbudgets") else {
+        let Some(entry) = self.reader.catalog.entry("policy", "v1", "poddisruptionbudgets") else {
             return Ok(Vec::new());
         };
         let directory = entry.directory(&pod.namespace);
@@ -130,7 +131,7 @@ impl Registry {
         let labels = object::labels(found).unwrap_or(&nothing);
         let mut budgets = Vec::new();
         for stored in page.items {
-            let budget = self.decode(entry, &stored)?;
+            let budget = self.reader.decode(entry, &stored)?;
             let selector = object::at(&budget, &["spec", "selector"]).and_then(Value::as_object);
             if selector.is_some_and(|selector| selector_matches(selector, labels)) {
                 budgets.push(budget);

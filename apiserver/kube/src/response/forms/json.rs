@@ -12,17 +12,17 @@ use mainstay_resources::table;
 use mainstay_resources::table::RowCell;
 
 use super::template::Template;
-use crate::registry::Registry;
 use crate::catalog::Entry;
+use crate::encoding::stored_metadata;
+use crate::reader::ObjectReader;
 use crate::reader::form_cache::Version;
 use crate::reader::selectable::SelectableFields;
-use crate::encoding::stored_metadata;
 use crate::response::shape::{
     IncludeObject, ShapeContext, Subject, partial_of, row_cells, shape_item,
 };
 
 pub(super) fn item(
-    registry: &Registry,
+    reader: &ObjectReader,
     entry: &Entry,
     object: &SelectableFields,
     shape: Shape,
@@ -39,12 +39,12 @@ pub(super) fn item(
             put_partial(meta_version, version.revision, metadata, &mut template);
         }
         (Shape::Table(meta_version), Some(metadata)) if include == IncludeObject::Metadata => {
-            put_cells(&context, &decode_for_cells(registry, entry, version)?, &mut template);
+            put_cells(&context, &decode_for_cells(reader, entry, version)?, &mut template);
             put_partial(meta_version, version.revision, metadata, &mut template);
             template.text.push(b'}');
         }
         (Shape::Table(meta_version), _) => {
-            let tree = object.for_shape(registry, entry, shape)?;
+            let tree = object.for_shape(reader, entry, shape)?;
             put_cells(&context, &tree, &mut template);
             match include {
                 IncludeObject::Nothing => Value::Null.write(&mut template.text),
@@ -55,7 +55,7 @@ pub(super) fn item(
             }
             template.text.push(b'}');
         }
-        _ => match shape_item(&context, object.for_shape(registry, entry, shape)?, shape) {
+        _ => match shape_item(&context, object.for_shape(reader, entry, shape)?, shape) {
             Value::Object(item) => write_json(&item, &mut template.text),
             item => item.write(&mut template.text),
         },
@@ -72,7 +72,7 @@ fn range_in(whole: &[u8], part: &[u8]) -> Range<usize> {
 /// Decodes an object without its `managedFields`, which are expensive and which only custom columns
 /// can show.
 fn decode_for_cells(
-    registry: &Registry,
+    reader: &ObjectReader,
     entry: &Entry,
     Version { key, value, revision }: Version<'_>,
 ) -> Result<Object, ApiError> {
@@ -81,9 +81,9 @@ fn decode_for_cells(
         Some(managed) => {
             let Range { start, end } = range_in(value, managed);
             let lighter = [&value[..start], b"null", &value[end..]].concat();
-            registry.decode_value(entry, key, &lighter, revision)
+            reader.decode_value(entry, key, &lighter, revision)
         }
-        None => registry.decode_value(entry, key, value, revision),
+        None => reader.decode_value(entry, key, value, revision),
     }
 }
 

@@ -16,11 +16,11 @@ use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
 
-use crate::registry::Registry;
 use crate::catalog::Entry;
+use crate::encoding::{metadata_type, stored_message, stored_metadata_message};
+use crate::reader::ObjectReader;
 use crate::reader::form_cache::{FormId, Version};
 use crate::reader::selectable::SelectableFields;
-use crate::encoding::{metadata_type, stored_message, stored_metadata_message};
 use crate::response::shape::{IncludeObject, partial_of};
 use crate::storage::Stored;
 
@@ -47,13 +47,13 @@ impl Form {
         }
     }
 
-    fn id(self, registry: &Registry, entry: &Entry) -> FormId {
+    fn id(self, reader: &ObjectReader, entry: &Entry) -> FormId {
         let code = match self {
             Form::Message => (0, 0, 0),
             Form::MetadataMessage => (1, 0, 0),
             Form::JsonItem(shape, include) => (2, shape_code(shape), include as u8),
         };
-        registry.kept.forms.id(entry, code)
+        reader.cache.forms.id(entry, code)
     }
 }
 
@@ -76,15 +76,15 @@ pub(crate) struct Forms {
 
 impl Forms {
     /// What a conversion webhook returned is not cached, since it may differ next time.
-    pub(crate) fn new(registry: &Registry, entry: &Entry, form: Form) -> Forms {
-        Forms { form, id: entry.conversion().is_none().then(|| form.id(registry, entry)) }
+    pub(crate) fn new(reader: &ObjectReader, entry: &Entry, form: Form) -> Forms {
+        Forms { form, id: entry.conversion().is_none().then(|| form.id(reader, entry)) }
     }
 
     /// For a version that was just written. Heartbeats and Events are too short-lived to cache.
-    pub(crate) fn of_write(registry: &Registry, entry: &Entry, form: Form) -> Forms {
+    pub(crate) fn of_write(reader: &ObjectReader, entry: &Entry, form: Form) -> Forms {
         match entry.pulse.is_some() || entry.strategy.expires {
             true => Forms::uncached(form),
-            false => Forms::new(registry, entry, form),
+            false => Forms::new(reader, entry, form),
         }
     }
 
@@ -92,27 +92,27 @@ impl Forms {
         Forms { form, id: None }
     }
 
-    pub(crate) fn cached(self, registry: &Registry, version: Version<'_>) -> Option<Arc<[u8]>> {
-        registry.kept.forms.get(self.id?, version)
+    pub(crate) fn cached(self, reader: &ObjectReader, version: Version<'_>) -> Option<Arc<[u8]>> {
+        reader.cache.forms.get(self.id?, version)
     }
 
     /// The form of a stored object.
     pub(crate) fn get(
         self,
-        registry: &Registry,
+        reader: &ObjectReader,
         entry: &Entry,
         stored: &Stored,
     ) -> Result<Arc<[u8]>, ApiError> {
-        match self.cached(registry, Version::of(stored)) {
+        match self.cached(reader, Version::of(stored)) {
             Some(form) => Ok(form),
-            None => self.make(registry, entry, &SelectableFields::of(stored)),
+            None => self.make(reader, entry, &SelectableFields::of(stored)),
         }
     }
 
     /// Makes the form of an object and caches it.
     pub(crate) fn make(
         self,
-        registry: &Registry,
+        reader: &ObjectReader,
         entry: &Entry,
         object: &SelectableFields,
     ) -> Result<Arc<[u8]>, ApiError> {
@@ -122,46 +122,50 @@ impl Forms {
         let bytes = match self.form {
             Form::Message => match stored_message(entry, value, revision) {
                 Some(message) => message,
-                None => message(
-                    entry.resource.type_id,
-                    object.for_shape(registry, entry, Shape::Object)?,
-                ),
+                None => {
+                    message(entry.resource.type_id, object.for_shape(reader, entry, Shape::Object)?)
+                }
             },
             Form::MetadataMessage => match stored_metadata_message(entry, value, revision) {
                 Some(message) => message,
                 None => {
                     // Both versions have the same message.
                     let shape = Shape::PartialMetadata(MetaVersion::V1);
-                    let tree = object.for_shape(registry, entry, shape)?;
+                    let tree = object.for_shape(reader, entry, shape)?;
                     message(metadata_type(), partial_of(entry, tree, MetaVersion::V1))
                 }
             },
-            Form::JsonItem(shape, include) => json::item(registry, entry, object, shape, include)?,
+            Form::JsonItem(shape, include) => json::item(reader, entry, object, shape, include)?,
         };
-        Ok(self.put(registry, version, &bytes))
+        Ok(self.put(reader, version, &bytes))
     }
 
-    fn put(self, registry: &Registry, version: Version<'_>, bytes: &[u8]) -> Arc<[u8]> {
+    fn put(self, reader: &ObjectReader, version: Version<'_>, bytes: &[u8]) -> Arc<[u8]> {
         let form = Arc::<[u8]>::from(bytes);
         if let Some(id) = self.id {
-            registry.kept.forms.put(id, version, form.clone());
+            reader.cache.forms.put(id, version, form.clone());
         }
         form
     }
 
-    fn transcoded(self, registry: &Registry, entry: &Entry, version: Version<'_>) -> Option<Bytes> {
+    fn transcoded(
+        self,
+        reader: &ObjectReader,
+        entry: &Entry,
+        version: Version<'_>,
+    ) -> Option<Bytes> {
         let transcode = || stored_message(entry, version.value, version.revision);
         if self.id.is_none() {
             return transcode().map(Bytes::from);
         }
-        let cached = self.cached(registry, version);
-        cached.or_else(|| Some(self.put(registry, version, &transcode()?))).map(Bytes::from_owner)
+        let cached = self.cached(reader, version);
+        cached.or_else(|| Some(self.put(reader, version, &transcode()?))).map(Bytes::from_owner)
     }
 }
 
-impl Registry {
+impl ObjectReader {
     /// An object's protobuf message, or `None` if the object must be decoded first.
-    pub fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
+    pub(crate) fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
         Forms::new(self, entry, Form::Message).transcoded(self, entry, Version::of(stored))
     }
 

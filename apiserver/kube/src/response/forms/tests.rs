@@ -7,8 +7,8 @@ use mainstay_machinery::request::negotiation::Encoding;
 use mainstay_machinery::value;
 
 use super::*;
-use crate::registry::tests::{World, done};
 use crate::encoding::encode_value;
+use crate::registry::tests::{World, done};
 use crate::response::shape::{ShapeContext, Subject, shape_item};
 
 /// A restarted pod: as Mainstay stores it, with an annotation that partial metadata omits, and as
@@ -49,7 +49,7 @@ fn json_items_are_those_of_trees_at_any_time() {
     use IncludeObject::{Metadata, Nothing, Whole};
     use MetaVersion::{V1, V1Beta1};
     let world = World::new();
-    let (registry, entry) = (&*world.0, &*world.target("", "pods", "").entry);
+    let (reader, entry) = (&*world.0.reader, &*world.target("", "pods", "").entry);
     let tables = [Nothing, Metadata, Whole].map(|include| (Shape::Table(V1), include));
     let others = [
         Shape::Object,
@@ -59,16 +59,15 @@ fn json_items_are_those_of_trees_at_any_time() {
     ];
     for stored in pods() {
         for (shape, include) in others.map(|shape| (shape, Metadata)).into_iter().chain(tables) {
-            let forms = Forms::new(registry, entry, Form::JsonItem(shape, include));
-            assert!(forms.cached(registry, Version::of(&stored)).is_none());
-            forms.get(registry, entry, &stored).unwrap();
-            let template = forms.cached(registry, Version::of(&stored)).unwrap();
+            let forms = Forms::new(reader, entry, Form::JsonItem(shape, include));
+            assert!(forms.cached(reader, Version::of(&stored)).is_none());
+            forms.get(reader, entry, &stored).unwrap();
+            let template = forms.cached(reader, Version::of(&stored)).unwrap();
             for now_unix_seconds in [0, 1_700_000_000, 1_700_000_001, 1_800_000_000] {
                 let subject = Subject::of(entry);
                 let context =
                     ShapeContext { entry, subject, now_unix_seconds, with_columns: true, include };
-                let expected =
-                    shape_item(&context, registry.decode(entry, &stored).unwrap(), shape);
+                let expected = shape_item(&context, reader.decode(entry, &stored).unwrap(), shape);
                 if now_unix_seconds == 1_700_000_000 && matches!(shape, Shape::Table(_)) {
                     assert_eq!(expected["cells"][3], "2 (20s ago)");
                 }
@@ -84,11 +83,11 @@ fn json_items_are_those_of_trees_at_any_time() {
 #[test]
 fn message_is_made_once_for_lists_gets_and_writes() {
     let world = World::new();
-    let (registry, (target, stored)) = (&*world.0, world.stored_map("m"));
+    let (reader, (target, stored)) = (&*world.0.reader, world.stored_map("m"));
     let entry = &target.entry;
-    let written = registry.message_of_write(entry, Version::of(&stored)).unwrap();
-    let listed = Forms::new(registry, entry, Form::Message).get(registry, entry, &stored).unwrap();
-    let read = registry.message(entry, &stored).unwrap();
+    let written = reader.message_of_write(entry, Version::of(&stored)).unwrap();
+    let listed = Forms::new(reader, entry, Form::Message).get(reader, entry, &stored).unwrap();
+    let read = reader.message(entry, &stored).unwrap();
     assert_eq!([listed.as_ptr(), read.as_ptr()], [written.as_ptr(); 2]);
 }
 
@@ -102,13 +101,13 @@ fn messages_are_those_of_one_version() {
         "metadata": {"name": "e", "namespace": "ns"},
     });
     world.create("", "events", event).unwrap();
-    let registry = &world.0;
+    let reader = &world.0.reader;
     let key = world.target("", "events", "e").key();
-    let stored = done(registry.storage.get(key.as_bytes())).unwrap().0.unwrap();
+    let stored = done(reader.storage.get(key.as_bytes())).unwrap().0.unwrap();
     for group in ["events.k8s.io", "", "events.k8s.io", ""] {
-        let entry = registry.catalog.entry(group, "v1", "events").unwrap();
-        let message = Forms::new(registry, entry, Form::Message).get(registry, entry, &stored);
-        let tree = Value::Object(registry.decode(entry, &stored).unwrap());
+        let entry = reader.catalog.entry(group, "v1", "events").unwrap();
+        let message = Forms::new(reader, entry, Form::Message).get(reader, entry, &stored);
+        let tree = Value::Object(reader.decode(entry, &stored).unwrap());
         let expected = encode_message(Schema::builtin(), entry.resource.type_id, &tree);
         assert_eq!(*message.unwrap(), *expected, "{group}");
     }

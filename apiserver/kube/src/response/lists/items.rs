@@ -13,15 +13,15 @@ use mainstay_machinery::status::ApiError;
 use mainstay_resources::table;
 
 use super::{Style, context};
-use crate::registry::Registry;
 use crate::catalog::Entry;
+use crate::encoding;
+use crate::encoding::encode_value;
+use crate::reader::ObjectReader;
 use crate::reader::form_cache::Version;
 use crate::reader::selectable::SelectableFields;
-use crate::encoding::encode_value;
+use crate::response::forms;
 use crate::response::forms::{Form, Forms};
 use crate::response::shape::{ShapeContext, shape_item, shape_list};
-use crate::encoding;
-use crate::response::forms;
 use crate::storage::Stored;
 
 /// In indented JSON items lie two levels deep.
@@ -29,7 +29,7 @@ const NEW_LINE: &[u8] = b"\n    ";
 
 /// Writes the items of one list.
 pub(super) struct Items {
-    pub(super) registry: Rc<Registry>,
+    pub(super) reader: Rc<ObjectReader>,
     entry: Rc<Entry>,
     pub(super) style: Style,
     /// The messages in protobuf, and otherwise the items of compact JSON.
@@ -40,7 +40,7 @@ pub(super) struct Items {
 
 impl Items {
     /// `None` for a list that can only be written as a whole.
-    pub(super) fn of(registry: &Rc<Registry>, entry: &Rc<Entry>, style: Style) -> Option<Items> {
+    pub(super) fn of(reader: &Rc<ObjectReader>, entry: &Rc<Entry>, style: Style) -> Option<Items> {
         let (row, shape) = (&entry.resource, style.representation.shape);
         if matches!(shape, Shape::Table(_)) && table::has_own_order(&row.group, &row.plural) {
             return None;
@@ -49,14 +49,8 @@ impl Items {
             Encoding::Protobuf => Form::message_of(shape)?,
             _ => Form::JsonItem(shape, style.include),
         };
-        let forms = Forms::new(registry, entry, form);
-        Some(Items {
-            registry: registry.clone(),
-            entry: entry.clone(),
-            style,
-            forms,
-            written_size: 0,
-        })
+        let forms = Forms::new(reader, entry, form);
+        Some(Items { reader: reader.clone(), entry: entry.clone(), style, forms, written_size: 0 })
     }
 
     pub(super) fn encoding(&self) -> Encoding {
@@ -85,7 +79,7 @@ impl Items {
 
     /// Does the part of writing an item that can fail.
     pub(super) fn template(&self, stored: &Stored) -> Result<Arc<[u8]>, ApiError> {
-        self.forms.get(&self.registry, &self.entry, stored)
+        self.forms.get(&self.reader, &self.entry, stored)
     }
 
     /// Appends the next item, given its [`template`](Items::template).
@@ -99,10 +93,10 @@ impl Items {
 
     /// An item's protobuf message, and whether it was cached.
     pub(super) fn message(&self, stored: &Stored) -> Result<(Arc<[u8]>, bool), ApiError> {
-        if let Some(message) = self.forms.cached(&self.registry, Version::of(stored)) {
+        if let Some(message) = self.forms.cached(&self.reader, Version::of(stored)) {
             return Ok((message, true));
         }
-        Ok((self.forms.make(&self.registry, &self.entry, &SelectableFields::of(stored))?, false))
+        Ok((self.forms.make(&self.reader, &self.entry, &SelectableFields::of(stored))?, false))
     }
 
     /// Appends the next item of a protobuf list.
@@ -162,12 +156,12 @@ impl Items {
         }
         let measure = || Ok(ListEncoder::item_bytes(&self.message(stored)?.0));
         let is_whole = self.style.representation.shape == Shape::Object;
-        self.registry.kept.lengths.get_or(stored, (&self.entry.api_version, is_whole), measure)
+        self.reader.cache.lengths.get_or(stored, (&self.entry.api_version, is_whole), measure)
     }
 
     fn tree(&self, stored: &Stored) -> Result<Value, ApiError> {
         let shape = self.style.representation.shape;
-        let object = SelectableFields::of(stored).for_shape(&self.registry, &self.entry, shape)?;
+        let object = SelectableFields::of(stored).for_shape(&self.reader, &self.entry, shape)?;
         Ok(shape_item(&self.context(), object, shape))
     }
 

@@ -19,18 +19,20 @@ use mainstay_machinery::status::ApiError;
 
 use self::items::Items;
 use self::writer::ListWriter;
-use crate::encoding;
 use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
+use crate::catalog::{Entry, Target};
 use crate::limits::LIST_DECODED_AT_ONCE;
-use crate::catalog::Entry;
+use crate::reader::ObjectReader;
 use crate::reader::form_cache::Version;
 use crate::reader::list::{ListHead, ListReader};
 use crate::reader::selectable::SelectableFields;
 use crate::registry::update::Saved;
-use crate::registry::{Registry, Target};
-use crate::response;
 use crate::response::HttpResponse;
 use crate::storage::Stored;
+use crate::{encoding, response};
+
+#[doc(hidden)]
+pub use crate::compat::reads::list;
 
 /// How a list is written.
 #[derive(Clone, Copy)]
@@ -80,24 +82,24 @@ pub fn one(
 
 /// One stored object.
 pub fn stored(
-    registry: &Registry,
+    reader: &ObjectReader,
     entry: &Entry,
     stored: &Stored,
     representation: Representation,
     include: IncludeObject,
     now: Now,
 ) -> Result<HttpResponse, ApiError> {
-    let message = || registry.message(entry, stored);
+    let message = || reader.message(entry, stored);
     if let Some(bytes) = encode_without_decoding(entry, stored, representation, message) {
         return Ok(response::encoded(StatusCode::OK, bytes, representation.encoding));
     }
-    let object = registry.decode(entry, stored)?;
+    let object = reader.decode(entry, stored)?;
     Ok(one(entry, StatusCode::OK, object, representation, include, now))
 }
 
 /// One object that was just written.
 pub fn saved(
-    registry: &Registry,
+    reader: &ObjectReader,
     entry: &Entry,
     saved: Saved,
     representation: Representation,
@@ -106,9 +108,9 @@ pub fn saved(
 ) -> HttpResponse {
     let code = if saved.created { StatusCode::CREATED } else { StatusCode::OK };
     if let Some(stored) = &saved.stored {
-        let message = || registry.message_of_write(entry, Version::of(stored));
+        let message = || reader.message_of_write(entry, Version::of(stored));
         if let Some(bytes) = encode_without_decoding(entry, stored, representation, message) {
-            registry.remember(entry, stored, saved.object);
+            reader.remember(entry, stored, saved.object);
             return response::encoded(code, bytes, representation.encoding);
         }
     }
@@ -164,32 +166,32 @@ pub fn unstored(
 }
 
 /// Serves a list request.
-pub async fn list(
-    registry: Rc<Registry>,
+pub(crate) async fn collection(
+    reader: Rc<ObjectReader>,
     target: Target,
     options: ListOptions,
     style: Style,
 ) -> Result<HttpResponse, ApiError> {
     let entry = target.entry.clone();
-    let mut reader = ListReader::open(registry.clone(), target, options).await?;
-    let head = reader.head().await?;
-    from_reader(&registry, &entry, &head, reader, style).await
+    let mut chunks = ListReader::start(reader.clone(), target, options).await?;
+    let head = chunks.head().await?;
+    from_reader(&reader, &entry, &head, chunks, style).await
 }
 
 /// Responds with the items of a list whose head has been read.
 pub(crate) async fn from_reader(
-    registry: &Rc<Registry>,
+    reader: &Rc<ObjectReader>,
     entry: &Rc<Entry>,
     head: &ListHead,
-    reader: ListReader,
+    chunks: ListReader,
     style: Style,
 ) -> Result<HttpResponse, ApiError> {
     let metadata = list_metadata(head);
-    match Items::of(registry, entry, style) {
-        Some(items) => ListWriter::new(items, reader).response(metadata).await,
+    match Items::of(reader, entry, style) {
+        Some(items) => ListWriter::new(items, chunks).response(metadata).await,
         None => {
-            let list = from_trees(registry, entry, metadata, reader, style).await?;
-            Ok(writer::whole(registry, list, style).await)
+            let list = from_trees(reader, entry, metadata, chunks, style).await?;
+            Ok(writer::whole(reader, list, style).await)
         }
     }
 }
@@ -197,23 +199,23 @@ pub(crate) async fn from_reader(
 /// Builds a whole list in memory, for a table that is sorted by another order than that of the
 /// keys.
 async fn from_trees(
-    registry: &Registry,
+    reader: &ObjectReader,
     entry: &Entry,
     metadata: Value,
-    mut reader: ListReader,
+    mut chunks: ListReader,
     Style { representation, include, now, .. }: Style,
 ) -> Result<Bytes, ApiError> {
     let Representation { encoding, shape, pretty } = representation;
     let mut objects = Vec::new();
-    while let Some(chunk) = reader.next_chunk().await? {
+    while let Some(chunk) = chunks.next_chunk().await? {
         for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
-            let _slice = registry.slices.turn().await;
+            let _slice = reader.slices.turn().await;
             for stored in part {
-                objects.push(SelectableFields::of(stored).for_shape(registry, entry, shape)?);
+                objects.push(SelectableFields::of(stored).for_shape(reader, entry, shape)?);
             }
         }
     }
-    let _slice = registry.slices.turn().await;
+    let _slice = reader.slices.turn().await;
     let list = shape_list(&context(entry, include, now), metadata, objects, shape);
     Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))
 }

@@ -7,6 +7,7 @@ use mainstay_machinery::request::query::Query;
 use mainstay_machinery::value;
 
 use super::*;
+use crate::catalog::Target;
 use crate::limits::{LIST_AHEAD_BYTES, LIST_CHUNK_RECORDS};
 use crate::registry::tests::{World, done, later};
 use crate::storage::Write;
@@ -73,7 +74,7 @@ fn request(world: &World, query: &str) -> (Target, ListOptions) {
 
 fn begin(world: &World, query: &str, style: Style) -> Result<HttpResponse, ApiError> {
     let (target, options) = request(world, query);
-    done(list(world.0.clone(), target, options, style))
+    done(collection(world.0.reader.clone(), target, options, style))
 }
 
 /// `None` if the body is aborted.
@@ -97,10 +98,11 @@ fn lists_are_those_of_trees_whatever_is_written_meanwhile() {
             }
             let (target, options) = request(&world, query);
             let mut reader =
-                done(ListReader::open(world.0.clone(), target.clone(), options)).unwrap();
+                done(ListReader::start(world.0.reader.clone(), target.clone(), options)).unwrap();
             let metadata = list_metadata(&done(reader.head()).unwrap());
             let expected =
-                done(from_trees(&world.0, &target.entry, metadata, reader, style(form))).unwrap();
+                done(from_trees(&world.0.reader, &target.entry, metadata, reader, style(form)))
+                    .unwrap();
 
             let response = begin(&world, query, style(form)).unwrap();
             store(&world, OBJECTS - 1, Some(map(OBJECTS - 1, 10_000 * turn)));
@@ -134,7 +136,8 @@ fn rows_carry_managed_fields_only_where_the_object_does() {
         (IncludeObject::Nothing, &Value::Null),
     ] {
         let (target, style) = (world.target("", "pods", ""), Style { include, ..style(FORMS[5]) });
-        let response = done(list(world.0.clone(), target, request(&world, "").1, style)).unwrap();
+        let response =
+            done(collection(world.0.reader.clone(), target, request(&world, "").1, style)).unwrap();
         let row = &parsed(&body(response).unwrap())["rows"][0];
         assert_eq!(row["conditions"][0]["type"], "Completed");
         assert_eq!(&row["object"]["metadata"]["managedFields"], expected, "{include:?}");
@@ -197,7 +200,7 @@ fn a_compaction_breaks_off_what_is_not_read_yet() {
 fn a_wrong_length_costs_one_list() {
     let world = filled();
     let last = find(&world, OBJECTS - 1).unwrap();
-    world.0.kept.lengths.get_or(&last, ("v1", true), || Ok(1)).unwrap();
+    world.0.reader.cache.lengths.get_or(&last, ("v1", true), || Ok(1)).unwrap();
     assert!(body(begin(&world, "", style(FORMS[0])).unwrap()).is_none());
     assert!(body(begin(&world, "", style(FORMS[0])).unwrap()).is_some());
 }

@@ -24,7 +24,7 @@ use super::items::Items;
 use crate::limits::{
     GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES,
 };
-use crate::registry::Registry;
+use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
 use crate::response;
 use crate::response::{GzipStream, HttpResponse};
@@ -36,7 +36,7 @@ const ITEM_BYTES: usize = 64;
 /// Turns what a reader gives into parts of about [`LIST_CHUNK_BYTES`].
 pub(super) struct ListWriter {
     items: Items,
-    reader: ListReader,
+    chunks: ListReader,
     /// The messages that a protobuf list was measured by. They precede `rest`.
     messages: VecDeque<Arc<[u8]>>,
     /// The templates of the first items of `rest`.
@@ -49,11 +49,11 @@ pub(super) struct ListWriter {
 }
 
 impl ListWriter {
-    pub(super) fn new(items: Items, reader: ListReader) -> ListWriter {
+    pub(super) fn new(items: Items, chunks: ListReader) -> ListWriter {
         let (messages, templates, rest) = Default::default();
         ListWriter {
             items,
-            reader,
+            chunks,
             messages,
             templates,
             held: Held::connection(),
@@ -76,7 +76,7 @@ impl ListWriter {
         if self.written_bytes < GZIP_MIN_BYTES {
             self.check_size(size)?;
             ahead.push_back(tail);
-            return Ok(whole(&self.items.registry, Vec::from(ahead).concat().into(), style).await);
+            return Ok(whole(&self.items.reader, Vec::from(ahead).concat().into(), style).await);
         }
         let mut held = Held::connection();
         held.set(ahead.iter().map(Bytes::len).sum());
@@ -110,7 +110,7 @@ impl ListWriter {
         }
         let mut bytes = 0;
         for part in self.rest.as_slice().chunks(LIST_DECODED_AT_ONCE) {
-            let _slice = self.items.registry.slices.turn().await;
+            let _slice = self.items.reader.slices.turn().await;
             for stored in part {
                 let template = self.items.template(stored)?;
                 bytes += template.len();
@@ -127,10 +127,10 @@ impl ListWriter {
     /// Takes the first messages of a protobuf list, and returns the length of their items. It takes
     /// more of those that are cached, and all if they cannot be read again.
     async fn read_messages(&mut self) -> Result<usize, ApiError> {
-        let (registry, mut bytes, mut made_bytes) = (self.items.registry.clone(), 0, 0);
+        let (reader, mut bytes, mut made_bytes) = (self.items.reader.clone(), 0, 0);
         let is_repeatable = self.items.are_repeatable();
         while self.has_more_objects().await? {
-            let _slice = registry.slices.turn().await;
+            let _slice = reader.slices.turn().await;
             for stored in self.rest.by_ref().take(LIST_DECODED_AT_ONCE) {
                 let (message, is_cached) = self.items.message(&stored)?;
                 bytes += ListEncoder::item_bytes(&message);
@@ -149,16 +149,16 @@ impl ListWriter {
 
     /// The size of the items of `rest` and of those that are not read yet.
     async fn size_to_come(&self) -> Result<usize, ApiError> {
-        let (mut reader, mut size) = (self.reader.clone(), 0);
+        let (mut chunks, mut size) = (self.chunks.clone(), 0);
         let mut next = Some(self.rest.as_slice().to_vec());
         while let Some(chunk) = next {
             for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
-                let _slice = self.items.registry.slices.turn().await;
+                let _slice = self.items.reader.slices.turn().await;
                 for stored in part {
                     size += self.items.size_of(stored)?;
                 }
             }
-            next = reader.next_chunk().await?;
+            next = chunks.next_chunk().await?;
         }
         Ok(size)
     }
@@ -167,7 +167,7 @@ impl ListWriter {
     /// restored from a backup reuses revisions.
     fn check_size(&self, size: Option<usize>) -> Result<(), ApiError> {
         if size.is_some_and(|size| size != self.items.written_size) {
-            self.items.registry.kept.lengths.clear();
+            self.items.reader.cache.lengths.clear();
             return Err(ApiError::internal("the list has another length than was counted"));
         }
         Ok(())
@@ -179,7 +179,7 @@ impl ListWriter {
 
     async fn has_more_objects(&mut self) -> Result<bool, ApiError> {
         if self.rest.len() == 0 {
-            self.rest = self.reader.next_chunk().await?.unwrap_or_default().into_iter();
+            self.rest = self.chunks.next_chunk().await?.unwrap_or_default().into_iter();
         }
         Ok(self.rest.len() > 0)
     }
@@ -197,9 +197,9 @@ impl ListWriter {
             .lengths()
             .try_fold(0, |sum, bytes| Some(sum + bytes).filter(|sum| *sum <= LIST_CHUNK_BYTES));
         let mut out = BytesMut::with_capacity(needed.unwrap_or(LIST_CHUNK_BYTES));
-        let registry = self.items.registry.clone();
+        let reader = self.items.reader.clone();
         loop {
-            let _slice = registry.slices.turn().await;
+            let _slice = reader.slices.turn().await;
             for _ in 0..LIST_DECODED_AT_ONCE {
                 self.write_next(&mut out)?;
                 // Stay within the capacity: growing would copy the buffer and fault in new pages.
@@ -250,7 +250,7 @@ impl Sending {
     async fn next(&mut self) -> Result<Option<Bytes>, BoxError> {
         while let Some(plain) = self.next_plain().await.map_err(|error| error.to_string())? {
             let Some(gzip) = &mut self.gzip else { return Ok(Some(plain)) };
-            let _slice = self.writer.items.registry.slices.turn().await;
+            let _slice = self.writer.items.reader.slices.turn().await;
             let compressed = gzip.push(&plain);
             if !compressed.is_empty() {
                 return Ok(Some(compressed));
@@ -273,13 +273,13 @@ impl Sending {
 }
 
 /// Responds with a fully encoded list.
-pub(super) async fn whole(registry: &Registry, list: Bytes, style: Style) -> HttpResponse {
+pub(super) async fn whole(reader: &ObjectReader, list: Bytes, style: Style) -> HttpResponse {
     if !style.gzip || list.len() < GZIP_MIN_BYTES {
         return with_body(BoxedBody::full(list), Style { gzip: false, ..style });
     }
     let (mut gzip, mut parts) = (GzipStream::new(), Vec::new());
     for chunk in list.chunks(LIST_CHUNK_BYTES) {
-        let _slice = registry.slices.turn().await;
+        let _slice = reader.slices.turn().await;
         parts.push(gzip.push(chunk));
     }
     parts.push(gzip.finish());

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use mainstay_cel::{Budget, ResourceAttributes};
 use mainstay_machinery::object::Object;
 
-use super::super::attributes::Attributes;
+use super::super::attributes::AdmissionRequest;
 use super::super::authorizer::{CelAuthorizer, DeferredChecks};
 use super::Inputs;
 use crate::authn::User;
@@ -54,7 +54,7 @@ impl Inputs<'_> {
     /// require, and on another thread if it is expensive.
     pub(crate) async fn compute<E: Clone + Send + Sync + 'static, T: Send + 'static>(
         &self,
-        request: &Attributes<'_>,
+        request: &AdmissionRequest<'_>,
         expressions: &E,
         evaluate: impl Fn(&E, &Inputs<'_>) -> T + Copy + Send + 'static,
     ) -> T {
@@ -76,7 +76,7 @@ impl Inputs<'_> {
                 let inputs = copies.1.borrow(checks);
                 (evaluate(&copies.0, &inputs), inputs.rights.take_checks())
             };
-            let (result, checks) = request.registry.slices.offload(job).await;
+            let (result, checks) = request.admission().slices.offload(job).await;
             self.rights.set_checks(checks);
             // Boxed to keep the future of a cheap evaluation small.
             if !Box::pin(self.rights.resolve_pending()).await {

@@ -1,18 +1,20 @@
 //! Matches a request against rules and selectors.
 
-use super::super::attributes::{Attributes, Objects};
-use super::{Matching, Rule, Scope};
-use crate::catalog::Entry;
+use std::rc::Rc;
+
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::status::ApiError;
-use std::rc::Rc;
+
+use super::super::attributes::{AdmissionRequest, Objects};
+use super::{Matching, Rule, Scope};
+use crate::catalog::Entry;
 
 impl Matching {
     /// The version of the resource that the rules match; `None` if no rule matches. Most requests
     /// go no further than this check.
-    pub fn entry(&self, request: &Attributes<'_>) -> Option<Rc<Entry>> {
+    pub fn entry(&self, request: &AdmissionRequest<'_>) -> Option<Rc<Entry>> {
         if self.find(&self.excluded, request).is_some() {
             return None;
         }
@@ -22,7 +24,7 @@ impl Matching {
         }
     }
 
-    fn find(&self, rules: &[Rule], request: &Attributes<'_>) -> Option<Rc<Entry>> {
+    fn find(&self, rules: &[Rule], request: &AdmissionRequest<'_>) -> Option<Rc<Entry>> {
         if rules.is_empty() {
             return None;
         }
@@ -42,7 +44,7 @@ impl Matching {
     /// Whether the namespace and object selectors match the request.
     pub async fn selects(
         &self,
-        request: &Attributes<'_>,
+        request: &AdmissionRequest<'_>,
         objects: Objects<'_>,
     ) -> Result<bool, ApiError> {
         let selected = |object: Option<&Object>| {
@@ -60,7 +62,7 @@ impl Matching {
 }
 
 impl Rule {
-    fn matches(&self, request: &Attributes<'_>, row: &Resource) -> bool {
+    fn matches(&self, request: &AdmissionRequest<'_>, row: &Resource) -> bool {
         let has = |list: &[String], own: &str| list.iter().any(|one| one == "*" || one == own);
         let part = request.target.subresource.as_str();
         let in_namespace = !request.is_of_namespace() && !request.target.namespace.is_empty();

@@ -1,0 +1,126 @@
+//! How controllers, and whatever else the server does by itself, write to the cluster.
+
+use bytes::Bytes;
+use mainstay_json::Value;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::request::options::DeleteOptions;
+use mainstay_machinery::status::ApiError;
+
+use crate::catalog::{Catalog, Target};
+use crate::lister::{Lister, Records};
+use crate::storage::{Attempts, LocalFuture, Stored, Write, Written};
+use crate::write_context::{Deletion, WriteContext, server_context};
+
+pub(crate) type Reply<'a, T = ()> = LocalFuture<'a, Result<T, ApiError>>;
+
+/// The verbs, with the admission and validation that a request gets.
+#[allow(private_interfaces, reason = "public only because released functions take it")]
+pub trait Client {
+    fn records(&self) -> &dyn Records;
+
+    fn create<'a>(
+        &'a self,
+        target: &'a Target,
+        object: Object,
+        context: &'a WriteContext,
+    ) -> Reply<'a>;
+
+    fn update<'a>(
+        &'a self,
+        target: &'a Target,
+        object: Object,
+        context: &'a WriteContext,
+    ) -> Reply<'a>;
+
+    /// Server-side apply.
+    fn apply<'a>(
+        &'a self,
+        target: &'a Target,
+        body: &'a [u8],
+        context: &'a WriteContext,
+    ) -> Reply<'a>;
+
+    /// Deletes an object or, if the `deletion` says so, a collection. Without one, admission is skipped.
+    fn delete_as<'a>(
+        &'a self,
+        target: &'a Target,
+        options: &'a DeleteOptions,
+        now: Now,
+        deletion: Option<Deletion<'a>>,
+    ) -> Reply<'a>;
+
+    /// A compare-and-swap of one record, without admission or validation.
+    fn write(&self, write: Write) -> Reply<'_, Written>;
+
+    /// Paces the attempts of one read-modify-write.
+    fn attempts(&self) -> Attempts<'_>;
+
+    /// Whether the store is in this process.
+    fn is_embedded(&self) -> bool;
+}
+
+impl dyn Client + '_ {
+    pub(crate) fn lister(&self) -> &dyn Lister {
+        self.records()
+    }
+
+    pub(crate) fn catalog(&self) -> &Catalog {
+        self.records().catalog()
+    }
+
+    /// An object as the quorum has it.
+    pub(crate) async fn find(&self, target: &Target) -> Result<Option<(Object, Stored)>, ApiError> {
+        self.lister().current(target).await
+    }
+
+    /// Deletes an object without admission.
+    pub(crate) async fn delete(
+        &self,
+        target: &Target,
+        options: &DeleteOptions,
+        now: Now,
+    ) -> Result<(), ApiError> {
+        self.delete_as(target, options, now, None).await
+    }
+
+    /// Replaces or deletes a record that does not expire. Returns false if it has changed since it was read.
+    pub(crate) async fn overwrite(
+        &self,
+        stored: &Stored,
+        value: Option<Bytes>,
+    ) -> Result<bool, ApiError> {
+        let write = Write {
+            key: stored.key.clone(),
+            expected_revision: stored.revision,
+            value,
+            ttl_seconds: 0,
+        };
+        Ok(matches!(self.write(write).await?, Written::Done(_)))
+    }
+
+    /// Creates an object of a built-in resource as the server, unless it exists.
+    pub(crate) async fn ensure(
+        &self,
+        group: &str,
+        plural: &str,
+        namespace: &str,
+        name: &str,
+        object: Value,
+    ) -> Result<(), ApiError> {
+        let entry = self.catalog().entry(group, "v1", plural).ok_or_else(ApiError::no_such_path)?;
+        let target = Target {
+            entry: entry.clone(),
+            namespace: namespace.into(),
+            name: name.into(),
+            subresource: "".into(),
+        };
+        if self.find(&target).await?.is_some() {
+            return Ok(());
+        }
+        match self.create(&target, into_object(object), &server_context()).await {
+            Err(error) if error.status().reason == "AlreadyExists" => Ok(()),
+            result => result,
+        }
+    }
+}
