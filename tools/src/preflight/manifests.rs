@@ -167,7 +167,7 @@ fn parse(file: &Path) -> Result<Pod, String> {
     let document = yaml::parse_untyped(&content).map_err(|error| error.to_string())?;
     let mut document = serde_json::to_value(document).map_err(|error| error.to_string())?;
     if document["kind"] != "Pod" {
-        return Err("it is not a Pod".to_owned());
+        return Err(format!("its `kind` is {}, not \"Pod\"", document["kind"]));
     }
     remove_nulls(&mut document);
     serde_path_to_error::deserialize(document).map_err(|error| error.to_string())
