@@ -80,6 +80,9 @@ pub(super) struct Session<'a> {
     source_revision: i64,
     /// A revision of the source that the copy lacks, and when it was seen.
     behind: Option<(i64, Instant)>,
+    /// Whether the copy has reached a revision that this session read from the source. Until then,
+    /// its lag has an unknown beginning.
+    has_caught_up: bool,
     /// When the copy last advanced or had everything.
     progressed: Instant,
     /// The last change by a client, and when it arrived or the session began.
@@ -105,6 +108,7 @@ impl<'a> Session<'a> {
             options,
             partial: None,
             behind: None,
+            has_caught_up: false,
             progressed: Instant::now(),
             last_write: None,
             quiet_since: Instant::now(),
@@ -155,7 +159,8 @@ impl<'a> Session<'a> {
     /// The revision up to which the copy should be compacted now, if any.
     async fn compaction(&mut self) -> Result<Option<i64>, Stop> {
         let contents = &self.copy.contents;
-        if !contents.has_grown_by(self.options.history_bytes) || self.control.finish().is_some() {
+        let is_due = self.has_caught_up && contents.has_grown_by(self.options.history_bytes);
+        if !is_due || self.control.finish().is_some() {
             return Ok(None);
         }
         let known = contents.compacted.max(1);
@@ -173,6 +178,7 @@ impl<'a> Session<'a> {
         }
         let revision = self.copy.revision();
         self.behind.take_if(|(seen, _)| *seen <= revision);
+        self.has_caught_up |= self.behind.is_none();
         if revision >= self.source_revision {
             self.progressed = Instant::now();
         } else if self.progressed.elapsed() > STALL_TIMEOUT {
@@ -299,7 +305,7 @@ impl<'a> Session<'a> {
         let source_revision = self.source_revision.max(revision);
         let (state, verified_keys) = match verification.has_passed() {
             false => (State::Verifying, verification.passed.min(keys)),
-            true if lag > READY_LAG => (State::CatchingUp, keys),
+            true if lag > READY_LAG || !self.has_caught_up => (State::CatchingUp, keys),
             true => (State::Ready, keys),
         };
         Status {
