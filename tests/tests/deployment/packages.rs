@@ -69,7 +69,10 @@ fn the_guide_moves_a_cluster_in_and_out() {
 #[test]
 fn a_cluster_under_load_moves_in_live_and_out_again() {
     if std::env::var_os("MAINSTAY_TEST_LIVE_MIGRATION").is_none() {
-        return mainstay_tests::skip("live migration of a real node", "MAINSTAY_TEST_LIVE_MIGRATION is not set");
+        return mainstay_tests::skip(
+            "live migration of a real node",
+            "MAINSTAY_TEST_LIVE_MIGRATION is not set",
+        );
     }
     script("live.sh", &GUIDE, NODE);
 }

@@ -204,6 +204,7 @@ fn it_survives_kills_compactions_and_a_wrong_copy() {
     };
     let format = || std::fs::read(data.join("incomplete/data/FORMAT")).unwrap();
     block_on(async { fill(&Client::connect(address).await).await });
+    put_at(address, "/registry/namespaces/kube-system");
     follow_to(put_at(address, "/a"));
     let printed = refused(&["import", "--finish", "--data-dir", text(&data)]);
     assert!(printed.contains("repeat its command with --follow"), "{printed}");
@@ -234,6 +235,7 @@ fn it_survives_kills_compactions_and_a_wrong_copy() {
     let both = ["--follow", "--finish", "--quiet-period=0s", "--endpoints", address];
     let printed = tool(&[&["import", "--data-dir", text(&data)], &both[..]].concat());
     assert!(!printed.contains("copying again"), "{printed}");
+    assert!(printed.contains("came without its certificate authority"), "{printed}");
     assert_copied(address, &data, revision);
 }
 
@@ -244,7 +246,10 @@ fn history_that_the_source_compacts_leaves_the_copy() {
     }
     let work = Directory::new();
     let (data, etcd) = (work.path().join("data"), Etcd::start(&work.path().join("etcd")));
-    let mut follower = Follower::start(&etcd.address, &data, &["--history-bytes=1000"]);
+    let old = work.path().join("old");
+    drop(Mainstay::serve(&old, &["--cores=1"]));
+    let flags = ["--history-bytes=1000", "--keys", text(&old)];
+    let mut follower = Follower::start(&etcd.address, &data, &flags);
     follower.ready_at(1);
     block_on(async { fill(&Client::connect(&etcd.address).await).await });
     follower.ready_at(look_at(&etcd.address).revision);
@@ -255,6 +260,8 @@ fn history_that_the_source_compacts_leaves_the_copy() {
     let log = follower.finish();
     assert!(log.contains(&format!("compacted up to {compacted};")), "{log}");
     assert!(!log.contains("copying again"), "{log}");
+    let key = |data_dir: &Path| std::fs::read(data_dir.join("pki/ca.key")).unwrap();
+    assert!(key(&data) == key(&old), "the keys came along");
     let server = assert_copied(&etcd.address, &data, compacted);
     let older =
         block_on(async { keys_at(&Client::connect(&server.etcd).await, compacted - 1).await });

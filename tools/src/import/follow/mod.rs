@@ -67,6 +67,11 @@ pub(super) fn run(import: &Import) -> Result<(), Failure> {
     let report = match &import.from.endpoints {
         Some(endpoint) if flags.follow => follow(import, endpoint)?,
         Some(_) => return Err(Failure::other("--finish takes --endpoints only with --follow")),
+        None if import.without_auth || import.keys.read()?.is_some() => {
+            return Err(Failure::other(
+                "--keys and --without-auth belong to the command with --follow",
+            ));
+        }
         None if flags.status => return print_status(target, flags.output.as_deref()),
         None => {
             let status = control::ask_status(target)?;
@@ -95,7 +100,7 @@ fn print_status(target: &Path, format: Option<&str>) -> Result<(), Failure> {
 /// Follows until the copy is in place, and returns the report.
 fn follow(import: &Import, endpoint: &str) -> Result<String, Failure> {
     let flags = &import.follow;
-    let workspace = Workspace::open(&import.data_dir)?;
+    let workspace = Workspace::open(&import.data_dir, &import.keys)?;
     let finish = flags.finish.then(|| Finish::new(flags.quiet_period, None));
     let control = Control::listen(&import.data_dir, finish)?;
     let mut follower =
@@ -235,7 +240,7 @@ impl Follower<'_> {
         // Removing large files later would add to the downtime.
         workspace::remove(&staging.scratch())?;
         self.workspace.next()?;
-        let observe = |_: &Record| {};
+        let observe = |record: &Record| staging.observe(record.key(), record.value());
         LiveCopy::open(&staging.data(), observe).map_err(|error| match error {
             DiskError::Log(_) | DiskError::NoLog { .. } | DiskError::BadFormat { .. } => {
                 Stop::Outdated(format!("the copy is damaged ({error})"))

@@ -8,6 +8,7 @@ use mainstay_engine::runtime::disk::offline::STAGING_DIRECTORY;
 
 use crate::failure::Failure;
 use crate::files::sync_parent;
+use crate::keys::KeySource;
 use crate::staging::Staging;
 
 /// Locked by the running follower. No other command leaves this file.
@@ -17,7 +18,7 @@ const SOURCE: &str = "source";
 /// It exists while the copy is being moved into place.
 const MOVING: &str = "moving";
 /// What is moved then.
-const MOVED: [&str; 4] = ["FORMAT", "LOCK", "member", "pki"];
+const MOVED: [&str; 5] = ["FORMAT", "LOCK", "member", "pki", "proxy"];
 /// Where the copy is rewritten.
 const NEXT: &str = "next";
 
@@ -31,7 +32,7 @@ pub(super) struct Workspace {
 
 impl Workspace {
     /// Continues what an earlier follower left in `target`, or begins in an empty directory.
-    pub(super) fn open(target: &Path) -> Result<Workspace, Failure> {
+    pub(super) fn open(target: &Path, keys: &KeySource) -> Result<Workspace, Failure> {
         let directory = target.join(STAGING_DIRECTORY);
         let path = directory.join(LOCK);
         let begun = if path.exists() { None } else { Some(Staging::begin(target)?) };
@@ -46,7 +47,7 @@ impl Workspace {
             }
             Err(TryLockError::Error(error)) => return Err(Failure::file("locking", &path)(error)),
         }
-        let staging = Some(begun.unwrap_or_else(|| Staging::resume(target)));
+        let staging = Some(begun.unwrap_or_else(|| Staging::resume(target)).with_keys(keys)?);
         let workspace = Workspace { directory, staging, _lock: lock };
         workspace.undo_move(target)?;
         Ok(workspace)
