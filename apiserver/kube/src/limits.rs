@@ -191,6 +191,9 @@ pub(crate) const LAST_BOOKMARK_MS: u64 = 2000;
 /// their backoff of 30 seconds, and resume from it even if the store was compacted.
 pub(crate) const FEED_LINGER_MS: u64 = 60_000;
 
+/// How long the watches of a deleted CRD stay open for the deletions of its objects: as with kube-apiserver.
+pub(crate) const REMOVED_DEFINITION_GRACE: Duration = Duration::from_secs(1);
+
 /// The longest watch timeout in seconds, which is effectively unlimited.
 pub(crate) const WATCH_SECONDS_MAX: u64 = 10 * 365 * 24 * 3600;
 

@@ -12,6 +12,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use hashbrown::HashTable;
+use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::EncodingTemplates;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
@@ -407,6 +408,8 @@ struct Definition {
     /// The resourceVersion of the definition that the entries were built from.
     version: String,
     entries: Vec<Rc<Entry>>,
+    /// Requested when the definition is changed or removed.
+    replacement: Shutdown,
 }
 
 impl Catalog {
@@ -519,7 +522,8 @@ impl Catalog {
         self.remove_definition(name);
         let mut custom = self.custom.borrow_mut();
         entries.iter().for_each(|entry| custom.entries.add(entry));
-        let known = Definition { version: version.to_owned(), entries };
+        let known =
+            Definition { version: version.to_owned(), entries, replacement: Shutdown::default() };
         custom.definitions.insert(name.to_owned(), known);
         self.generation.set(self.generation.get() + 1);
     }
@@ -530,6 +534,12 @@ impl Catalog {
         let Some(known) = custom.definitions.remove(name) else { return };
         known.entries.iter().for_each(|entry| custom.entries.remove(entry));
         self.generation.set(self.generation.get() + 1);
+        known.replacement.request();
+    }
+
+    /// The signal that the named definition has been changed or removed.
+    pub(crate) fn replacement_of(&self, name: &str) -> Option<Shutdown> {
+        Some(self.custom.borrow().definitions.get(name)?.replacement.clone())
     }
 
     pub(crate) fn set_syncing(&self, is_syncing: bool) {

@@ -5,6 +5,7 @@
 
 mod backfill;
 mod bookmarks;
+mod definition;
 mod event;
 mod events;
 mod feed;

@@ -20,12 +20,12 @@ use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxError;
 
-use super::backfill;
 use super::bookmarks::Bookmarks;
 use super::event::{Event, convert_changes};
 use super::events::{EventWriter, write_error};
 use super::feed::{Feed, Interest, Step, Subscription};
 use super::feeds::Feeds;
+use super::{backfill, definition};
 use crate::catalog::Target;
 use crate::fairness::Held;
 use crate::fairness::shared::Counted;
@@ -69,6 +69,8 @@ struct Watch {
     bookmarks: Bookmarks,
     /// Ready at shutdown, so that the stream ends cleanly instead of being cut off.
     stopping: LocalBoxFuture<'static, ()>,
+    /// For a custom resource, ready when its definition is outdated.
+    outdated: Option<LocalBoxFuture<'static, ()>>,
     /// The waker registered with the timer and the shutdown signal. They are polled again only if
     /// it changes.
     woken: Option<Waker>,
@@ -137,6 +139,11 @@ pub(crate) async fn start(
     let bookmarks =
         Bookmarks::new(request.options.allow_bookmarks, now_ms, request.phase, start_revision - 1)
             .ending_at(now_ms, deadline_ms);
+    let entry = &request.target.entry;
+    let outdated = entry
+        .custom
+        .is_some()
+        .then(|| definition::outdated(reader.clone(), entry.clone()).boxed_local());
     // Boxed, because it is moved with every event.
     let mut watch = Box::new(Watch {
         reader,
@@ -155,6 +162,7 @@ pub(crate) async fn start(
             let shutdown = shutdown.clone();
             Box::pin(async move { shutdown.requested().await })
         },
+        outdated,
         shutdown,
         is_new: true,
         counted: None,
@@ -229,21 +237,6 @@ impl Watch {
         }
     }
 
-    /// Whether the CRD's spec has changed, so that the client must resume with the new schema. If
-    /// the CRD is gone, the deletions of its objects are delivered first.
-    fn is_outdated(&self, happened: &Happened) -> bool {
-        let entry = &self.request.target.entry;
-        let Some(custom) = &entry.custom else { return false };
-        let row = &entry.resource;
-        match self.reader.catalog.find(&row.group, &row.version, &row.plural) {
-            Some(current) => !current
-                .custom
-                .as_ref()
-                .is_some_and(|current| current.schema.is_of_same_spec(&custom.schema)),
-            None => matches!(happened, Happened::TimePassed),
-        }
-    }
-
     /// The next bytes to send; `None` when the watch's time is over or the server stops.
     async fn next_bytes(&mut self) -> Result<Option<Bytes>, ApiError> {
         if self.initial.is_some() {
@@ -263,7 +256,7 @@ impl Watch {
                 return Ok(None);
             }
             let happened = self.wait(now_ms).await;
-            if self.is_outdated(&happened) {
+            if definition::has_changed(&self.reader.catalog, &self.request.target.entry) {
                 return Ok(None);
             }
             match happened {
@@ -300,7 +293,7 @@ impl Watch {
             self.woken = None;
         }
         let (stopping, alarm, woken) = (&mut self.stopping, &mut self.alarm, &mut self.woken);
-        let shutdown = &self.shutdown;
+        let (shutdown, outdated) = (&self.shutdown, &mut self.outdated);
         let (mut own, shared) = match &mut self.source {
             Source::Nothing => return Happened::Stopping,
             Source::Own(changes) => (Some(changes.next()), None),
@@ -319,6 +312,9 @@ impl Watch {
                 .is_some_and(|subscription| subscription.poll_ready(context).is_ready())
             {
                 return Poll::Ready(Happened::SharedChanges);
+            }
+            if outdated.as_mut().is_some_and(|outdated| outdated.poll_unpin(context).is_ready()) {
+                return Poll::Ready(Happened::Stopping);
             }
             let is_due = |(due_ms, sleep): &mut (u64, LocalBoxFuture<'static, ()>)| match is_known {
                 true => timer::monotonic_ms() >= *due_ms,

@@ -3,6 +3,7 @@
 use std::thread;
 use std::time::{Duration, Instant};
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::etcdctl;
 use mainstay_tests::kube::TestServer;
 use mainstay_tests::kubernetes::{Api, Reply};
@@ -82,6 +83,26 @@ fn a_watch_ends_instead_of_using_an_outdated_schema() {
         assert_eq!(watch.join().unwrap().body, Value::Null, "no event");
         assert!(begun.elapsed() < Duration::from_secs(60));
     });
+}
+
+#[test]
+fn an_idle_watch_ends_when_its_definition_is_changed_or_deleted() {
+    let directory = Directory::new();
+    let (server, api) = start(&directory);
+    let define_as = |kind: &str| define(&api, &[version("v1", true, &json!({"type": kind}))]);
+    let delete =
+        || assert_eq!(api.delete(&format!("{DEFINITIONS}/things.example.com")).status, 200);
+    define_as("string");
+    for change in [&|| define_as("integer"), &delete as &dyn Fn()] {
+        let mut watch = ApiServer::of(&server, directory.path()).connect();
+        watch.begin("GET", &format!("{THINGS}?watch=1"), "", 0).unwrap();
+        assert_eq!(watch.receive(12).unwrap(), b"HTTP/1.1 200");
+        change();
+        let mut rest = Vec::new();
+        while !rest.ends_with(b"\r\n0\r\n\r\n") {
+            rest.extend(watch.receive(1).expect("the watch ends"));
+        }
+    }
 }
 
 #[test]
