@@ -77,8 +77,9 @@ fn key(address: IpAddr) -> Bytes {
 pub(super) async fn find(
     allocator: &Allocator,
     address: IpAddr,
+    read: Read,
 ) -> Result<Option<Allocation>, ApiError> {
-    let stored = allocator.records.get(&key(address), Read::Quorum).await?;
+    let stored = allocator.records.get(&key(address), read).await?;
     let Some(stored) = stored else { return Ok(None) };
     // The server allocates addresses even if their API is disabled, so it may have no catalog entry.
     let object = allocator.records.decode_stored(&stored)?;
@@ -126,6 +127,7 @@ pub(super) async fn assign(
     service: &mut Object,
     held: &[IpAddr],
     dry_run: bool,
+    read: Read,
 ) -> Result<Vec<SideWrite>, ApiError> {
     let (name, mut texts, mut writes) = (name_of(service), requested(service), Vec::new());
     let is_headless = texts.first().is_some_and(|first| first == "None");
@@ -133,7 +135,7 @@ pub(super) async fn assign(
         object::list_at(service, &["spec", "ipFamilies"]).iter().filter(|_| !is_headless);
     for (index, family) in families.filter_map(Value::as_str).enumerate() {
         match texts.get(index) {
-            Some(text) => writes.extend(claim(allocator, &name, text, held, dry_run).await?),
+            Some(text) => writes.extend(claim(allocator, &name, text, held, dry_run, read).await?),
             None => {
                 let address = find_free(allocator, &name, family, dry_run).await?;
                 texts.push(address.to_string());
@@ -154,6 +156,7 @@ async fn claim(
     text: &str,
     held: &[IpAddr],
     dry_run: bool,
+    read: Read,
 ) -> Result<Option<SideWrite>, ApiError> {
     let invalid = |reason: String| {
         let errors = [FieldError::invalid("spec.clusterIPs", json!([text]), reason)];
@@ -164,7 +167,10 @@ async fn claim(
     if dry_run || held.contains(&address) {
         return Ok(None);
     }
-    let current = find(allocator, address).await?;
+    let mut current = find(allocator, address, read).await?;
+    if current.is_some() && read == Read::Local {
+        current = find(allocator, address, Read::Quorum).await?;
+    }
     if let Some(current) = &current {
         // A write that was interrupted may have left an allocation for this very Service.
         let is_leftover = current.is_managed
@@ -252,11 +258,16 @@ pub(super) async fn release(
     allocator: &Allocator,
     old: &Object,
     kept: &[IpAddr],
+    read: Read,
 ) -> Result<Vec<SideWrite>, ApiError> {
     let mut writes = Vec::new();
     for address in of(old).into_iter().filter(|address| !kept.contains(address)) {
-        let current = find(allocator, address).await?;
-        if current.as_ref().is_some_and(|current| current.service == Some(name_of(old))) {
+        let is_own = |current: &Allocation| current.service == Some(name_of(old));
+        let mut current = find(allocator, address, read).await?.filter(is_own);
+        if current.is_none() && read == Read::Local {
+            current = find(allocator, address, Read::Quorum).await?.filter(is_own);
+        }
+        if current.is_some() {
             writes.push(write(allocator, address, current, None));
         }
     }

@@ -126,21 +126,23 @@ impl Allocator {
     }
 
     /// Fills in the allocations of `new` and returns the writes that record them and free those of `old`.
+    /// A local `read` is relied on only where one of those writes would fail if it was stale.
     pub(crate) async fn allocate(
         &self,
         old: Option<&Object>,
         mut new: Option<&mut Object>,
         dry_run: bool,
+        read: Read,
     ) -> Result<Vec<SideWrite>, ApiError> {
         let mut writes = match new.as_deref_mut() {
-            Some(new) => assign_addresses(self, old, new, dry_run).await?,
+            Some(new) => assign_addresses(self, old, new, dry_run, read).await?,
             None => Vec::new(),
         };
         if let Some(old) = old {
             let kept = new.as_deref().map(addresses::of).unwrap_or_default();
-            writes.extend(addresses::release(self, old, &kept).await?);
+            writes.extend(addresses::release(self, old, &kept, read).await?);
         }
-        writes.extend(node_ports::assign(self, old, new, dry_run).await?);
+        writes.extend(node_ports::assign(self, old, new, dry_run, read).await?);
         Ok(writes)
     }
 
@@ -205,6 +207,7 @@ async fn assign_addresses(
     old: Option<&Object>,
     new: &mut Object,
     dry_run: bool,
+    read: Read,
 ) -> Result<Vec<SideWrite>, ApiError> {
     if !needs_address(new) {
         if old.is_some() {
@@ -223,5 +226,5 @@ async fn assign_addresses(
             return Ok(Vec::new());
         }
     }
-    addresses::assign(allocator, new, &held, dry_run).await
+    addresses::assign(allocator, new, &held, dry_run, read).await
 }

@@ -115,13 +115,37 @@ pub(super) async fn assign(
     old: Option<&Object>,
     new: Option<&mut Object>,
     dry_run: bool,
+    read: Read,
 ) -> Result<Option<SideWrite>, ApiError> {
     let had = old.map(ports_of).unwrap_or_default();
-
     if had.is_empty() && !new.as_deref().is_some_and(has_node_ports) {
         return Ok(None);
     }
-    let mut stored = StoredBitmap::load(allocator).await?;
+    if read == Read::Local {
+        let (stored, mut trial) =
+            (StoredBitmap::load(allocator, read).await, new.as_deref().cloned());
+        // Without a write, nothing would notice that a refusal or a port that seems free is stale.
+        if let Ok(write) =
+            stored.and_then(|stored| plan(allocator, stored, old, trial.as_mut(), dry_run))
+            && (write.is_some() || trial.as_ref().is_some_and(|trial| ports_of(trial) == had))
+        {
+            if let (Some(new), Some(trial)) = (new, trial) {
+                *new = trial;
+            }
+            return Ok(write);
+        }
+    }
+    plan(allocator, StoredBitmap::load(allocator, Read::Quorum).await?, old, new, dry_run)
+}
+
+fn plan(
+    allocator: &Allocator,
+    mut stored: StoredBitmap,
+    old: Option<&Object>,
+    new: Option<&mut Object>,
+    dry_run: bool,
+) -> Result<Option<SideWrite>, ApiError> {
+    let had = old.map(ports_of).unwrap_or_default();
     let mut kept = Vec::new();
     if let Some(new) = new {
         let range = stored.bitmap.range;
@@ -301,8 +325,8 @@ pub(super) struct StoredBitmap {
 }
 
 impl StoredBitmap {
-    pub(super) async fn load(allocator: &Allocator) -> Result<StoredBitmap, ApiError> {
-        let stored = allocator.records.get(KEY.as_bytes(), Read::Quorum).await?;
+    pub(super) async fn load(allocator: &Allocator, read: Read) -> Result<StoredBitmap, ApiError> {
+        let stored = allocator.records.get(KEY.as_bytes(), read).await?;
         let range = allocator.node_ports;
         let bitmap = match stored.as_ref().map(RangeAllocation::read) {
             None => Bitmap::new(range),

@@ -9,6 +9,7 @@ use mainstay_resources::address_range::AddressRange;
 
 use super::Registry;
 use crate::catalog::Entry;
+use crate::lister::Read;
 use crate::storage::{Attempts, Written, storage_error};
 use crate::write_context::WriteContext;
 
@@ -32,8 +33,11 @@ async fn commit(
         if let (Some(new), Some(requested)) = (new.as_deref_mut(), &requested) {
             new.clone_from(requested);
         }
-        let mut writes =
-            registry.generic().allocator.allocate(old, new.as_deref_mut(), dry_run).await?;
+        let mut writes = registry
+            .generic()
+            .allocator
+            .allocate(old, new.as_deref_mut(), dry_run, Read::Quorum)
+            .await?;
         let Some(last) = writes.pop().filter(|_| !dry_run) else { break };
         let written = registry.storage.transact(last.to_write(), writes).await;
         if let Written::Done(_) = written.map_err(storage_error)? {

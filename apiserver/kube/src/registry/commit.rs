@@ -71,11 +71,12 @@ impl GenericRegistry {
                 Some((charge, new)) => self.charge(charge, new, old, read).await?,
                 None => Vec::new(),
             };
-            read = Read::Quorum;
             let mut allocated = new.as_deref().cloned();
             if allocates {
-                side_writes.extend(self.allocator.allocate(old, allocated.as_mut(), false).await?);
+                side_writes
+                    .extend(self.allocator.allocate(old, allocated.as_mut(), false, read).await?);
             }
+            read = Read::Quorum;
             let write = self.write_of(&commit, allocated.as_ref()).await?;
             let (value, expected) = (write.value.clone(), write.expected_revision);
             let written = self.storage.transact(write, side_writes).await.map_err(storage_error)?;
@@ -125,7 +126,13 @@ impl GenericRegistry {
             return Ok(None);
         }
         let mut trial = new.clone();
-        Box::pin(self.allocator.allocate(old, Some(&mut trial), context.options.dry_run)).await?;
+        Box::pin(self.allocator.allocate(
+            old,
+            Some(&mut trial),
+            context.options.dry_run,
+            Read::Quorum,
+        ))
+        .await?;
         Ok(Some(trial))
     }
 
@@ -138,7 +145,7 @@ impl GenericRegistry {
     ) -> Result<(), ApiError> {
         Box::pin(self.charge(charge, new, old, Read::Quorum)).await?;
         if self.allocator.changes_allocations(&charge.target.entry, old, Some(new)) {
-            Box::pin(self.allocator.allocate(old, Some(new), true)).await?;
+            Box::pin(self.allocator.allocate(old, Some(new), true, Read::Quorum)).await?;
         }
         Ok(())
     }

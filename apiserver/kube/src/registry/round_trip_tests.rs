@@ -128,6 +128,11 @@ pub(crate) fn pod(name: &str) -> Value {
     json!({"metadata": {"name": name}, "spec": {"containers": [{"name": "c", "image": "i"}], "volumes": volumes}})
 }
 
+fn service(name: &str, mut spec: Value) -> Value {
+    spec["ports"] = json!([{"port": 80}]);
+    json!({"metadata": {"name": name}, "spec": spec})
+}
+
 fn map(name: &str, value: &str) -> Value {
     json!({"metadata": {"name": name}, "data": {"a": value}})
 }
@@ -155,12 +160,18 @@ fn every_verb_takes_the_round_trips_that_its_promise_needs() {
         name: "s",
         ..Attributes::default()
     };
-    let service = |kind| json!({"metadata": {"generateName": "s"}, "spec": {"type": kind, "ports": [{"port": 80}]}});
-    let requests: [(&str, usize, &dyn Fn()); 20] = [
+    let service = |name, spec| create("services", service(name, spec));
+    let services = ["a", "b"].map(|name| world.target("", "services", name));
+    let unscheduled = world.target("", "pods", "unscheduled");
+    create("pods", pod("unscheduled"));
+    let requests: [(&str, usize, &dyn Fn()); 24] = [
         ("create", 1, &|| create("configmaps", map("c", "1"))),
         ("create a pod", 1, &|| create("pods", pod("p"))),
-        ("create a Service", 1, &|| create("services", service("ClusterIP"))),
-        ("allocate a node port", 2, &|| create("services", service("NodePort"))),
+        ("create a Service", 1, &|| service("a", json!({}))),
+        ("request a cluster IP", 1, &|| service("c", json!({"clusterIP": "10.0.0.9"}))),
+        ("allocate a node port", 1, &|| service("b", json!({"type": "NodePort"}))),
+        ("delete a Service", 1, &|| delete(&services[0])),
+        ("free a node port", 1, &|| delete(&services[1])),
         ("get", 1, &|| drop(done(registry.reader.get_stored(&config, None)).unwrap())),
         ("get at version 0", 0, &|| {
             drop(done(registry.reader.get_stored(&config, Some(0))).unwrap())
@@ -177,10 +188,12 @@ fn every_verb_takes_the_round_trips_that_its_promise_needs() {
             done(registry.admission.authorization.authorize_node("n", &secret)).unwrap()
         }),
         ("patch a status", 1, &|| merge(&status, json!({"status": {"phase": "Running"}}))),
-        ("evict", 4, &|| {
+        ("evict", 3, &|| {
             drop(done(registry.evict(&target, &eviction, options.clone(), &context)).unwrap())
         }),
         ("delete again", 1, &|| delete(&target)),
+        // Watchers see the end of the grace period and then the removal, as from kube-apiserver.
+        ("delete an unscheduled pod", 2, &|| delete(&unscheduled)),
         ("delete", 1, &|| delete(&config)),
         ("patch a missing object", 1, &|| drop(world.merge(&config, json!({})).unwrap_err())),
     ];
@@ -216,6 +229,75 @@ fn a_member_that_lags_decides_as_a_current_one() {
     // The object is gone everywhere but here.
     assert_eq!(set("a", "5").unwrap_err().status().reason, "NotFound");
     assert_eq!(delete(&options).unwrap_err().status().reason, "NotFound");
+}
+
+#[test]
+fn a_member_that_lags_allocates_and_frees_as_a_current_one() {
+    let (member, world) = Member::with_world();
+    let create = |name, address: &str| {
+        let mut service = service(name, json!({"type": "NodePort", "clusterIP": address}));
+        service["spec"]["ports"][0]["nodePort"] = 30_005.into();
+        world.create("", "services", service).map_err(|error| error.status().message.clone())
+    };
+    let delete = |name| {
+        let target = world.target("", "services", name);
+        done(world.0.delete(&target, &DeleteOptions::default(), later(0))).unwrap();
+    };
+    // The address and the port seem free.
+    member.misses(|| create("a", "10.0.0.5").unwrap());
+    assert!(create("b", "10.0.0.5").unwrap_err().contains("IP is already allocated"));
+    assert!(create("b", "10.0.0.6").unwrap_err().contains("port is already allocated"));
+    delete("a");
+    member.misses(|| create("b", "10.0.0.5").unwrap());
+    // They seem taken.
+    member.misses(|| delete("b"));
+    create("c", "10.0.0.5").unwrap();
+}
+
+#[test]
+fn a_member_that_lags_evicts_as_a_current_one() {
+    let (member, world) = Member::with_world();
+    let spec = json!({"minAvailable": 1, "selector": {}});
+    world
+        .create("policy", "poddisruptionbudgets", json!({"metadata": {"name": "b"}, "spec": spec}))
+        .unwrap();
+    world.create("", "pods", pod("p")).unwrap();
+    let target = world.target("", "pods", "p");
+    let status = Target { subresource: "status".into(), ..target.clone() };
+    let enter = |phase| world.merge(&status, json!({"status": {"phase": phase}})).unwrap();
+    let eviction = into_object(json!({"metadata": {"name": "p"}}));
+    let evict =
+        || done(world.0.evict(&target, &eviction, DeleteOptions::default(), &world.context()));
+    // Only a running pod needs its budget, which allows nothing.
+    member.misses(|| enter("Running"));
+    assert_eq!(evict().unwrap_err().status().code, 429);
+    let budget = world.target("policy", "poddisruptionbudgets", "b");
+    let budget = Target { subresource: "status".into(), ..budget };
+    let allow = |count| {
+        world
+            .merge(
+                &budget,
+                json!({"status": {"observedGeneration": 1, "disruptionsAllowed": count}}),
+            )
+            .unwrap()
+    };
+    // The disruption is for another pod, and none is left for this one.
+    member.misses(|| {
+        allow(1);
+        let mut other = pod("other");
+        other["spec"]["nodeName"] = "n".into();
+        world.create("", "pods", other).unwrap();
+        let other = Target { name: "other".into(), ..status.clone() };
+        world.merge(&other, json!({"status": {"phase": "Running"}})).unwrap();
+        let (other, eviction) =
+            (world.target("", "pods", "other"), json!({"metadata": {"name": "other"}}));
+        let (eviction, context) = (into_object(eviction), world.context());
+        let evict =
+            || done(world.0.evict(&other, &eviction, DeleteOptions::default(), &context)).unwrap();
+        assert_eq!(member.count(evict), 5);
+    });
+    member.misses(|| enter("Succeeded"));
+    evict().unwrap();
 }
 
 #[test]

@@ -11,6 +11,7 @@ use mainstay_resources::selector_matches;
 use crate::catalog::Target;
 use crate::limits::DISRUPTED_PODS;
 use crate::registry::GenericRegistry;
+use crate::registry::current::Current;
 use crate::registry::delete::{Deleted, check_preconditions};
 use crate::storage::{Attempts, storage_error};
 use crate::write_context::{WriteContext, server_context};
@@ -31,31 +32,57 @@ impl GenericRegistry {
         check(pod, eviction)?;
         options.dry_run |= context.options.dry_run;
         let mut attempts = Attempts::new(&*self.storage);
-        let mut has_disruption = false;
+        let (mut current, mut has_disruption) =
+            (Current::new(&self.reader, pod, options.dry_run), false);
         loop {
             attempts.next(|| pod.key()).await?;
-            let (mut found, stored) = self.reader.load(pod).await?;
-            check_preconditions(Named { group: "", kind: "Pod" }, &options, &found)?;
-            if !has_disruption && !is_free_to_go(&found) {
-                has_disruption = self.disrupt(pod, &found, options.dry_run, context.now).await?;
+            let attempt =
+                self.mark_evicted(pod, &mut current, &mut has_disruption, &options, context);
+            let outcome = attempt.await;
+            if let Some(options) = current.settle(outcome).await? {
+                drop(attempts);
+                return self.delete(pod, &options, context.now).await;
             }
-            let uid = Some(object::uid(&found).to_owned());
-            let before = found.clone();
-            if !options.dry_run && set_disruption_target(&mut found, context.now) {
-                self.validate_marked(pod, [&found, &before], context).await?;
-                // A conflict repeats the decision, since the pod may have become ready meanwhile.
-                let marked = self.reader.encode(&pod.entry, &found).await?;
-                let Some(revision) = self.write_over(pod, &stored, Some(marked)).await? else {
-                    continue;
-                };
-                options.resource_version = options.resource_version.map(|_| revision.to_string());
-                crate::catalog::strategy::status_warnings(&pod.entry, &found)
-                    .into_iter()
-                    .for_each(|warning| context.warnings.add(warning));
-            }
-            drop(attempts);
-            return self.delete(pod, &DeleteOptions { uid, ..options }, context.now).await;
         }
+    }
+
+    /// Takes a disruption unless the eviction has one, and gives the pod its condition. Returns the options
+    /// that delete this pod, or `None` if it has changed, perhaps by becoming ready.
+    async fn mark_evicted(
+        &self,
+        pod: &Target,
+        current: &mut Current<'_>,
+        has_disruption: &mut bool,
+        options: &DeleteOptions,
+        context: &WriteContext,
+    ) -> Result<Option<DeleteOptions>, ApiError> {
+        let (mut found, stored) = current.read().await?.ok_or_else(|| pod.not_found())?;
+        check_preconditions(Named { group: "", kind: "Pod" }, options, &found)?;
+        if !*has_disruption && !is_free_to_go(&found) {
+            let budgets = self.budgets_of(pod, &found).await?;
+            // A disruption cannot be given back, so it is not taken for a stale pod.
+            if !budgets.is_empty() && !current.confirm().await? {
+                return Ok(None);
+            }
+            *has_disruption =
+                self.disrupt(pod, &found, budgets, options.dry_run, context.now).await?;
+        }
+        let mut options =
+            DeleteOptions { uid: Some(object::uid(&found).to_owned()), ..options.clone() };
+        let before = found.clone();
+        if options.dry_run || !set_disruption_target(&mut found, context.now) {
+            return Ok(current.confirm().await?.then_some(options));
+        }
+        self.validate_marked(pod, [&found, &before], context).await?;
+        let marked = self.reader.encode(&pod.entry, &found).await?;
+        let Some(revision) = self.write_over(pod, &stored, Some(marked)).await? else {
+            return Ok(None);
+        };
+        options.resource_version = options.resource_version.map(|_| revision.to_string());
+        crate::catalog::strategy::status_warnings(&pod.entry, &found)
+            .into_iter()
+            .for_each(|warning| context.warnings.add(warning));
+        Ok(Some(options))
     }
 
     /// Validates the new condition as a write of the pod's status.
@@ -80,13 +107,13 @@ impl GenericRegistry {
         &self,
         pod: &Target,
         found: &Object,
+        mut budgets: Vec<Object>,
         dry_run: bool,
         now: Now,
     ) -> Result<bool, ApiError> {
         let Some(entry) = self.reader.catalog.entry("policy", "v1", "poddisruptionbudgets") else {
             return Ok(false);
         };
-        let budgets = self.budgets_of(pod, found).await?;
         let name = match budgets.as_slice() {
             [] => return Ok(false),
             [budget] => object::name(budget).into(),
@@ -104,7 +131,11 @@ impl GenericRegistry {
         let mut attempts = Attempts::new(&*self.storage);
         loop {
             attempts.next(|| target.key()).await?;
-            let Some((budget, _)) = self.reader.find(&target).await? else { return Ok(false) };
+            let budget = match budgets.pop() {
+                Some(listed) => Some(listed),
+                None => self.reader.find(&target).await?.map(|(budget, _)| budget),
+            };
+            let Some(budget) = budget else { return Ok(false) };
             if may_go_unhealthy(found, &budget) {
                 return Ok(false);
             }
