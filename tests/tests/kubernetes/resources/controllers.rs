@@ -119,34 +119,33 @@ fn a_quota_lets_in_as_many_as_it_says_and_no_more() {
     const QUOTA: usize = 13;
     const CLIENTS: usize = 8;
     const EACH: usize = 5;
-    let Some((_directory, _server, kubectl)) = start("quotas") else { return };
-    kubectl.ok(&["create", "namespace", "q"]);
-    kubectl.ok(&["create", "quota", "few", "-n", "q", &format!("--hard=count/secrets={QUOTA}")]);
+    const SECRETS: &str = "/api/v1/namespaces/q/secrets";
+    const QUOTAS: &str = "/api/v1/namespaces/q/resourcequotas";
+    let server = Server::start(&["--cores=2"]);
+    let mut admin = server.api.connect();
+    admin.create("/api/v1/namespaces", &json!({"metadata": {"name": "q"}}));
+    let hard = json!({"count/secrets": QUOTA.to_string()});
+    admin.create(QUOTAS, &json!({"metadata": {"name": "few"}, "spec": {"hard": hard}}));
     // Each client has its own connection, so they are spread over the cores.
-    let clients: Vec<_> = (0..CLIENTS)
-        .map(|client| {
-            let kubectl = kubectl.clone();
-            thread::spawn(move || {
-                let secret = |number| {
-                    json!({"apiVersion": "v1", "kind": "Secret",
-                        "metadata": {"name": format!("s-{client}-{number}"), "namespace": "q"}})
-                };
-                let items: Vec<Value> = (0..EACH).map(secret).collect();
-                let list = json!({"apiVersion": "v1", "kind": "List", "items": items});
-                let output = kubectl.run_with(&["create", "-f", "-"], &list.to_string());
-                let is_refusal = |line: &str| line.contains("exceeded quota: few");
-                assert!(output.stderr.lines().all(is_refusal), "{}", output.stderr);
-                output.stdout.lines().filter(|line| line.ends_with(" created")).count()
-            })
+    let clients = [(); CLIENTS].map(|()| {
+        let mut client = server.api.connect();
+        thread::spawn(move || {
+            let is_created = |_: &usize| {
+                let response = client.post(SECRETS, &json!({"metadata": {"generateName": "s-"}}));
+                let text = response.text();
+                assert!(response.status == 201 || text.contains("exceeded quota: few"), "{text}");
+                response.status == 201
+            };
+            (0..EACH).filter(is_created).count()
         })
-        .collect();
+    });
     let made: usize = clients.into_iter().map(|client| client.join().expect("no panic")).sum();
-    let there = kubectl.ok(&["get", "secrets", "-n", "q", "-o", "name"]).lines().count();
+    let there = admin.get(SECRETS).json()["items"].as_array().expect("a list").len();
     assert_eq!((made, there), (QUOTA, QUOTA));
 
-    kubectl.ok(&["delete", "secrets", "-n", "q", "--all"]);
-    kubectl.until(&["get", "quota", "few", "-n", "q", "-o", "json"], |output| {
-        output.stdout.contains("\"count/secrets\": \"0\"")
+    assert_eq!(admin.ask("DELETE", SECRETS, "", None).status, 200);
+    until("the quota is free", || {
+        admin.get(&format!("{QUOTAS}/few")).json()["status"]["used"]["count/secrets"] == "0"
     });
 }
 
