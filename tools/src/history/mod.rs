@@ -26,7 +26,7 @@ use crate::remote::Access;
 pub(crate) struct History {
     /// An etcd key, such as /config/a
     #[arg(value_name = "KEY", required_unless_present = "object", conflicts_with = "object")]
-    key: Option<OsString>,
+    etcd_key: Option<OsString>,
     /// Take all keys that start with KEY
     #[arg(long, conflicts_with = "object")]
     prefix: bool,
@@ -35,7 +35,7 @@ pub(crate) struct History {
     #[arg(long, value_name = "TYPE[/NAME]")]
     object: Option<String>,
     /// Namespace of --object [default: default]
-    #[arg(long, short = 'n', value_name = "NAME", conflicts_with = "key")]
+    #[arg(long, short = 'n', value_name = "NAME", conflicts_with = "etcd_key")]
     namespace: Option<String>,
     /// The --backup-dir of a server with --backup-archive, or one archive in it. The server may be
     /// running
@@ -76,7 +76,7 @@ impl History {
         if self.revision.is_some() && !prints_one {
             return Err(Failure::other("--revision needs -o yaml or -o value"));
         }
-        let subject = match (&self.object, &self.key) {
+        let subject = match (&self.object, &self.etcd_key) {
             (Some(object), _) => Subject::of_object(object, self.namespace.as_deref())?,
             (None, key) => Subject::of_key(key.as_deref().unwrap_or_default(), self.prefix),
         };
