@@ -7,7 +7,7 @@ use mainstay_tests::process::{Directory, Mainstay, binary};
 
 use super::wait_for;
 
-const CONFIGURATION: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/mainstay.yaml");
+const CONFIGURATION: &str = include_str!("../../../packaging/mainstay.yaml");
 
 /// A server on the default ports, in a network namespace of its own.
 fn start(data: &Path, flags: &[&str]) -> Mainstay {
@@ -36,7 +36,10 @@ fn new_installations_require_a_certificate_and_upgraded_ones_warn() {
     }
     let directory = Directory::new();
     let [new, upgraded] = ["new", "upgraded"].map(|name| directory.path().join(name));
-    let packaged = ["--config-file", CONFIGURATION];
+    // The test chooses the data directory.
+    let file = directory.path().join("mainstay.yaml");
+    std::fs::write(&file, CONFIGURATION.replace("\ndata-dir:", "\n#data-dir:")).unwrap();
+    let packaged = ["--config-file", file.to_str().unwrap()];
     let assert_closed = |server: Mainstay, data: &Path| {
         assert!(serves(&server, "https", Some(&data.join("etcd-pki/client.crt"))));
         assert!(!serves(&server, "https", Some(&data.join("pki/admin.crt"))), "the cluster's CA");
