@@ -4,6 +4,7 @@
 
 mod trust;
 
+use std::net::IpAddr;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -17,7 +18,10 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
+use mainstay_net::readiness::Condition;
+use mainstay_resources::address_range::AddressRange;
 
+use crate::allocator::{DEFAULT_RANGE, ranges_of};
 use crate::authn::User;
 use crate::authz::reconcile::Step;
 use crate::catalog::Target;
@@ -49,8 +53,18 @@ const RBAC_CONCURRENCY: usize = 32;
 
 /// Creates the missing objects, retrying until it succeeds or the server shuts down.
 pub async fn run(client: &dyn Client, options: &KubeOptions, shutdown: &Shutdown) {
+    create_until_done(client, options, None, shutdown).await;
+}
+
+/// Like [`run`]. While `keys` fails, this server's CAs are not the cluster's, and are not published.
+pub(crate) async fn create_until_done(
+    client: &dyn Client,
+    options: &KubeOptions,
+    keys: Option<&Condition>,
+    shutdown: &Shutdown,
+) {
     loop {
-        match create_all(client, options).await {
+        match create_all(client, options, keys).await {
             Ok(()) => {
                 options.bootstrapped.store(true, Ordering::Release);
                 return;
@@ -65,15 +79,21 @@ pub async fn run(client: &dyn Client, options: &KubeOptions, shutdown: &Shutdown
 
 /// Restores the system namespaces, the `kubernetes` Service, the default ServiceCIDR and the published
 /// client CAs until shutdown. As in kube-apiserver, roles and priority classes wait for the next start.
-pub(crate) async fn keep(client: &dyn Client, options: &KubeOptions, shutdown: &Shutdown) {
+pub(crate) async fn keep(
+    client: &dyn Client,
+    options: &KubeOptions,
+    keys: Option<&Condition>,
+    shutdown: &Shutdown,
+) {
     let mut was_failing = false;
     while timer::timeout(SYSTEM_OBJECTS_INTERVAL, shutdown.requested()).await.is_none() {
+        let publish = Publish::Add.unless_failing(keys);
         // One object that cannot be restored must not hold up the others.
         let results = [
             create_namespaces(client).await,
             create_service_cidr(client, options).await,
             create_service(client, options).await,
-            publish_client_authentication(client, &options.told_to_others, Publish::Add).await,
+            publish_client_authentication(client, &options.told_to_others, publish).await,
         ];
         let error = results.into_iter().find_map(Result::err);
         if let Some(error) = error.as_ref().filter(|_| !was_failing) {
@@ -91,7 +111,11 @@ async fn create_namespaces(client: &dyn Client) -> Result<(), ApiError> {
     try_join_all(all).await.map(drop)
 }
 
-async fn create_all(client: &dyn Client, options: &KubeOptions) -> Result<(), ApiError> {
+async fn create_all(
+    client: &dyn Client,
+    options: &KubeOptions,
+    keys: Option<&Condition>,
+) -> Result<(), ApiError> {
     // Namespaces come first, because namespaced objects need them.
     create_namespaces(client).await?;
     let access = authz::bootstrap_objects().into_iter().map(|object| reconcile(client, object));
@@ -111,20 +135,68 @@ async fn create_all(client: &dyn Client, options: &KubeOptions) -> Result<(), Ap
         endpoint_reconciler::announce(client, options.advertise_address, &mut observer).await
     };
     // These mostly wait for the disk, so they run concurrently.
-    let (access, priorities, flows, published, service, range) = join!(
+    let (access, priorities, flows, published, service, range, ()) = join!(
         access,
         priorities,
         fairness::bootstrap::ensure(client),
-        publish_client_authentication(client, &options.told_to_others, publish),
+        publish_client_authentication(
+            client,
+            &options.told_to_others,
+            publish.unless_failing(keys)
+        ),
         service,
         create_service_cidr(client, options),
+        warn_about_unused_range(client, options),
     );
     priorities.and(access).and(flows).and(published).and(service).and(range)
 }
 
-/// Creates the `kubernetes` Service.
+/// The ranges of the default ServiceCIDR. Empty if it does not exist.
+async fn stored_ranges(client: &dyn Client) -> Result<Vec<AddressRange>, ApiError> {
+    let found = find(client, "networking.k8s.io", "servicecidrs", "", DEFAULT_RANGE).await?;
+    Ok(found.as_ref().map(ranges_of).unwrap_or_default())
+}
+
+/// The cluster IP of the `kubernetes` Service.
+pub(crate) async fn service_address(client: &dyn Client) -> Option<IpAddr> {
+    let service = find(client, "", "services", "default", "kubernetes").await.ok()??;
+    object::text_at(&service, &["spec", "clusterIP"]).parse().ok()
+}
+
+async fn find(
+    client: &dyn Client,
+    group: &str,
+    plural: &str,
+    namespace: &str,
+    name: &str,
+) -> Result<Option<object::Object>, ApiError> {
+    let Some(entry) = client.catalog().entry(group, "v1", plural) else { return Ok(None) };
+    let target = Target {
+        entry: entry.clone(),
+        namespace: namespace.into(),
+        name: name.into(),
+        subresource: "".into(),
+    };
+    Ok(client.find(&target).await?.map(|(object, _)| object))
+}
+
+/// Only ServiceCIDRs define ranges, so a flag that differs is probably a mistake.
+async fn warn_about_unused_range(client: &dyn Client, options: &KubeOptions) {
+    let flag = options.service_addresses.first;
+    if let Ok(stored) = stored_ranges(client).await
+        && let Some(stored) = stored.first().filter(|stored| **stored != flag)
+    {
+        tracing::warn!(
+            "--service-cluster-ip-range is {flag}, but Services get their addresses from the stored \
+             ServiceCIDR, which has {stored}. Correct the flag, or create a ServiceCIDR to add a range"
+        );
+    }
+}
+
+/// Creates the `kubernetes` Service, at the first address of the default ServiceCIDR.
 async fn create_service(client: &dyn Client, options: &KubeOptions) -> Result<(), ApiError> {
-    let address = options.service_addresses.first.address(0).to_string();
+    let range = stored_ranges(client).await?.first().copied();
+    let address = range.unwrap_or(options.service_addresses.first).address(0).to_string();
     let mut service = json!({
         "apiVersion": "v1", "kind": "Service",
         "metadata": {
@@ -164,6 +236,14 @@ enum Publish {
     Replace,
     /// They stay, since another server may have other flags.
     Add,
+    /// They stay, and this server's are not added.
+    Keep,
+}
+
+impl Publish {
+    fn unless_failing(self, keys: Option<&Condition>) -> Publish {
+        if keys.is_some_and(|keys| keys.result().is_err()) { Publish::Keep } else { self }
+    }
 }
 
 /// Publishes the client CAs, which may have changed since the last start.
@@ -189,6 +269,9 @@ async fn publish_client_authentication(
     // Another server may create it first, so it is read after that.
     if client.find(&target).await?.is_none() {
         create(client, "configmaps", "kube-system", AUTHENTICATION, object).await?;
+    }
+    if publish == Publish::Keep {
+        return Ok(());
     }
     let (mut existing, _) = client.lister().load(&target).await?;
     let others = object::map(&existing, "data").filter(|stored| **stored != data);

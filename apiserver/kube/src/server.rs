@@ -4,7 +4,7 @@ pub(crate) mod drain;
 mod leaderless;
 pub(crate) mod startup;
 
-use std::cell::{Cell, RefCell, RefMut};
+use std::cell::{Cell, OnceCell, RefCell, RefMut};
 use std::net::SocketAddr;
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
@@ -15,6 +15,7 @@ use mainstay_engine::Store;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::schema::Schema;
+use mainstay_net::readiness::Condition;
 use mainstay_resources::address_range::ServiceRanges;
 
 use self::drain::Drain;
@@ -119,6 +120,8 @@ pub struct Kube {
     /// Requested at shutdown, and when a cluster member has lost its leader.
     end_of_watches: RefCell<Shutdown>,
     pub(crate) drain: Drain,
+    /// Whether the keys of a cluster member are the cluster's.
+    pub(crate) keys: OnceCell<Arc<Condition>>,
     /// Writes in flight, including those whose client has disconnected.
     pub writes_in_flight: Cell<usize>,
     /// This core's flow control.
@@ -219,6 +222,7 @@ impl Kube {
             end_of_watches: RefCell::new(shutdown.clone()),
             shutdown,
             drain: Drain::default(),
+            keys: Default::default(),
             writes_in_flight: Cell::new(0),
         })
     }
@@ -226,6 +230,13 @@ impl Kube {
     /// How the server itself writes objects.
     pub(crate) fn client(&self) -> &dyn Client {
         &*self.generic_registry
+    }
+
+    /// Adds a check of this server's keys to `/readyz`. While it fails, the server neither publishes
+    /// its CA nor signs certificate requests. Call it before any task is started.
+    #[doc(hidden)]
+    pub fn require_keys(&self, condition: Arc<Condition>) {
+        let _first = self.keys.set(condition);
     }
 
     /// The aggregated API servers.

@@ -131,9 +131,10 @@ impl Kube {
         }
         let kube = self.clone();
         spawn_local(async move {
-            bootstrap::run(kube.client(), &kube.options, &kube.shutdown).await;
+            let keys = kube.keys.get().map(|keys| &**keys);
+            bootstrap::create_until_done(kube.client(), &kube.options, keys, &kube.shutdown).await;
             join(
-                bootstrap::keep(kube.client(), &kube.options, &kube.shutdown),
+                bootstrap::keep(kube.client(), &kube.options, keys, &kube.shutdown),
                 fairness::bootstrap::keep(kube.client(), &kube.shutdown),
             )
             .await;
@@ -196,6 +197,7 @@ impl Kube {
                         &kube.authorization,
                         &registry.allocator,
                         options,
+                        kube.keys.get(),
                         &kube.shutdown,
                     )
                     .await;
@@ -213,6 +215,12 @@ impl Kube {
             None => self.lead.is_held(),
         };
         controllers::while_leading(leads, &self.shutdown, work).await;
+    }
+
+    /// The address by which pods reach the server, which the flags need not imply.
+    #[doc(hidden)]
+    pub async fn service_address(&self) -> Option<std::net::IpAddr> {
+        bootstrap::service_address(self.client()).await
     }
 
     /// Waits for the bootstrap objects or for shutdown. Returns false on timeout.

@@ -3,10 +3,12 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
+use mainstay_kube::Kube;
 use mainstay_net::pki::bundle::{self, Expiry};
 use mainstay_net::pki::signing::Signer;
 use mainstay_net::pki::{self, Pki};
@@ -20,6 +22,9 @@ use crate::host;
 
 /// How often certificates are checked. Generated ones are renewed a month before they expire.
 pub(super) const CHECK_INTERVAL: Duration = Duration::from_secs(3600);
+
+/// How often a task looks whether the system objects exist.
+const BOOTSTRAP_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Checks between two warnings about the same certificate: one day.
 const CHECKS_PER_WARNING: u64 = 24;
@@ -218,9 +223,29 @@ pub(super) fn monitored(flags: &StoreConfig, kubernetes: Option<&ServeConfig>) -
     files.into_iter().flatten().cloned().chain(named).collect()
 }
 
+/// Completes only if the stored `kubernetes` Service has an address that the flags do not imply, as
+/// after a migration without `--service-cluster-ip-range`. Pods verify the server by that address.
+async fn unnamed_service_address(kube: Option<&Kube>, request: Option<&pki::Request>) -> IpAddr {
+    if let (Some(kube), Some(request)) = (kube, request) {
+        while !kube.is_bootstrapped() {
+            timer::sleep(BOOTSTRAP_POLL_INTERVAL).await;
+        }
+        if let Some(address) = kube.service_address().await
+            && !request.names.contains(&address.to_string())
+        {
+            return address;
+        }
+    }
+    std::future::pending().await
+}
+
 /// Renews the generated certificates, and warns about all others before they expire. Listeners
 /// reload renewed files on their own.
-pub(super) async fn maintain(generated: Option<Arc<pki::Request>>, mut files: Vec<PathBuf>) {
+pub(super) async fn maintain(
+    mut generated: Option<Arc<pki::Request>>,
+    mut files: Vec<PathBuf>,
+    kube: Option<Rc<Kube>>,
+) {
     let authority = generated.as_ref().map(|request| request.data_dir.join("pki/ca.crt"));
     files.extend(authority.clone());
     files.sort();
@@ -237,7 +262,12 @@ pub(super) async fn maintain(generated: Option<Arc<pki::Request>>, mut files: Ve
                 tracing::warn!("{}; {remedy}", expiry.describe(file, now));
             }
         }
-        timer::sleep(CHECK_INTERVAL).await;
+        let unnamed = unnamed_service_address(kube.as_deref(), generated.as_deref());
+        if let Some(address) = timer::timeout(CHECK_INTERVAL, unnamed).await
+            && let Some(request) = &mut generated
+        {
+            Arc::make_mut(request).names.push(address.to_string());
+        }
         if let Some(request) = &generated
             && let Err(error) = pki::prepare(request, OffsetDateTime::now_utc())
         {

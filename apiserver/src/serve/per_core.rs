@@ -95,6 +95,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         if let Some(election_timeout) = config.options.election {
             kube.require_leader(election_timeout);
         }
+        if let Some(condition) = &config.plan.keys_condition {
+            kube.require_keys(condition.clone());
+        }
         kube.start_informers(core.number == 0);
         if core.number == 0 {
             kube.start_system_tasks();
@@ -113,7 +116,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         )));
     }
     if core.number == 0 {
-        start_shared_background(&config);
+        start_shared_background(&config, bootstrapping.clone());
     }
     let kube = bootstrapping.clone();
     let ready = async {
@@ -148,9 +151,9 @@ pub(super) async fn wait_for_bootstrap(kube: &Kube) {
 }
 
 /// Background tasks that core 0 runs for all listeners.
-fn start_shared_background(config: &CoreConfig) {
+fn start_shared_background(config: &CoreConfig, kube: Option<std::rc::Rc<Kube>>) {
     let files = credentials::monitored(&config.plan.flags, config.plan.kubernetes.as_ref());
-    runtime::spawn_local(credentials::maintain(config.plan.pki.clone(), files));
+    runtime::spawn_local(credentials::maintain(config.plan.pki.clone(), files, kube));
     if let Some(directory) = closed_listener::in_use(&config.plan.flags) {
         runtime::spawn_local(closed_listener::renew(directory));
     }

@@ -222,7 +222,11 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     if post.number == 0 {
         kube.start_background();
         super::memory::start(None);
-        runtime::spawn_local(credentials::maintain(config.certificates, config.monitored));
+        runtime::spawn_local(credentials::maintain(
+            config.certificates,
+            config.monitored,
+            Some(kube.clone()),
+        ));
     }
     let served = kube.clone();
     let serving = listener::serve(

@@ -223,12 +223,13 @@ async fn find_free(
     family: &str,
     dry_run: bool,
 ) -> Result<IpAddr, ApiError> {
-    for range in ranges(allocator).await?.into_iter().filter(|range| range.family() == family) {
+    let ranges = ranges(allocator).await?;
+    for range in ranges.iter().copied().filter(|range| range.family() == family) {
         if dry_run {
             return Ok(range.network());
         }
         // The first address belongs to the `kubernetes` Service.
-        let first = u64::from(range == allocator.service_addresses.first);
+        let first = u64::from(range == ranges[0]);
         let (band, usable) = (static_band(range).max(first), range.usable());
         let pick = || band + allocator.random.below(usable - band);
         for _ in (0..RANDOM_TRIES).filter(|_| band < usable) {

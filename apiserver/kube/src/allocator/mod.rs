@@ -1,8 +1,8 @@
 //! Allocates and releases the cluster IPs and node ports of Services.
 //!
 //! The allocator only plans: it returns conditional writes, which the registry commits in one transaction
-//! with the Service. `repair` reconciles what diverges nevertheless. Addresses come from the ranges in the
-//! flags and from all ready `ServiceCIDR`s.
+//! with the Service. `repair` reconciles what diverges nevertheless. Addresses come from the ready
+//! `ServiceCIDR`s.
 
 mod addresses;
 mod findings;
@@ -32,6 +32,8 @@ pub use crate::options::port_range::PortRange;
 pub use crate::compat::allocate::{other_ranges, prepare, taken_addresses};
 
 const SERVICE: Named<'_> = Named { group: "", kind: "Service" };
+/// The name of the `ServiceCIDR` that is made from the flags.
+pub(crate) const DEFAULT_RANGE: &str = "kubernetes";
 const NO_RANGE: &str = "the provided network does not match the current range";
 
 /// Plans the allocations of Services. In its methods `old` is `None` for a create, and `new` for a
@@ -85,19 +87,35 @@ async fn service_cidrs(allocator: &Allocator, read: Read) -> Result<Vec<Object>,
     page.items.iter().map(|stored| allocator.records.decode_stored(stored)).collect()
 }
 
-/// The ranges available for allocation, those from the flags first.
+/// The ranges available for allocation, those of the default `ServiceCIDR` first. The flags stand in
+/// for it only until there is any.
 async fn ranges(allocator: &Allocator) -> Result<Vec<AddressRange>, ApiError> {
-    let mut ranges: Vec<AddressRange> = allocator.service_addresses.iter().collect();
-    for object in
-        service_cidrs(allocator, Read::Local).await?.iter().filter(|object| is_ready(object))
-    {
-        for range in ranges_of(object) {
-            if !ranges.contains(&range) {
-                ranges.push(range);
-            }
+    let mut objects = service_cidrs(allocator, Read::Local).await?;
+    if objects.is_empty() {
+        return Ok(allocator.service_addresses.iter().collect());
+    }
+    objects.sort_by_key(|object| object::name(object) != DEFAULT_RANGE);
+    let mut ranges = Vec::new();
+    for range in objects.iter().filter(|object| is_ready(object)).flat_map(ranges_of) {
+        if !ranges.contains(&range) {
+            ranges.push(range);
         }
     }
     Ok(ranges)
+}
+
+/// The cluster's IP families, the primary one first: those of the flags, unless the default
+/// `ServiceCIDR` shows that the flags are not this cluster's.
+async fn families(allocator: &Allocator) -> Result<Vec<&'static str>, ApiError> {
+    let objects = service_cidrs(allocator, Read::Local).await?;
+    let default = objects.iter().find(|object| object::name(object) == DEFAULT_RANGE);
+    let stored = default.map(ranges_of).unwrap_or_default();
+    Ok(match stored.first() {
+        Some(first) if *first != allocator.service_addresses.first => {
+            stored.iter().map(|range| range.family()).collect()
+        }
+        _ => allocator.service_addresses.families(),
+    })
 }
 
 impl Allocator {
@@ -178,7 +196,7 @@ impl Allocator {
         if !is_service(entry) {
             return Ok(());
         }
-        let mut errors = ip_families::resolve(object, old, &self.service_addresses.families());
+        let mut errors = ip_families::resolve(object, old, &families(self).await?);
         let had_address = old.is_some_and(needs_address);
         let requested = addresses::of(object);
         if errors.is_empty() && !had_address && needs_address(object) && !requested.is_empty() {

@@ -85,7 +85,9 @@ pub(super) async fn round(
     .await?;
     // Read after the Services, so that a range is never missed that one of them was allocated from.
     let mut ranges = allocator.other_ranges("").await?;
-    ranges.extend(allocator.service_addresses.iter());
+    if ranges.is_empty() {
+        ranges.extend(allocator.service_addresses.iter());
+    }
 
     for (&address, services) in &users {
         let holder = allocations.remove(&address).and_then(|allocation| allocation.service);

@@ -55,6 +55,7 @@ pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown:
         registry.authorization(),
         &generic.allocator,
         options,
+        None,
         shutdown,
     )
     .await

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
@@ -13,6 +14,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::readiness::Condition;
 
 use super::event::WatchEvent;
 use super::garbage::graph::Graph;
@@ -41,6 +43,8 @@ const SLEEP_MAX_MS: u64 = 60_000;
 const BATCH_INTERVAL_MS: u64 = 5;
 /// How long an external kube-controller-manager has to sign a request.
 const SIGNING_HEAD_START_MS: u64 = 2000;
+/// How often a task that needs the cluster's keys looks whether this member has them.
+const OTHER_KEYS_RETRY_MS: u64 = 1000;
 /// Events change all the time and matter to no controller.
 const SKIPPED: [&str; 1] = ["/registry/events/"];
 
@@ -57,6 +61,8 @@ pub(crate) struct Manager {
     pub(super) authorization: Rc<Authorization>,
     pub(super) allocator: Rc<Allocator>,
     pub(super) options: ControllerOptions,
+    /// Whether the keys in `options` are the cluster's.
+    keys: Option<Arc<Condition>>,
     pub(super) queue: RefCell<Queue>,
     pub(super) graph: RefCell<Graph>,
     /// When each terminating namespace was first found empty, by UID.
@@ -73,6 +79,7 @@ pub(crate) async fn run_all(
     authorization: &Rc<Authorization>,
     allocator: &Rc<Allocator>,
     options: &ControllerOptions,
+    keys: Option<&Arc<Condition>>,
     shutdown: &Shutdown,
 ) {
     while !shutdown.is_requested() {
@@ -81,6 +88,7 @@ pub(crate) async fn run_all(
             authorization: authorization.clone(),
             allocator: allocator.clone(),
             options: options.clone(),
+            keys: keys.cloned(),
             queue: RefCell::new(Queue::new(CONTROLLER_TASKS)),
             graph: RefCell::default(),
             empty_since_ms: RefCell::default(),
@@ -209,7 +217,15 @@ impl Manager {
     /// Processes one task and requeues it if needed.
     async fn work(self: Rc<Manager>, task: Task) {
         let about = task.about.as_str();
+        let has_other_keys = || self.keys.as_ref().is_some_and(|keys| keys.result().is_err());
         let done = match task.controller {
+            Controller::RootCertificate
+            | Controller::AccountToken
+            | Controller::CertificateSigning
+                if has_other_keys() =>
+            {
+                Ok(Next::Again { after_ms: OTHER_KEYS_RETRY_MS })
+            }
             Controller::GarbageCollector => garbage::work(&self, about).await,
             Controller::Namespace => namespace::work(&self, about).await,
             Controller::ServiceAccount => accounts::make_account(&self, about).await,

@@ -2,6 +2,7 @@
 
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::query::Query;
+use mainstay_net::readiness::Condition;
 
 use crate::limits::STORAGE_CHECK_TIMEOUT;
 use crate::reader::ObjectReader;
@@ -30,6 +31,12 @@ impl Check {
     /// A check of an external dependency.
     pub fn elsewhere(name: String, result: Result<(), String>) -> Check {
         Check { name, scope: Scope::NotLive, problem: result.err() }
+    }
+
+    /// A check that a background task decides. A restart alone would not help.
+    pub(crate) fn of_condition(condition: &Condition) -> Check {
+        let (name, problem) = (condition.name().to_owned(), condition.result().err());
+        Check { name, scope: Scope::ReadyOnly, problem }
     }
 
     fn counts_for(&self, root: &str) -> bool {

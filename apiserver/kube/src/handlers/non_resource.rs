@@ -309,6 +309,7 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
         storage_works: !runs("etcd") || (!is_stalled && health::storage_works(&kube.reader).await),
     };
     let mut checks = facts.checks();
+    checks.extend(kube.keys.get().map(|keys| Check::of_condition(keys)));
     if call.info.path.starts_with("/readyz") {
         let is_encrypted = kube.options.encryption.is_some();
         checks.extend(health::storage_readiness(&*kube.reader.storage, is_encrypted, runs).await);

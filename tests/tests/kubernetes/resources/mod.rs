@@ -8,5 +8,6 @@ mod nodes;
 mod published;
 mod requests;
 mod resource_rules;
+mod service_ranges;
 mod subresources;
 mod versions;

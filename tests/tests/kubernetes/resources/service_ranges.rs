@@ -1,0 +1,29 @@
+//! Only stored ServiceCIDRs define the ranges of cluster IPs, whatever the flag says at a later start.
+
+use mainstay_tests::api::ApiServer;
+use mainstay_tests::process::{Directory, Mainstay};
+use serde_json::json;
+
+const SERVICES: &str = "/api/v1/namespaces/default/services";
+
+#[test]
+fn addresses_come_from_the_stored_range_and_not_from_the_flag() {
+    for (range, prefix) in [("10.96.0.0/24", "10.96.0."), ("fd00::/112", "fd00::")] {
+        let directory = Directory::new();
+        let server = Mainstay::serve(directory.path(), &["--service-cluster-ip-range", range]);
+        let mut api = ApiServer::of(&server, directory.path()).connect();
+        assert_eq!(api.ask("DELETE", &format!("{SERVICES}/kubernetes"), "", None).status, 200);
+        server.kill();
+
+        let server = Mainstay::serve(directory.path(), &[]);
+        let mut api = ApiServer::of(&server, directory.path()).connect();
+        let own = api.get(&format!("{SERVICES}/kubernetes")).json();
+        assert_eq!(own["spec"]["clusterIP"], format!("{prefix}1"));
+        let mut service = json!({"metadata": {"generateName": "a"}, "spec": {"ports": [{"port": 80}]}});
+        let created = api.create(SERVICES, &service);
+        assert!(created["spec"]["clusterIP"].as_str().unwrap().starts_with(prefix), "{created}");
+        service["spec"]["clusterIP"] = "10.0.0.9".into();
+        assert_eq!(api.post(SERVICES, &service).status, 422, "it is only in the flag's range");
+        assert!(server.stderr().contains(&format!("ServiceCIDR, which has {range}")));
+    }
+}
