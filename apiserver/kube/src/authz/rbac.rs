@@ -1,7 +1,7 @@
 //! Role-based access control.
 
 use std::cell::{OnceCell, RefCell, RefMut};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
 
 use mainstay_gate::User;
@@ -241,9 +241,7 @@ impl Policy {
     pub fn rules_selected(&self, selectors: &[Value]) -> Vec<Rule> {
         let selectors: Vec<Object> =
             selectors.iter().filter_map(|selector| selector.as_object().cloned()).collect();
-        let mut rules = Vec::new();
-        self.0.borrow().add_selected(&selectors, &mut BTreeSet::new(), &mut rules);
-        rules
+        self.0.borrow().with_selected(&[], &selectors, BTreeSet::new())
     }
 }
 
@@ -358,20 +356,30 @@ impl State {
             return Some(&role.rules);
         }
         Some(role.effective.get_or_init(|| {
-            let mut rules = role.rules.to_vec();
-            let mut visited = BTreeSet::from([key.to_owned()]);
-            self.add_selected(&role.aggregates, &mut visited, &mut rules);
-            rules.into()
+            self.with_selected(&role.rules, &role.aggregates, BTreeSet::from([key])).into()
         }))
     }
 
-    /// Adds the rules of the selected cluster roles, recursively. Skips rules that a controller has
-    /// already copied into the object.
-    fn add_selected(
-        &self,
+    /// `own` and the rules of the selected cluster roles. Skips those that a controller has already
+    /// copied into the object.
+    fn with_selected<'a>(
+        &'a self,
+        own: &'a [Rule],
         selectors: &[Object],
-        visited: &mut BTreeSet<String>,
-        rules: &mut Vec<Rule>,
+        mut visited: BTreeSet<&'a str>,
+    ) -> Vec<Rule> {
+        let mut selected = Vec::new();
+        self.add_selected(selectors, &mut visited, &mut selected);
+        let mut known: HashSet<&Rule> = own.iter().collect();
+        own.iter().chain(selected.into_iter().filter(|rule| known.insert(rule))).cloned().collect()
+    }
+
+    /// Adds the rules of the selected cluster roles, recursively.
+    fn add_selected<'a>(
+        &'a self,
+        selectors: &[Object],
+        visited: &mut BTreeSet<&'a str>,
+        rules: &mut Vec<&'a Rule>,
     ) {
         let is_selected =
             |role: &Role| selectors.iter().any(|one| selector_matches(one, &role.labels));
@@ -380,12 +388,8 @@ impl State {
             .collect();
         parts.sort_by_key(|(key, _)| *key);
         for (key, part) in parts {
-            if visited.insert(key.clone()) {
-                for rule in part.rules.iter() {
-                    if !rules.contains(rule) {
-                        rules.push(rule.clone());
-                    }
-                }
+            if visited.insert(key) {
+                rules.extend(part.rules.iter());
                 self.add_selected(&part.aggregates, visited, rules);
             }
         }

@@ -5,7 +5,7 @@ use mainstay_machinery::status::quoted;
 
 use super::Attributes;
 
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Rule {
     pub verbs: Vec<String>,
     pub groups: Vec<String>,
@@ -14,7 +14,7 @@ pub struct Rule {
     pub urls: Vec<String>,
 }
 
-const ALL: &str = "*";
+pub(super) const ALL: &str = "*";
 
 fn has(list: &[String], value: &str) -> bool {
     list.iter().any(|own| own == ALL || own == value)
@@ -152,7 +152,7 @@ impl Rule {
     }
 }
 
-fn url_matches(rule: &str, path: &str) -> bool {
+pub(super) fn url_matches(rule: &str, path: &str) -> bool {
     match rule.strip_suffix(ALL) {
         Some(start) => path.starts_with(start.trim_end_matches(ALL)),
         None => rule == path,

@@ -1,5 +1,7 @@
 //! Fills ClusterRoles that have an `aggregationRule` with the rules of the roles that they select.
 
+use std::collections::HashSet;
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -39,7 +41,7 @@ pub(super) async fn work(manager: &Manager) -> Result<Next, ApiError> {
 
 /// The rules of the roles that a role selects, each once.
 fn gathered(role: &Object, roles: &[Object]) -> Vec<Value> {
-    let mut rules: Vec<Value> = Vec::new();
+    let (mut rules, mut known) = (Vec::new(), HashSet::new());
     let selectors = object::list_at(role, &["aggregationRule", "clusterRoleSelectors"]);
     let no_labels = Object::new();
     for selector in selectors.iter().filter_map(Value::as_object) {
@@ -49,7 +51,7 @@ fn gathered(role: &Object, roles: &[Object]) -> Vec<Value> {
         };
         for rule in roles.iter().filter(is_selected).flat_map(|other| object::list(other, "rules"))
         {
-            if !rules.contains(rule) {
+            if known.insert(rule) {
                 rules.push(rule.clone());
             }
         }

@@ -1,5 +1,6 @@
 //! Compiled admission policies and their bindings.
 
+use std::collections::HashMap;
 use std::rc::Rc;
 
 use mainstay_json::Value;
@@ -205,12 +206,14 @@ impl Binding {
 
 /// Joins policies with their bindings, in name order.
 pub fn bind(policies: &[Rc<Policy>], bindings: &[Object]) -> Vec<Bound> {
+    let mut by_policy: HashMap<&str, Vec<Binding>> = HashMap::new();
+    for binding in bindings {
+        let policy = object::text_at(binding, &["spec", "policyName"]);
+        by_policy.entry(policy).or_default().push(Binding::read(binding));
+    }
     let bound = policies.iter().filter_map(|policy| {
-        let own = bindings
-            .iter()
-            .filter(|binding| object::text_at(binding, &["spec", "policyName"]) == policy.name);
-        let bindings: Rc<[Binding]> = own.map(Binding::read).collect();
-        (!bindings.is_empty()).then(|| Bound { policy: policy.clone(), bindings })
+        let bindings = by_policy.remove(policy.name.as_str())?.into();
+        Some(Bound { policy: policy.clone(), bindings })
     });
     bound.collect()
 }
