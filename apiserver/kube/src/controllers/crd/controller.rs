@@ -4,32 +4,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use futures_util::StreamExt as _;
+use futures_util::future::LocalBoxFuture;
+use futures_util::stream::FuturesUnordered;
 use mainstay_engine::runtime::timer;
 use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::object::Object;
-use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
+use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::ApiError;
-use mainstay_machinery::{object, value};
 
-use crate::catalog::{Entry, Target};
+use super::writer::{Writer, has_finalizer};
+use crate::catalog::Entry;
 use crate::client::Client;
-use crate::crd::conditions::{NonStructural, condition};
-use crate::crd::definition::{is_true, storage_row};
-use crate::crd::{CLEANUP_FINALIZER, approval, conditions, names};
-use crate::limits::LIST_CHUNK_RECORDS;
-use crate::lister::Read;
-use crate::storage::Stored;
-use crate::write_context::WriteContext;
-
-/// The field manager of status writes.
-const MANAGER: &str = "kube-apiserver";
+use crate::crd::conditions::NonStructural;
+use crate::crd::definition::is_true;
+use crate::crd::{approval, names};
 
 /// Tracks all CRDs and reconciles those with pending work.
 pub(super) struct CrdController<'a> {
-    client: &'a dyn Client,
-    /// The catalog entry of CRDs.
-    entry: Rc<Entry>,
+    writer: Writer<'a>,
+    /// The cleanups in progress, each of which yields its CRD's name, and those names.
+    cleanups: FuturesUnordered<LocalBoxFuture<'a, String>>,
+    cleaning: BTreeSet<String>,
     /// All CRDs by name, without their large fields.
     outlines: BTreeMap<String, Object>,
     /// The names of CRDs with pending work.
@@ -40,9 +36,9 @@ pub(super) struct CrdController<'a> {
 
 impl<'a> CrdController<'a> {
     pub(super) fn new(client: &'a dyn Client, entry: &Rc<Entry>) -> CrdController<'a> {
-        let entry = entry.clone();
-        let (outlines, open, non_structural) = Default::default();
-        CrdController { client, entry, outlines, open, non_structural }
+        let writer = Writer { client, entry: entry.clone() };
+        let (cleanups, cleaning, outlines, open, non_structural) = Default::default();
+        CrdController { writer, cleanups, cleaning, outlines, open, non_structural }
     }
 
     /// Records the current state of a CRD.
@@ -71,16 +67,39 @@ impl<'a> CrdController<'a> {
         let open: Vec<String> = self.open.iter().cloned().collect();
         let mut busy = false;
         for name in open {
-            let done = match object::is_being_deleted(&self.outlines[&name]) {
-                true => self.clean_up(&name, now).await,
-                false => self.accept_names(&name, now).await.map(|()| true),
-            };
-            if let Err(error) = &done {
-                tracing::warn!(%error, %name, "cannot reconcile a CustomResourceDefinition");
+            if object::is_being_deleted(&self.outlines[&name]) {
+                busy |= self.begin_cleanup(name, now);
+            } else if let Err(error) = self.accept_names(&name, now).await {
+                warn(&name, &error);
+                busy = true;
             }
-            busy |= !matches!(done, Ok(true));
         }
         busy
+    }
+
+    /// Starts deleting the objects of a terminating CRD, unless that is under way. Returns whether
+    /// the CRD still waits for it.
+    fn begin_cleanup(&mut self, name: String, now: Now) -> bool {
+        let outline = &self.outlines[&name];
+        if has_finalizer(outline) && self.cleaning.insert(name.clone()) {
+            let (writer, outline) = (self.writer.clone(), outline.clone());
+            self.cleanups.push(Box::pin(async move {
+                if let Err(error) = writer.clean_up(&outline, now).await {
+                    warn(&name, &error);
+                }
+                name
+            }));
+        }
+        has_finalizer(outline)
+    }
+
+    /// Drives the cleanups, which take long and must not delay other CRDs. Never returns, and is safe
+    /// to cancel.
+    pub(super) async fn run_cleanups(&mut self) {
+        while let Some(name) = self.cleanups.next().await {
+            self.cleaning.remove(&name);
+        }
+        std::future::pending().await
     }
 
     async fn accept_names(&mut self, name: &str, now: Now) -> Result<(), ApiError> {
@@ -101,7 +120,7 @@ impl<'a> CrdController<'a> {
         if object::map(outline, "status") == Some(&status) {
             return Ok(());
         }
-        self.save_status(outline, &status, now).await?;
+        self.writer.save_status(outline, &status, now).await?;
         // Later CRDs of this pass must see the accepted names before the watch delivers them.
         if let Some(outline) = self.outlines.get_mut(name) {
             outline.insert("status", Value::Object(status));
@@ -111,110 +130,10 @@ impl<'a> CrdController<'a> {
         }
         Ok(())
     }
+}
 
-    async fn save_status(
-        &self,
-        outline: &Object,
-        status: &Object,
-        now: Now,
-    ) -> Result<(), ApiError> {
-        let target = self.target(object::name(outline), "status");
-        // A concurrent change produces its own event, which triggers another pass.
-        let Some((mut new, _)) = self.client.find(&target).await? else { return Ok(()) };
-        if !is_same_version(&new, outline) {
-            return Ok(());
-        }
-        new.insert("status", Value::Object(status.clone()));
-        let context = WriteContext {
-            options: WriteOptions::default(),
-            field_manager: MANAGER.to_owned(),
-            now,
-            warnings: Default::default(),
-            user: crate::authn::User::server().into(),
-        };
-        match self.client.update(&target, new, &context).await {
-            Err(error) if error.status().reason == "Conflict" => Ok(()),
-            Err(error) if error.code() == http::StatusCode::NOT_FOUND => Ok(()),
-            result => result,
-        }
-    }
-
-    fn target(&self, name: &str, subresource: &str) -> Target {
-        Target {
-            entry: self.entry.clone(),
-            namespace: "".into(),
-            name: name.into(),
-            subresource: subresource.into(),
-        }
-    }
-
-    /// Deletes the objects of a terminating CRD, then removes its finalizer. Returns whether that
-    /// is complete.
-    async fn clean_up(&self, name: &str, now: Now) -> Result<bool, ApiError> {
-        let outline = &self.outlines[name];
-        if !object::finalizers(outline).iter().any(|own| own == CLEANUP_FINALIZER) {
-            return Ok(true);
-        }
-        let mut status = object::map(outline, "status").cloned().unwrap_or_default();
-        let begun = condition(
-            "Terminating",
-            true,
-            "InstanceDeletionInProgress",
-            "CustomResource deletion is in progress",
-        );
-        conditions::set(&mut status, begun, &now.seconds());
-        // A webhook that refuses the condition must not prevent the deletion.
-        if object::map(outline, "status") != Some(&status)
-            && let Err(error) = self.save_status(outline, &status, now).await
-        {
-            tracing::warn!(name, %error, "cannot update the status of a CustomResourceDefinition");
-        }
-        let target = self.target(name, "");
-        let Some((mut current, stored)) = self.client.find(&target).await? else {
-            return Ok(true);
-        };
-        if object::uid(&current) != object::uid(outline) {
-            return Ok(false);
-        }
-        let Some((reason, message)) = self.delete_instances(&current, now).await? else {
-            return Ok(false);
-        };
-        let ended = condition("Terminating", false, reason, message);
-        conditions::set(object::map_mut(&mut current, "status"), ended, &now.seconds());
-        let mut finalizers = object::finalizers(&current);
-        finalizers.retain(|own| own != CLEANUP_FINALIZER);
-        let bytes = match finalizers.is_empty() {
-            true => None,
-            false => {
-                let list = mainstay_json::json!(finalizers);
-                object::metadata_mut(&mut current).insert("finalizers", list);
-                Some(value::encode(&self.entry.to_stored(current)))
-            }
-        };
-        self.client.overwrite(&stored, bytes).await
-    }
-
-    /// Deletes the objects of a CRD. Returns the reason and message of its last `Terminating`
-    /// condition, or `None` if objects may remain.
-    async fn delete_instances(
-        &self,
-        definition: &Object,
-        now: Now,
-    ) -> Result<Option<(&'static str, &'static str)>, ApiError> {
-        // The storage version needs no conversion, and has objects even if no version is served.
-        let Some(row) = storage_row(definition) else {
-            return Ok(Some(("NeverEstablished", "resource was never established")));
-        };
-        let mut built_in = self.client.catalog().entries().iter();
-        if built_in.any(|entry| entry.resource.storage_prefix == row.resource.storage_prefix) {
-            return Ok(Some((
-                "OverlappingBuiltInResource",
-                "instances overlap with built-in resources in storage",
-            )));
-        }
-        let is_empty = delete_objects(self.client, Rc::new(Entry::of_custom(row)), now).await?;
-        Ok(is_empty.then_some(("InstanceDeletionCompleted", "removed all instances")))
-    }
+fn warn(name: &str, error: &ApiError) {
+    tracing::warn!(%error, %name, "cannot reconcile a CustomResourceDefinition");
 }
 
 /// Strips a CRD of its schemas, including the copy in kubectl's annotation.
@@ -245,49 +164,4 @@ fn has_approval_condition(outline: &Object) -> bool {
             .iter()
             .any(|one| one["type"] == approval::CONDITION && one["message"] == message.as_str())
     })
-}
-
-fn is_same_version(left: &Object, right: &Object) -> bool {
-    let version = |object| object::meta_text(object, "resourceVersion");
-    version(left) == version(right)
-}
-
-/// Deletes all objects of a resource. Returns true if there were none.
-async fn delete_objects(client: &dyn Client, entry: Rc<Entry>, now: Now) -> Result<bool, ApiError> {
-    let all = Target {
-        entry: entry.clone(),
-        namespace: "".into(),
-        name: "".into(),
-        subresource: "".into(),
-    };
-    let (directory, mut start) = (entry.directory(""), Vec::new());
-    loop {
-        let page =
-            client.records().range(&directory, &start, LIST_CHUNK_RECORDS, Read::Quorum).await?;
-        for stored in &page.items {
-            delete_object(client, &all, stored, now).await?;
-        }
-        match page.items.last() {
-            Some(last) if page.remaining > 0 => start = [&last.key[..], b"\0"].concat(),
-            last => return Ok(last.is_none() && start.is_empty()),
-        }
-    }
-}
-
-async fn delete_object(
-    client: &dyn Client,
-    all: &Target,
-    stored: &Stored,
-    now: Now,
-) -> Result<(), ApiError> {
-    let object = client.lister().decode(&all.entry, stored)?;
-    let one = Target {
-        name: object::name(&object).into(),
-        namespace: object::namespace(&object).into(),
-        ..all.clone()
-    };
-    match client.delete(&one, &DeleteOptions::default(), now).await {
-        Err(error) if error.code() != http::StatusCode::NOT_FOUND => Err(error),
-        _ => Ok(()),
-    }
 }

@@ -1,13 +1,14 @@
 //! Watches CRDs. Every core updates its catalog; one core also runs the CRD controller.
 
 mod controller;
+mod writer;
 
 use std::collections::HashSet;
 use std::pin::pin;
 use std::rc::Rc;
 use std::time::Duration;
 
-use futures_util::future::select;
+use futures_util::future::{Either, OptionFuture, select};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 
@@ -43,7 +44,15 @@ async fn inform(client: &dyn Client, reconciles: bool) {
             _ => false,
         };
         let wait = if busy { RETRY_AFTER } else { IDLE };
-        if let Some(event) = timer::timeout(wait, informer.next()).await {
+        let next = async {
+            let cleanups =
+                OptionFuture::from(handler.controller.as_mut().map(CrdController::run_cleanups));
+            match select(pin!(informer.next()), pin!(cleanups)).await {
+                Either::Left((event, _)) => event,
+                Either::Right((_, event)) => event.await,
+            }
+        };
+        if let Some(event) = timer::timeout(wait, next).await {
             handler.handle(event);
         }
     }
