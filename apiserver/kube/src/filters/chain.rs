@@ -169,6 +169,7 @@ where
         call.trail.impersonated(&other, constraint);
         user = Rc::new(other);
     }
+    super::memory::admit(&call.info, &user)?;
     if let Err(rejection) = kube.fairness.admit(&kube.reader, call, &user, limit).await {
         return Ok(Reply::Now(rejection));
     }
@@ -202,7 +203,7 @@ where
         }
         return Ok(Reply::Now(response));
     }
-    let body = read_body(body).await?;
+    let body = mainstay_net::held::charged(read_body(body).await?);
     let write = WriteInFlight::begin(kube.clone())?;
     handlers::begin_write(kube, call, user, body, deadline_ms, write).await.map(Reply::Later)
 }

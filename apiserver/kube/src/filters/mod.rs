@@ -3,6 +3,7 @@
 
 pub mod chain;
 pub mod deadline;
+mod memory;
 mod shutdown;
 
 pub use crate::options::cors;

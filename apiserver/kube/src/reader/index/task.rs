@@ -193,7 +193,9 @@ impl Index {
         let bytes = self.entries.bytes();
         let before = std::mem::replace(&mut self.counted_bytes, bytes);
         let others = total.fetch_add(bytes.wrapping_sub(before), Ordering::Relaxed) - before;
-        if bytes > before && others + bytes > INDEX_BYTES {
+        if bytes > before
+            && others + bytes > mainstay_engine::runtime::memory::cache_bytes(INDEX_BYTES)
+        {
             return Err(Failure::Content);
         }
         Ok(())

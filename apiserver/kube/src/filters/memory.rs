@@ -1,0 +1,60 @@
+//! Charges a connection's memory to its user, and refuses reads that would add to too much of it.
+
+use mainstay_gate::names::MASTERS_GROUP;
+use mainstay_gate::{User, account_of, node_named};
+use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::held::{self, Pressure};
+
+/// Other requests go on. They hold little, or the network layer refuses them by their size.
+pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
+    let (name, has_reserve) = account(user);
+    if held::identify(name, has_reserve) == Pressure::Over && matches!(info.verb, "list" | "watch")
+    {
+        let text = "the memory for clients' connections and unread responses is used up \
+                    (--max-held-bytes), please try again later";
+        return Err(ApiError::too_many_requests(text, 1));
+    }
+    Ok(())
+}
+
+/// The name that a user's memory is charged to, and whether the user may use the reserve. A tenant can
+/// create any number of service accounts, so those of a namespace count as one user.
+fn account(user: &User) -> (&str, bool) {
+    let name = user.name.as_str();
+    match account_of(name) {
+        Some(("kube-system", _)) => (name, true),
+        Some((_, account)) => (&name[..name.len() - account.len() - 1], user.is_in(MASTERS_GROUP)),
+        None => {
+            let is_component =
+                matches!(name, "system:kube-controller-manager" | "system:kube-scheduler");
+            (name, is_component || node_named(name).is_some() || user.is_in(MASTERS_GROUP))
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_control_plane_has_the_reserve_and_a_namespace_is_one_user() {
+        for (name, group, charged, has_reserve) in [
+            ("alice", "dev", "alice", false),
+            ("alice", MASTERS_GROUP, "alice", true),
+            ("system:node:a", "system:nodes", "system:node:a", true),
+            ("system:kube-scheduler", "", "system:kube-scheduler", true),
+            ("system:serviceaccount:shop:web", "", "system:serviceaccount:shop", false),
+            (
+                "system:serviceaccount:kube-system:a",
+                "",
+                "system:serviceaccount:kube-system:a",
+                true,
+            ),
+        ] {
+            let user =
+                User { name: name.to_owned(), groups: vec![group.to_owned()], ..User::default() };
+            assert_eq!(account(&user), (charged, has_reserve));
+        }
+    }
+}
