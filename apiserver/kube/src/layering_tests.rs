@@ -10,7 +10,7 @@ use regex::Regex;
 const ORDER: &str = "
     limits random backoff slices detached config_file pod_references options kubelets remotes
     storage compaction
-    write_context webhook crd catalog encoding metadata
+    write_context webhook crd catalog offload encoding metadata
     lister informer services client
     authz authn admission allocator controllers endpoint_reconciler
     reader registry

@@ -34,6 +34,7 @@ mod limits;
 mod lister;
 pub mod metadata;
 pub mod metrics;
+mod offload;
 pub mod options;
 mod pod_references;
 pub mod proxy;

@@ -74,6 +74,14 @@ pub(crate) const INLINE_SCHEMA_BYTES: usize = 2048;
 /// The CEL cost that the rules of one object may use on the executor: about two milliseconds.
 pub(crate) const INLINE_CEL_COST: u64 = 20_000;
 
+/// The comparisons that the check of a role or binding for escalation may take on the executor, about
+/// two milliseconds, and in all. Rules that are held take about three for each entry of their lists.
+pub(crate) const INLINE_COVERAGE_STEPS: usize = 20_000;
+pub(crate) const COVERAGE_STEPS: usize = 10_000_000;
+
+/// Bytes of the missing permissions that its error lists: a few thousand, more than any built-in role has.
+pub(crate) const MISSING_PERMISSION_BYTES: usize = 256 << 10;
+
 /// How long a write retries after conflicts, unless its request ends earlier: kube-apiserver's upper
 /// bound for one write.
 pub(crate) const WRITE_RETRY_MS: u64 = 34_000;

@@ -74,6 +74,16 @@ impl Slices {
         result.unwrap_or_else(|panic| resume_unwind(panic))
     }
 
+    /// Runs `work` on another thread if its input `is_large`, and otherwise at once.
+    pub(crate) async fn offload_if<T: Send + 'static>(
+        &self,
+        is_large: bool,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> T {
+        // Boxed to keep the future of a small request small.
+        if is_large { Box::pin(self.offload(work)).await } else { work() }
+    }
+
     /// Waits for the caller's turn.
     pub async fn turn(&self) -> Slice<'_> {
         let number = self.next.get();

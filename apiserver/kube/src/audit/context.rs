@@ -296,9 +296,14 @@ impl AuditContext {
 
     /// Records a body that is not an object of the resource: a patch or options.
     pub fn sent(&self, body: &[u8]) {
+        self.sent_value(|| yaml::parse_untyped(body).ok());
+    }
+
+    /// Like [`sent`](Self::sent), for a body that `parse` returns.
+    pub(crate) fn sent_value(&self, parse: impl FnOnce() -> Option<Value>) {
         self.change(|record| {
             if record.ruling.level >= Level::Request {
-                record.event.request_object = yaml::parse_untyped(body).ok();
+                record.event.request_object = parse();
             }
         });
     }

@@ -10,10 +10,23 @@ use crate::authz::reviews::user_info;
 use crate::catalog::Target;
 use crate::client::Client;
 use crate::metadata::managed;
+use crate::slices::Slices;
 use crate::write_context::WriteContext;
 
 pub async fn review_token(
     cluster: &dyn Client,
+    authentication: &Authentication,
+    target: &Target,
+    review: Object,
+    context: &WriteContext,
+) -> Result<Object, ApiError> {
+    answer(cluster, &Slices::default(), authentication, target, review, context).await
+}
+
+/// Like [`review_token`]. The fields of a large review are tracked on another thread.
+pub(crate) async fn answer(
+    cluster: &dyn Client,
+    slices: &Slices,
     authentication: &Authentication,
     target: &Target,
     mut review: Object,
@@ -39,7 +52,11 @@ pub async fn review_token(
         Err(reasons) => json!({"user": {}, "error": bearer::refusal(&reasons)}),
     };
     review.remove("status");
-    managed::track_update(target.entry.schema(), target, None, &mut review, context);
+    let tracking = slices.compute_on(target, context, review, |target, context, mut review| {
+        managed::track_update(target.entry.schema(), target, None, &mut review, context);
+        review
+    });
+    let mut review = tracking.await;
     review.insert("status", status);
     Ok(review)
 }

@@ -1,16 +1,20 @@
 //! RBAC privilege escalation prevention. A user must hold the rules of a role that they write or
 //! bind, unless they have the `escalate` or `bind` verb.
 
+use std::collections::HashMap;
+
 use mainstay_gate::User;
 use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
+use super::coverage::{self, Missing};
 use super::rule::Rule;
 use super::sync::GROUP;
 use super::{Attributes, Authorization};
 use crate::catalog::Target;
+use crate::limits::{COVERAGE_STEPS, INLINE_COVERAGE_STEPS};
 
 #[doc(hidden)]
 pub use crate::compat::access::check_escalation as check;
@@ -79,14 +83,21 @@ async fn check_role(
     if is_authorized(authorization, user, target, ("escalate", plural, &target.name)).await {
         return Ok(());
     }
-    let granted = Rule::read_all(object::list(new, "rules"));
-    confirm(authorization, target, user, object::name(new), &granted)?;
+    confirm(
+        authorization,
+        target,
+        user,
+        object::name(new),
+        Rule::read_all(object::list(new, "rules")),
+    )
+    .await?;
     let selects = |role: &Object| {
         !object::list_at(role, &["aggregationRule", "clusterRoleSelectors"]).is_empty()
     };
     // An aggregation rule can select roles that do not exist yet.
     if (selects(new) || old.is_some_and(selects))
-        && !missing(authorization, target, user, &Rule::everything()).is_empty()
+        && missing(authorization, target, user, Rule::everything()).await
+            != Some(Missing::default())
     {
         let reason = "must have cluster-admin privileges to use the aggregationRule";
         return Err(ApiError::forbidden(target.resource(), object::name(new), reason));
@@ -111,39 +122,53 @@ async fn check_binding(
             let resource = mainstay_machinery::status::Named { group: GROUP, kind: plural };
             ApiError::not_found(resource, role)
         })?;
-    confirm(authorization, target, user, object::name(new), &granted)
+    confirm(authorization, target, user, object::name(new), granted.to_vec()).await
 }
 
 /// Rejects rules that the user does not hold in the target's scope.
-fn confirm(
+async fn confirm(
     authorization: &Authorization,
     target: &Target,
     user: &User,
     name: &str,
-    granted: &[Rule],
+    granted: Vec<Rule>,
 ) -> Result<(), ApiError> {
-    let missing = missing(authorization, target, user, granted);
-    match missing.is_empty() {
-        true => Ok(()),
-        false => Err(ApiError::forbidden(target.resource(), name, &refusal(user, missing))),
-    }
+    let reason = match missing(authorization, target, user, granted).await {
+        Some(missing) if missing.parts.is_empty() => return Ok(()),
+        Some(missing) => refusal(user, missing),
+        None => format!(
+            "comparing these rules with those of user {:?} takes more than the limit of \
+             {COVERAGE_STEPS} steps; use fewer rules, or ask for the escalate or bind verb",
+            user.name
+        ),
+    };
+    Err(ApiError::forbidden(target.resource(), name, &reason))
 }
 
-fn missing(
+/// The search starts on the executor with a small budget, and again on another thread if that runs out.
+async fn missing(
     authorization: &Authorization,
     target: &Target,
     user: &User,
-    granted: &[Rule],
-) -> Vec<Rule> {
-    let own = authorization.policy.rules_of(user, &target.namespace);
-    let parts = granted.iter().flat_map(Rule::parts);
-    parts.filter(|part| !own.iter().any(|rule| rule.covers(part))).collect()
+    granted: Vec<Rule>,
+) -> Option<Missing> {
+    let held = authorization.policy.rules_of(user, &target.namespace);
+    match coverage::missing(&held, &granted, INLINE_COVERAGE_STEPS) {
+        None => {
+            authorization
+                .slices
+                .offload(move || coverage::missing(&held, &granted, COVERAGE_STEPS))
+                .await
+        }
+        found => found,
+    }
 }
 
-fn refusal(user: &User, missing: Vec<Rule>) -> String {
-    let mut texts: Vec<String> = compact(missing).iter().map(Rule::describe).collect();
+fn refusal(user: &User, missing: Missing) -> String {
+    let mut texts: Vec<String> = compact(missing.parts).iter().map(Rule::describe).collect();
     texts.sort();
     texts.dedup();
+    texts.extend(missing.is_cut.then(|| "and more".to_owned()));
     let groups: Vec<String> = user.groups.iter().map(|group| format!("{group:?}")).collect();
     format!(
         "user {:?} (groups=[{}]) is attempting to grant RBAC permissions not currently held:\n{}",
@@ -153,21 +178,16 @@ fn refusal(user: &User, missing: Vec<Rule>) -> String {
     )
 }
 
-/// Merges rules that differ only in their verbs.
+/// Merges the rules for resources that differ only in their verbs.
 fn compact(rules: Vec<Rule>) -> Vec<Rule> {
-    let mut compact: Vec<Rule> = Vec::new();
-    for rule in rules {
-        let is_like = |other: &&mut Rule| {
-            other.groups == rule.groups
-                && other.resources == rule.resources
-                && other.names == rule.names
-                && other.urls == rule.urls
-        };
-        match compact.iter_mut().find(is_like).filter(|_| rule.urls.is_empty()) {
-            Some(other) => other.verbs.extend(rule.verbs),
-            None => compact.push(rule),
-        }
+    let (mut compact, for_resources): (Vec<_>, Vec<_>) =
+        rules.into_iter().partition(|rule| !rule.urls.is_empty());
+    let mut verbs_of: HashMap<Rule, Vec<String>> = HashMap::new();
+    for mut rule in for_resources {
+        let verbs = std::mem::take(&mut rule.verbs);
+        verbs_of.entry(rule).or_default().extend(verbs);
     }
+    compact.extend(verbs_of.into_iter().map(|(rule, verbs)| Rule { verbs, ..rule }));
     compact
 }
 
@@ -189,7 +209,7 @@ mod tests {
         };
         let parts = rules.iter().flat_map(Rule::parts).collect();
         assert_eq!(
-            refusal(&user, parts),
+            refusal(&user, Missing { parts, is_cut: false }),
             "user \"alice\" (groups=[\"dev\" \"system:authenticated\"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[\"\"], Resources:[\"pods\"], Verbs:[\"get\" \"list\"]}"
         );
     }

@@ -5,6 +5,7 @@ pub mod authorizers;
 mod bootstrap;
 pub mod configuration;
 mod connection_cache;
+mod coverage;
 pub mod escalation;
 pub mod impersonation;
 pub mod node;
@@ -29,6 +30,7 @@ use mainstay_machinery::status::{ApiError, Named, quoted};
 
 use self::authorizers::{Authorizer, Authorizers};
 use crate::lister::Lister;
+use crate::slices::Slices;
 
 pub use authorizers::Decision;
 pub use bootstrap::objects as bootstrap_objects;
@@ -44,6 +46,7 @@ pub(crate) struct Authorization {
     pub(crate) lister: Rc<dyn Lister>,
     /// For authorization webhooks.
     pub(crate) http: mainstay_net::client::Client,
+    pub(crate) slices: Rc<Slices>,
 }
 
 /// The authorizers and their configuration file, if any.

@@ -49,18 +49,12 @@ impl Authorization {
             }
             _ => {}
         }
-        managed::track_update(target.entry.schema(), target, None, &mut review, context);
-        review_rules::check(kind, target, &review)?;
-        let subject = match kind {
-            "SelfSubjectAccessReview" => user.clone(),
-            _ => user_of(&review),
-        };
+        let reading = self.slices.compute_on(target, context, review, AccessReview::read);
+        let AccessReview { mut review, subject, fields, labels } = reading.await?;
         let spec = object::map(&review, "spec").cloned().unwrap_or_default();
-        let fields = Selector::read(&spec, "fieldSelector", field_requirement);
-        let labels = Selector::read(&spec, "labelSelector", label_requirement);
         let request =
             Attributes { fields: &fields.text, labels: &labels.text, ..attributes(&spec) };
-        let decision = self.decide(&subject, &request).await;
+        let decision = self.decide(subject.as_ref().unwrap_or(user), &request).await;
         let mut status = json!({"allowed": decision.is_allowed()});
         if decision.verdict == Verdict::Deny {
             status["denied"] = true.into();
@@ -78,6 +72,32 @@ impl Authorization {
         }
         review.insert("status", status);
         Ok(review)
+    }
+}
+
+/// A valid access review.
+struct AccessReview {
+    review: Object,
+    /// `None` if it is about the caller.
+    subject: Option<User>,
+    fields: Selector,
+    labels: Selector,
+}
+
+impl AccessReview {
+    fn read(
+        target: &Target,
+        context: &WriteContext,
+        mut review: Object,
+    ) -> Result<AccessReview, ApiError> {
+        let kind = target.entry.resource.kind.as_str();
+        managed::track_update(target.entry.schema(), target, None, &mut review, context);
+        review_rules::check(kind, target, &review)?;
+        let subject = (kind != "SelfSubjectAccessReview").then(|| user_of(&review));
+        let spec = object::map(&review, "spec").cloned().unwrap_or_default();
+        let fields = Selector::read(&spec, "fieldSelector", field_requirement);
+        let labels = Selector::read(&spec, "labelSelector", label_requirement);
+        Ok(AccessReview { review, subject, fields, labels })
     }
 }
 

@@ -104,6 +104,14 @@ pub async fn request_token(
     request: Object,
     context: &WriteContext,
 ) -> Result<Object, ApiError> {
-    token_request::issue(registry.lister(), &registry.random, settings, account, request, context)
-        .await
+    token_request::issue(
+        registry.lister(),
+        &registry.random,
+        &registry.slices,
+        settings,
+        account,
+        request,
+        context,
+    )
+    .await
 }

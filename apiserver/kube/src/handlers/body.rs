@@ -1,7 +1,7 @@
-//! Decodes the body of a write.
+//! Decodes the body of a write, on another thread if it is large.
 
 use bytes::Bytes;
-use mainstay_machinery::codec::{Decoded, Format, ObjectError};
+use mainstay_machinery::codec::{Decoded, ObjectError, yaml};
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::schema::{GroupVersionKind, Schema};
@@ -14,17 +14,7 @@ use crate::limits::INLINE_BODY_BYTES;
 use crate::write_context::WriteContext;
 
 impl ResourceRequest<'_> {
-    pub(super) fn decode(
-        &self,
-        body: &Bytes,
-        context: &WriteContext,
-    ) -> Result<object::Object, ApiError> {
-        let entry = &self.target.entry;
-        self.read(entry.gvk(), context, |format| entry.decode_body(format, body))
-    }
-
-    /// Like [`decode`](Self::decode), on another thread if the body is large.
-    pub(super) async fn decode_any_size(
+    pub(super) async fn decode(
         &self,
         body: &Bytes,
         context: &WriteContext,
@@ -39,11 +29,11 @@ impl ResourceRequest<'_> {
             move |target, _, []| target.entry.decode_body(format, &body),
         );
         let decoded = decoding.await;
-        self.read(self.target.entry.gvk(), context, |_| decoded)
+        self.read(self.target.entry.gvk(), context, decoded?)
     }
 
     /// Decodes a body of the subresource's own kind.
-    pub(super) fn decode_subresource(
+    pub(super) async fn decode_subresource(
         &self,
         body: &Bytes,
         context: &WriteContext,
@@ -53,30 +43,44 @@ impl ResourceRequest<'_> {
         let kind = known.ok_or_else(ApiError::no_such_path)?.kind.clone();
         let schema = Schema::builtin();
         let type_id = schema.type_of_kind(&kind).ok_or_else(ApiError::no_such_path)?;
-        self.read(kind.clone(), context, |format| {
-            let decode =
-                |kind: &GroupVersionKind| codec::decode_object(schema, type_id, kind, format, body);
-            let decoded = match decode(&kind) {
-                // Older clients send `policy/v1beta1`, which has the same fields.
-                Err(error) if kind.kind == "Eviction" => {
-                    decode(&GroupVersionKind { version: "v1beta1".to_owned(), ..kind.clone() })
-                        .or(Err(error))
+        let (format, body, own) = (self.body_format()?.into(), body.clone(), kind.clone());
+        let decoding =
+            self.kube.reader.slices.offload_if(body.len() > INLINE_BODY_BYTES, move || {
+                let decode = |kind: &GroupVersionKind| {
+                    codec::decode_object(schema, type_id, kind, format, &body)
+                };
+                match decode(&own) {
+                    // Older clients send `policy/v1beta1`, which has the same fields.
+                    Err(error) if own.kind == "Eviction" => {
+                        decode(&GroupVersionKind { version: "v1beta1".to_owned(), ..own })
+                            .or(Err(error))
+                    }
+                    decoded => decoded,
                 }
-                decoded => decoded,
-            };
-            decoded.map_err(|error| ApiError::bad_request(error.to_string()))
-        })
+            });
+        let decoded = decoding.await.map_err(|error| ApiError::bad_request(error.to_string()))?;
+        self.read(kind, context, decoded)
     }
 
-    /// Decodes a body. Unknown and duplicate fields are errors or warnings according to
+    /// Gives the audit record a body that is no object: a patch, or the options of a deletion.
+    pub(super) async fn audit_body(&self, body: &Bytes) {
+        if body.len() <= INLINE_BODY_BYTES || !self.call.trail.is_enabled() {
+            return self.call.trail.sent(body);
+        }
+        let body = body.clone();
+        let parsing = self.kube.reader.slices.offload(move || yaml::parse_untyped(&body).ok());
+        let parsed = Box::pin(parsing).await;
+        self.call.trail.sent_value(|| parsed);
+    }
+
+    /// Accepts a decoded body. Unknown and duplicate fields are errors or warnings according to
     /// `fieldValidation`.
     fn read(
         &self,
         kind: GroupVersionKind,
         context: &WriteContext,
-        decode: impl FnOnce(Format) -> Result<Decoded, ApiError>,
+        decoded: Decoded,
     ) -> Result<object::Object, ApiError> {
-        let decoded = decode(self.body_format()?.into())?;
         match (context.options.field_validation, decoded.strict_problem()) {
             (FieldValidation::Strict, Some(problem)) => {
                 let error = ObjectError::cannot_be_handled(&kind, &kind.kind, problem);

@@ -17,7 +17,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn create(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let object = self.decode_any_size(body, &context).await?;
+        let object = self.decode(body, &context).await?;
         let created = self.kube.generic_registry.create(&self.target, object, &context).await;
         self.saved(created?, &context).await
     }
@@ -32,8 +32,8 @@ impl ResourceRequest<'_> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let mut binding = match self.is_bindings() {
-            true => self.decode(body, &context)?,
-            false => self.decode_subresource(body, &context)?,
+            true => self.decode(body, &context).await?,
+            false => self.decode_subresource(body, &context).await?,
         };
         check_namespace(&self.target, &mut binding)?;
 
@@ -59,7 +59,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn evict(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let mut eviction = self.decode_subresource(body, &context)?;
+        let mut eviction = self.decode_subresource(body, &context).await?;
         let options = match eviction.get("deleteOptions") {
             Some(options) => DeleteOptions::from_body(options)?,
             None => DeleteOptions::default(),
@@ -75,27 +75,35 @@ impl ResourceRequest<'_> {
     pub(super) async fn token(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let mut request = self.decode_subresource(body, &context)?;
+        let mut request = self.decode_subresource(body, &context).await?;
         let (reader, settings) = (&*self.kube.reader, &self.kube.authentication.settings);
         self.kube.admission.admit_unstored(&self.target, &mut request, &context).await?;
-        let response =
-            token_request::issue(reader, &reader.random, settings, &self.target, request, &context)
-                .await;
-        self.plain(StatusCode::CREATED, response?)
+        let response = token_request::issue(
+            reader,
+            &reader.random,
+            &reader.slices,
+            settings,
+            &self.target,
+            request,
+            &context,
+        )
+        .await;
+        self.answered(response?).await
     }
 
     /// Evaluates a token or access review.
     pub(super) async fn review(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let mut review = self.decode(body, &context)?;
+        let mut review = self.decode(body, &context).await?;
         check_namespace(&self.target, &mut review)?;
 
         self.kube.admission.admit_unstored(&self.target, &mut review, &context).await?;
         let response = if self.target.entry.resource.kind == "TokenReview" {
             let authentication = &self.kube.authentication;
-            token_review::review_token(
+            token_review::answer(
                 self.kube.client(),
+                &self.kube.reader.slices,
                 authentication,
                 &self.target,
                 review,
@@ -105,7 +113,7 @@ impl ResourceRequest<'_> {
         } else {
             self.kube.authorization.review(&self.target, &self.user, review, &context).await?
         };
-        self.plain(StatusCode::CREATED, response)
+        self.answered(response).await
     }
 }
 

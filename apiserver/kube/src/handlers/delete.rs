@@ -7,6 +7,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
 use crate::encoding;
+use crate::limits::INLINE_BODY_BYTES;
 use crate::reader::list::ListReader;
 use crate::registry::delete::{Deleted, success_status};
 use crate::response::shape::IncludeObject;
@@ -15,7 +16,7 @@ use crate::write_context::Deletion;
 
 impl ResourceRequest<'_> {
     pub(super) async fn delete(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let (options, orphan_dependents) = self.delete_options(body)?;
+        let (options, orphan_dependents) = self.delete_options(body).await?;
         self.warn_of_orphans(&options);
         self.kube.admission.permit_delete(&self.target, &self.user).await?;
         let deletion =
@@ -39,7 +40,7 @@ impl ResourceRequest<'_> {
     }
 
     pub(super) async fn delete_collection(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let (options, _) = self.delete_options(body)?;
+        let (options, _) = self.delete_options(body).await?;
         let list = ListOptions::read(&self.call.query, false)?;
         let representation = self.call.representation(self.offer())?;
         let registry = &self.kube.generic_registry;
@@ -61,15 +62,22 @@ impl ResourceRequest<'_> {
     }
 
     /// The options, and `orphanDependents` as it was sent.
-    fn delete_options(&self, body: &Bytes) -> Result<(DeleteOptions, Option<bool>), ApiError> {
+    async fn delete_options(
+        &self,
+        body: &Bytes,
+    ) -> Result<(DeleteOptions, Option<bool>), ApiError> {
         if body.is_empty() {
             let query = &self.call.query;
             return Ok((DeleteOptions::from_query(query)?, query.boolean("orphanDependents")));
         }
-        self.call.trail.sent(body);
-        let format = self.body_format()?;
-        let value = encoding::decode_delete_options(body, format)?;
-        Ok((DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool()))
+        self.audit_body(body).await;
+        let (format, body) = (self.body_format()?, body.clone());
+        let reading =
+            self.kube.reader.slices.offload_if(body.len() > INLINE_BODY_BYTES, move || {
+                let value = encoding::decode_delete_options(&body, format)?;
+                Ok((DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool()))
+            });
+        reading.await
     }
 
     /// Warns that deleting a Job orphans its pods by default.

@@ -15,6 +15,7 @@ mod target;
 mod update;
 mod watch;
 
+use std::future::poll_fn;
 use std::ops::Deref;
 use std::pin::pin;
 use std::rc::Rc;
@@ -22,6 +23,7 @@ use std::rc::Rc;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
+use mainstay_engine::runtime::watchdog::{self, Activity};
 use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
@@ -89,7 +91,7 @@ pub(crate) async fn begin_write<G: 'static>(
     }
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
     let (working, waiting) = detached::detach(async move {
-        let _guard = guard;
+        let (_guard, writer) = (guard, user.clone());
         let request = ResourceRequest { kube: &kube, call: &call, target, user };
         let writing = async {
             match update {
@@ -97,7 +99,14 @@ pub(crate) async fn begin_write<G: 'static>(
                 None => route(request, body).await,
             }
         };
-        let response = crate::storage::with_deadline(deadline_ms, pin!(writing)).await;
+        let mut writing = pin!(writing);
+        let describe = || Activity {
+            route: format!("{} {}", call.head.method, call.info.path),
+            user: writer.name.clone(),
+        };
+        let watched =
+            poll_fn(|context| watchdog::attribute(|| writing.as_mut().poll(context), describe));
+        let response = crate::storage::with_deadline(deadline_ms, pin!(watched)).await;
         // A client that has disconnected gets no response, but its audit event is still complete.
         call.trail.annotate(&call.warnings);
         response

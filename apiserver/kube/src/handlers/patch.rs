@@ -7,17 +7,25 @@ use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
 use crate::encoding;
+use crate::limits::INLINE_BODY_BYTES;
 use crate::registry::patch::PatchKind;
 use crate::registry::update_request::BodyKind;
 
 impl ResourceRequest<'_> {
-    pub(super) fn read_patch(
+    pub(super) async fn read_patch(
         &self,
         body: &Bytes,
     ) -> Result<(WriteOptions, BodyKind, Bytes), ApiError> {
-        self.call.trail.sent(body);
+        self.audit_body(body).await;
         let content_type = self.call.header(http::header::CONTENT_TYPE);
-        let applied = encoding::json_of_cbor_patch(content_type, body, self.call.gates())?;
+        let gates = self.call.gates();
+        let applied = if body.len() > INLINE_BODY_BYTES {
+            let (content_type, body) = (content_type.to_owned(), body.clone());
+            let converting = move || encoding::json_of_cbor_patch(&content_type, &body, gates);
+            Box::pin(self.kube.reader.slices.offload(converting)).await?
+        } else {
+            encoding::json_of_cbor_patch(content_type, body, gates)?
+        };
         let (kind, body) = match (&applied, PatchKind::of_content_type(content_type)) {
             (Some(json), _) => (PatchKind::Apply, json),
             (None, Some(kind)) => (kind, body),

@@ -8,10 +8,12 @@ use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
+use crate::encoding::encode_value;
 use crate::registry::update::Saved;
 use crate::response;
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
+use crate::slices::is_large;
 use crate::storage::Stored;
 use crate::write_context::WriteContext;
 
@@ -40,12 +42,29 @@ impl ResourceRequest<'_> {
         code: StatusCode,
         object: object::Object,
     ) -> Result<HttpResponse, ApiError> {
-        let mut representation = match self.is_unstored() {
+        Ok(response::document(code, &Value::Object(object), self.plain_representation()?))
+    }
+
+    /// Responds with a review or token, which repeats its request and so may be as large.
+    pub(super) async fn answered(&self, object: object::Object) -> Result<HttpResponse, ApiError> {
+        if !is_large(&object) {
+            return self.plain(StatusCode::CREATED, object);
+        }
+        let Representation { encoding, pretty, .. } = self.plain_representation()?;
+        let encode = move || encode_value(&Value::Object(object), encoding, pretty);
+        Ok(response::encoded(
+            StatusCode::CREATED,
+            self.kube.reader.slices.offload(encode).await,
+            encoding,
+        ))
+    }
+
+    fn plain_representation(&self) -> Result<Representation, ApiError> {
+        let representation = match self.is_unstored() {
             true => self.representation_without_table()?,
             false => self.call.representation(Offer::Resource)?,
         };
-        representation.shape = Default::default();
-        Ok(response::document(code, &Value::Object(object), representation))
+        Ok(Representation { shape: Default::default(), ..representation })
     }
 
     /// Whether the request creates something that is not stored: a review, binding, eviction or token.

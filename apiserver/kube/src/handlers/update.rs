@@ -77,7 +77,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn begin_update(&self, body: &Bytes) -> Result<Begun, ApiError> {
         let call = self.call;
         let (options, kind, sent) = match call.info.verb {
-            "patch" => self.read_patch(body)?,
+            "patch" => self.read_patch(body).await?,
             _ => {
                 let options = WriteOptions::read(&call.query, "UpdateOptions")?;
                 (options, BodyKind::Object(self.body_format()?.into()), body.clone())
@@ -90,7 +90,7 @@ impl ResourceRequest<'_> {
                 Update::Heartbeat(heartbeat, echo) => (heartbeat, echo),
             };
         metrics::heartbeat();
-        self.decode_for_audit(body, &context)?;
+        self.decode_for_audit(body, &context).await?;
         let representation = call.representation(self.offer())?;
         let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
         let (echo, include) =
@@ -113,14 +113,14 @@ impl ResourceRequest<'_> {
         let context = &*self.attach(context);
         let is_scale = self.target.subresource == "scale";
         let decoded = match self.call.info.verb == "update" && !is_scale {
-            true => self.decode_for_audit(body, context)?,
+            true => self.decode_for_audit(body, context).await?,
             false => None,
         };
         let object = async {
             match decoded {
                 Some(object) => Ok(object),
-                None if is_scale => self.decode_subresource(body, context),
-                None => self.decode_any_size(body, context).await,
+                None if is_scale => self.decode_subresource(body, context).await,
+                None => self.decode(body, context).await,
             }
         };
         let updated =
@@ -136,11 +136,14 @@ impl ResourceRequest<'_> {
     }
 
     /// Decodes the body if the audit record needs it, even where the heartbeat fast path does not.
-    fn decode_for_audit(
+    async fn decode_for_audit(
         &self,
         body: &Bytes,
         context: &WriteContext,
     ) -> Result<Option<object::Object>, ApiError> {
-        self.call.trail.is_enabled().then(|| self.decode(body, context)).transpose()
+        match self.call.trail.is_enabled() {
+            true => Box::pin(self.decode(body, context)).await.map(Some),
+            false => Ok(None),
+        }
     }
 }

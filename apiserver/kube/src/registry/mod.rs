@@ -74,6 +74,7 @@ impl GenericRegistry {
         let Setup { options, authorizers, policy, admission: settings, extensions, validated } =
             setup;
         let authorization = Authorization {
+            slices: reader.slices.clone(),
             authorizers,
             policy,
             lister: reader.clone(),

@@ -44,22 +44,31 @@ impl GenericRegistry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        let edit = match body.len() > INLINE_BODY_BYTES {
-            true => {
-                let body = body.to_vec();
-                let parsing = self.compute(target, context, true, [], move |_, context, []| {
-                    Edit::patch(kind, &body, context)
-                });
-                parsing.await?
-            }
-            false => Edit::patch(kind, body, context)?,
-        };
+        let edit = self.parse_patch(target, kind, body, context).await?;
         match self.modify(target, &edit, context).await {
             Err(error) if edit.is_apply() && is_misfit(&error) && yaml::has_tag(body) => {
                 Err(ApiError::bad_request(error.status().message.clone()))
             }
             result => result,
         }
+    }
+
+    /// Parses a patch, on another thread if it is large.
+    pub(super) async fn parse_patch(
+        &self,
+        target: &Target,
+        kind: PatchKind,
+        body: &[u8],
+        context: &WriteContext,
+    ) -> Result<Edit, ApiError> {
+        if body.len() <= INLINE_BODY_BYTES {
+            return Edit::patch(kind, body, context);
+        }
+        let body = body.to_vec();
+        self.compute(target, context, true, [], move |_, context, []| {
+            Edit::patch(kind, &body, context)
+        })
+        .await
     }
 
     /// Server-side apply: creates the object or merges the manager's configuration into it.

@@ -12,7 +12,7 @@ use super::patch::PatchKind;
 use super::update::Saved;
 use super::{FastUpdate, GenericRegistry};
 use crate::catalog::Target;
-use crate::limits::HEARTBEAT_BYTES;
+use crate::limits::{HEARTBEAT_BYTES, INLINE_BODY_BYTES};
 use crate::storage::Stored;
 use crate::write_context::WriteContext;
 
@@ -92,6 +92,8 @@ impl GeneralUpdate {
         object: impl Future<Output = Result<Object, ApiError>>,
     ) -> Result<Updated, ApiError> {
         let (body, is_scale) = (&self.body, target.subresource == "scale");
+        // The paths for heartbeats parse on the executor.
+        let is_large = body.len() > INLINE_BODY_BYTES;
         // The loop is boxed, so that a heartbeat does not pay for its large future.
         Ok(match self.kind {
             BodyKind::Object(_) if is_scale => Updated::Scale(
@@ -101,7 +103,11 @@ impl GeneralUpdate {
                 Updated::Scale(Box::pin(registry.patch_scale(target, kind, body, context)).await?)
             }
             BodyKind::Object(format) => {
-                match registry.renew(target, format, body, context).await? {
+                let renewed = match is_large {
+                    true => None,
+                    false => registry.renew(target, format, body, context).await?,
+                };
+                match renewed {
                     Some(stored) => Updated::Renewed(stored),
                     None => Updated::Saved(
                         Box::pin(registry.update(target, object.await?, context)).await?,
@@ -109,7 +115,11 @@ impl GeneralUpdate {
                 }
             }
             BodyKind::Patch(kind) => {
-                match registry.renew_by_patch(target, kind, body, context).await? {
+                let renewed = match is_large {
+                    true => None,
+                    false => registry.renew_by_patch(target, kind, body, context).await?,
+                };
+                match renewed {
                     Some(stored) => Updated::Renewed(stored),
                     None => {
                         Updated::Saved(Box::pin(registry.patch(target, kind, body, context)).await?)

@@ -1,6 +1,9 @@
 //! No client and no amount of data takes the server down.
 
+mod growth;
 mod memory;
+mod slow_clients;
+mod stalls;
 
 use mainstay_tests::http;
 use serde_json::{Value, json};
@@ -8,6 +11,7 @@ use serde_json::{Value, json};
 use crate::support::Server;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
+const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 
 fn metric(server: &Server, name: &str) -> f64 {
     let page = http::get(&server.process.etcd, "/metrics").body;

@@ -61,7 +61,8 @@ impl GenericRegistry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        self.modify_scale(target, &Edit::patch(kind, body, context)?, context).await
+        let edit = self.parse_patch(target, kind, body, context).await?;
+        self.modify_scale(target, &edit, context).await
     }
 
     async fn modify_scale(
