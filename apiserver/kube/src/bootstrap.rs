@@ -306,7 +306,10 @@ async fn complete_service_cidr(client: &dyn Client, ranges: &[String]) -> Result
     {
         range.insert("spec", json!({"cidrs": ranges}));
         let whole = Target { subresource: "".into(), ..target.clone() };
-        client.update(&whole, range, &server_context()).await?;
+        // A policy that forbids the change must not keep the server from starting.
+        if let Err(error) = client.update(&whole, range, &server_context()).await {
+            tracing::warn!(%error, "cannot add the second IP family to the ServiceCIDR kubernetes");
+        }
     }
     if has_condition {
         return Ok(());
