@@ -115,16 +115,17 @@ impl Client {
         &self,
         ids: &[i64],
     ) -> Result<Vec<LeaseTimeToLiveResponse>, CallError> {
-        let time = async |&id: &i64| {
-            let request = LeaseTimeToLiveRequest { id, keys: false };
-            let time = self.unary("/etcdserverpb.Lease/LeaseTimeToLive", &request).await;
-            time.map(|time| LeaseTimeToLiveResponse { id, ..time })
-        };
         let mut times = Vec::with_capacity(ids.len());
         for ids in ids.chunks(LEASE_CALLS) {
-            times.extend(try_join_all(ids.iter().map(&time)).await?);
+            times.extend(try_join_all(ids.iter().map(|id| self.lease_time(*id))).await?);
         }
         Ok(times)
+    }
+
+    async fn lease_time(&self, id: i64) -> Result<LeaseTimeToLiveResponse, CallError> {
+        let request = LeaseTimeToLiveRequest { id, keys: false };
+        let time = self.unary("/etcdserverpb.Lease/LeaseTimeToLive", &request).await?;
+        Ok(LeaseTimeToLiveResponse { id, ..time })
     }
 
     /// `None` for a server that lacks the method, as etcd 3.4 does.
