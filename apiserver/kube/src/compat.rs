@@ -5,7 +5,7 @@ pub(crate) mod admission;
 pub mod charges;
 pub(crate) mod controllers;
 pub(crate) mod reads;
-mod registry;
+pub(crate) mod registry;
 
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::status::ApiError;

@@ -26,6 +26,7 @@ use crate::authz::Authorization;
 use crate::authz::authorizers::Authorizers;
 use crate::catalog::Catalog;
 use crate::client::Client;
+use crate::compat::registry::Registry;
 use crate::controllers::ControllerOptions;
 use crate::controllers::leader_election::Lead;
 use crate::discovery::Discovery;
@@ -46,7 +47,7 @@ use crate::storage::embedded::Embedded;
 use crate::storage::encryption::Transformer;
 use crate::storage::{Codec, Storage, encryption};
 use crate::watch::Feeds;
-use crate::{admission, authz, compat, fairness, remotes};
+use crate::{admission, authz, fairness, remotes};
 
 #[doc(hidden)]
 pub use self::drain::DrainOptions;
@@ -96,7 +97,7 @@ struct Discovered {
 /// The Kubernetes API server of one core.
 pub struct Kube {
     /// The released view of the parts below. The server does not use it.
-    pub registry: Rc<compat::Registry>,
+    pub registry: Rc<Registry>,
     pub(crate) reader: Rc<ObjectReader>,
     pub(crate) generic_registry: Rc<GenericRegistry>,
     pub(crate) authorization: Rc<Authorization>,
@@ -200,7 +201,7 @@ impl Kube {
             RefCell::new(Discovered { generation: (0, 0), documents, custom: Rc::default() });
         let kubelets = Kubelets::new(options.kubelets.clone());
         Rc::new(Kube {
-            registry: Rc::new(compat::Registry::of(&generic_registry, &feeds, options.choices)),
+            registry: Rc::new(Registry::of(&generic_registry, &feeds, options.choices)),
             authorization: generic_registry.admission.authorization.clone(),
             admission: generic_registry.admission.clone(),
             generic_registry,

@@ -14,7 +14,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::client::{Bounds, Route, TlsOptions};
 
 use super::ResourceRequest;
-use crate::health;
+use super::health;
 use crate::reader::ObjectReader;
 use crate::reader::selection::Selection;
 use crate::response::shape::IncludeObject;

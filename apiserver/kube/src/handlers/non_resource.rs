@@ -12,14 +12,15 @@ use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
 
+use super::health;
+use super::health::Check;
 use crate::discovery::openapi::{Form, OpenApi, SWAGGER_PROTOBUF_TYPES, protobuf};
 use crate::discovery::{AGGREGATED_CONTENT_TYPE, Discovery, Document};
-use crate::health::Check;
 use crate::limits::{GZIP_MIN_BYTES, HEALTH_BOOTSTRAP_WAIT};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::{Kube, startup};
-use crate::{fairness, health, metrics, response};
+use crate::{fairness, metrics, response};
 
 pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.as_str();

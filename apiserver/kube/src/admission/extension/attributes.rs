@@ -59,7 +59,7 @@ pub struct AdmissionRequest<'a, S: ?Sized = dyn AsRef<Admission> + 'a> {
     namespace: OnceCell<Rc<Object>>,
     /// The work that expressions may still do on the executor.
     pub(super) inline_budget: Cell<Budget>,
-    /// Leads to the [`Admission`]. Its name is a released one.
+    /// Leads to the admission chain. Its name is a released one.
     pub registry: S,
 }
 
