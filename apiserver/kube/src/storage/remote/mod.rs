@@ -109,7 +109,9 @@ impl Remote {
     /// Ends all watches if the quorum's revision is lower than one that was `known` before the request. They
     /// would wait for revisions that are now in the future, and miss all changes until then.
     fn notice_restore(&self, known: i64, header: Option<&ResponseHeader>) {
-        if let Some(revision) = header.map(|header| header.revision).filter(|now| *now < known) {
+        // Of the requests that were retried during the restore, only the first has news.
+        let is_news = |now: &i64| *now < known && known <= self.endpoints.latest_revision();
+        if let Some(revision) = header.map(|header| header.revision).filter(is_news) {
             tracing::warn!(
                 "etcd has gone back from revision {known} to {revision}, as after a restore from a backup; reading all objects again"
             );
