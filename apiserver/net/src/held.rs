@@ -116,6 +116,13 @@ pub(crate) fn refuses_input() -> bool {
     pressure() == Pressure::Over && (is_over(|| Standing::Reserved) || !is_privileged())
 }
 
+/// Whether the process's memory budget has room for a buffer of `bytes`. What clients hold may be newer
+/// than the last measurement, so it is added.
+pub(crate) fn fits(bytes: usize) -> bool {
+    let used = memory::used_bytes() + RESERVED.load(Ordering::Relaxed) as u64;
+    memory::budget_bytes().is_none_or(|budget| used + bytes as u64 <= budget)
+}
+
 /// Whether only the reserve is left.
 pub(crate) fn is_in_reserve() -> bool {
     is_over(|| Standing::Ordinary)

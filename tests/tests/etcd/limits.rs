@@ -166,6 +166,12 @@ fn data_above_the_budget_opens_and_its_memory_is_returned() {
         assert_eq!(own.db_size_quota as usize, 8 * MIB);
         assert!(own.errors[0].contains("NOSPACE"), "{:?}", own.errors);
         assert!(put(&client, "b", 1).await.is_err());
+        let whole = client.unary::<_, RangeResponse>(RANGE, &keys_of(b'a')).await;
+        let refusal = whole.map(drop).expect_err("a second copy of the data does not fit");
+        assert!(refusal.message.contains("--max-memory-bytes"), "{refusal:?}");
+        let page = RangeRequest { limit: 100, ..keys_of(b'a') };
+        let page: RangeResponse = client.unary(RANGE, &page).await.expect("pages are served");
+        assert_eq!((page.kvs.len(), page.count), (100, 12_000));
         let full = server.memory_bytes();
         assert_eq!(delete_all(&client, b'a').await, 12_000);
         let deadline = Instant::now() + Duration::from_secs(60);

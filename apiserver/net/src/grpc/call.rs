@@ -207,8 +207,16 @@ fn whole<A: Message>(
     }
 }
 
-/// Checks the size of a response message, with grpc-go's error text.
+/// Checks the size of a response message against the free memory, and against grpc-go's limit with
+/// its error text.
 fn check_sent(bytes: usize) -> Result<(), Status> {
+    if (limits::PENDING_BYTES..=limits::SENT_MESSAGE_BYTES).contains(&bytes) && !held::fits(bytes) {
+        let text = format!(
+            "a response of {bytes} bytes does not fit into the server's memory budget \
+             (--max-memory-bytes); read the keys in pages, with a limit"
+        );
+        return Err(Status::new(Code::ResourceExhausted, text));
+    }
     let most = limits::SENT_MESSAGE_BYTES;
     if bytes <= most {
         return Ok(());
