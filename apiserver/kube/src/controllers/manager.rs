@@ -2,7 +2,7 @@
 //! Each item's object is read again when it is processed, so no change is missed.
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::future::pending;
 use std::pin::pin;
 use std::rc::Rc;
@@ -129,6 +129,18 @@ impl Manager {
         while informer.synced_revision().is_none() {
             self.notice_all(informer.try_next().await.map_err(storage_error)?);
         }
+        // The running tasks, and whether each has come due again meanwhile. Two runs at once would
+        // overwrite each other's results with older ones, and so cause further runs.
+        let running = &RefCell::new(HashMap::new());
+        let begin = |task: Task| {
+            let is_running = running.borrow().contains_key(&task);
+            running.borrow_mut().insert(task.clone(), is_running);
+            (!is_running).then_some(async move {
+                self.clone().work(task.clone()).await;
+                let is_due = running.borrow_mut().remove(&task) == Some(true);
+                self.add(is_due.then_some(task));
+            })
+        };
         let mut working = FuturesUnordered::new();
         let (mut lost, mut batch_at_ms) = (false, 0);
         loop {
@@ -136,11 +148,11 @@ impl Manager {
             let resume_ms = self.elsewhere_until_ms.get();
             while working.len() < CONTROLLER_WORKERS && now_ms >= resume_ms {
                 let Some(task) = self.queue.borrow_mut().take(now_ms) else { break };
-                working.push(self.clone().work(task));
+                working.extend(begin(task));
             }
             while working.len() < CONTROLLER_WORKERS {
                 let Some(task) = self.queue.borrow_mut().unpaused().take(now_ms) else { break };
-                working.push(self.clone().work(task));
+                working.extend(begin(task));
             }
             lost |= self.queue.borrow_mut().take_overflow();
             if lost && working.is_empty() && self.queue.borrow().is_empty() {

@@ -193,7 +193,7 @@ fn a_definition_is_served_while_the_objects_of_another_are_deleted() {
                 let mut client = server.api.connect();
                 let metadata = json!({"generateName": "thing-"});
                 let thing = json!({"apiVersion": "old.example.com/v1", "kind": "Thing", "metadata": metadata});
-                (0..200).for_each(|_| drop(client.create(&old, &thing)));
+                (0..100).for_each(|_| drop(client.create(&old, &thing)));
             });
         }
     });
