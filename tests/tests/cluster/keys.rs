@@ -71,6 +71,8 @@ fn three_members(directory: &Directory) -> (Cluster, PathBuf) {
     let cluster = Cluster::start(Options { kubernetes: true, ..Options::three(Kind::Mainstay) });
     let keys = directory.path().join("original");
     fs::create_dir(&keys).unwrap();
+    // The member's report is the last file that it renames there.
+    wait_for("the report", || status(cluster.data(0)).contains("These are the cluster's keys"));
     copy_directory(&cluster.data(0).join("pki"), &keys.join("pki"));
     (0..3).for_each(|member| wait_until_ready(&cluster, member, &keys));
     wait_for("the CA is published", || publishes(cluster.kubernetes(0).unwrap(), &keys, ROOT));
