@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mainstay_proto::kv::*;
-use mainstay_tests::cpu_time::{cpu_time_of, wait_until_idle};
+use mainstay_tests::cpu_time::{Reading, cpu_time_of, wait_until_idle};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 
@@ -50,7 +50,7 @@ async fn delete_all(client: &Client, letter: u8) -> usize {
 }
 
 #[test]
-fn the_pages_of_deleted_keys_cost_in_proportion_to_their_number() {
+fn a_page_of_deleted_keys_costs_the_same_however_many_follow() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);
     let sizes = [(b'a', 1000), (b'b', 10_000)];
@@ -67,18 +67,26 @@ fn the_pages_of_deleted_keys_cost_in_proportion_to_their_number() {
     server.stop();
     let server = Mainstay::store(directory.path(), &["--cores=2"]);
     wait_until_idle(server.pid());
-    let list = async |letter, keys: usize| {
+    // Only the first page counts the keys. The best of three rounds of further pages is compared.
+    let cost = async |letter, keys: usize| {
         let client = Client::connect(&server.etcd).await;
-        let mut request = RangeRequest { revision, limit: 50, ..keys_of(letter) };
-        for left in (50..=keys).rev().step_by(50) {
-            let page: RangeResponse = client.unary(RANGE, &request).await.expect("a page");
-            assert_eq!((page.count as usize, page.kvs.len(), page.more), (left, 50, left > 50));
-            request.key = [&page.kvs[49].key[..], b"\0"].concat().into();
+        let (mut request, mut left) =
+            (RangeRequest { revision, limit: 2, ..keys_of(letter) }, keys);
+        let mut costs = Vec::new();
+        for pages in [1, 30, 30, 30] {
+            let before = Reading::of(server.pid());
+            for _ in 0..pages {
+                let page: RangeResponse = client.unary(RANGE, &request).await.expect("a page");
+                assert_eq!((page.count as usize, page.kvs.len(), page.more), (left, 2, true));
+                request.key = [&page.kvs[1].key[..], b"\0"].concat().into();
+                left -= 2;
+            }
+            costs.push(before.used_since());
         }
+        costs[1..].iter().copied().min().expect("three")
     };
-    let [few, many] =
-        sizes.map(|(letter, keys)| cpu_time_of(server.pid(), || block_on(list(letter, keys))));
-    assert!(many < 30 * few, "{few:?} for 1,000 keys, and {many:?} for 10,000");
+    let [few, many] = sizes.map(|(letter, keys)| block_on(cost(letter, keys)));
+    assert!(many < 4 * few, "{few:?} before 1,000 keys, and {many:?} before 10,000");
 }
 
 #[test]
