@@ -178,6 +178,14 @@ fn watchers_with_set_selectors() {
 
 #[test]
 fn a_definition_is_served_while_the_objects_of_another_are_deleted() {
+    // The deletion may end before a delayed client has sent the new definition.
+    let overlaps = |objects| deletions_after_a_new_definition(objects) > 100;
+    assert!([800, 3200, 12_800].into_iter().any(overlaps), "the new definition always waited");
+}
+
+/// Deletes a definition with that many objects, and creates another. Returns the revisions between
+/// the new one being served and the old one being gone.
+fn deletions_after_a_new_definition(objects: usize) -> i64 {
     let server = Server::start(&["--cores=1"]);
     let mut client = server.api.connect();
     let define = |client: &mut Connection, group: &str| {
@@ -193,7 +201,7 @@ fn a_definition_is_served_while_the_objects_of_another_are_deleted() {
                 let mut client = server.api.connect();
                 let metadata = json!({"generateName": "thing-"});
                 let thing = json!({"apiVersion": "old.example.com/v1", "kind": "Thing", "metadata": metadata});
-                (0..100).for_each(|_| drop(client.create(&old, &thing)));
+                (0..objects / 8).for_each(|_| drop(client.create(&old, &thing)));
             });
         }
     });
@@ -207,5 +215,5 @@ fn a_definition_is_served_while_the_objects_of_another_are_deleted() {
         version(&client.get(&format!("{DEFINITIONS}/things.new.example.com")).json()).unwrap();
     until("the old definition is gone", || client.get(&path).status == 404);
     let gone = version(&client.get(&new).json()).unwrap();
-    assert!(gone - served > 100, "served at revision {served}, and the other was gone at {gone}");
+    gone - served
 }

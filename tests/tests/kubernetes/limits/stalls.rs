@@ -46,7 +46,6 @@ fn a_wide_role_is_judged_quickly() {
 #[test]
 fn large_bodies_are_decoded_off_the_executor() {
     let server = Server::start(&["--cores=1"]);
-    let mut admin = server.api.connect();
     let labels: serde_json::Map<String, Value> =
         many("k", 200_000).into_iter().map(|key| (key, "".into())).collect();
     let large = json!({"metadata": {"name": "default", "labels": labels}});
@@ -59,6 +58,7 @@ fn large_bodies_are_decoded_off_the_executor() {
         assert_eq!(nobody.post(path, &large).status, status, "{path}");
         assert_no_stall(&server);
     }
+    let mut admin = server.api.connect();
     for (method, path, status) in [
         ("POST", "/apis/authentication.k8s.io/v1/tokenreviews".to_owned(), 400),
         ("POST", "/api/v1/namespaces/default/pods/default/eviction".to_owned(), 404),
