@@ -19,7 +19,8 @@ fn addresses_come_from_the_stored_range_and_not_from_the_flag() {
         let mut api = ApiServer::of(&server, directory.path()).connect();
         let own = api.get(&format!("{SERVICES}/kubernetes")).json();
         assert_eq!(own["spec"]["clusterIP"], format!("{prefix}1"));
-        let mut service = json!({"metadata": {"generateName": "a"}, "spec": {"ports": [{"port": 80}]}});
+        let mut service =
+            json!({"metadata": {"generateName": "a"}, "spec": {"ports": [{"port": 80}]}});
         let created = api.create(SERVICES, &service);
         assert!(created["spec"]["clusterIP"].as_str().unwrap().starts_with(prefix), "{created}");
         service["spec"]["clusterIP"] = "10.0.0.9".into();
