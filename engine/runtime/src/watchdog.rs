@@ -1,4 +1,4 @@
-//! Counts and logs the tasks that hold an executor for longer than [`STALL_MS`].
+//! Counts and logs the tasks that hold an executor for longer than `STALL_MS`.
 //!
 //! A stall is measured in CPU time, so that a busy machine causes none. That clock takes a system
 //! call, so polls are timed with the coarse clock, and it is read only now and then.
