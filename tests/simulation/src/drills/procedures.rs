@@ -141,8 +141,10 @@ impl World {
     pub(super) fn serve_traffic(&mut self) {
         let before = (self.truth.model.revision, self.ledger.timeouts);
         let think_us = std::mem::replace(&mut self.swarm.think_us, 10_000);
+        // A client whose connection breaks may wait out its timeout, and it may be the only one.
+        let abandoned = std::mem::take(&mut self.swarm.abandoned);
         self.run_for(3_000_000);
-        self.swarm.think_us = think_us;
+        (self.swarm.think_us, self.swarm.abandoned) = (think_us, abandoned);
         self.run_for(8_000_000);
         assert!(self.truth.model.revision > before.0 + 10, "few writes succeed");
         assert_eq!(self.ledger.timeouts, before.1, "requests time out without a fault");
