@@ -27,7 +27,9 @@ fn events(log: &Path, uri: &str, count: usize) -> Vec<Value> {
     let deadline = Instant::now() + Duration::from_secs(20);
     loop {
         let text = std::fs::read_to_string(log).expect("the log is there");
-        let all = text.lines().map(|line| serde_json::from_str(line).expect("JSON"));
+        // The last line may still be being written.
+        let lines = text.split_inclusive('\n').filter(|line| line.ends_with('\n'));
+        let all = lines.map(|line| serde_json::from_str(line).expect("JSON"));
         let found: Vec<Value> = all.filter(|event: &Value| event["requestURI"] == uri).collect();
         if found.len() >= count || Instant::now() > deadline {
             assert_eq!(found.len(), count, "{found:?}");
