@@ -35,6 +35,7 @@ impl World {
         self.log(|| "everything heals".to_owned());
         self.healing = true;
         self.network.heal();
+        let resumed_us = self.members.values().map(|member| member.paused_until_us).max();
         self.heal_members();
         self.await_recovery();
         if let [id] = self.up()[..]
@@ -45,6 +46,8 @@ impl World {
                 self.stop(id);
             } else {
                 let acknowledged = self.truth.model.index;
+                // The events that a pause has postponed include the timer that records the position.
+                self.run_until(resumed_us.unwrap_or(0));
                 self.run_for(RECORDING_US);
                 self.crash(id);
                 self.check_damaged_tail(id, acknowledged);
