@@ -28,7 +28,7 @@ pub(in crate::serve) fn condition() -> Arc<Condition> {
 enum SyncError {
     #[error(transparent)]
     Files(#[from] PkiError),
-    /// No quorum, or another member was faster. The next round starts anew.
+    /// No quorum, or another member was faster. The next round tries again.
     #[error(transparent)]
     Store(#[from] StoreError),
 }
