@@ -13,6 +13,8 @@ use mainstay_tests::tls::{self, Authority};
 use mainstay_tests::webhook::base64;
 use serde_json::{Value, json};
 
+use crate::support::until;
+
 const WHAT: &str = "API servers on an etcd elsewhere";
 
 /// Two API servers on the etcd at `urls`, with the same certificate authority.
@@ -87,6 +89,13 @@ fn two_api_servers_share_a_quota() {
     let hard = json!({"metadata": {"name": "few"}, "spec": {"hard": {"count/secrets": QUOTA.to_string()}}});
     administrator.create("/api/v1/namespaces/q/resourcequotas", &hard);
     let secrets = "/api/v1/namespaces/q/secrets";
+    // Like kube-apiserver, a server enforces a quota once its watch has delivered it.
+    for api in &apis {
+        until("each server knows the quota", || {
+            let cached = api.connect().get("/api/v1/resourcequotas?resourceVersion=0").json();
+            cached["items"][0]["metadata"]["name"] == "few"
+        });
+    }
     let made: usize = std::thread::scope(|threads| {
         let clients: Vec<_> = (0..CLIENTS)
             .map(|client| {
