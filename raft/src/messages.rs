@@ -14,14 +14,6 @@ pub struct Message {
     pub body: Body,
 }
 
-impl Message {
-    /// Whether it only carries the commit index, and gets no response.
-    #[doc(hidden)]
-    pub fn is_commit_notification(&self) -> bool {
-        matches!(self.body, Body::Heartbeat { round: NO_RESPONSE_ROUND, .. })
-    }
-}
-
 /// The round of a heartbeat that is a commit notification. Other rounds count from 1.
 pub(crate) const NO_RESPONSE_ROUND: u64 = 0;
 

@@ -31,8 +31,6 @@ pub(super) struct Link {
     outbox: RefCell<Outbox>,
     /// Raised when there is output or the link ends.
     wake: Flag,
-    /// The only queued message is a commit notification.
-    only_notifies: Cell<bool>,
     /// Raised when the peer connects, to skip the dial backoff.
     redial: Flag,
     is_ended: Cell<bool>,
@@ -48,7 +46,6 @@ impl Link {
             urls: RefCell::new(urls),
             outbox: RefCell::default(),
             wake: Flag::default(),
-            only_notifies: Cell::new(false),
             redial: Flag::default(),
             is_ended: Cell::new(false),
             incoming_opened: Cell::default(),
@@ -69,8 +66,6 @@ impl Link {
     }
 
     pub(super) fn push(&self, message: &PeerMessage) -> Pushed {
-        let notifies = matches!(message, PeerMessage::Raft(raft) if raft.is_commit_notification());
-        self.only_notifies.set(notifies && self.outbox.borrow().is_empty());
         let pushed = self.outbox.borrow_mut().push(message);
         match pushed {
             Pushed::Queued => {}
@@ -249,10 +244,6 @@ impl Inner {
 async fn write(link: &Link, writer: &mut (impl AsyncWrite + Unpin), progress: &Progress) -> Ended {
     let mut batch = Vec::with_capacity(limits::BATCH_BYTES);
     loop {
-        // The clients' responses go first, and the next entries may join the same write.
-        if link.only_notifies.take() {
-            yield_now().await;
-        }
         link.outbox.borrow_mut().fill(&mut batch);
         if batch.is_empty() {
             if link.is_ended() {
@@ -274,7 +265,7 @@ async fn write(link: &Link, writer: &mut (impl AsyncWrite + Unpin), progress: &P
         batch.clear();
         // Yield while the socket keeps accepting data.
         if !link.outbox.borrow().is_empty() {
-            yield_now().await;
+            crate::runtime::yield_now().await;
         }
     }
 }
