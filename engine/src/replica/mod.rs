@@ -280,6 +280,11 @@ impl Replica {
         !member.is_clustered() && !member.sequencer.may_append(in_flight_max)
     }
 
+    /// Whether effects or controls wait for a batch.
+    pub(crate) fn has_unproposed_work(&self) -> bool {
+        self.member.as_ref().is_some_and(Member::has_work)
+    }
+
     /// Handles a bounded number of this core's messages to itself.
     pub fn resume(&mut self, now_ms: u64, out: &mut Output) {
         const MESSAGES_MAX: usize = 64;

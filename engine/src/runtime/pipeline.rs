@@ -3,9 +3,18 @@
 //! Each batch costs every member a flush and a few wake-ups, as much CPU as ten small requests. A
 //! request that finds the pipeline full joins the next batch, which is free but makes it wait. So
 //! the pipeline is only as deep as is needed to keep that wait below [`WAIT_US`].
+//!
+//! Where a commit takes longer than [`DEPTH`] such waits, further batches follow at an interval. A
+//! deeper pipeline would not do: a burst fills any, and the rest of it waits a whole round trip.
 
-/// The most batches in flight, equal to the WAL's I/O depth.
+/// The most batches in flight that are proposed at once, equal to the WAL's I/O depth.
 pub(super) const DEPTH: usize = 4;
+
+/// Intervals per commit latency. A request waits for at most one, which adds 6% to its latency.
+const INTERVALS: u64 = 16;
+
+/// The most batches in flight. Reached only while commits take twice as long as the fastest.
+pub(super) const PACED_DEPTH: usize = DEPTH + 2 * INTERVALS as usize;
 
 const WAIT_US: u64 = 1000;
 
@@ -28,10 +37,12 @@ pub(super) struct CommitLatency {
     /// Of the previous window and of the current one.
     shortest_us: [Option<u64>; 2],
     commits: u32,
+    last_proposed_us: u64,
 }
 
 impl CommitLatency {
     pub(super) fn proposed(&mut self, index: u64, now_us: u64) {
+        self.last_proposed_us = now_us;
         // An entry of an earlier leadership may have been overwritten.
         if self.timed.is_none_or(|(timed, _)| timed >= index) {
             self.timed = Some((index, now_us));
@@ -53,6 +64,13 @@ impl CommitLatency {
     /// Whether an entry is being timed, and so is not committed.
     pub(super) fn is_pending(&self) -> bool {
         self.timed.is_some()
+    }
+
+    /// When a batch may follow behind a full pipeline. `None` if it is to wait for a commit.
+    pub(super) fn next_batch_us(&self) -> Option<u64> {
+        let latency_us = self.latency_us();
+        let is_distant = (DEPTH as u64 * WAIT_US..u64::MAX).contains(&latency_us);
+        is_distant.then(|| self.last_proposed_us + WAIT_US.max(latency_us / INTERVALS))
     }
 
     /// Unlimited before the first commit.
@@ -84,5 +102,22 @@ mod tests {
         assert_eq!(depth_after(WINDOW, 20_000), 1, "a busy moment");
         assert_eq!(depth_after(WINDOW, 20_000), DEPTH, "slow disks or distant peers");
         assert_eq!(depth_after(1, 1_500), 2);
+    }
+
+    #[test]
+    fn only_slow_commits_have_an_interval() {
+        let interval_us = |latency_us: Option<u64>| {
+            let mut latency = CommitLatency::default();
+            latency.proposed(1, 0);
+            if let Some(latency_us) = latency_us {
+                latency.committed(1, || latency_us);
+            }
+            latency.proposed(2, 1_000_000);
+            latency.next_batch_us().map(|next_us| next_us - 1_000_000)
+        };
+        assert_eq!(interval_us(None), None);
+        assert_eq!(interval_us(Some(2_500)), None, "three zones");
+        assert_eq!(interval_us(Some(5_000)), Some(WAIT_US));
+        assert_eq!(interval_us(Some(40_000)), Some(2_500), "three regions");
     }
 }

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use mainstay_raft::SnapshotPart;
@@ -148,6 +149,12 @@ impl WalHandle {
             true => self.commit_latency.borrow().latency_us(),
             false => self.writer.borrow().as_ref().map_or(0, LogWriter::write_us),
         })
+    }
+
+    /// The time until a leader may propose a batch behind a full pipeline, if it may at all.
+    pub(super) fn until_next_batch(&self) -> Option<Duration> {
+        let next_us = self.commit_latency.borrow().next_batch_us()?;
+        Some(Duration::from_micros(next_us.saturating_sub(monotonic_us())))
     }
 
     /// Notes that the entries up to `index` are committed.

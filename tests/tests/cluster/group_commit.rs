@@ -1,13 +1,14 @@
-//! A follower makes everything that waits durable with one flush, as its device counts them.
+//! How writes are grouped into entries and flushes. A follower makes everything that waits durable
+//! with one flush, as its device counts them.
 
 use std::time::Duration;
 
 use mainstay_proto::kv::{PutRequest, PutResponse};
 use mainstay_tests::cluster::scenario::{announce, one_at_a_time};
-use mainstay_tests::cluster::{Cluster, FaultyDisk, Kind, Options};
+use mainstay_tests::cluster::{Cluster, FaultyDisk, Kind, NetworkKind, Options};
 use mainstay_tests::grpc::{Client, block_on};
 
-use crate::support::{put, wait_for};
+use crate::support::{put, try_put, wait_for};
 
 /// The member on the counted disk.
 const FOLLOWER: usize = 2;
@@ -84,4 +85,35 @@ fn slow_follower_builds_no_backlog() {
     let flushes = disk.flushes() - before;
     announce(&format!("a write waits for {flushes} flushes of a slow follower"));
     assert!(flushes < 50, "a write waits for {flushes} flushes");
+}
+
+/// Writes that arrive during one round trip become entries without waiting for a commit.
+#[test]
+fn distant_members_have_many_entries_in_flight() {
+    const BURST: u64 = 12;
+    let _exclusive = one_at_a_time();
+    let cluster =
+        Cluster::start(Options { network: NetworkKind::Proxies, ..Options::three(Kind::Mainstay) });
+    let delay = |ms: u64| {
+        for (from, to) in [(0, 1), (0, 2), (1, 2), (1, 0), (2, 0), (2, 1)] {
+            cluster.network().delay(from, to, Duration::from_millis(ms));
+        }
+    };
+    // A busy machine may merge the writes of a burst, or elect a leader that has timed no commit.
+    wait_for("a burst has an entry for most of its writes", || {
+        delay(5);
+        let leader = cluster.leader();
+        let address = cluster.client(leader);
+        (0..70).for_each(|_| drop(try_put(address, "timed", "")));
+        delay(100);
+        let index = || cluster.status(leader).map(|status| status.raft_index);
+        let before = index();
+        std::thread::scope(|threads| {
+            for number in 0..BURST {
+                threads.spawn(move || drop(try_put(address, &format!("key{number}"), "")));
+                std::thread::sleep(Duration::from_millis(10));
+            }
+        });
+        before.zip(index()).is_some_and(|(before, after)| after >= before + BURST * 3 / 4)
+    });
 }

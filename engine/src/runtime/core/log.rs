@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::CoreState;
 use crate::replica::{Output, Replica};
-use crate::runtime::pipeline::DEPTH;
+use crate::runtime::pipeline::{DEPTH, PACED_DEPTH};
 use crate::runtime::timer::{monotonic_ms, sleep};
 use crate::runtime::wal::WalHandle;
 use crate::runtime::{poller, yield_now};
@@ -38,6 +38,12 @@ impl CoreState {
             }
             was_alone = uncommitted() <= 1;
             self.drive_log(wal, |replica, out| replica.pump(wal.depth(), out));
+            if let Some(pause) = wal.until_next_batch()
+                && self.replica.borrow().has_unproposed_work()
+            {
+                sleep(pause).await;
+                self.drive_log(wal, |replica, out| replica.pump(PACED_DEPTH, out));
+            }
         }
     }
 
