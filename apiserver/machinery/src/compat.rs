@@ -2,7 +2,8 @@
 
 use std::sync::OnceLock;
 
-use crate::gates::{Gate, Gates};
+use crate::feature;
+use crate::gates::Gates;
 use crate::request::negotiation::{self, Offer, Representation};
 use crate::schema::{RuntimeConfig, Schema};
 use crate::status::ApiError;
@@ -11,7 +12,30 @@ use crate::status::ApiError;
 static GATES: OnceLock<Gates> = OnceLock::new();
 pub(crate) static RUNTIME_CONFIG: OnceLock<RuntimeConfig> = OnceLock::new();
 
+/// A feature that is off by default.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Gate {
+    CBORServingAndStorage,
+    ClusterTrustBundleProjection,
+    ContainerStopSignals,
+    CoordinatedLeaderElection,
+    GenericWorkload,
+    PodCertificateRequest,
+}
+
 impl Gates {
+    /// Whether a feature is on.
+    pub fn is_on(self, gate: Gate) -> bool {
+        self.has(match gate {
+            Gate::CBORServingAndStorage => feature!(CBORServingAndStorage),
+            Gate::ClusterTrustBundleProjection => feature!(ClusterTrustBundleProjection),
+            Gate::ContainerStopSignals => feature!(ContainerStopSignals),
+            Gate::CoordinatedLeaderElection => feature!(CoordinatedLeaderElection),
+            Gate::GenericWorkload => feature!(GenericWorkload),
+            Gate::PodCertificateRequest => feature!(PodCertificateRequest),
+        })
+    }
+
     /// Sets the gates of every server that this process starts. Later calls have no effect.
     #[doc(hidden)]
     pub fn choose(self) {

@@ -322,6 +322,14 @@ impl FieldError {
         FieldError::build(FieldErrorKind::Required, field, detail.to_owned())
     }
 
+    /// Replaces the last occurrence of a text in the message, whose beginning may quote a client's value.
+    #[doc(hidden)]
+    pub fn reword(&mut self, from: &str, to: &str) {
+        if let Some(start) = self.detail.rfind(from) {
+            self.detail.replace_range(start..start + from.len(), to);
+        }
+    }
+
     /// `value` is formatted as JSON.
     pub fn invalid(
         field: impl Into<String>,

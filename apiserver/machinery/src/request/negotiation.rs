@@ -2,7 +2,8 @@
 
 #[doc(hidden)]
 pub use crate::compat::{bodies, negotiate};
-use crate::gates::{Gate, Gates};
+use crate::feature;
+use crate::gates::Gates;
 use crate::status::ApiError;
 
 /// What an object is converted to before it is encoded.
@@ -116,7 +117,7 @@ fn offered(offer: Offer, gates: Gates) -> Vec<&'static str> {
 }
 
 fn has_cbor(offer: Offer, gates: Gates) -> bool {
-    offer != Offer::Document && gates.is_on(Gate::CBORServingAndStorage)
+    offer != Offer::Document && gates.has(feature!(CBORServingAndStorage))
 }
 
 /// One `type/subtype;name=value` of an Accept header.

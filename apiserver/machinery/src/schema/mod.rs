@@ -7,8 +7,12 @@ use mainstay_json::{Text, Value};
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
+use crate::gates::Gates;
+
+mod filter;
 #[cfg(test)]
 pub(crate) mod golden;
+mod lifetimes;
 mod names;
 mod runtime_config;
 pub use mainstay_cel::quantity;
@@ -19,6 +23,8 @@ mod tests;
 mod text;
 pub mod timestamp;
 
+#[doc(hidden)]
+pub use filter::RestrictedFields;
 pub use names::Names;
 pub use runtime_config::RuntimeConfig;
 pub use text::TableError;
@@ -32,6 +38,9 @@ pub struct Schema {
     by_kind: HashMap<GroupVersionKind, TypeId>,
     /// The defaults of list keys in a CRD schema: the item type, the field and its default.
     key_defaults: Vec<(TypeId, String, Value)>,
+    /// The resources that differ between releases: the index, the row as the table has it, and how it
+    /// differs. `resources` has them as the default release does.
+    lifetimes: Vec<(usize, Resource, lifetimes::ResourceLifetime)>,
 }
 
 /// The index of a [`TypeDef`] in its [`Schema`].
@@ -85,7 +94,7 @@ impl TypeDef {
 }
 
 /// A field of a structure.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Field {
     pub json_name: String,
     pub kind: FieldKind,
@@ -265,8 +274,8 @@ impl Resource {
     }
 }
 
-const TYPES: &str = include_str!("table.txt");
-const EXTRA_TYPES: &str = include_str!("extra.txt");
+const TYPES: [&str; 3] =
+    [include_str!("table.txt"), include_str!("extra.txt"), include_str!("additions.txt")];
 const RESOURCES: &str = include_str!("resources.txt");
 
 impl Schema {
@@ -280,11 +289,12 @@ impl Schema {
         found.map(|(.., value)| value)
     }
 
-    /// The table of the built-in types, parsed on first use (a few milliseconds).
+    /// The built-in types of all releases, parsed on first use (a few milliseconds). Its resources are
+    /// served as in the default release.
     pub fn builtin() -> &'static Schema {
         static BUILTIN: OnceLock<Schema> = OnceLock::new();
         BUILTIN.get_or_init(|| {
-            let schema = Schema::parse(&[TYPES, EXTRA_TYPES], RESOURCES)
+            let schema = Schema::parse(&TYPES, RESOURCES)
                 .expect("the embedded table is tested to be readable");
             match crate::compat::RUNTIME_CONFIG.get() {
                 Some(config) => config.apply(&schema),
@@ -302,8 +312,14 @@ impl Schema {
     /// text is a title.
     pub fn parse(types: &[&str], resources: &str) -> Result<Schema, TableError> {
         let types = text::parse_types(types)?;
-        let resources = resources::parse_resources(resources, &types)?;
-        Ok(Schema::new(types, resources))
+        let mut schema = Schema::new(types, Vec::new());
+        for (row, lifetime) in resources::parse_resources(resources, &schema.types)? {
+            schema.resources.push(Arc::new(lifetime.apply(&row, &Gates::default())));
+            if lifetime != lifetimes::ResourceLifetime::UNCHANGING {
+                schema.lifetimes.push((schema.resources.len() - 1, row, lifetime));
+            }
+        }
+        Ok(schema)
     }
 
     /// Builds a table. A type's id is its index.
@@ -311,7 +327,14 @@ impl Schema {
         let ids = || types.iter().enumerate().map(|(index, row)| (row, TypeId(index as u32)));
         let by_name = ids().map(|(row, id)| (row.name.clone(), id)).collect();
         let by_kind = ids().filter_map(|(row, id)| Some((row.gvk.clone()?, id))).collect();
-        Schema { types, resources, by_name, by_kind, key_defaults: Vec::new() }
+        Schema {
+            types,
+            resources,
+            by_name,
+            by_kind,
+            key_defaults: Vec::new(),
+            lifetimes: Vec::new(),
+        }
     }
 
     /// The type with this OpenAPI name.

@@ -3,8 +3,10 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use super::lifetimes::ResourceLifetime;
 use super::text::{TableError, numbered_lines, parse_kind_name};
 use super::{GroupVersionKind, Resource, Subresource, TypeDef, TypeId};
+use crate::gates::Feature;
 
 const ALL_VERBS: &str = "create,delete,deletecollection,get,list,patch,update,watch";
 const SUBRESOURCE_VERBS: &str = "get,patch,update";
@@ -13,30 +15,31 @@ const SUBRESOURCE_VERBS: &str = "get,patch,update";
 pub(super) fn parse_resources(
     text: &str,
     types: &[Arc<TypeDef>],
-) -> Result<Vec<Arc<Resource>>, TableError> {
+) -> Result<Vec<(Resource, ResourceLifetime)>, TableError> {
     let ids: HashMap<&GroupVersionKind, TypeId> = types
         .iter()
         .enumerate()
         .filter_map(|(index, row)| row.gvk.as_ref().map(|kind| (kind, TypeId(index as u32))))
         .collect();
-    let mut resources: Vec<Resource> = Vec::new();
+    let mut resources: Vec<(Resource, ResourceLifetime)> = Vec::new();
     for (number, line) in numbered_lines(text) {
         let error = |problem: String| TableError { line: number, problem };
         if let Some(line) = line.strip_prefix(' ') {
-            let owner = resources.last_mut().ok_or_else(|| error("no resource above".into()))?;
+            let (owner, _) =
+                resources.last_mut().ok_or_else(|| error("no resource above".into()))?;
             let subresource = parse_subresource(line, &owner.gvk()).map_err(error)?;
             owner.subresources.push(subresource);
         } else {
             resources.push(parse_resource(line, &ids).map_err(error)?);
         }
     }
-    Ok(resources.into_iter().map(Arc::new).collect())
+    Ok(resources)
 }
 
 fn parse_resource(
     line: &str,
     ids: &HashMap<&GroupVersionKind, TypeId>,
-) -> Result<Resource, String> {
+) -> Result<(Resource, ResourceLifetime), String> {
     let words: Vec<&str> = line.split(' ').collect();
     let [group_version, plural, kind, scope, words @ ..] = &words[..] else {
         return Err("group/version, plural, Kind and scope are expected".to_owned());
@@ -66,6 +69,7 @@ fn parse_resource(
         version: gvk.version,
         kind: gvk.kind,
     };
+    let mut lifetime = ResourceLifetime::UNCHANGING;
     for word in words {
         match word.split_once('=') {
             None if *word == "virtual" => resource.stored = false,
@@ -80,10 +84,27 @@ fn parse_resource(
             Some(("fields", names)) => resource.field_selectors = list(names),
             Some(("storage", name)) => resource.storage_prefix = name.to_owned(),
             Some(("stored_as", kind)) => resource.stored_as = parse_kind_name(kind)?,
-            _ => return Err(format!("{word:?} is not a word for a resource")),
+            _ => parse_lifetime_word(word, &mut lifetime)?,
         }
     }
-    Ok(resource)
+    Ok((resource, lifetime))
+}
+
+fn parse_lifetime_word(word: &str, lifetime: &mut ResourceLifetime) -> Result<(), String> {
+    let unknown = || format!("{word:?} is not a word for a resource");
+    let (key, value) = word.split_once('=').ok_or_else(unknown)?;
+    match key.split_once('@') {
+        None if key == "in" => lifetime.releases = value.parse()?,
+        None if key == "gate" => lifetime.gate = Some(Feature::named(value).ok_or_else(unknown)?),
+        Some(("stored_as", releases)) => {
+            lifetime.stored_as = Some((releases.parse()?, parse_kind_name(value)?));
+        }
+        Some(("fields", releases)) => {
+            lifetime.field_selectors = Some((releases.parse()?, list(value)));
+        }
+        _ => return Err(unknown()),
+    }
+    Ok(())
 }
 
 fn parse_subresource(line: &str, owner: &GroupVersionKind) -> Result<Subresource, String> {

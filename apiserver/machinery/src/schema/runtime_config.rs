@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::{Resource, Schema};
+use crate::gates::Gates;
 
 /// The keys that select all versions, or all of one maturity.
 const WILDCARDS: [&str; 4] = ["api/all", "api/ga", "api/beta", "api/alpha"];
@@ -57,32 +58,43 @@ impl RuntimeConfig {
     /// The resources of a schema, marked as served or not according to the overrides.
     #[doc(hidden)]
     pub fn resources(&self, schema: &Schema) -> Vec<Arc<Resource>> {
-        let rows = schema.resources.iter().map(|row| {
-            let is_known = row.served || row.on_request;
-            let served = is_known && self.serves(row, row.served);
-            match served == row.served {
-                true => row.clone(),
-                false => Arc::new(Resource { served, ..Resource::clone(row) }),
-            }
-        });
-        rows.collect()
+        schema.resources.iter().map(|row| self.row(row)).collect()
+    }
+
+    /// Like [`resources`](Self::resources), for a server with these gates.
+    #[doc(hidden)]
+    pub fn resources_with(&self, schema: &Schema, gates: &Gates) -> Vec<Arc<Resource>> {
+        schema.resources_with(gates).iter().map(|row| self.row(row)).collect()
+    }
+
+    fn row(&self, row: &Arc<Resource>) -> Arc<Resource> {
+        match self.is_served(row) {
+            served if served == row.served => row.clone(),
+            served => Arc::new(Resource { served, ..Resource::clone(row) }),
+        }
+    }
+
+    fn is_served(&self, row: &Resource) -> bool {
+        (row.served || row.on_request) && self.serves(row, row.served)
     }
 
     /// A copy of a schema with the overrides applied.
     #[doc(hidden)]
     pub fn apply(&self, schema: &Schema) -> Schema {
-        Schema::new(schema.types.clone(), self.resources(schema))
+        let mut lifetimes = schema.lifetimes.clone();
+        lifetimes.iter_mut().for_each(|(_, row, _)| row.served = self.is_served(row));
+        Schema { lifetimes, ..Schema::new(schema.types.clone(), self.resources(schema)) }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::{EXTRA_TYPES, RESOURCES, TYPES};
+    use super::super::{RESOURCES, TYPES};
     use super::*;
 
     fn served(flag: &str) -> Vec<String> {
         let entries: Vec<String> = flag.split(',').map(str::to_owned).collect();
-        let schema = Schema::parse(&[TYPES, EXTRA_TYPES], RESOURCES).unwrap();
+        let schema = Schema::parse(&TYPES, RESOURCES).unwrap();
         let schema = RuntimeConfig::parse(&entries).unwrap().apply(&schema);
         let rows = schema.resources().iter().filter(|row| row.served);
         rows.map(|row| format!("{}/{}/{}", row.group, row.version, row.plural)).collect()

@@ -10,10 +10,10 @@ use super::*;
 #[test]
 fn the_embedded_table_is_readable() {
     let start = Instant::now();
-    let schema = Schema::parse(&[TYPES, EXTRA_TYPES], RESOURCES).unwrap();
-    println!("read {} bytes in {:?}", TYPES.len() + RESOURCES.len(), start.elapsed());
-    assert_eq!(schema.types().len(), 762);
-    assert_eq!(schema.types().iter().map(|row| row.fields.len()).sum::<usize>(), 3144);
+    let schema = Schema::parse(&TYPES, RESOURCES).unwrap();
+    println!("read {} bytes in {:?}", TYPES.concat().len() + RESOURCES.len(), start.elapsed());
+    assert_eq!(schema.types().len(), 810);
+    assert_eq!(schema.types().iter().map(|row| row.fields.len()).sum::<usize>(), 3314);
     for (index, row) in schema.types().iter().enumerate() {
         assert_eq!(schema.type_named(&row.name), Some(TypeId(index as u32)));
         assert!(row.fields.is_sorted_by(|a, b| a.json_name < b.json_name), "{}", row.name);
@@ -112,7 +112,7 @@ fn lines_of_discovery(group: &str, version: &str, document: &Value) -> BTreeSet<
 
 fn lines_of_table(schema: &Schema, group: &str, version: &str) -> BTreeSet<String> {
     let mut lines = BTreeSet::new();
-    let rows = schema.resources().iter();
+    let rows = schema.resources().iter().filter(|row| row.served || row.on_request);
     for row in rows.filter(|row| row.group == group && row.version == version) {
         let line = |name: &str, kind: &GroupVersionKind, verbs: &[String], rest: [&str; 3]| {
             format!(
@@ -141,8 +141,8 @@ fn lines_of_table(schema: &Schema, group: &str, version: &str) -> BTreeSet<Strin
 #[test]
 fn resources_are_those_of_kubernetes_discovery() {
     let schema = Schema::builtin();
-    let versions: BTreeSet<_> =
-        schema.resources().iter().map(|row| (row.group.clone(), row.version.clone())).collect();
+    let rows = schema.resources().iter().filter(|row| row.served || row.on_request);
+    let versions: BTreeSet<_> = rows.map(|row| (row.group.clone(), row.version.clone())).collect();
     assert_eq!(versions.len(), 36);
     for (group, version) in versions {
         let file = match group.as_str() {

@@ -12,7 +12,7 @@
 //! list, `[set]kind`, `[key,key]kind` for a list that is a map by these keys, `{}kind` for a map,
 //! `{atomic}kind` for one that server-side apply takes as a whole. Then `#5` for the protobuf
 //! number (`#2.1`: number 1 in the message that is field 2), `required`, `value`, `always`, `omitted`,
-//! `merge`, `retainKeys` and `key=…`.
+//! `merge`, `retainKeys` and `key=…`. A later text may name a type again, to add fields to it.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -33,13 +33,19 @@ pub struct TableError {
 pub(super) fn parse_types(texts: &[&str]) -> Result<Vec<Arc<TypeDef>>, TableError> {
     let ids = type_ids(texts);
     let mut types: Vec<TypeDef> = Vec::with_capacity(ids.len());
+    let mut current = 0;
     for (number, line) in texts.iter().flat_map(|text| numbered_lines(text)) {
         let error = |problem: String| TableError { line: number, problem };
         if let Some(field) = line.strip_prefix(' ') {
-            let owner = types.last_mut().ok_or_else(|| error("a field without a type".into()))?;
+            let owner =
+                types.get_mut(current).ok_or_else(|| error("a field without a type".into()))?;
             owner.fields.push(parse_field(field, &ids).map_err(error)?);
         } else {
-            types.push(parse_type(line).map_err(error)?);
+            let type_def = parse_type(line).map_err(error)?;
+            current = ids[type_def.name.as_str()].0 as usize;
+            if current == types.len() {
+                types.push(type_def);
+            }
         }
     }
     for type_def in &mut types {
@@ -56,11 +62,12 @@ pub(super) fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> 
 
 fn type_ids<'t>(texts: &[&'t str]) -> HashMap<&'t str, TypeId> {
     let lines = texts.iter().flat_map(|text| numbered_lines(text));
-    let types = lines.filter(|(_, line)| !line.starts_with(' '));
-    types
-        .enumerate()
-        .map(|(index, (_, line))| (line.split(' ').next().unwrap_or(""), TypeId(index as u32)))
-        .collect()
+    let mut ids = HashMap::new();
+    for (_, line) in lines.filter(|(_, line)| !line.starts_with(' ')) {
+        let next = TypeId(ids.len() as u32);
+        ids.entry(line.split(' ').next().unwrap_or("")).or_insert(next);
+    }
+    ids
 }
 
 fn parse_type(line: &str) -> Result<TypeDef, String> {
