@@ -14,6 +14,7 @@ pub(crate) mod certificates;
 mod client_access;
 mod cluster;
 pub(crate) mod corruption;
+mod emulated_version;
 pub(crate) mod etcd;
 mod help;
 mod io;

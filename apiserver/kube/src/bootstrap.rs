@@ -3,6 +3,7 @@
 //! depends on are created again if they are deleted.
 
 mod trust;
+mod unserved;
 
 use std::net::IpAddr;
 use std::sync::atomic::Ordering;
@@ -118,7 +119,8 @@ async fn create_all(
 ) -> Result<(), ApiError> {
     // Namespaces come first, because namespaced objects need them.
     create_namespaces(client).await?;
-    let access = authz::bootstrap_objects().into_iter().map(|object| reconcile(client, object));
+    let access = authz::bootstrap_objects_with(&client.catalog().gates);
+    let access = access.into_iter().map(|object| reconcile(client, object));
     let access = stream::iter(access).buffer_unordered(RBAC_CONCURRENCY).try_collect::<()>();
     let priorities = try_join_all(PRIORITIES.map(|(name, value, text)| {
         let class = json!({
@@ -135,7 +137,7 @@ async fn create_all(
         endpoint_reconciler::announce(client, options.advertise_address, &mut observer).await
     };
     // These mostly wait for the disk, so they run concurrently.
-    let (access, priorities, flows, published, service, range, ()) = join!(
+    let (access, priorities, flows, published, service, range, (), ()) = join!(
         access,
         priorities,
         fairness::bootstrap::ensure(client),
@@ -147,6 +149,7 @@ async fn create_all(
         service,
         create_service_cidr(client, options),
         warn_about_unused_range(client, options),
+        unserved::warn(client),
     );
     priorities.and(access).and(flows).and(published).and(service).and(range)
 }

@@ -7,7 +7,8 @@ use mainstay_json::Value;
 use mainstay_json::node::Node;
 use mainstay_json::parser::glance_at_text;
 use mainstay_machinery::codec::{TypeMeta, protobuf};
-use mainstay_machinery::gates::{Gate, Gates};
+use mainstay_machinery::feature;
+use mainstay_machinery::gates::Gates;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::negotiation::{CBOR, Encoding, body_types};
 use mainstay_machinery::schema::{GroupVersionKind, Schema, TypeId};
@@ -38,7 +39,7 @@ impl BodyFormat {
             "" | "application/json" => Ok(BodyFormat::Json),
             "application/yaml" => Ok(BodyFormat::Yaml),
             "application/vnd.kubernetes.protobuf" => Ok(BodyFormat::Protobuf),
-            CBOR if gates.is_on(Gate::CBORServingAndStorage) => Ok(BodyFormat::Cbor),
+            CBOR if gates.has(feature!(CBORServingAndStorage)) => Ok(BodyFormat::Cbor),
             _ => Err(ApiError::unsupported_media_type(&body_types(gates))),
         }
     }
@@ -78,7 +79,7 @@ pub(crate) fn json_of_cbor_patch(
 ) -> Result<Option<Bytes>, ApiError> {
     const APPLY: &str = "application/apply-patch+cbor";
     let is_it = content_type.split(';').next().is_some_and(|kind| kind.trim() == APPLY);
-    if !is_it || !gates.is_on(Gate::CBORServingAndStorage) {
+    if !is_it || !gates.has(feature!(CBORServingAndStorage)) {
         return Ok(None);
     }
     let patch = decode_value(body, BodyFormat::Cbor)?;

@@ -39,7 +39,7 @@ impl dyn Lister + '_ {
         plurals: &[&str],
         apply: impl Fn(&Entry, Event<'_>),
     ) {
-        let entries = plurals.iter().filter_map(|plural| self.catalog().entry(group, "v1", plural));
+        let entries = plurals.iter().filter_map(|plural| self.catalog().preferred(group, plural));
         let informers = join_all(entries.map(|entry| follow(self, entry, &apply)));
         select(pin!(informers), pin!(shutdown.requested())).await;
     }

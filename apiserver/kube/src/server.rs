@@ -196,7 +196,9 @@ impl Kube {
         let generic_registry = Rc::new(GenericRegistry::new(reader.clone(), setup));
         let feeds = Rc::new(Feeds::sharing(feeds, store.is_some()));
         let address = options.advertise_address.to_string();
-        let documents = Rc::new(Discovery::new(&api.runtime_config.resources(schema), &address));
+        let gates = &api.features.gates;
+        let rows = api.runtime_config.resources_with(schema, gates);
+        let documents = Rc::new(Discovery::of_release(gates.release(), &rows, &address));
         let discovery =
             RefCell::new(Discovered { generation: (0, 0), documents, custom: Rc::default() });
         let kubelets = Kubelets::new(options.kubelets.clone());

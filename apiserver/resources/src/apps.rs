@@ -1,11 +1,13 @@
 //! Defaults and strategies of Deployments, ReplicaSets, StatefulSets and DaemonSets.
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use super::pods::default_pod_template;
 use super::{Strategy, disabled, volumes};
+use crate::features::is_on;
 
 pub(super) fn strategy(plural: &str) -> Strategy {
     let workload = Strategy {
@@ -27,12 +29,7 @@ pub(super) fn strategy(plural: &str) -> Strategy {
             ..workload
         },
         "replicasets" => Strategy { defaults: default_replica_set, ..workload },
-        "statefulsets" => Strategy {
-            defaults: default_stateful_set,
-            prepare_create: |object| drop_max_unavailable(object, &Object::new()),
-            prepare_update: drop_max_unavailable,
-            ..workload
-        },
+        "statefulsets" => Strategy { defaults: default_stateful_set, ..workload },
         "daemonsets" => Strategy {
             defaults: default_daemon_set,
             prepare_create: |set| {
@@ -51,19 +48,6 @@ pub(super) fn strategy(plural: &str) -> Strategy {
 }
 
 const TEMPLATE: [&str; 2] = ["spec", "template"];
-
-/// Drops `maxUnavailable`, which is behind the MaxUnavailableStatefulSet gate, unless it is already
-/// in use.
-fn drop_max_unavailable(new: &mut Object, old: &Object) {
-    let path = ["spec", "updateStrategy", "rollingUpdate", "maxUnavailable"];
-    if !disabled::in_use(old, &path)
-        && let Some(Value::Object(strategy)) =
-            new.get_mut("spec").and_then(|spec| spec.get_mut("updateStrategy"))
-    {
-        disabled::drop_fields(strategy, "rollingUpdate", &["maxUnavailable"]);
-    }
-    disabled::drop_from_updated(new, old, &TEMPLATE);
-}
 
 fn default_template(spec: &mut Object) {
     if spec.get("template").is_some_and(Value::is_object) {
@@ -106,6 +90,9 @@ fn default_stateful_set(object: &mut Object) {
         && let Some(Value::Object(rolling)) = strategy.get_mut("rollingUpdate")
     {
         object::default(rolling, "partition", 0);
+        if is_on(feature!(MaxUnavailableStatefulSet)) {
+            object::default(rolling, "maxUnavailable", 1);
+        }
     }
     let retention = object::map_mut(spec, "persistentVolumeClaimRetentionPolicy");
     object::default_text(retention, "whenDeleted", "Retain");

@@ -1,58 +1,84 @@
 //! Drops fields whose feature gate is off, as kube-apiserver does.
 
+use std::collections::HashSet;
+
 use mainstay_json::Value;
-use mainstay_machinery::gates::Gate;
-use mainstay_machinery::object;
+use mainstay_machinery::gates::Feature;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::{feature, object};
 
-use crate::Features;
+use crate::features::is_on;
 
-/// The gates of fields in a pod spec, and the paths of those fields. `*` stands for each element of a list.
-const POD_FIELDS: [(Gate, &[&[&str]]); 4] = [
-    (Gate::GenericWorkload, &[&["schedulingGroup"]]),
-    (
-        Gate::ContainerStopSignals,
-        &[
-            &["containers", "*", "lifecycle", "stopSignal"],
-            &["initContainers", "*", "lifecycle", "stopSignal"],
-            &["ephemeralContainers", "*", "lifecycle", "stopSignal"],
-        ],
-    ),
-    (
-        Gate::ClusterTrustBundleProjection,
-        &[&["volumes", "*", "projected", "sources", "*", "clusterTrustBundle"]],
-    ),
-    (
-        Gate::PodCertificateRequest,
-        &[&["volumes", "*", "projected", "sources", "*", "podCertificate"]],
-    ),
+const CONTAINERS: [&str; 3] = ["containers", "initContainers", "ephemeralContainers"];
+
+/// A feature of a pod spec that needs more than its fields dropped: its gate, whether a spec uses it, and
+/// how it is removed. The registry drops all others, by the schema's `gated_fields.txt`.
+type PodFeature = (Feature, fn(&Object) -> bool, fn(&mut Object));
+
+const POD_FEATURES: [PodFeature; 3] = [
+    (feature!(ContainerRestartRules), uses_restart_rules, drop_restart_rules),
+    (feature!(ContainerStopSignals), uses_stop_signals, drop_stop_signals),
+    (feature!(ImageVolume), |spec| image_volumes(spec).next().is_some(), drop_image_volumes),
 ];
 
-fn is_set(value: &Value, path: &[&str]) -> bool {
-    match path.split_first() {
-        None => !value.is_null(),
-        Some((&"*", rest)) => {
-            value.as_array().is_some_and(|list| list.iter().any(|one| is_set(one, rest)))
-        }
-        Some((name, rest)) => value.get(*name).is_some_and(|child| is_set(child, rest)),
+/// Whether a container satisfies `test`, which also gets the name of the container's list.
+fn any_container(spec: &Object, test: impl Fn(&str, &Value) -> bool) -> bool {
+    CONTAINERS.iter().any(|list| object::list(spec, list).iter().any(|one| test(list, one)))
+}
+
+fn each_container(spec: &mut Object, change: impl Fn(&str, &mut Object)) {
+    for list in CONTAINERS {
+        let containers = spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
+        containers.filter_map(Value::as_object_mut).for_each(|one| change(list, one));
     }
 }
 
-fn remove(value: &mut Value, path: &[&str]) {
-    match (path, value) {
-        (["*", rest @ ..], Value::Array(list)) => list.iter_mut().for_each(|one| remove(one, rest)),
-        ([name], Value::Object(owner)) => drop(owner.remove(name)),
-        ([name, rest @ ..], Value::Object(owner)) => {
-            let Some(child) = owner.get_mut(name).filter(|child| is_set(child, rest)) else {
-                return;
-            };
-            remove(child, rest);
-            if *name == "lifecycle" && child.as_object().is_some_and(Object::is_empty) {
-                owner.remove(name);
-            }
+fn uses_restart_rules(spec: &Object) -> bool {
+    any_container(spec, |list, container| {
+        let policy = &container["restartPolicy"];
+        let is_sidecar = list == "initContainers" && *policy == "Always";
+        !container["restartPolicyRules"].is_null() || !(policy.is_null() || is_sidecar)
+    })
+}
+
+fn drop_restart_rules(spec: &mut Object) {
+    each_container(spec, |list, container| {
+        container.remove("restartPolicyRules");
+        if list != "initContainers" || object::text(container, "restartPolicy") != "Always" {
+            container.remove("restartPolicy");
         }
-        _ => {}
+    });
+}
+
+fn uses_stop_signals(spec: &Object) -> bool {
+    any_container(spec, |_, container| !container["lifecycle"]["stopSignal"].is_null())
+}
+
+fn drop_stop_signals(spec: &mut Object) {
+    each_container(spec, |_, container| {
+        let Some(Value::Object(lifecycle)) = container.get_mut("lifecycle") else { return };
+        if lifecycle.remove("stopSignal").is_some() && lifecycle.is_empty() {
+            container.remove("lifecycle");
+        }
+    });
+}
+
+fn image_volumes(spec: &Object) -> impl Iterator<Item = &Value> {
+    object::list(spec, "volumes").iter().filter(|volume| !volume["image"].is_null())
+}
+
+/// The volumes go as a whole, with their mounts.
+fn drop_image_volumes(spec: &mut Object) {
+    let names: HashSet<String> =
+        image_volumes(spec).map(|one| one["name"].as_str().unwrap_or("").to_owned()).collect();
+    if let Some(Value::Array(volumes)) = spec.get_mut("volumes") {
+        volumes.retain(|volume| volume["image"].is_null());
     }
+    each_container(spec, |_, container| {
+        if let Some(Value::Array(mounts)) = container.get_mut("volumeMounts") {
+            mounts.retain(|mount| !names.contains(mount["name"].as_str().unwrap_or("")));
+        }
+    });
 }
 
 /// Drops disabled fields from the pod template at `path` in a new object. An empty path stands for a Pod.
@@ -63,16 +89,11 @@ pub(super) fn drop_from_template(object: &mut Object, path: &[&str]) {
 /// Like [`drop_from_template`], but keeps the fields of a feature that the stored object already uses.
 pub(super) fn drop_from_updated(new: &mut Object, old: &Object, path: &[&str]) {
     let owner = path.iter().try_fold(new, |owner, name| owner.get_mut(name)?.as_object_mut());
-    let Some(spec) = owner.and_then(|owner| owner.get_mut("spec")) else { return };
-    let stored = path
-        .iter()
-        .try_fold(old, |owner, name| object::map(owner, name))
-        .and_then(|owner| owner.get("spec"));
-    let gates = Features::of_caller().gates;
-    for (gate, fields) in POD_FIELDS {
-        let uses = |spec: &Value| fields.iter().any(|field| is_set(spec, field));
-        if !gates.is_on(gate) && uses(spec) && !stored.is_some_and(uses) {
-            fields.iter().for_each(|field| remove(spec, field));
+    let Some(Value::Object(spec)) = owner.and_then(|owner| owner.get_mut("spec")) else { return };
+    let stored = path.iter().chain(&["spec"]).try_fold(old, |owner, name| object::map(owner, name));
+    for (feature, uses, remove) in POD_FEATURES {
+        if !is_on(feature) && uses(spec) && !stored.is_some_and(uses) {
+            remove(spec);
         }
     }
 }
@@ -99,37 +120,31 @@ pub(super) fn in_use(old: &Object, path: &[&str]) -> bool {
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;
+    use mainstay_machinery::gates::Gates;
     use mainstay_machinery::object::into_object;
+    use mainstay_machinery::release::Release;
 
     use super::*;
+    use crate::Features;
 
     #[test]
-    fn disabled_fields_are_dropped() {
-        let mut job = into_object(json!({"spec": {"template": {"spec": {
-            "schedulingGroup": {"podGroupName": "g"},
-            "containers": [{"name": "c", "lifecycle": {"stopSignal": "SIGTERM"}}],
-            "volumes": [{"projected": {"sources": [{"podCertificate": {}}]}}],
-        }}}}));
-        drop_from_template(&mut job, &["spec", "template"]);
-        assert_eq!(
-            job["spec"]["template"]["spec"],
-            json!({
-                "containers": [{"name": "c"}],
-                "volumes": [{"projected": {"sources": [{}]}}],
-            })
-        );
+    fn disabled_features_are_dropped_unless_in_use() {
+        let sent = into_object(json!({"spec": {
+            "containers": [{"lifecycle": {"stopSignal": "SIGTERM"}, "restartPolicy": "Always",
+                            "volumeMounts": [{"name": "i"}, {"name": "e"}]}],
+            "initContainers": [{"restartPolicy": "Always"}, {"restartPolicy": "Never"}],
+            "volumes": [{"name": "i", "image": {}}, {"name": "e"}],
+        }}));
+        let features = Features { gates: Gates::of(Release::new(34)), ..Features::default() };
+        let mut pod = sent.clone();
+        features.apply_to(|| drop_from_updated(&mut pod, &sent, &[]));
+        assert_eq!(pod, sent);
+        features.apply_to(|| drop_from_template(&mut pod, &[]));
+        let expected = json!({
+            "containers": [{"volumeMounts": [{"name": "e"}]}],
+            "initContainers": [{"restartPolicy": "Always"}, {}], "volumes": [{"name": "e"}],
+        });
+        assert_eq!(pod["spec"], expected);
         drop_from_template(&mut Object::new(), &["spec", "template"]);
-    }
-
-    #[test]
-    fn a_feature_in_use_is_kept() {
-        let old = into_object(json!({"spec": {"schedulingGroup": {"podGroupName": "g"}}}));
-        let mut new = old.clone();
-        new["spec"]["containers"] = json!([{"lifecycle": {"stopSignal": "SIGTERM"}}]);
-        drop_from_updated(&mut new, &old, &[]);
-        assert_eq!(
-            new["spec"],
-            json!({"schedulingGroup": {"podGroupName": "g"}, "containers": [{}]})
-        );
     }
 }

@@ -2,9 +2,9 @@
 
 use std::cell::Cell;
 
-use mainstay_machinery::gates::Gates;
+use mainstay_machinery::gates::{Feature, Gates};
 
-/// `--feature-gates` and `--allow-privileged`.
+/// `--emulated-version`, `--feature-gates` and `--allow-privileged`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Features {
     pub gates: Gates,
@@ -40,6 +40,11 @@ impl Features {
     pub(crate) fn of_caller() -> Features {
         OF_CALLER.get().unwrap_or_default()
     }
+}
+
+/// Whether a feature is on for the running hook.
+pub(crate) fn is_on(feature: Feature) -> bool {
+    Features::of_caller().gates.has(feature)
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ enum Refusal {
     Forbidden(&'static str),
 }
 
+use crate::changes;
 use Refusal::{Forbidden, Immutable};
 
 /// The path of a field, its name in errors, and the error.
@@ -49,6 +50,16 @@ pub fn check(group: &str, plural: &str, new: &Object, old: &Object) -> Vec<Field
             continue;
         }
         errors.push(match refusal {
+            Immutable if plural == "storageclasses" && !changes::DECLARATIVE_ERRORS.applies() => {
+                match *name {
+                    "volumeBindingMode" => FieldError::invalid(
+                        *name,
+                        now.cloned().unwrap_or_default(),
+                        "field is immutable",
+                    ),
+                    _ => FieldError::forbidden(*name, format!("updates to {name} are forbidden.")),
+                }
+            }
             Immutable => {
                 let value = match now {
                     Some(value) => value.clone(),

@@ -7,6 +7,7 @@ mod apps;
 pub mod autoscalers;
 mod batch;
 pub mod certificates;
+mod changes;
 mod compat;
 pub mod convert;
 mod core;

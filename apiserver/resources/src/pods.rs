@@ -1,12 +1,14 @@
 //! Defaults and strategies of Pods and pod templates.
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::feature;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use super::{
     Strategy, disabled, images, match_label_keys, quality_of_service, quantities, volumes,
 };
+use crate::features::is_on;
 
 const DEFAULT_GRACE_SECONDS: i64 = 30;
 const CONTAINER_STATUSES: [&str; 3] =
@@ -265,13 +267,6 @@ fn prepare_status_update(new: &mut Object, old: &Object) {
             keep_observed_generation(condition, unmatched.remove(index));
         }
     }
-    // The gates DRANodeAllocatableResources and ImageVolumeWithDigest are off.
-    status.remove("nodeAllocatableResourceClaimStatuses");
-    for field in CONTAINER_STATUSES {
-        for_each(status, field, |container| {
-            for_each(container, "volumeMounts", |mount| drop(mount.remove("volumeStatus")))
-        });
-    }
 }
 
 fn keep_observed_generation(new: &mut Object, old: &Object) {
@@ -287,7 +282,9 @@ fn prepare_subresource(subresource: &str, new: &mut Object, old: &Object) {
     if subresource == "ephemeralcontainers" {
         object::copy_field(&sent, &mut spec, "ephemeralContainers");
     } else {
-        object::copy_field(&sent, &mut spec, "resources");
+        if is_on(feature!(InPlacePodLevelResourcesVerticalScaling)) {
+            object::copy_field(&sent, &mut spec, "resources");
+        }
         for field in ["initContainers", "containers"] {
             resize_containers(&sent, &mut spec, field);
         }

@@ -5,12 +5,13 @@ use std::collections::HashSet;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use mainstay_json::{Value, json};
-use mainstay_machinery::gates::Gate;
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
 use mainstay_machinery::{names, object};
 
-use super::{Features, Strategy, autoscalers, disabled};
+use super::{Strategy, autoscalers, disabled};
+use crate::features::is_on;
 
 pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
     let base = Strategy::default();
@@ -31,6 +32,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
         }
         ("autoscaling", _) => Strategy {
             defaults: autoscalers::default,
+            generation: is_on(feature!(HPAGeneration)),
             prepare_create: autoscalers::drop_status_annotations,
             prepare_update: autoscalers::keep_status_annotations,
             prepare_status_update: autoscalers::keep_spec_annotations,
@@ -102,14 +104,9 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
         ("resource.k8s.io", "deviceclasses") => {
             Strategy { generation: true, returns_deleted: true, ..base }
         }
-        ("resource.k8s.io", "resourceslices") => Strategy {
-            defaults: default_slice,
-            prepare_create: drop_disabled_devices,
-            prepare_update: |new, _| drop_disabled_devices(new),
-            generation: true,
-            returns_deleted: true,
-            ..base
-        },
+        ("resource.k8s.io", "resourceslices") => {
+            Strategy { defaults: default_slice, generation: true, returns_deleted: true, ..base }
+        }
         ("resource.k8s.io", "resourceclaims") => Strategy {
             defaults: default_claim,
             prepare_status_update: drop_deallocated_devices,
@@ -138,7 +135,7 @@ pub(super) fn strategy(group: &str, plural: &str) -> Strategy {
 
 /// Drops the fields of coordinated leader election unless its gate is on.
 fn drop_election(lease: &mut Object, old: &Object) {
-    if !Features::of_caller().gates.is_on(Gate::CoordinatedLeaderElection) {
+    if !is_on(feature!(CoordinatedLeaderElection)) {
         disabled::drop_unused(lease, old, &["strategy", "preferredHolder"]);
     }
 }
@@ -273,19 +270,6 @@ fn default_slice(slice: &mut Object) {
     let now = Timestamp { seconds, nanos: 0 }.format(Precision::Seconds);
     each(object::map_mut(slice, "spec"), "devices", |device| {
         each(device, "taints", |taint| object::default(taint, "timeAdded", now.as_str()));
-    });
-}
-
-/// Drops the fields of DRAListTypeAttributes and DRANodeAllocatableResources, which are off.
-fn drop_disabled_devices(slice: &mut Object) {
-    each(object::map_mut(slice, "spec"), "devices", |device| {
-        device.remove("nodeAllocatableResourceMappings");
-        let Some(Value::Object(attributes)) = device.get_mut("attributes") else { return };
-        for attribute in attributes.values_mut().filter_map(Value::as_object_mut) {
-            for field in ["bools", "ints", "strings", "versions"] {
-                attribute.remove(field);
-            }
-        }
     });
 }
 

@@ -3,20 +3,29 @@
 use std::collections::{HashMap, HashSet};
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
 use super::{Strategy, disabled};
+use crate::features::is_on;
 
 pub(super) fn strategy() -> Strategy {
     Strategy {
         defaults: default_service,
         prepare_create: |service| drop_unused_traffic_policy(object::map_mut(service, "spec")),
         prepare_update,
-        name_rule: names::dns_label,
+        name_rule,
         create_on_update: true,
         returns_deleted: true,
         ..Strategy::default()
+    }
+}
+
+pub(crate) fn name_rule(name: &str) -> Vec<String> {
+    match is_on(feature!(RelaxedServiceNameValidation)) {
+        true => names::dns_label(name),
+        false => names::dns_1035_label(name),
     }
 }
 

@@ -2,10 +2,12 @@
 //! group.
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::feature;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use super::{Strategy, disabled, quantities, volumes};
+use crate::features::is_on;
 
 /// Strategies of the storage resources in the core group.
 pub(super) fn core_strategy(plural: &str) -> Strategy {
@@ -64,13 +66,6 @@ pub(super) fn strategy(plural: &str) -> Strategy {
         },
         "csidrivers" => Strategy {
             defaults: default_driver,
-            // The VolumeLimitScaling gate is off.
-            prepare_create: |driver| {
-                disabled::drop_fields(driver, "spec", &["preventPodSchedulingIfMissing"]);
-            },
-            prepare_update: |new, old| {
-                disabled::drop_unused(new, old, &["preventPodSchedulingIfMissing"])
-            },
             unconditional_update: false,
             generation: true,
             generation_begins_unset: true,
@@ -159,6 +154,9 @@ fn default_driver(driver: &mut Object) {
     object::default(spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
     for field in ["podInfoOnMount", "requiresRepublish", "seLinuxMount", "storageCapacity"] {
         object::default(spec, field, false);
+    }
+    if is_on(feature!(VolumeLimitScaling)) {
+        object::default(spec, "preventPodSchedulingIfMissing", false);
     }
     if object::list(spec, "volumeLifecycleModes").is_empty() {
         spec.insert("volumeLifecycleModes", json!(["Persistent"]));

@@ -1,12 +1,14 @@
 //! Defaults of pod volumes and PersistentVolume sources.
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::feature;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use super::images;
 use super::pods::for_each;
 use super::quantities;
+use crate::features::is_on;
 
 /// The mode of files in volumes, 0644.
 const DEFAULT_FILE_MODE: i64 = 420;
@@ -60,7 +62,9 @@ pub(super) fn default_pod_volume(volume: &mut Object) {
             for_each(source, "sources", default_projection);
         }
     }
-    if let Some(Value::Object(image)) = volume.get_mut("image") {
+    if let Some(Value::Object(image)) = volume.get_mut("image")
+        && is_on(feature!(ImageVolume))
+    {
         let policy = images::default_pull_policy(object::text(image, "reference"));
         object::default_text(image, "pullPolicy", policy);
     }

@@ -7,12 +7,17 @@ use mainstay_duration as duration;
 use mainstay_kube::allocator::PortRange;
 
 use super::address_range::{AddressRange, parse_range};
+use super::emulated_version::EmulatedVersion;
 use super::without_effect::Kind::{Switch, Value};
 use super::without_effect::{Flag, Table};
 
 /// What the Kubernetes API offers, and how it stores objects.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct KubernetesApiFlags {
+    /// The release of Kubernetes to behave as: 1.34, 1.35, 1.36 or 1.37, also written as kube=1.34
+    #[arg(long, value_name = "VERSION", default_value = "1.36",
+          value_parser = EmulatedVersion::parse)]
+    pub(crate) emulated_version: EmulatedVersion,
     /// Comma-separated API versions and resources to enable or disable: GROUP/VERSION=true,
     /// GROUP/VERSION/RESOURCE=false, api/beta=true
     #[arg(long, value_name = "KEY=BOOL", value_delimiter = ',')]
@@ -50,7 +55,7 @@ pub(crate) struct KubernetesApiFlags {
 const NO_GO: &str = "there is no Go runtime to profile";
 const UNBUFFERED: &str = "every line is written at once to --log-outputs";
 const ALL_METRICS: &str = "all metrics are always served";
-const ONE_VERSION: &str = "this server has the API of one version";
+const ONE_VERSION: &str = "the API is that of --emulated-version alone";
 const STORE_IS_CACHE: &str = "watches and lists are served directly from the store";
 const NO_ELECTIONS: &str = "coordinated leader election is not supported";
 const AUDIT_AT_ONCE: &str = "audit events are written as they come, one by one";
@@ -76,7 +81,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("default-watch-cache-size", Value, STORE_IS_CACHE),
     ("delete-collection-workers", Value, "objects are deleted as fast as the store takes it"),
     ("disabled-metrics", Value, ALL_METRICS),
-    ("emulated-version", Value, ONE_VERSION),
     ("emulation-forward-compatible", Switch, ONE_VERSION),
     ("enable-garbage-collector", Switch, "use --controllers"),
     ("enable-logs-handler", Switch, "there is no directory of logs"),

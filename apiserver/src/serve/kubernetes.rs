@@ -8,7 +8,7 @@ use mainstay_kube::controllers::names::{Controller, Selected};
 use mainstay_kube::controllers::{ControllerOptions, names};
 use mainstay_kube::options::{ApiOptions, RegistryOptions};
 use mainstay_kube::{KubeOptions, admission, authn};
-use mainstay_machinery::gates::Gates;
+use mainstay_machinery::gates::{Gates, Notice};
 use mainstay_machinery::schema::{RuntimeConfig, Schema};
 use mainstay_net::listener::ConnectionLimiter;
 use mainstay_net::pki::Pki;
@@ -21,20 +21,25 @@ use super::{ServeError, access, credentials, outbound, requests};
 use crate::cli::ServeConfig;
 use crate::cli::corruption::is_store_gate;
 
-/// The resources and features that the flags choose, and the feature gates that have no effect.
-fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<String>), ServeError> {
-    let (gates, unknown) =
-        Gates::parse(&flags.store.feature_gates).map_err(ServeError::FeatureGates)?;
+/// The resources and features that the flags choose, and the feature gates that do not do what they say.
+pub(super) fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<Notice>), ServeError> {
+    let (gates, mut notices) =
+        Gates::read(flags.api.emulated_version.release, &flags.store.feature_gates)
+            .map_err(ServeError::FeatureGates)?;
+    notices.retain(|notice| !is_store_gate(&notice.gate));
     let features = Features { gates, allow_privileged: flags.api.allow_privileged };
     let runtime_config =
         RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?;
-    Ok((ApiOptions { features: features.unless_chosen(), runtime_config }, unknown))
+    Ok((ApiOptions { features: features.unless_chosen(), runtime_config }, notices))
 }
 
 /// Checks the feature gates and `--runtime-config`, and starts loading the schema.
 pub(super) fn choose_api(flags: &ServeConfig) -> Result<(), ServeError> {
-    for name in api_options(flags)?.1.iter().filter(|name| !is_store_gate(name)) {
-        tracing::warn!("--feature-gates: {name} changes nothing here");
+    for notice in api_options(flags)?.1 {
+        tracing::warn!("--feature-gates: {notice}");
+    }
+    if let Some(warning) = flags.api.emulated_version.warning() {
+        tracing::warn!("--emulated-version: {warning}");
     }
     // Loads concurrently with log recovery. An earlier user blocks until it is done.
     let reading = thread::Builder::new().name("schema".to_owned());
@@ -64,6 +69,7 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
     let authentication = Arc::new(authentication);
     let ranges = flags.api.service_cluster_ip_range.iter();
     let ranges: Vec<String> = ranges.map(ToString::to_string).collect();
+    let (api, _) = api_options(flags)?;
     let options = KubeOptions {
         advertise_address,
         service_addresses: ServiceRanges::parse(&ranges.join(","))?,
@@ -78,9 +84,7 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         aggregation: outbound::aggregation(&flags.aggregation, pki),
         aggregated: Arc::default(),
         bootstrapped: Arc::default(),
-        admission: Arc::new(
-            admission::Settings::read(&flags.admission).map_err(ServeError::Admission)?,
-        ),
+        admission: Arc::new(admission(flags, &api.features.gates)?),
         authentication,
         terms: requests::terms(flags)?,
         fairness: requests::fairness(&flags.requests),
@@ -89,9 +93,15 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         encryption: requests::encryption(&flags.encryption)?,
     };
     let gate = ConnectionLimiter::new(flags.store.bounds.max_connections);
-    let (api, _) = api_options(flags)?;
     let stop = requests::GracefulStop::of(flags);
     Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options, api, stop })
+}
+
+fn admission(flags: &ServeConfig, gates: &Gates) -> Result<admission::Settings, ServeError> {
+    let mut settings =
+        admission::Settings::read(&flags.admission).map_err(ServeError::Admission)?;
+    settings.enabled = settings.enabled.with_gates(gates);
+    Ok(settings)
 }
 
 fn controllers(

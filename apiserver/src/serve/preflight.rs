@@ -6,12 +6,10 @@
 use std::ffi::OsString;
 
 use mainstay_kube::admission;
-use mainstay_kube::discovery::KUBERNETES_VERSION;
-use mainstay_machinery::gates::Gates;
+use mainstay_machinery::release::Release;
 use serde_json::{Value, json};
 
 use super::{ServeError, access, kubernetes, outbound, requests};
-use crate::cli::corruption::is_store_gate;
 use crate::cli::sources::translate::{self, Deployment, Finding, Severity, Translation};
 use crate::cli::{self, ServeConfig};
 
@@ -50,11 +48,16 @@ fn check_release(image: &str, translation: &mut Translation) {
     let Some((_, tag)) = image.split('@').next().and_then(|name| name.rsplit_once(":v")) else {
         return;
     };
-    if !tag.split('.').take(2).eq(KUBERNETES_VERSION.trim_start_matches('v').split('.').take(2)) {
-        let detail =
-            format!("it is v{tag}, and Mainstay has the APIs and defaults of {KUBERNETES_VERSION}");
-        translation.add(Severity::Warning, "kube-apiserver", detail);
-    }
+    let minor = tag.split('.').take(2).collect::<Vec<_>>().join(".");
+    let advice = match minor.parse::<Release>() {
+        _ if translation.settings.contains_key("emulated-version") => return,
+        Ok(Release::DEFAULT) => return,
+        Ok(release) => format!("; set --emulated-version={release} to stay at its release"),
+        Err(_) => String::new(),
+    };
+    let own = Release::DEFAULT.git_version();
+    let detail = format!("it is v{tag}, and Mainstay has the APIs and defaults of {own}{advice}");
+    translation.add(Severity::Warning, "kube-apiserver", detail);
 }
 
 fn check(mut flags: ServeConfig, translation: &mut Translation) {
@@ -62,9 +65,11 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
         translation.add_flag(Severity::Warning, name, format!("no effect: {reason}"));
         translation.settings.remove(name);
     }
-    let (_, unknown) = Gates::parse(&flags.store.feature_gates).unwrap_or_default();
-    for gate in unknown.iter().filter(|gate| !is_store_gate(gate)) {
-        translation.add_flag(Severity::Warning, "feature-gates", format!("{gate} has no effect"));
+    for notice in super::kubernetes::api_options(&flags).unwrap_or_default().1 {
+        translation.add_flag(Severity::Warning, "feature-gates", notice.to_string());
+    }
+    if let Some(warning) = flags.api.emulated_version.warning() {
+        translation.add_flag(Severity::Warning, "emulated-version", warning);
     }
     // These would be opened for writing.
     (flags.audit.audit_log_path, flags.audit.audit_webhook_config_file) = (None, None);

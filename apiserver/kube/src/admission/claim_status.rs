@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::status::FieldError;
 
@@ -26,6 +27,9 @@ impl Admission {
         [new, old]: [&Object; 2],
         user: &User,
     ) -> Vec<FieldError> {
+        if !self.lister.catalog().gates.has(feature!(DRAResourceClaimGranularStatusAuthorization)) {
+            return Vec::new();
+        }
         let resource = &target.entry.resource;
         let claims = || Attributes {
             group: &resource.group,

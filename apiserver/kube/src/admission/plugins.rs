@@ -1,5 +1,9 @@
 //! The names and order of kube-apiserver's admission plugins, and the set of enabled ones.
 
+use mainstay_machinery::feature;
+use mainstay_machinery::gates::Gates;
+use mainstay_machinery::release::Release;
+
 /// Declares the plugins in order, each with whether it is enabled by default.
 macro_rules! plugins {
     ($($name:ident $is_on:literal,)*) => {
@@ -96,6 +100,19 @@ impl Enabled {
             ));
         }
         Ok(Enabled((Enabled::default().0 & !off) | on))
+    }
+
+    /// These plugins, without those that the release lacks or whose feature gate is off.
+    #[doc(hidden)]
+    pub fn with_gates(self, gates: &Gates) -> Enabled {
+        let conditions = [
+            (Plugin::MutatingAdmissionPolicy, gates.has(feature!(MutatingAdmissionPolicy))),
+            (Plugin::NodeDeclaredFeatureValidator, gates.has(feature!(NodeDeclaredFeatures))),
+            (Plugin::PodResizeValidator, gates.release() >= Release::new(35)),
+            (Plugin::PodTopologyLabels, gates.has(feature!(PodTopologyLabelsAdmission))),
+        ];
+        let absent = conditions.into_iter().filter(|(_, exists)| !exists);
+        Enabled(absent.fold(self.0, |bits, (plugin, _)| bits & !bit(plugin)))
     }
 
     /// The enabled plugins, in order.

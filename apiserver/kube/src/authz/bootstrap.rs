@@ -1,18 +1,31 @@
 //! The default roles and bindings.
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::gates::{Feature, Gates};
+use mainstay_machinery::release::Releases;
 
 use super::rule::Rule;
 use super::sync::GROUP;
 
 const ROLES: &str = include_str!("roles.txt");
 
-/// The objects, with roles before their bindings.
+/// The objects of the default release, with roles before their bindings.
 pub fn objects() -> Vec<Value> {
+    objects_with(&Gates::default())
+}
+
+/// Like [`objects`], for a server with these gates.
+pub(crate) fn objects_with(gates: &Gates) -> Vec<Value> {
     let mut roles: Vec<Value> = Vec::new();
     let mut bindings = Vec::new();
-    let lines = ROLES.lines().skip(1);
-    for line in lines.filter(|line| !line.is_empty() && !line.starts_with('#')) {
+    // A paragraph is a role with its rules and bindings.
+    let paragraphs = ROLES.split("\n\n").skip(1).filter(|text| {
+        text.lines()
+            .find(|line| line.starts_with("role "))
+            .is_none_or(|line| without_condition(line, gates).is_some())
+    });
+    let lines = paragraphs.flat_map(str::lines).filter(|line| !line.starts_with('#'));
+    for line in lines.filter_map(|line| without_condition(line, gates)) {
         if let Some(rule) = line.strip_prefix(' ') {
             let role = roles.last_mut().expect("a rule stands below its role");
             if let Some(rules) = role["rules"].as_array_mut() {
@@ -28,6 +41,16 @@ pub fn objects() -> Vec<Value> {
     }
     roles.extend(bindings);
     roles
+}
+
+/// A line without its `in=` or `if=`, unless that condition does not hold.
+fn without_condition<'a>(line: &'a str, gates: &Gates) -> Option<&'a str> {
+    if let Some((line, releases)) = line.split_once(" in=") {
+        let releases: Releases = releases.parse().expect("the conditions are tested");
+        return releases.contains(gates.release()).then_some(line);
+    }
+    let Some((line, gate)) = line.split_once(" if=") else { return Some(line) };
+    gates.has(Feature::named(gate).expect("the conditions are tested")).then_some(line)
 }
 
 /// `qualified_name` is `name` or `namespace/name`.
@@ -116,6 +139,15 @@ fn binding(role: &Value, name: Option<&str>, subjects: &str) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn roles_follow_the_release() {
+        let counts = mainstay_machinery::release::Release::all().map(|release| {
+            let objects = objects_with(&Gates::of(release));
+            objects.iter().filter(|object| object["kind"] == "ClusterRole").count()
+        });
+        assert_eq!(counts.collect::<Vec<_>>(), [68, 68, 69, 73]);
+    }
 
     #[test]
     fn the_text_is_as_described() {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_gate::{User, account_of, names, node_named};
+use mainstay_machinery::feature;
 use mainstay_machinery::status::ApiError;
 
 use super::{Attributes, Authorization, refusal};
@@ -57,7 +58,9 @@ impl Authorization {
     ) -> Result<(User, &'static str), ApiError> {
         let attempt = Impersonation { authorization: self, user, requested, attributes };
         let mut refused = None;
-        for mode in MODES.iter().filter(|mode| mode.applies_to(user, requested)) {
+        let constrains = self.lister.catalog().gates.has(feature!(ConstrainedImpersonation));
+        let modes = MODES.iter().filter(|mode| constrains || !mode.is_constrained());
+        for mode in modes.filter(|mode| mode.applies_to(user, requested)) {
             match attempt.authorize(mode).await {
                 Ok(user) => return Ok((user, if mode.is_constrained() { mode.verb } else { "" })),
                 Err(error) => refused = refused.or(Some(error)),

@@ -34,6 +34,7 @@ use crate::slices::Slices;
 
 pub use authorizers::Decision;
 pub use bootstrap::objects as bootstrap_objects;
+pub(crate) use bootstrap::objects_with as bootstrap_objects_with;
 
 #[doc(hidden)]
 pub use crate::compat::access::{authorize, decide, decide_on};

@@ -1,6 +1,7 @@
 //! The catalog of served resources, each with its schema row, strategy and storage keys. Built-in
 //! resources are fixed. Custom resources follow their definitions.
 
+pub(crate) mod fields;
 mod heartbeat;
 pub(crate) mod scale;
 pub mod strategy;
@@ -53,6 +54,8 @@ pub struct Entry {
     pub custom: Option<CustomType>,
     /// What the hooks of `strategy` are called with.
     pub(crate) features: Features,
+    /// `None` for a custom resource.
+    pub(crate) filters: Option<Arc<fields::FieldFilters>>,
 }
 
 impl Entry {
@@ -73,11 +76,12 @@ impl Entry {
             stencils: None,
             custom: None,
             features: Features::default(),
+            filters: None,
         }
     }
 
     fn of_builtin(schema: &Schema, resource: Arc<Resource>, features: Features) -> Entry {
-        let entry = Entry { features, ..Entry::new(resource) };
+        let entry = Entry { features, ..features.apply_to(|| Entry::new(resource)) };
         let pulse = HeartbeatFields::of(schema, entry.resource.type_id, entry.strategy.renewed);
         let stencils = || Box::new(RefCell::new(EncodingTemplates::new(entry.resource.type_id)));
         Entry { stencils: pulse.is_some().then(stencils), pulse: pulse.map(Box::new), ..entry }
@@ -222,9 +226,13 @@ impl Entry {
         if self.resource.namespaced { namespace } else { "" }
     }
 
+    pub(crate) fn set_defaults(&self, object: &mut Object) {
+        self.features.apply_to(|| (self.strategy.defaults)(object));
+    }
+
     /// Applies defaults and normalizes the object.
     pub fn completed(&self, mut object: Object) -> Object {
-        (self.strategy.defaults)(&mut object);
+        self.set_defaults(&mut object);
         self.canonicalize(&mut object);
         object
     }
@@ -239,7 +247,7 @@ impl Entry {
             return self.completed(object);
         }
         let spec = object.remove("spec");
-        (self.strategy.defaults)(&mut object);
+        self.set_defaults(&mut object);
         object.extend(spec.map(|spec| ("spec".into(), spec)));
         self.canonicalize(&mut object);
         object
@@ -302,6 +310,7 @@ impl Entry {
             splice: self.splice.clone(),
             custom: self.custom.clone(),
             features: self.features,
+            filters: self.filters.clone(),
             ..Entry::new(self.resource.clone())
         }
     }
@@ -418,10 +427,13 @@ impl Catalog {
     }
 
     pub(crate) fn with_options(schema: &'static Schema, api: &ApiOptions) -> Catalog {
-        let rows = api.runtime_config.resources(schema);
+        let rows = api.runtime_config.resources_with(schema, &api.features.gates);
         let served = rows.into_iter().filter(|resource| resource.served);
+        let is_builtin = std::ptr::eq(schema, Schema::builtin());
+        let filters = is_builtin.then(|| Arc::new(fields::FieldFilters::new(&api.features.gates)));
         let ordered: Rc<[Rc<Entry>]> = served
-            .map(|resource| Rc::new(Entry::of_builtin(schema, resource, api.features)))
+            .map(|resource| Entry::of_builtin(schema, resource, api.features))
+            .map(|entry| Rc::new(Entry { filters: filters.clone(), ..entry }))
             .collect();
         let mut entries = ByPlural::default();
         ordered.iter().for_each(|entry| entries.add(entry));
@@ -457,6 +469,12 @@ impl Catalog {
     /// A built-in resource.
     pub fn entry(&self, group: &str, version: &str, plural: &str) -> Option<&Rc<Entry>> {
         self.entries.find(group, version, plural)
+    }
+
+    /// A built-in resource in the first of its served versions.
+    pub(crate) fn preferred(&self, group: &str, plural: &str) -> Option<&Rc<Entry>> {
+        let is_it = |row: &Resource| row.group == group && row.plural == plural;
+        self.ordered.iter().find(|entry| is_it(&entry.resource))
     }
 
     /// Any resource, built-in or custom.

@@ -31,7 +31,7 @@ pub fn warnings(entry: &Entry, object: &Object, old: Option<&Object>) -> Vec<Str
     } else if entry.resource.group == crd::GROUP {
         crd::formats::warnings(object, old)
     } else {
-        resources::warnings::of(&entry.resource, object, old)
+        entry.features.apply_to(|| resources::warnings::of(&entry.resource, object, old))
     }
 }
 

@@ -27,6 +27,7 @@ pub(crate) use aggregated::protobuf as aggregated_protobuf;
 use bytes::Bytes;
 pub use document::Document;
 use mainstay_json::Value;
+use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{Resource, Schema};
 pub use version::KUBERNETES_VERSION;
 
@@ -44,6 +45,7 @@ pub const AGGREGATED_CONTENT_TYPE: &str =
 #[derive(Debug)]
 pub struct Discovery {
     server_address: String,
+    release: Release,
     /// In the order in which the table names their groups.
     parts: Vec<Rc<Part>>,
     /// `/version`, `/api` and `/apis`; with groups of other servers also theirs.
@@ -55,18 +57,28 @@ impl Discovery {
     /// The documents of all served resources. `server_address` is advertised to clients, such as
     /// `192.0.2.10:6443`.
     pub fn new(resources: &[Arc<Resource>], server_address: &str) -> Discovery {
-        Discovery::of(Part::all(resources, &[]), server_address)
+        Discovery::of_release(Release::DEFAULT, resources, server_address)
+    }
+
+    /// Like [`new`](Self::new), for a server of this release.
+    pub(crate) fn of_release(
+        release: Release,
+        resources: &[Arc<Resource>],
+        server_address: &str,
+    ) -> Discovery {
+        Discovery::of(release, Part::all(resources, &[]), server_address)
     }
 
     /// The documents of a new set of resources, reusing those of unchanged groups.
     pub fn after(&self, resources: &[Arc<Resource>]) -> Discovery {
-        Discovery::of(Part::all(resources, &self.parts), &self.server_address)
+        Discovery::of(self.release, Part::all(resources, &self.parts), &self.server_address)
     }
 
-    fn of(parts: Vec<Rc<Part>>, server_address: &str) -> Discovery {
+    fn of(release: Release, parts: Vec<Rc<Part>>, server_address: &str) -> Discovery {
         let server_address = server_address.to_owned();
         Discovery {
             server_address,
+            release,
             parts,
             whole: RefCell::default(),
             aggregated: RefCell::default(),
@@ -80,7 +92,7 @@ impl Discovery {
             return Some(known.clone());
         }
         let document = match path {
-            "/version" => Document::json(&version::version()),
+            "/version" => Document::json(&version::version(self.release)),
             "/api" => {
                 let core = self.parts.iter().find(|part| part.name.is_empty());
                 let core = core.map(|part| part.group());

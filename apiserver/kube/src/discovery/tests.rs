@@ -18,7 +18,7 @@ fn json(document: &Document) -> Value {
 
 /// The documents with every resource that is on by default served.
 fn everything() -> Discovery {
-    let resources = Schema::builtin().resources().iter().filter(|row| !row.on_request);
+    let resources = Schema::builtin().resources().iter().filter(|row| row.served);
     let rows: Vec<Arc<Resource>> = resources
         .map(|row| {
             let mut row = Resource::clone(row);

@@ -1,21 +1,22 @@
 //! The document at `/version`.
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::release::Release;
 
-/// The Kubernetes version whose API is served; clients decide by it what they may use.
-pub const KUBERNETES_VERSION: &str = "v1.36.2";
+/// The Kubernetes version whose API is served by default; clients decide by it what they may use.
+pub const KUBERNETES_VERSION: &str = Release::DEFAULT.git_version();
 
 /// Version fields are those of Kubernetes, because clients parse them. Build fields describe this
 /// server.
-pub(super) fn version() -> Value {
+pub(super) fn version(release: Release) -> Value {
     json!({
         "major": "1",
-        "minor": "36",
+        "minor": release.minor().to_string(),
         "emulationMajor": "1",
-        "emulationMinor": "36",
+        "emulationMinor": release.minor().to_string(),
         "minCompatibilityMajor": "1",
-        "minCompatibilityMinor": "35",
-        "gitVersion": KUBERNETES_VERSION,
+        "minCompatibilityMinor": (release.minor() - 1).to_string(),
+        "gitVersion": release.git_version(),
         "gitCommit": concat!("mainstay-", env!("CARGO_PKG_VERSION")),
         "gitTreeState": "clean",
         "buildDate": "1970-01-01T00:00:00Z",

@@ -13,6 +13,7 @@ use http::{HeaderValue, Request};
 use http_body::Body;
 use http_body_util::BodyExt as _;
 use mainstay_engine::runtime::timer;
+use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
@@ -177,7 +178,9 @@ where
     call.trail.decided(&decision);
     authz::judge(&user, &attributes, &decision)?;
     if proxy::is_connection(&call.info) {
-        if proxy::needs_create(&call.info) {
+        if proxy::needs_create(&call.info)
+            && call.gates().has(feature!(AuthorizePodWebsocketUpgradeCreatePermission))
+        {
             let create = authz::Attributes { verb: "create", ..attributes };
             authorization.authorize(&user, &create).await?;
         }

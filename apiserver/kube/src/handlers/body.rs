@@ -9,6 +9,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, object};
 
 use super::ResourceRequest;
+use crate::catalog::fields::strict_errors;
 use crate::encoding::BodyFormat;
 use crate::limits::INLINE_BODY_BYTES;
 use crate::write_context::WriteContext;
@@ -58,7 +59,13 @@ impl ResourceRequest<'_> {
                     decoded => decoded,
                 }
             });
-        let decoded = decoding.await.map_err(|error| ApiError::bad_request(error.to_string()))?;
+        let mut decoded =
+            decoding.await.map_err(|error| ApiError::bad_request(error.to_string()))?;
+        if let Some((filters, sent)) =
+            self.target.entry.filters.as_ref().zip(decoded.value.as_object_mut())
+        {
+            decoded.strict_errors.extend(strict_errors(filters.unknown.apply(type_id, sent, None)));
+        }
         self.read(kind, context, decoded)
     }
 

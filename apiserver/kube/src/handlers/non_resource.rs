@@ -89,6 +89,10 @@ fn issuer(kube: &Kube, call: &RequestContext) -> HttpResponse {
     response
 }
 
+fn builtin_open_api(kube: &Kube) -> &'static OpenApi {
+    OpenApi::of(&kube.api.runtime_config, &kube.api.features.gates)
+}
+
 /// `/openapi/v2`
 async fn swagger(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let (form, content_type) = match accepted(call, &SWAGGER_PROTOBUF_TYPES) {
@@ -96,15 +100,14 @@ async fn swagger(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, Api
         Some(_) => (Form::Protobuf, SWAGGER_PROTOBUF_TYPES[1]),
         None => return Err(ApiError::not_acceptable(&[JSON])),
     };
-    let document =
-        kube.custom_open_api().swagger(OpenApi::of(&kube.api.runtime_config), form).await;
+    let document = kube.custom_open_api().swagger(builtin_open_api(kube), form).await;
     Ok(with_etag(call, &document, content_type))
 }
 
 /// `/openapi/v3` and the documents below it.
 async fn openapi(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.trim_matches('/');
-    let (open_api, custom) = (OpenApi::of(&kube.api.runtime_config), kube.custom_open_api());
+    let (open_api, custom) = (builtin_open_api(kube), kube.custom_open_api());
     let (document, content_type) = match path.strip_prefix("openapi/v3/") {
         _ if path == "openapi/v3" => {
             let index = Document::json(&open_api.index(&custom.hashes()));

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
+use mainstay_machinery::release::Release;
 
 use crate::catalog::Entry;
 
@@ -77,6 +78,10 @@ pub(crate) fn field_filter(entry: &Entry, subresource: &str) -> &'static FieldFi
         ]
     });
     let [no_spec, nor_labels, nor_owners, nor_metadata] = &*FILTERS;
+    // Before 1.35, a write to a ServiceCIDR's status owns the metadata that it cannot change.
+    if entry.features.gates.release() < Release::new(35) && entry.resource.kind == "ServiceCIDR" {
+        return no_spec;
+    }
     match protected(entry) {
         Protected::Nothing => no_spec,
         Protected::Labels => nor_labels,

@@ -30,6 +30,9 @@ impl GenericRegistry {
         mut object: Object,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
+        let unknown =
+            target.entry.check_body(&mut object, None, context.options.field_validation)?;
+        unknown.into_iter().for_each(|warning| context.warnings.add(warning));
         check_namespace(target, &mut object)?;
         crate::metadata::new_object::wipe_new(&mut object);
         warn_of_repeated_owners(&mut object, context);
@@ -113,10 +116,11 @@ impl GenericRegistry {
         if entry.strategy.generation && !entry.strategy.generation_begins_unset {
             object::metadata_mut(&mut object).insert("generation", 1.into());
         }
+        entry.drop_disabled(&mut object, None);
         entry.features.apply_to(|| (entry.strategy.prepare_create)(&mut object));
         super::lifecycle::of(entry).prepare_create(&mut object, context);
         // kube-apiserver applies defaults again when it decodes what it stored.
-        (entry.strategy.defaults)(&mut object);
+        entry.set_defaults(&mut object);
         entry.canonicalize_to_store(&mut object);
         self.allocator.prepare(entry, &mut object, None).await?;
         let plural = entry.resource.plural.as_str();
@@ -135,6 +139,7 @@ impl GenericRegistry {
             errors = metadata::validate(&object, entry.resource.namespaced, names::path_segment);
         }
         if !errors.is_empty() {
+            entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&object), &name, &errors));
         }
         check_custom(target, &object)?;
@@ -189,7 +194,8 @@ impl GenericRegistry {
 
 fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<FieldError> {
     let entry = &target.entry;
-    let mut errors = crate::metadata::new_object::validate_new(object, entry);
+    let mut errors =
+        entry.features.apply_to(|| crate::metadata::new_object::validate_new(object, entry));
     entry.features.apply_to(|| {
         errors.extend((entry.strategy.validate)(object));
         errors.extend((entry.strategy.validate_new)(object));

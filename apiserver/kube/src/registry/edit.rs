@@ -183,7 +183,12 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
         let mut new = match edit {
-            Edit::Replace(object) => return Ok(object.clone()),
+            Edit::Replace(object) => {
+                let (mut new, validation) = (object.clone(), context.options.field_validation);
+                let unknown = target.entry.check_body(&mut new, Some(old), validation)?;
+                unknown.into_iter().for_each(|warning| context.warnings.add(warning));
+                return Ok(new);
+            }
             Edit::Patch(patch) => GenericRegistry::patched(target, patch, old, context)?,
             Edit::Apply(applied) => {
                 GenericRegistry::applied(target, versions, Some(old), applied, context)?
@@ -203,6 +208,9 @@ impl GenericRegistry {
     ) -> Result<Object, ApiError> {
         let merged =
             managed::apply_across(target.entry.schema(), target, versions, live, applied, context)?;
+        if let Some(applied) = applied.as_object() {
+            target.entry.check_applied(applied, live)?;
+        }
         GenericRegistry::read_applied(target, merged, context)
     }
 
@@ -259,9 +267,11 @@ pub(super) fn check_uid(
 ) -> Result<(), ApiError> {
     let uid = object::uid(new);
     if !uid.is_empty() && uid != object::uid(old) {
-        // kube-apiserver checks a dry run before it adds the storage prefix.
+        // From 1.35, kube-apiserver checks a dry run before it adds the storage prefix.
+        let is_bare =
+            context.options.dry_run && target.entry.features.gates.release().minor() >= 35;
         let key = target.key();
-        let key = key.strip_prefix("/registry").filter(|_| context.options.dry_run).unwrap_or(&key);
+        let key = key.strip_prefix("/registry").filter(|_| is_bare).unwrap_or(&key);
         let reason = format!(
             "StorageError: invalid object, Code: 4, Key: {key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: {uid}, UID in object meta: {}",
             object::uid(old)

@@ -90,7 +90,10 @@ impl GenericRegistry {
         }
         let decoded = target.entry.decode_tree(&tree);
         let decoded = decoded.map_err(|problem| no_object(&formatted(), &problem))?;
-        let problems: Vec<&String> = patch.problems.iter().chain(&decoded.strict_errors).collect();
+        let mut new = into_object(decoded.value);
+        let unknown = target.entry.drop_unknown(&mut new, Some(old));
+        let problems: Vec<&String> =
+            patch.problems.iter().chain(&decoded.strict_errors).chain(&unknown).collect();
         match context.options.field_validation {
             FieldValidation::Strict if !problems.is_empty() => {
                 let list: Vec<&str> = problems.iter().map(|text| text.as_str()).collect();
@@ -102,7 +105,7 @@ impl GenericRegistry {
             }
             _ => {}
         }
-        Ok(target.entry.completed_for(&target.subresource, into_object(decoded.value)))
+        Ok(target.entry.completed_for(&target.subresource, new))
     }
 }
 

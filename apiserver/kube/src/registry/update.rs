@@ -171,6 +171,7 @@ impl GenericRegistry {
             errors = access.into_iter().chain(Box::pin(denied).await).chain(errors).collect();
         }
         if !errors.is_empty() {
+            entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
         }
         let warnings = match target.subresource.as_str() {
@@ -179,6 +180,12 @@ impl GenericRegistry {
             _ => Vec::new(),
         };
         warnings.into_iter().for_each(|warning| context.warnings.add(warning));
+        if let Some(warning) = entry.removal_warning(&new, old) {
+            if !context.options.dry_run {
+                tracing::warn!(key = target.key(), user = context.user.name, "{warning}");
+            }
+            context.warnings.add(warning);
+        }
         let empty = Object::new();
         let before = object::metadata(old).unwrap_or(&empty);
         object::copy_field(before, object::metadata_mut(&mut new), "resourceVersion");
@@ -207,6 +214,7 @@ impl GenericRegistry {
         if is_counted_first {
             set_generation(target, &mut new, old);
         }
+        entry.drop_disabled(&mut new, Some(old));
         entry.features.apply_to(|| match target.subresource.as_str() {
             "status" => {
                 (entry.strategy.prepare_status_update)(&mut new, old);
@@ -239,6 +247,7 @@ impl GenericRegistry {
         errors.extend(of_change.iter().cloned());
         if entry.strategy.metadata_rules != MetadataRules::None {
             errors.extend(of_change);
+            // Names are held to the rule of the default release, which accepts those of the older ones.
             errors.extend(crate::metadata::new_object::validate_new(new, entry));
         }
         entry.features.apply_to(|| match target.subresource.as_str() {

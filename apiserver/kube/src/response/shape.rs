@@ -190,7 +190,7 @@ fn table(
     let columns = match (context.with_columns, &context.entry.custom) {
         (false, _) => Value::Null,
         (true, Some(custom)) if !context.is_scale() => crd::columns::definitions(&custom.columns),
-        (true, _) => table::column_definitions(group, plural),
+        (true, _) => context.entry.features.apply_to(|| table::column_definitions(group, plural)),
     };
     let table = head("Table", version.group_version(), metadata);
     with(with(table, "columnDefinitions", columns), "rows", rows.into())
@@ -200,7 +200,10 @@ fn table(
 pub(crate) fn row_cells(context: &ShapeContext<'_>, object: &Object) -> Vec<RowCell> {
     match &context.entry.custom {
         Some(custom) if !context.is_scale() => crd::columns::row_cells(&custom.columns, object),
-        _ => table::row_cells(context.subject.group, context.subject.plural, object),
+        _ => context
+            .entry
+            .features
+            .apply_to(|| table::row_cells(context.subject.group, context.subject.plural, object)),
     }
 }
 

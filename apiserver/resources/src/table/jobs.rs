@@ -7,6 +7,7 @@ use mainstay_machinery::object::Object;
 
 use super::nodes::condition;
 use super::{RowCell, duration_text};
+use crate::changes;
 
 /// The Job's status: the first of these states that applies.
 pub(super) fn status(object: &Object) -> Value {
@@ -19,7 +20,7 @@ pub(super) fn status(object: &Object) -> Value {
         (object::is_being_deleted(object), "Terminating"),
         (holds("Suspended"), "Suspended"),
         (holds("FailureTarget"), "FailureTarget"),
-        (holds("SuccessCriteriaMet"), "SuccessCriteriaMet"),
+        (holds("SuccessCriteriaMet") && changes::TABLE_DETAILS.applies(), "SuccessCriteriaMet"),
     ];
     states.iter().find(|(holds, _)| *holds).map_or("Running", |(_, status)| *status).into()
 }

@@ -7,9 +7,11 @@ use std::sync::LazyLock;
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::release::Releases;
 
 use super::RowCell;
 use super::cells::{self, AgeFunction, CellFunction};
+use crate::Features;
 use crate::selector_text;
 
 const COLUMNS: &str = include_str!("columns.txt");
@@ -41,6 +43,7 @@ struct Column {
     priority: u32,
     description: Description,
     cell: Cell,
+    releases: Releases,
 }
 
 #[derive(Debug)]
@@ -87,13 +90,19 @@ impl Layouts {
 }
 
 impl Layout {
+    /// The columns of the caller's release.
+    fn columns(&self) -> impl Iterator<Item = &Column> {
+        let release = Features::of_caller().gates.release();
+        self.columns.iter().filter(move |column| column.releases.contains(release))
+    }
+
     pub(super) fn column_definitions(&self) -> Value {
-        let visible = self.columns.iter().filter(|column| !column.name.is_empty());
+        let visible = self.columns().filter(|column| !column.name.is_empty());
         visible.map(Column::definition).collect()
     }
 
     pub(super) fn cells(&self, object: &Object) -> Vec<RowCell> {
-        self.columns.iter().map(|column| column.cell.of(object)).collect()
+        self.columns().map(|column| column.cell.of(object)).collect()
     }
 }
 
@@ -192,6 +201,10 @@ fn parse_column(line: &'static str) -> Result<Column, String> {
         "Age" => AGE_LINE,
         line => line,
     };
+    let (line, releases) = match line.rsplit_once(" in=") {
+        Some((line, releases)) => (line, releases.parse()?),
+        None => (line, Releases::ALL),
+    };
     let parts: Vec<&str> = line.split('|').map(str::trim).collect();
     let [name, kind, description, cell] = parts[..] else {
         return Err("a name, a type, a description and a cell are expected".to_owned());
@@ -203,7 +216,7 @@ fn parse_column(line: &'static str) -> Result<Column, String> {
         return Err(format!("{kind:?} is not a type"));
     }
     let description = parse_description(description)?;
-    Ok(Column { name, kind, format, priority, description, cell: parse_cell(cell)? })
+    Ok(Column { name, kind, format, priority, description, releases, cell: parse_cell(cell)? })
 }
 
 fn parse_description(text: &'static str) -> Result<Description, String> {

@@ -94,7 +94,7 @@ mod tests {
     #[test]
     fn every_column_is_described() {
         // Versions that are off by default have no field descriptions.
-        for row in Schema::builtin().resources().iter().filter(|row| !row.on_request) {
+        for row in Schema::builtin().resources().iter().filter(|row| row.served) {
             for column in columns_of(&row.group, &row.plural) {
                 // kube-apiserver has no description for these either.
                 let bare = ["Handler", "BinaryVersion", "EmulationVersion"];

@@ -1,5 +1,6 @@
 //! Table cells of Nodes and ComponentStatuses.
 
+use crate::changes;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -70,6 +71,7 @@ pub(super) fn kernel(node: &Object) -> Value {
     let version = Some(info("kernelVersion")).filter(|version| !version.is_empty());
     match (version.unwrap_or("<unknown>"), info("architecture")) {
         (version, "") => version.into(),
+        (version, _) if !changes::TABLE_DETAILS.applies() => version.into(),
         (version, architecture) => format!("{version} ({architecture})").into(),
     }
 }

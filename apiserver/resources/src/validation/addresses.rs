@@ -2,7 +2,10 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use mainstay_machinery::feature;
+
 use super::field_ref::{Errors, FieldRef};
+use crate::features::is_on;
 
 pub const ADDRESS: &str = "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)";
 const RANGE: &str = "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
@@ -34,7 +37,14 @@ pub(super) fn parse_range_leniently(text: &str) -> Option<(IpAddr, u32)> {
 }
 
 /// Requires an address without leading zeros. IPv6 may be in any notation.
+/// Without the StrictIPCIDRValidation gate, any address that can be parsed is accepted.
 pub fn lenient_address(field: &FieldRef<'_>, errors: &mut Errors) {
+    if parse_leniently(field.text()).is_none() || is_on(feature!(StrictIPCIDRValidation)) {
+        unambiguous_address(field, errors);
+    }
+}
+
+fn unambiguous_address(field: &FieldRef<'_>, errors: &mut Errors) {
     let text = field.text();
     let Some(address) = parse_leniently(text) else {
         errors.push(field.invalid_text(ADDRESS));
@@ -51,7 +61,7 @@ pub fn lenient_address(field: &FieldRef<'_>, errors: &mut Errors) {
 /// Requires an address in canonical form.
 pub fn strict_address(field: &FieldRef<'_>, errors: &mut Errors) {
     let before = errors.len();
-    lenient_address(field, errors);
+    unambiguous_address(field, errors);
     let text = field.text();
     let address = parse_leniently(text).filter(|address| address.to_string() != text);
     if let Some(address) = address.filter(|_| errors.len() == before) {
@@ -60,7 +70,14 @@ pub fn strict_address(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires a CIDR without leading zeros or host bits. IPv6 may be in any notation.
+/// Without the StrictIPCIDRValidation gate, any CIDR that can be parsed is accepted.
 pub fn lenient_range(field: &FieldRef<'_>, errors: &mut Errors) {
+    if parse_range_leniently(field.text()).is_none() || is_on(feature!(StrictIPCIDRValidation)) {
+        unambiguous_range(field, errors);
+    }
+}
+
+fn unambiguous_range(field: &FieldRef<'_>, errors: &mut Errors) {
     let text = field.text();
     let Some((address, bits)) = parse_range_leniently(text) else {
         errors.push(field.invalid_text(RANGE));
@@ -148,7 +165,7 @@ fn masked(address: IpAddr, bits: u32) -> IpAddr {
 /// Requires a CIDR in canonical form.
 pub fn strict_range(field: &FieldRef<'_>, errors: &mut Errors) {
     let before = errors.len();
-    lenient_range(field, errors);
+    unambiguous_range(field, errors);
     let range = parse_range_leniently(field.text());
     let range = range.map(|(address, bits)| format!("{address}/{bits}"));
     let range = range.filter(|range| errors.len() == before && range != field.text());

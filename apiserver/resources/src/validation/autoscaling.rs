@@ -1,10 +1,13 @@
 //! Validation of HorizontalPodAutoscalers.
 
+use mainstay_machinery::feature;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
 use super::field_ref::{Errors, FieldRef};
 use super::{common, compute};
+use crate::changes;
+use crate::features::is_on;
 
 const SOURCES: [&str; 5] = ["ContainerResource", "External", "Object", "Pods", "Resource"];
 const MAX_PERIOD_SECONDS: i64 = 1800;
@@ -27,10 +30,14 @@ fn autoscaler(object: &Object, has_old_target: bool) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let (least, most) = (spec.child("minReplicas"), spec.child("maxReplicas"));
-    if least.number().is_some_and(|number| number < 1) {
-        errors.push(least.invalid("must be greater than or equal to 1"));
+    let lowest = i64::from(!is_on(feature!(HPAScaleToZero)));
+    if least.number().is_some_and(|number| number < lowest) {
+        errors.push(least.invalid(format!("must be greater than or equal to {lowest}")));
     }
     match most.number_or_zero() {
+        ..=0 if !changes::DECLARATIVE_ERRORS.applies() => {
+            errors.push(most.invalid_number("must be greater than 0"));
+        }
         0 => errors.push(most.required("must be set and greater than 0")),
         number if number < 0 => {
             errors.push(most.invalid("must be greater than or equal to 1"));

@@ -3,12 +3,14 @@
 use std::collections::HashSet;
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
 
 use super::field_ref::{Errors, FieldRef};
 use super::{common, cron, job_status, pods, selectors};
+use crate::features::is_on;
 
 const ACTIONS: [&str; 4] = ["Count", "FailIndex", "FailJob", "Ignore"];
 const OPERATORS: [&str; 2] = ["In", "NotIn"];
@@ -384,7 +386,11 @@ fn template_change(new: &Object, old: &Object, errors: &mut Errors) {
             value => target.insert(name, value.clone()),
         };
     };
-    if is_mutable {
+    let may_schedule_anew = match is_on(feature!(MutableSchedulingDirectivesForSuspendedJobs)) {
+        true => is_mutable,
+        false => suspended && !status.child("startTime").is_set(),
+    };
+    if may_schedule_anew {
         let metadata = template.child("metadata");
         if let Some(own) = expected_template.get_mut("metadata") {
             take(own, &metadata, "annotations");
@@ -397,7 +403,7 @@ fn template_change(new: &Object, old: &Object, errors: &mut Errors) {
             take_node_affinity(own, &template.child("spec"));
         }
     }
-    if !suspended || !is_mutable {
+    if !is_mutable || !is_on(feature!(MutablePodResourcesForSuspendedJobs)) {
         let old = FieldRef::at(template.path(), &expected_template);
         common::immutable_formatted("core.PodTemplateSpec", &template, &old, errors);
         return;

@@ -9,6 +9,7 @@ use mainstay_machinery::{go_format, names, object};
 
 use super::field_ref::{Errors, FieldRef};
 use super::{addresses, common, compute, networking, scheduling, selectors};
+use crate::changes;
 
 const MAX_PRIORITY: i64 = 1_000_000_000;
 const SYSTEM: &str = "system-";
@@ -119,13 +120,24 @@ fn namespace_finalizer(finalizer: &FieldRef<'_>, errors: &mut Errors) {
 
 pub fn runtime_class(class: &Object) -> Errors {
     let mut errors = Errors::new();
-    common::required_name(&FieldRef::of(class, "handler"), names::dns_label, &mut errors);
+    let (handler, is_declarative) =
+        (FieldRef::of(class, "handler"), changes::DECLARATIVE_ERRORS.applies());
+    match is_declarative {
+        true => common::required_name(&handler, names::dns_label, &mut errors),
+        false => common::named(&handler, names::dns_label, &mut errors),
+    }
     let fixed = FieldRef::of(class, "overhead").child("podFixed");
     compute::overhead(&fixed, "overhead", &mut errors);
     let class_scheduling = FieldRef::of(class, "scheduling");
     selectors::labels(&class_scheduling.child("nodeSelector"), &mut errors);
     let list = class_scheduling.child("tolerations");
-    scheduling::tolerations(&list, &mut errors);
+    match is_declarative {
+        true => scheduling::tolerations(&list, &mut errors),
+        false => scheduling::tolerations(
+            &list.with_path(format!("{}.tolerations", list.path())),
+            &mut errors,
+        ),
+    }
     let mut seen = HashSet::new();
     for toleration in list.items() {
         if !seen.insert(scheduling::toleration_identity(&toleration)) {

@@ -3,14 +3,19 @@
 use std::collections::HashSet;
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 use mainstay_machinery::names;
 use mainstay_machinery::status::FieldError;
 
 use super::field_ref::{Errors, FieldRef};
 use super::volumes::Volumes;
 use super::{common, compute, environment, security};
+use crate::changes;
+use crate::features::is_on;
 
 pub const PROTOCOLS: [&str; 3] = ["SCTP", "TCP", "UDP"];
+const RULES_OF_SIDECAR: &str =
+    "restartPolicyRules are not allowed for init containers with restart policy Always";
 const RULES_WITHOUT_POLICY: &str = "must specify restartPolicy when restart rules are used";
 const FORBIDDEN_FOR_INIT: &str = "may not be set for init containers without restartPolicy=Always";
 const LINUX_SIGNALS: &str = "ABRT ALRM BUS CHLD CLD CONT FPE HUP ILL INT IO IOT KILL PIPE POLL PROF PWR QUIT RTMAX RTMIN SEGV STKFLT STOP SYS TERM TRAP TSTP TTIN TTOU URG USR1 USR2 VTALRM WINCH XCPU XFSZ";
@@ -61,9 +66,15 @@ pub fn init_containers(
     for container in field_ref.items() {
         common_rules(&container, pod, errors);
         let policy = container.child("restartPolicy");
-        if policy.is_set() {
+        let rules = container.child("restartPolicyRules");
+        if policy.text() == "Always"
+            && !rules.is_empty()
+            && !is_on(feature!(RestartAllContainersOnContainerExits))
+        {
+            errors.push(rules.forbidden(RULES_OF_SIDECAR));
+        } else if policy.is_set() {
             restart_policy(&container, errors);
-        } else if !container.child("restartPolicyRules").is_empty() {
+        } else if !rules.is_empty() {
             errors.push(policy.required(RULES_WITHOUT_POLICY));
         }
         let name = container.child("name");
@@ -86,7 +97,7 @@ pub fn init_containers(
         }
         for policy in container.child("resizePolicy").items() {
             let restart = policy.child("restartPolicy");
-            if restart.text() == "RestartContainer" {
+            if restart.text() == "RestartContainer" && changes::INIT_RESIZE_POLICY.applies() {
                 let detail = "must not be set to 'RestartContainer' for non-sidecar initContainers";
                 errors.push(restart.invalid(detail));
             }
@@ -237,7 +248,11 @@ fn restart_policy(container: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(rules.too_many(MAX_RESTART_RULES));
     }
     for rule in rules.items() {
-        common::listed(&rule.child("action"), &["Restart", "RestartAllContainers"], errors);
+        let actions: &[&str] = match is_on(feature!(RestartAllContainersOnContainerExits)) {
+            true => &["Restart", "RestartAllContainers"],
+            false => &["Restart"],
+        };
+        common::listed(&rule.child("action"), actions, errors);
         let codes = rule.child("exitCodes");
         if !codes.is_set() {
             errors.push(codes.required("must be specified"));

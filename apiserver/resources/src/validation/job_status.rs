@@ -9,6 +9,7 @@ use mainstay_machinery::status::{FieldError, quoted};
 
 use super::common;
 use super::field_ref::{Errors, FieldRef};
+use crate::changes;
 
 /// Whether the condition of this type is true.
 pub fn is_true(status: &FieldRef<'_>, kind: &str) -> bool {
@@ -270,7 +271,12 @@ fn monotonic(
     let started = before.status.child("startTime").is_set();
     if changed("startTime") && started && !resumes && !spec.child("suspend").is_true() {
         let detail = "field is immutable for unsuspended job once set";
-        errors.push(status.child("startTime").invalid(detail));
+        errors.push(match changes::DECLARATIVE_ERRORS.applies() {
+            true => status.child("startTime").invalid(detail),
+            false => status
+                .child("startTime")
+                .required("startTime cannot be removed for unsuspended job"),
+        });
     }
     if before.succeeded && !now.succeeded {
         let detail = "cannot disable the SuccessCriteriaMet=True condition";

@@ -124,7 +124,7 @@ fn backend(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 fn service_backend(field: &FieldRef<'_>, service: &FieldRef<'_>, errors: &mut Errors) {
-    common::required_name(&service.child("name"), names::dns_label, errors);
+    common::required_name(&service.child("name"), crate::services::name_rule, errors);
     let port = service.child("port");
     let (name, number) = (port.child("name"), port.child("number"));
     match (!name.is_empty(), number.number_or_zero() != 0) {

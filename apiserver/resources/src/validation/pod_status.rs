@@ -3,9 +3,11 @@
 use std::collections::HashSet;
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 
 use super::field_ref::{Errors, FieldRef};
 use super::{addresses, annotations, common};
+use crate::features::is_on;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
@@ -76,7 +78,8 @@ fn nominated_node(
         return;
     }
     common::named(&node, names::dns_subdomain, errors);
-    if !spec.child("nodeName").is_empty() {
+    if !spec.child("nodeName").is_empty() && is_on(feature!(ClearingNominatedNodeNameAfterBinding))
+    {
         errors.push(node.forbidden("may not be set on pods that are already bound to a node"));
     }
 }
@@ -125,7 +128,9 @@ fn transitions(
             continue;
         }
         let code = end["exitCode"].as_i64().unwrap_or(0);
-        let container = find(&spec.child(containers), name);
+        // Without restart rules, the pod's policy also holds for a container that the spec lacks.
+        let unlisted = (!is_on(feature!(ContainerRestartRules))).then_some(&Value::Null);
+        let container = find(&spec.child(containers), name).or(unlisted);
         let is_allowed = containers != "ephemeralContainers"
             && (may_restart_all(spec) || container.is_some_and(|one| restarts(one, spec, code)));
         if !is_allowed {

@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, object};
@@ -10,6 +11,7 @@ use mainstay_machinery::{go_format, object};
 use super::field_ref::{Errors, FieldRef};
 use super::scheduling::toleration_identity;
 use super::{annotations, common, pods};
+use crate::features::is_on;
 
 const MUTABLE_FIELDS: &str = "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
 const CONTAINERS: [&str; 2] = ["containers", "initContainers"];
@@ -225,13 +227,23 @@ pub fn resize(new: &Object, old: &Object) -> Errors {
             .push(FieldError::forbidden("spec", "Pod running on node without support for resize"));
     }
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
+    let has_amounts = |kind: &&str| !before.descend(&["resources", kind]).is_empty();
+    if !is_on(feature!(InPlacePodLevelResourcesVerticalScaling))
+        && ["requests", "limits"].iter().any(has_amounts)
+    {
+        let detail = "resize of pods with pod-level resources is forbidden when InPlacePodLevelResourcesVerticalScalingEnabled feature gate is disabled";
+        errors.push(FieldError::forbidden("[]", detail));
+        return errors;
+    }
     whole_pod_resize(&now, &before, &mut errors);
     if !same_containers(&now, &before, &mut errors) {
         return errors;
     }
     for field in ["initContainers", "containers"] {
         for (now, before) in now.child(field).items().iter().zip(before.child(field).items()) {
-            nothing_removed(now, &before, "resource", &mut errors);
+            if field == "containers" || is_resizable(&before) {
+                nothing_removed(now, &before, "resource", &mut errors);
+            }
         }
     }
     for (now, before) in
@@ -251,8 +263,20 @@ pub fn resize(new: &Object, old: &Object) -> Errors {
     errors
 }
 
+fn is_resizable(init_container: &FieldRef<'_>) -> bool {
+    init_container.child("restartPolicy").text() == "Always"
+        || is_on(feature!(InPlacePodVerticalScalingInitContainers))
+}
+
 /// An init container that is not a sidecar can be resized only if that does not restart it.
 fn init_container_resize(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
+    if !is_resizable(now) {
+        if now.value() != before.value() {
+            let detail = "resources for non-sidecar init containers are immutable";
+            errors.push(FieldError::forbidden("spec", detail));
+        }
+        return;
+    }
     if with_old_amounts(now.value(), before.value()) != *before.value() {
         errors.push(
             now.forbidden(

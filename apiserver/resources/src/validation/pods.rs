@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
@@ -10,6 +11,7 @@ use super::containers::{self, Pod};
 use super::field_ref::{Errors, FieldRef};
 use super::volumes::Volumes;
 use super::{addresses, annotations, common, compute, scheduling, security, selectors, windows};
+use crate::features::is_on;
 use crate::quantities;
 
 const RESTART_POLICIES: [&str; 3] = ["Always", "OnFailure", "Never"];
@@ -375,7 +377,9 @@ fn host_users(spec: &FieldRef<'_>, errors: &mut Errors) {
     for (field, formatted) in
         [("hostNetwork", "hostNetwork"), ("hostPID", "HostPID"), ("hostIPC", "HostIPC")]
     {
-        if spec.child(field).is_true() {
+        let is_allowed =
+            field == "hostNetwork" && is_on(feature!(UserNamespacesHostNetworkSupport));
+        if spec.child(field).is_true() && !is_allowed {
             errors.push(spec.child(formatted).forbidden(detail));
         }
     }

@@ -20,7 +20,7 @@ const PER_VALUE: [Rule; 4] = [
 ];
 
 /// These rules do not apply to an object that already breaks them.
-const PER_OBJECT: [Rule; 14] = [
+const PER_OBJECT: [Rule; 21] = [
     ("hugepages-", "is not positive integer multiple of"),
     (".values[", "a valid label must be"),
     (".values[", "must be no more than 63"),
@@ -35,6 +35,14 @@ const PER_OBJECT: [Rule; 14] = [
     ("webhooks", "Duplicate value"),
     ("sideEffects", "supported values"),
     ("[batch.kubernetes.io/", "Required value"),
+    // What a later release, or a gate that is now off, has allowed.
+    ("restartPolicyRules", "are not allowed for init containers"),
+    ("restartPolicyRules", "Unsupported value: \"RestartAllContainers\""),
+    ("seLinuxChangePolicy", "Unsupported value: \"MountOption\""),
+    ("spec.minReplicas", "0: must be greater than or equal to 1"),
+    ("service.name", "a DNS-1035 label"),
+    ("hostNetwork", "when `hostUsers` is false"),
+    ("tolerations", "\"Lt\", \"Gt\""),
 ];
 
 /// What the stored object must break, too, for an error to be waived.

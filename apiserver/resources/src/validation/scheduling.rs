@@ -2,11 +2,14 @@
 
 use std::collections::{HashMap, HashSet};
 
+use mainstay_machinery::feature;
 use mainstay_machinery::names;
 use mainstay_machinery::status::{FieldError, quoted};
 
 use super::field_ref::{Errors, FieldRef};
 use super::{common, selectors};
+use crate::changes;
+use crate::features::is_on;
 
 const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
 const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
@@ -115,7 +118,18 @@ pub fn tolerations(field: &FieldRef<'_>, errors: &mut Errors) {
                 errors.push(operator.invalid_as(value.text(), detail));
             }
             "Exists" => {}
-            "Lt" | "Gt" => {
+            "Lt" | "Gt" if is_on(feature!(TaintTolerationComparisonOperators)) => {
+                if !value
+                    .text()
+                    .parse::<i64>()
+                    .is_ok_and(|number| number.to_string() == value.text())
+                {
+                    errors.push(
+                        value.invalid_text("must be a valid decimal integer in canonical form"),
+                    );
+                }
+            }
+            "Lt" | "Gt" if changes::TOLERATION_COMPARISONS.applies() => {
                 errors.push(operator.unsupported(&["Equal", "Exists", "Lt", "Gt"]));
             }
             _ => errors.push(operator.unsupported(&["Equal", "Exists"])),

@@ -2,11 +2,14 @@
 
 use std::collections::HashSet;
 
+use mainstay_machinery::feature;
+
 use super::field_ref::{Errors, FieldRef};
 use super::{common, windows};
 use crate::Features;
 #[doc(hidden)]
 pub use crate::compat::refuse_privileged;
+use crate::features::is_on;
 
 const MAX_ID: i64 = i32::MAX as i64;
 const PROFILES: [&str; 3] = ["Localhost", "RuntimeDefault", "Unconfined"];
@@ -76,8 +79,9 @@ pub fn pod(spec: &FieldRef<'_>, errors: &mut Errors) {
     let policy = field_ref.child("supplementalGroupsPolicy");
     common::one_of_if_set(&policy, &["Merge", "Strict"], errors);
     let policy = field_ref.child("seLinuxChangePolicy");
-    // The SELinuxMount gate is off.
-    common::one_of_if_set(&policy, &["Recursive"], errors);
+    let policies: &[&str] =
+        if is_on(feature!(SELinuxMount)) { &["MountOption", "Recursive"] } else { &["Recursive"] };
+    common::one_of_if_set(&policy, policies, errors);
 }
 
 fn is_sysctl(name: &str) -> bool {

@@ -5,6 +5,7 @@ mod ports;
 mod templates;
 mod volumes;
 
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::schema::quantity::Quantity;
@@ -12,6 +13,8 @@ use mainstay_machinery::{names, object};
 
 use super::validation::addresses;
 use super::validation::field_ref::FieldRef;
+use crate::changes;
+use crate::features::is_on;
 
 const POD_NAMES: &str = "metadata.name: this is used in Pod names and hostnames, which can result in surprising behavior; a DNS label is recommended";
 const HOSTNAME: &str = "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended";
@@ -50,7 +53,9 @@ pub fn of(row: &Resource, object: &Object, old: Option<&Object>) -> Vec<String> 
         ("", "persistentvolumes") => volumes::persistent(&metadata, &spec),
         ("", "persistentvolumeclaims") => volumes::claim(&metadata, &spec),
         ("", "resourcequotas") if old.is_none() => quota(&spec.child("hard")),
-        ("admissionregistration.k8s.io", _) if object::name(object).ends_with(STATIC_SUFFIX) => {
+        ("admissionregistration.k8s.io", _)
+            if object::name(object).ends_with(STATIC_SUFFIX) && changes::STATIC_NAMES.applies() =>
+        {
             vec![format!(
                 "metadata.name: names ending with \"{STATIC_SUFFIX}\" are reserved for static manifest-based configurations and cannot be managed via the API"
             )]
@@ -183,7 +188,7 @@ fn service(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
         }
     }
     outside.items().iter().filter_map(addresses::warning).for_each(|text| warn(&text));
-    if !outside.is_empty() && !is_headless && !is_name {
+    if !outside.is_empty() && !is_headless && !is_name && changes::SERVICE_DEPRECATIONS.applies() {
         warn("spec.externalIPs is deprecated and may no longer be implemented in some clusters");
     }
     addresses::warning(&spec.child("loadBalancerIP")).iter().for_each(|text| warn(text));
@@ -196,7 +201,9 @@ fn service(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     if !is_name && !spec.child("externalName").is_empty() {
         warn("spec.externalName is ignored when spec.type is not \"ExternalName\"");
     }
-    if spec.child("trafficDistribution").text() == "PreferClose" {
+    if spec.child("trafficDistribution").text() == "PreferClose"
+        && changes::SERVICE_DEPRECATIONS.applies()
+    {
         warn("spec.trafficDistribution: \"PreferClose\" is deprecated; use \"PreferSameZone\"");
     }
     warnings
@@ -325,7 +332,12 @@ fn csi_driver(spec: &FieldRef<'_>, old: Option<&Object>) -> Vec<String> {
         object::same(object::at(old, &["spec", "tokenRequests"]), Some(requests.value()))
     });
     let is_set = spec.child("serviceAccountTokenInSecrets").is_set();
-    if requests.is_empty() || is_same || is_set { Vec::new() } else { vec![TOKENS.to_owned()] }
+    let is_offered = is_on(feature!(CSIServiceAccountTokenSecrets));
+    if requests.is_empty() || is_same || is_set || !is_offered {
+        Vec::new()
+    } else {
+        vec![TOKENS.to_owned()]
+    }
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ mod controllers;
 mod heartbeats;
 mod nodes;
 mod published;
+mod releases;
 mod requests;
 mod resource_rules;
 mod service_ranges;

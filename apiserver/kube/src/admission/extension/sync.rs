@@ -36,9 +36,8 @@ impl Admission {
     /// Watches the configuration until shutdown.
     pub(crate) async fn sync_extensions(&self, shutdown: &Shutdown) {
         // Requests must not wait for a resource that `--runtime-config` disables.
-        for plural in PLURALS
-            .iter()
-            .filter(|plural| self.lister.catalog().entry(GROUP, "v1", plural).is_none())
+        for plural in
+            PLURALS.iter().filter(|plural| self.lister.catalog().preferred(GROUP, plural).is_none())
         {
             self.extensions.set(plural, &[]);
         }

@@ -3,14 +3,16 @@
 mod relations;
 pub(crate) mod volumes;
 
-use std::sync::LazyLock;
+use std::sync::OnceLock;
 
 use mainstay_gate::User;
-use mainstay_machinery::gates::{Gate, Gates};
+use mainstay_machinery::feature;
+use mainstay_machinery::gates::Gates;
+use mainstay_machinery::release::Release;
 use mainstay_machinery::request::field_selector::FieldSelector;
 
 use super::rule::Rule;
-use super::{Attributes, Authorization, bootstrap_objects};
+use super::{Attributes, Authorization, bootstrap_objects_with};
 
 pub(crate) use relations::Related;
 
@@ -53,10 +55,11 @@ impl Authorization {
         if node.is_empty() {
             return Err(format!("unknown node for user {NODE_PREFIX:?}"));
         }
-        match precheck(node, request, self.lister.catalog().gates) {
+        let gates = self.lister.catalog().gates;
+        match precheck(node, request, gates) {
             Precheck::Allow => Ok(()),
             Precheck::Refuse(reason) => Err(reason),
-            Precheck::FixedRules => fixed_rules(request),
+            Precheck::FixedRules => fixed_rules(request, gates.release()),
             Precheck::Related if request.name.is_empty() => Err("No Object name found".to_owned()),
             Precheck::Related => {
                 match relations::is_related(&*self.lister, &self.authorizers, node, request).await {
@@ -118,7 +121,8 @@ fn precheck(node: &str, request: &Attributes<'_>, gates: Gates) -> Precheck {
         ("resource.k8s.io", "resourceslices") => slices(node, request),
         ("certificates.k8s.io", "podcertificaterequests") => pod_certificates(node, request, gates),
         ("certificates.k8s.io", "clustertrustbundles")
-            if gates.is_on(Gate::ClusterTrustBundleProjection) && READS.contains(&request.verb) =>
+            if gates.has(feature!(ClusterTrustBundleProjection))
+                && READS.contains(&request.verb) =>
         {
             Precheck::Allow
         }
@@ -207,7 +211,7 @@ fn selects_node(fields: &str, node: &str) -> bool {
 
 fn pod_certificates(node: &str, request: &Attributes<'_>, gates: Gates) -> Precheck {
     match request.verb {
-        _ if !gates.is_on(Gate::PodCertificateRequest) => refuse(""),
+        _ if !gates.has(feature!(PodCertificateRequest)) => refuse(""),
         _ if !request.subresource.is_empty() => {
             refuse("nodes may not access the status subresource of PodCertificateRequests")
         }
@@ -223,15 +227,17 @@ fn pod_certificates(node: &str, request: &Attributes<'_>, gates: Gates) -> Prech
 
 /// Applies the default rules of the `system:node` role. Editing the stored role does not change
 /// what kubelets may do.
-fn fixed_rules(request: &Attributes<'_>) -> Result<(), String> {
-    static RULES: LazyLock<Vec<Rule>> = LazyLock::new(|| {
-        let role = bootstrap_objects().into_iter().find(|object| {
+fn fixed_rules(request: &Attributes<'_>, release: Release) -> Result<(), String> {
+    static RULES: [OnceLock<Vec<Rule>>; Release::COUNT] =
+        [const { OnceLock::new() }; Release::COUNT];
+    let rules = RULES[release.index()].get_or_init(|| {
+        let role = bootstrap_objects_with(&Gates::of(release)).into_iter().find(|object| {
             object["kind"] == "ClusterRole" && object["metadata"]["name"] == "system:node"
         });
         let role = role.expect("system:node is a default role");
         Rule::read_all(role["rules"].as_array().expect("system:node has rules"))
     });
-    if RULES.iter().any(|rule| rule.allows(request)) { Ok(()) } else { Err(String::new()) }
+    if rules.iter().any(|rule| rule.allows(request)) { Ok(()) } else { Err(String::new()) }
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use futures_util::future::{FutureExt as _, LocalBoxFuture, Shared};
 use mainstay_engine::runtime::blocking;
 use mainstay_json::{Map, Value};
+use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 
 use super::{Document, Form, OpenApi, custom_schema, document, hash_of_text, paths, schemas};
@@ -197,7 +198,7 @@ fn swagger(contents: &[Content], builtin: &OpenApi, form: Form) -> Document {
         return builtin.swagger(form).clone();
     }
     let custom = contents.iter().map(|content| make(content, true));
-    Document::new(Bytes::from(form.write(builtin.documents().chain(custom))))
+    Document::new(Bytes::from(form.write(builtin.release, builtin.documents().chain(custom))))
 }
 
 fn make(content: &Content, for_v2: bool) -> Value {
@@ -243,7 +244,7 @@ fn with_schemas(paths: Value, own: Map) -> Value {
     names.retain(|name| !own.contains_key(name));
     let mut all = schemas::components(Schema::builtin(), names);
     all.extend(own);
-    document(paths, all)
+    document(Release::DEFAULT, paths, all)
 }
 
 #[cfg(test)]

@@ -17,6 +17,8 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use bytes::Bytes;
 use mainstay_engine::runtime::blocking;
 use mainstay_json::{Map, Value, json};
+use mainstay_machinery::gates::Gates;
+use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::{Resource, RuntimeConfig, Schema};
 
 use super::version::KUBERNETES_VERSION;
@@ -31,6 +33,7 @@ pub use v2::Form;
 #[derive(Debug)]
 pub struct OpenApi {
     schema: &'static Schema,
+    release: Release,
     entries: BTreeMap<String, Entry>,
     swagger: OnceLock<Document>,
     swagger_protobuf: OnceLock<Document>,
@@ -77,27 +80,31 @@ const META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1";
 impl OpenApi {
     /// The documents of this program's own table, shared by all cores.
     pub fn builtin() -> &'static OpenApi {
-        OpenApi::of(&RuntimeConfig::default())
+        OpenApi::of(&RuntimeConfig::default(), &Gates::default())
     }
 
-    /// The documents of the built-in resources that `config` serves. They depend on nothing else, so
-    /// all servers with that configuration share them until the process ends.
-    pub(crate) fn of(config: &RuntimeConfig) -> &'static OpenApi {
-        static ALL: Mutex<Vec<(RuntimeConfig, &'static OpenApi)>> = Mutex::new(Vec::new());
+    /// The documents of the built-in resources that `config` and `gates` choose. They depend on nothing else,
+    /// so all servers with that configuration share them until the process ends.
+    pub(crate) fn of(config: &RuntimeConfig, gates: &Gates) -> &'static OpenApi {
+        static ALL: Mutex<Vec<(RuntimeConfig, Gates, &'static OpenApi)>> = Mutex::new(Vec::new());
         let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, known)) = all.iter().find(|(other, _)| other == config) {
+        if let Some((.., known)) = all.iter().find(|one| one.0 == *config && one.1 == *gates) {
             return known;
         }
-        let schema = Box::leak(Box::new(config.apply(Schema::builtin())));
-        let documents = Box::leak(Box::new(OpenApi::new(schema)));
-        all.push((config.clone(), documents));
+        let schema = Box::leak(Box::new(config.apply(&Schema::described(gates))));
+        let documents = Box::leak(Box::new(OpenApi::of_release(gates.release(), schema)));
+        all.push((config.clone(), *gates, documents));
         documents
     }
 
     /// The documents of the served resources of a table.
     pub fn new(schema: &'static Schema) -> OpenApi {
+        OpenApi::of_release(Release::DEFAULT, schema)
+    }
+
+    fn of_release(release: Release, schema: &'static Schema) -> OpenApi {
         let served = served(schema);
-        let served_text = format!("{served:?}");
+        let served_text = format!("{release} {served:?}");
         let mut entries = BTreeMap::new();
         let mut add = |name: String, content: Content| {
             let hash = hash_of(&content, &served_text);
@@ -122,7 +129,8 @@ impl OpenApi {
                 add(name, Content::GroupVersion { group, version });
             }
         }
-        OpenApi { schema, entries, swagger: OnceLock::new(), swagger_protobuf: OnceLock::new() }
+        let (swagger, swagger_protobuf) = Default::default();
+        OpenApi { schema, release, entries, swagger, swagger_protobuf }
     }
 
     /// The index: where the document of each path is. `others` are documents that are not of the
@@ -165,7 +173,8 @@ impl OpenApi {
             Form::Json => &self.swagger,
             Form::Protobuf => &self.swagger_protobuf,
         };
-        cached.get_or_init(|| Document::new(Bytes::from(form.write(self.documents()))))
+        cached
+            .get_or_init(|| Document::new(Bytes::from(form.write(self.release, self.documents()))))
     }
 
     /// All documents of v3.
@@ -205,7 +214,7 @@ impl OpenApi {
     /// The whole document around its paths.
     fn with_schemas(&self, paths: Value) -> Value {
         let names = paths::referenced_types(&paths);
-        document(paths, schemas::components(self.schema, names))
+        document(self.release, paths, schemas::components(self.schema, names))
     }
 }
 
@@ -230,10 +239,10 @@ fn hash_of_text(text: &str) -> String {
     Document::json(&Value::String(text.into())).hash().to_owned()
 }
 
-fn document(paths: Value, schemas: Map) -> Value {
+fn document(release: Release, paths: Value, schemas: Map) -> Value {
     json!({
         "openapi": "3.0.0",
-        "info": {"title": "Kubernetes", "version": KUBERNETES_VERSION},
+        "info": {"title": "Kubernetes", "version": release.git_version()},
         "paths": paths,
         "components": {
             "schemas": schemas,

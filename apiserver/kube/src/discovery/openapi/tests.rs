@@ -12,10 +12,10 @@ fn openapi() -> OpenApi {
     OpenApi::new(Schema::builtin())
 }
 
-/// The documents with every resource of the table served.
+/// The documents with every resource of the default release served.
 fn everything() -> OpenApi {
     let schema = Schema::builtin();
-    let rows = schema.resources().iter().map(|row| {
+    let rows = schema.resources().iter().filter(|row| row.served || row.on_request).map(|row| {
         let mut row = Resource::clone(row);
         row.served = true;
         row.subresources.iter_mut().for_each(|sub| sub.served = true);

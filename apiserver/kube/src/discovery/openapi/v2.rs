@@ -8,8 +8,9 @@ use std::collections::HashSet;
 use std::fmt::Write as _;
 
 use mainstay_json::{Map, Value, json};
+use mainstay_machinery::release::Release;
 
-use super::{KUBERNETES_VERSION, gnostic};
+use super::gnostic;
 
 /// How the document is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,14 +22,14 @@ pub enum Form {
 
 impl Form {
     /// One document of all paths and definitions.
-    pub(super) fn write(self, documents: impl Iterator<Item = Value>) -> Vec<u8> {
+    pub(super) fn write(self, release: Release, documents: impl Iterator<Item = Value>) -> Vec<u8> {
         let mut known = HashSet::new();
         let parts = documents.map(|document| part(document, &mut known));
         match self {
-            Form::Json => json_text(parts).into_bytes(),
+            Form::Json => json_text(release, parts).into_bytes(),
             // Concatenated protobuf messages merge into one.
             Form::Protobuf => {
-                let frame = std::iter::once(frame());
+                let frame = std::iter::once(frame(release));
                 frame.chain(parts).flat_map(|part| gnostic::encode(&part)).collect()
             }
         }
@@ -36,10 +37,10 @@ impl Form {
 }
 
 /// All but `paths` and `definitions`.
-fn frame() -> Value {
+fn frame(release: Release) -> Value {
     json!({
         "swagger": "2.0",
-        "info": {"title": "Kubernetes", "version": KUBERNETES_VERSION},
+        "info": {"title": "Kubernetes", "version": release.git_version()},
         "security": [{"BearerToken": []}],
         "securityDefinitions": {
             "BearerToken": {"type": "apiKey", "name": "authorization", "in": "header"}
@@ -47,13 +48,13 @@ fn frame() -> Value {
     })
 }
 
-fn json_text(parts: impl Iterator<Item = Value>) -> String {
+fn json_text(release: Release, parts: impl Iterator<Item = Value>) -> String {
     let (mut paths, mut definitions) = (String::new(), String::new());
     for part in parts {
         add_members(&mut paths, &part["paths"]);
         add_members(&mut definitions, &part["definitions"]);
     }
-    let mut text = frame().to_string();
+    let mut text = frame(release).to_string();
     let end = text.pop();
     assert_eq!(end, Some('}'), "an object ends so");
     text + ",\"paths\":{" + &paths + "},\"definitions\":{" + &definitions + "}}"

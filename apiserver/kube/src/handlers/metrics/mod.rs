@@ -5,7 +5,6 @@ mod objects;
 use mainstay_net::metrics::endpoint::{self, View};
 use mainstay_net::metrics::{Encoder, Prefixes, REGISTRY, process, summary};
 
-use crate::discovery::KUBERNETES_VERSION;
 use crate::metrics::{STORE_PAGE, render, watch_cache};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
@@ -40,7 +39,7 @@ async fn page(kube: &Kube) -> String {
     REGISTRY.remove(["group", "version", "resource"], |[group, version, resource]| {
         !resource.is_empty() && kube.reader.catalog.find(group, version, resource).is_none()
     });
-    page += &render(KUBERNETES_VERSION);
+    page += &render(kube.api.features.gates.release().git_version());
     if let Some(auditor) = &kube.options.audit {
         page += &auditor.render();
     }

@@ -2,6 +2,7 @@
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{object, value};
@@ -51,6 +52,9 @@ impl GenericRegistry {
         let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
         check_identity(pod, binding, &old).map_err(conflict)?;
         let mut new = bound(&pod.name, &old, binding, context.now).map_err(conflict)?;
+        if pod.entry.features.gates.has(feature!(ClearingNominatedNodeNameAfterBinding)) {
+            object::map_mut(&mut new, "status").remove("nominatedNodeName");
+        }
         if context.options.dry_run {
             return Ok(Some(()));
         }
@@ -119,7 +123,6 @@ fn bound(name: &str, old: &Object, binding: &Object, now: Now) -> Result<Object,
         object::map_mut(object::metadata_mut(&mut pod), field).extend(given.clone());
     }
     let status = object::map_mut(&mut pod, "status");
-    status.remove("nominatedNodeName");
     let mut conditions = object::list(status, "conditions").to_vec();
     conditions.retain(|condition| condition["type"] != "PodScheduled");
     conditions.push(json!({

@@ -16,6 +16,7 @@ pub use self::allocation::claim_status;
 pub use self::slices::{slice, slice_change};
 use super::field_ref::{Errors, FieldRef};
 use super::{common, selectors, storage};
+use crate::changes;
 
 const MODES: [&str; 2] = ["All", "ExactCount"];
 const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
@@ -75,7 +76,9 @@ fn each(
 ) {
     if list.len() > most {
         errors.push(list.too_many(most));
-        return;
+        if changes::DEVICE_SHORT_CIRCUITS.applies() {
+            return;
+        }
     }
     list.items().iter().for_each(|item| rule(item, errors));
 }
@@ -89,7 +92,8 @@ fn unique_by(list: &FieldRef<'_>, field: &str, limit: usize, errors: &mut Errors
     for item in list.items() {
         let name = item.child(field).text();
         if !seen.insert(name) {
-            errors.push(item.duplicate_of(name));
+            let is_declarative = changes::DECLARATIVE_ERRORS.applies();
+            errors.push(if is_declarative { item } else { item.child(field) }.duplicate_of(name));
         }
     }
 }
@@ -145,15 +149,19 @@ fn request(request: &FieldRef<'_>, errors: &mut Errors) {
         (true, true) => {
             let detail = "exactly one of `exactly` or `firstAvailable` is required, but multiple fields are set";
             errors.push(request.invalid_as(Value::Null, detail));
+            if changes::DEVICE_SHORT_CIRCUITS.applies() {
+                return;
+            }
         }
-        (true, false) => exact_request(&exactly, errors),
-        (false, true) => {
-            each(&first, MAX_SUBREQUESTS, errors, |part, errors| {
-                common::named(&part.child("name"), names::dns_label, errors);
-                exact_request(part, errors);
-            });
-            unique_by(&first, "name", MAX_SUBREQUESTS, errors);
-        }
+        _ => {}
+    }
+    each(&first, MAX_SUBREQUESTS, errors, |part, errors| {
+        common::named(&part.child("name"), names::dns_label, errors);
+        exact_request(part, errors);
+    });
+    unique_by(&first, "name", MAX_SUBREQUESTS, errors);
+    if exactly.is_set() {
+        exact_request(&exactly, errors);
     }
 }
 
@@ -227,6 +235,9 @@ fn json_object(parameters: &FieldRef<'_>, errors: &mut Errors) {
 fn qualified(formatted: &FieldRef<'_>, name: &str, errors: &mut Errors) {
     let parts: Vec<&str> = name.split('/').collect();
     match parts[..] {
+        [""] if !changes::DECLARATIVE_ERRORS.applies() => {
+            errors.push(formatted.required("name required"));
+        }
         [id] => identifier(formatted, id, errors),
         [domain, id] => {
             match domain {
@@ -258,7 +269,8 @@ fn identifier(formatted: &FieldRef<'_>, id: &str, errors: &mut Errors) {
 
 fn full_name(field: &FieldRef<'_>, errors: &mut Errors) {
     qualified(field, field.text(), errors);
-    if !field.text().contains('/') {
+    let is_reported = field.is_empty() && !changes::DECLARATIVE_ERRORS.applies();
+    if !field.text().contains('/') && !is_reported {
         let detail = "a fully qualified name must be a domain and a name separated by a slash";
         errors.push(field.invalid_text(detail));
     }
@@ -283,7 +295,11 @@ pub fn class(object: &Object) -> Errors {
 
 /// The spec is immutable.
 pub fn claim_change(new: &Object, old: &Object) -> Errors {
-    spec_change("resource.ResourceClaimSpec", new, old)
+    let mut errors = spec_change("resource.ResourceClaimSpec", new, old);
+    if !changes::DECLARATIVE_ERRORS.applies() {
+        errors.extend(claim(new));
+    }
+    errors
 }
 
 pub fn template_change(new: &Object, old: &Object) -> Errors {

@@ -8,6 +8,7 @@ use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, names};
 
 use super::{EFFECTS, each, qualified, unique_by};
+use crate::changes;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, selectors, storage};
 
@@ -145,13 +146,14 @@ fn device(device: &FieldRef<'_>, per_device: bool, errors: &mut Errors) {
         );
         errors.push(device.invalid_as(properties, detail));
     }
+    let is_declarative = changes::DECLARATIVE_ERRORS.applies();
     for (name, value) in properties_of(&attributes) {
-        qualified(&attributes, name, errors);
+        qualified(if is_declarative { &attributes } else { &value }, name, errors);
         attribute(&value, errors);
     }
     let is_shared = device.child("allowMultipleAllocations").is_true();
     for (name, value) in properties_of(&capacity) {
-        qualified(&capacity, name, errors);
+        qualified(if is_declarative { &capacity } else { &value }, name, errors);
         let policy = value.child("requestPolicy");
         if policy.is_set() && !is_shared {
             errors.push(policy.forbidden("allowMultipleAllocations must be true"));
@@ -203,7 +205,7 @@ fn device_node_selection(device: &FieldRef<'_>, per_device: bool, errors: &mut E
 }
 
 fn attribute(attribute: &FieldRef<'_>, errors: &mut Errors) {
-    let count = ["bool", "int", "string", "version"]
+    let count = ["bool", "int", "string", "version", "bools", "ints", "strings", "versions"]
         .iter()
         .filter(|name| attribute.child(name).is_set())
         .count();
@@ -219,6 +221,7 @@ fn attribute(attribute: &FieldRef<'_>, errors: &mut Errors) {
     }
     let detail = "exactly one value must be specified";
     match count {
+        0 if !changes::DECLARATIVE_ERRORS.applies() => errors.push(attribute.required(detail)),
         0 => errors.push(attribute.invalid_as("", detail)),
         1 => {}
         _ => {

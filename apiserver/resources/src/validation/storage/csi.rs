@@ -3,11 +3,13 @@
 use std::collections::{HashMap, HashSet};
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
 use super::driver_name;
 use super::persistent_volumes::inline_volume;
+use crate::features::is_on;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, selectors};
 
@@ -102,7 +104,9 @@ pub fn csi_node_change(new: &Object, old: &Object) -> Errors {
         if let Some(now) = by_name.get(before.child("name").text()) {
             let fixed = |driver: &FieldRef<'_>| {
                 let mut fields = driver.map().cloned().unwrap_or_default();
-                fields.remove("allocatable");
+                if is_on(feature!(MutableCSINodeAllocatableCount)) {
+                    fields.remove("allocatable");
+                }
                 Value::Object(fields)
             };
             let (now, before) = (fixed(now), fixed(&before));

@@ -18,6 +18,7 @@ pub use self::persistent_volumes::{volume, volume_change};
 #[doc(hidden)]
 pub use super::compute::node_resources;
 use super::field_ref::{Errors, FieldRef};
+use crate::changes;
 
 const ACCESS_MODES: [&str; 4] =
     ["ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce", "ReadWriteOncePod"];
@@ -28,7 +29,9 @@ const MAX_DRIVER_NAME_BYTES: usize = 63;
 pub fn driver_name(field: &FieldRef<'_>, errors: &mut Errors) {
     if field.is_empty() {
         errors.push(field.required(""));
-        return;
+        if changes::DECLARATIVE_ERRORS.applies() {
+            return;
+        }
     }
     if field.text().len() > MAX_DRIVER_NAME_BYTES {
         errors.push(field.too_long(MAX_DRIVER_NAME_BYTES));

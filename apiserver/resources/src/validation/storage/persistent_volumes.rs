@@ -3,11 +3,13 @@
 use std::cmp::Ordering;
 
 use mainstay_json::Value;
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, names, object};
 
 use super::{VOLUME_MODES, access_modes, driver_name};
+use crate::features::is_on;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, selectors, sources};
 
@@ -237,6 +239,7 @@ pub fn volume_change(new: &Object, old: &Object) -> Errors {
     let [affinity_now, affinity_before] =
         [&now, &before].map(|spec| spec.child("nodeAffinity").with_path("nodeAffinity"));
     if affinity_before.is_set()
+        && !is_on(feature!(MutablePVNodeAffinity))
         && with_ga_labels(affinity_now.value()) != with_ga_labels(affinity_before.value())
     {
         let detail = "field is immutable, except for updating from beta label to GA";

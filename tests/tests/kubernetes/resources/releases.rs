@@ -1,0 +1,130 @@
+//! `--emulated-version`, and moving a data directory between releases. The differential test compares a
+//! release with the real one.
+
+use mainstay_tests::kubernetes::Api;
+use mainstay_tests::process::{Directory, Mainstay};
+use serde_json::{Value, json};
+
+const TEMPLATES: &str = "/api/v1/namespaces/default/podtemplates";
+const BUNDLES: &str = "/apis/certificates.k8s.io/v1/clustertrustbundles";
+const CLASSES: &str = "/apis/resource.k8s.io/v1/deviceclasses";
+const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicies";
+const TAINT_RULES: &str = "/apis/resource.k8s.io/v1/devicetaintrules";
+
+fn start(directory: &Directory, flags: &[&str]) -> (Mainstay, Api) {
+    let server = Mainstay::serve(directory.path(), &[&["--cores=1"], flags].concat());
+    let api = Api::new(directory.path());
+    api.until(|reply| reply.status == 200, |api| api.get("/api/v1/namespaces/default"));
+    (server, api)
+}
+
+/// A pod template with a field that is on from 1.35, and an alpha field of 1.37.
+fn template(name: &str) -> Value {
+    json!({
+        "apiVersion": "v1", "kind": "PodTemplate", "metadata": {"name": name},
+        "template": {"spec": {
+            "hostnameOverride": "host", "containers": [{"name": "c", "image": "i"}],
+            "volumes": [{"name": "v", "emptyDir": {"mode": 448}}],
+        }},
+    })
+}
+
+/// The two fields of [`template`].
+fn new_fields(template: &Value) -> Value {
+    let spec = &template["template"]["spec"];
+    json!([spec["hostnameOverride"], spec["volumes"][0]["emptyDir"]["mode"]])
+}
+
+#[test]
+fn each_release_has_its_own_api() {
+    for (flag, minor, policies, bundles, fields) in [
+        ("--emulated-version=kube=1.34", "34", 404, 404, json!([null, null])),
+        ("--emulated-version=1.35", "35", 404, 404, json!(["host", null])),
+        ("--feature-gates=HostnameOverride=false", "36", 200, 404, json!([null, null])),
+        ("--emulated-version=1.37", "37", 200, 200, json!(["host", null])),
+    ] {
+        let directory = Directory::new();
+        let (_server, api) = start(&directory, &[flag]);
+        let version = api.get("/version").body;
+        assert_eq!([&version["minor"], &version["emulationMinor"]], [minor; 2]);
+        assert_eq!([api.get(POLICIES).status, api.get(BUNDLES).status], [policies, bundles]);
+
+        let created = api.post(TEMPLATES, &template("t"));
+        assert_eq!(new_fields(&created.body), fields, "{flag}: {}", created.body);
+        let knows_mode = minor == "37";
+        assert_eq!(created.warnings.len(), usize::from(!knows_mode), "{:?}", created.warnings);
+        let strict = api.post(&format!("{TEMPLATES}?fieldValidation=Strict"), &template("u"));
+        let unknown = r#"unknown field "template.spec.volumes[0].emptyDir.mode""#;
+        assert_eq!(strict.message().ends_with(unknown), !knows_mode, "{}", strict.body);
+
+        let document = api.get("/openapi/v3/apis/storage.k8s.io/v1").body;
+        assert_eq!(document["info"]["version"], version["gitVersion"]);
+        let driver = &document["components"]["schemas"]["io.k8s.api.storage.v1.CSIDriverSpec"];
+        let is_described = driver["properties"]["serviceAccountTokenInSecrets"].is_object();
+        assert_eq!(is_described, minor != "34");
+    }
+}
+
+#[test]
+fn every_kind_of_write_treats_a_later_field_as_unknown() {
+    let directory = Directory::new();
+    let (_server, api) = start(&directory, &[]);
+    let (path, sent) = (format!("{TEMPLATES}/t"), template("t"));
+    assert_eq!(api.post(TEMPLATES, &sent).status, 201);
+    let strict = format!("{path}?fieldValidation=Strict&fieldManager=m");
+    assert_eq!(api.put(&strict, &sent).status, 400);
+    assert_eq!(api.merge(&strict, &sent).status, 422);
+    let applied = api.call("PATCH", &strict, "application/apply-patch+yaml", &sent);
+    assert!(applied.message().ends_with("mode: field not declared in schema"), "{}", applied.body);
+    for reply in [api.put(&path, &sent), api.merge(&path, &sent)] {
+        assert_eq!(new_fields(&reply.body), json!(["host", null]));
+        assert!(!reply.body.to_string().contains("f:mode"), "{}", reply.body);
+        assert!(matches!(&reply.warnings[..], [one] if one.contains("unknown field")), "{reply:?}");
+    }
+}
+
+#[test]
+fn objects_survive_moves_between_releases() {
+    let directory = Directory::new();
+    let (path, class) = (format!("{TEMPLATES}/t"), format!("{CLASSES}/c"));
+    let newest = ["--emulated-version=1.37", "--feature-gates=EmptyDirVolumeMode=true"];
+    let (server, api) = start(&directory, &newest);
+    let rule = json!({"taint": {"key": "k", "effect": "NoSchedule"}});
+    let service = json!({"metadata": {"name": "1st"}, "spec": {"ports": [{"port": 1}]}});
+    for (collection, object) in [
+        (TEMPLATES, template("t")),
+        (TAINT_RULES, json!({"metadata": {"name": "r"}, "spec": rule})),
+        (CLASSES, json!({"metadata": {"name": "c"}, "spec": {"extendedResourceName": "a.b/c"}})),
+        ("/api/v1/namespaces/default/services", service),
+    ] {
+        let reply = api.post(collection, &object);
+        assert_eq!(reply.status, 201, "{}", reply.body);
+    }
+    assert!(server.stop().success());
+
+    let (server, api) = start(&directory, &["--emulated-version=1.34"]);
+    let kept = "1 stored devicetaintrules.resource.k8s.io are kept, but are not served";
+    api.until(|_| server.stderr().contains(kept), |api| api.get("/version"));
+    let label = json!({"metadata": {"labels": {"a": "b"}}});
+    for path in [&path, &class, "/api/v1/namespaces/default/services/1st"] {
+        let reply = api.merge(&format!("{path}?fieldValidation=Strict"), &label);
+        assert_eq!((reply.status, &reply.warnings[..]), (200, &[][..]), "{}", reply.body);
+    }
+    let replaced = api.put(&format!("{path}?fieldValidation=Strict"), &api.get(&path).body);
+    assert_eq!(new_fields(&replaced.body), json!(["host", 448]), "{}", replaced.body);
+    // A client of 1.34 does not know the field, and leaves it out.
+    let mut known = replaced.body;
+    known["template"]["spec"]["volumes"][0]["emptyDir"] = json!({});
+    let warnings = api.put(&format!("{path}?dryRun=All"), &known).warnings;
+    let removal = "removes template.spec.volumes[0].emptyDir.mode";
+    assert!(matches!(&warnings[..], [one] if one.contains(removal)), "{warnings:?}");
+    assert!(server.stop().success());
+
+    let (_server, api) = start(&directory, &newest);
+    assert_eq!(new_fields(&api.get(&path).body), json!(["host", 448]));
+    assert_eq!(api.get(&format!("{TAINT_RULES}/r")).body["spec"]["taint"]["key"], "k");
+    let listed = &api.get(CLASSES).body["items"][0];
+    assert_eq!(listed["spec"]["extendedResourceName"], "a.b/c");
+    assert_eq!(listed["metadata"]["labels"]["a"], "b");
+    assert_eq!(api.get(&class).body["apiVersion"], "resource.k8s.io/v1");
+}
