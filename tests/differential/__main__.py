@@ -15,7 +15,7 @@ import signal
 import sys
 import tempfile
 
-from . import servers
+from . import servers, surface
 from .compare import Comparison
 from .recording import Recorder, Replay
 from .report import Report
@@ -24,14 +24,16 @@ from .seeds import NAMESPACES, RESOURCES
 from .sequence import Sequence
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
-# The minor version of Kubernetes that Mainstay implements.
-MINOR = 36
+# The minor version of Kubernetes whose descriptions of fields Mainstay has.
+DESCRIBED_MINOR = 36
 
 
 def arguments():
     parser = argparse.ArgumentParser(prog="python3 -m differential", description=__doc__)
     parser.add_argument("--mainstay", default=os.path.join(ROOT, "target/release/mainstay"), help="the server under test")
     parser.add_argument("--kube-bin", default=os.environ.get("MAINSTAY_TEST_KUBE_BIN"), help="the directory of kube-apiserver (default: $MAINSTAY_TEST_KUBE_BIN)")
+    parser.add_argument("--emulated-version", metavar="1.N", help="a release for kube-apiserver to emulate; Mainstay always has that of kube-apiserver")
+    parser.add_argument("--feature-gates", default="", help="for both servers")
     parser.add_argument("--seed", type=int, default=random.randrange(2**32), help="default: a random one")
     parser.add_argument("--requests", type=int, default=100_000, help="stop after this many compared requests")
     parser.add_argument("--sequence", type=int, nargs="+", help="run only these sequences")
@@ -58,9 +60,9 @@ def resource_of(resources, seed, number):
     return random.Random(f"{seed}/{number}/resource").choices(resources, [one.weight for one in resources])[0]
 
 
-def load_schema(reference):
+def load_schema(reference, minor):
     (table,) = glob.glob(os.path.join(ROOT, "apiserver/**/schema/table.txt"), recursive=True)
-    schema = Schema(os.path.dirname(table))
+    schema = Schema(os.path.dirname(table), minor)
     for version in sorted({resource.api_version for resource in RESOURCES}):
         document = reference.call("GET", "/openapi/v3/api/v1" if version == "v1" else f"/openapi/v3/apis/{version}")
         schema.restrict_to(document.json()["components"]["schemas"])
@@ -79,7 +81,8 @@ def create_namespaces(server, no_token_volumes):
 def open_reference(stack, directory, options):
     if options.replay:
         return Replay(stack.enter_context(gzip.open(options.replay, "rt")))
-    server = servers.start_reference(stack, directory, os.path.join(options.kube_bin, "kube-apiserver"))
+    flags = [f"--feature-gates={options.feature_gates}", *([f"--emulated-version={options.emulated_version}"] if options.emulated_version else [])]
+    server = servers.start_reference(stack, directory, os.path.join(options.kube_bin, "kube-apiserver"), flags)
     if not options.record:
         return server
     recorder = Recorder(server, stack.enter_context(gzip.open(options.record, "wt", compresslevel=1)))
@@ -95,16 +98,19 @@ def main():
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="mainstay-differential-"))
         reference = open_reference(stack, directory, options)
-        targets = [reference] if options.record else [reference, servers.start_mainstay(stack, directory, options.mainstay)]
-        version = reference.call("GET", "/version").json()["gitVersion"]
-        print(f"kube-apiserver {version}", flush=True)
-        minor = int(version.split(".")[1])
+        version = reference.call("GET", "/version").json()
+        minor = int(version["emulationMinor"])
+        print(f"kube-apiserver {version['gitVersion']} as 1.{minor}", flush=True)
+        flags = [f"--emulated-version=1.{minor}", f"--feature-gates={options.feature_gates}"]
+        targets = [reference] if options.record else [reference, servers.start_mainstay(stack, directory, options.mainstay, flags)]
         resources = [one for one in RESOURCES if one.since_minor <= minor]
-        schema = load_schema(reference)
+        schema = load_schema(reference, minor)
         for server in targets:
             create_namespaces(server, options.no_token_volumes)
-        report = Report(options.log, Comparison(is_older=minor < MINOR, is_exact=options.exact))
+        report = Report(options.log, Comparison(is_older=int(version["minor"]) < DESCRIBED_MINOR, is_exact=options.exact))
         stack.callback((lambda: print(f"{report.requests} requests recorded")) if options.record else report.print)
+        if not (options.record or options.replay or options.sequence or options.resource):
+            surface.compare(targets, report)
         for number in sorted(options.sequence) if options.sequence else itertools.count():
             if report.requests >= options.requests:
                 break

@@ -20,18 +20,6 @@ QUOTED_PATCH = re.compile(r'patch: Invalid value: ("\{.*\}"): (.*)')
 AGE = re.compile(r"^\d+(s|m|m\d+s)$")
 # A Go structure in a message, with the names of kube-apiserver's internal types.
 GO_VALUE = re.compile(r"^((?:Invalid|Unsupported|Duplicate) value): (?:\[?\{.*?\}\]?)(: [^{\[\"]|: \"|$)")
-# Messages that 1.36 words differently from 1.34, as a pattern and its replacement. Applied to both servers if the reference is older.
-REWORDED = [
-    (re.compile(r"(must be no more than \d+) characters"), r"\1 bytes"),
-    (re.compile(r"a qualified name must consist"), "a valid label key must consist"),
-    (re.compile(r"Key: /registry/"), "Key: /"),
-    (re.compile(r"'NotRequired' when `restartPolicy`"), "'NotRequired' when pod `restartPolicy`"),
-    (re.compile(r'supported values: "Restart"$'), 'supported values: "Restart", "RestartAllContainers"'),
-    (re.compile(r'supported values: "NoExecute", "NoSchedule"$'), 'supported values: "NoExecute", "NoSchedule", "None"'),
-    (re.compile(r"scheduling\.tolerations\.tolerations"), "scheduling.tolerations"),
-    (re.compile(r"must include a domain"), "a fully qualified name must be a domain and a name separated by a slash"),
-    (re.compile(r"^((?:spec\.(?:spec\.)?devices|status\.reservedFor)\S*\])\.(?:name|counterSet|uid)(: Duplicate)"), r"\1\2"),
-]
 PLACEHOLDERS = [
     (UID, "<uid>"), (QUOTED_VERSION, "<version>"), (CLUSTER_IP, "<ip>"), (NODE_PORT, "<port>"), (TOKEN_VOLUME, "<token>"),
     (GENERATED_SUFFIX, "<suffix>"),
@@ -43,12 +31,10 @@ ABSENT = "<absent>"
 
 
 @functools.lru_cache(maxsize=1 << 16)
-def mask(text, is_older):
-    """Replaces the values that a server chooses itself, and the wording that depends on its version."""
+def mask(text):
+    """Replaces the values that a server chooses itself."""
     for pattern, placeholder in PLACEHOLDERS:
         text = pattern.sub(lambda found: found[0] if found[0] in CHOSEN else placeholder, text)
-    for pattern, replacement in REWORDED if is_older else ():
-        text = pattern.sub(replacement, text)
     return TIME.sub(lambda found: "<now>" if abs(int(found[1]) - time.gmtime().tm_year) <= 1 else found[0], text)
 
 
@@ -88,12 +74,12 @@ def is_reordered(*causes):
 @dataclass(frozen=True)
 class Comparison:
     is_older: bool
-    """The reference is older than the version that Mainstay implements."""
+    """The reference is older than the release whose descriptions of fields Mainstay has."""
     is_exact: bool
     """Causes and warnings must also agree in order and repetition, and in the Go structures that they quote."""
 
     def mask(self, text):
-        return mask(text, self.is_older)
+        return mask(text)
 
     def scalar(self, value, key):
         if key in ("nodePort", "healthCheckNodePort"):

@@ -37,7 +37,7 @@ def signature(line):
 
 class Report:
     def __init__(self, log, comparison):
-        self.known = [one for one in read_known() if comparison.is_older or one.category != "version"]
+        self.known = read_known()
         self.log, self.comparison = log, comparison
         self.requests = self.identical = self.failed = 0
         self.codes, self.explained, self.categories = (collections.Counter() for _ in range(3))

@@ -28,12 +28,23 @@ def innermost(kind):
     return re.sub(r"^(\[[^\]]*\]|\{[^}]*\})+", "", kind)
 
 
+def contains(releases, minor):
+    """Whether a range such as `1.35-` has release 1.`minor`."""
+    first, dash, last = releases.replace("1.", "").partition("-")
+    return bool(dash) and int(first or minor) <= minor <= int(last or minor)
+
+
 class Schema:
-    def __init__(self, directory):
+    def __init__(self, directory, minor):
         self.types, self.kinds = {}, {}
-        for name in ("table.txt", "extra.txt"):
+        for name in ("table.txt", "extra.txt", "additions.txt"):
             with open(os.path.join(directory, name)) as file:
                 self.read(file.read().splitlines()[1:])
+        # A kube-apiserver that emulates an older release still publishes its own fields.
+        with open(os.path.join(directory, "lifetimes.txt")) as file:
+            for owner, name, fact, releases in map(str.split, file.read().splitlines()[1:]):
+                if fact == "exists" and not contains(releases, minor):
+                    del self.types[owner][name]
 
     def read(self, lines):
         for line in lines:
@@ -42,7 +53,7 @@ class Schema:
             name, *words = line.split()
             settings = dict(word.split("=", 1) for word in words if "=" in word)
             if not line.startswith(" "):
-                fields = self.types[name] = {}
+                fields = self.types.setdefault(name, {})
                 if "kind" in settings:
                     self.kinds[settings["kind"].lstrip("/")] = name
                 continue

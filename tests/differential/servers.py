@@ -16,14 +16,6 @@ REQUEST_TIMEOUT_S = 90
 # Stands for a response that never came, as after a panic.
 NO_RESPONSE = 599
 
-# Gates that exist in 1.34 and are on by default in 1.36. Enabling them removes most of the version difference.
-GATES_ON_IN_1_36 = """
-    ClearingNominatedNodeNameAfterBinding ContainerRestartRules DRAConsumableCapacity DRADeviceBindingConditions
-    DRADeviceTaints DRAExtendedResource DRAPartitionableDevices DeploymentReplicaSetTerminatingReplicas EnvFiles
-    HPAConfigurableTolerance HostnameOverride ImageVolume MutableCSINodeAllocatableCount PodTopologyLabelsAdmission
-    RelaxedServiceNameValidation ResourceHealthStatus StrictIPCIDRValidation
-""".split()
-
 
 @dataclass
 class Request:
@@ -185,7 +177,13 @@ def common_flags(directory, server):
     ]
 
 
-def start_reference(stack, directory, kube_apiserver):
+def minor_of(kube_apiserver):
+    """The minor version of the program."""
+    version = subprocess.run([kube_apiserver, "--version"], check=True, capture_output=True, text=True).stdout
+    return int(version.split(".")[1])
+
+
+def start_reference(stack, directory, kube_apiserver, flags=()):
     """Starts kube-apiserver on etcd. `stack` stops them."""
     key = os.path.join(directory, "sa.key")
     subprocess.run(["openssl", "ecparam", "-genkey", "-name", "prime256v1", "-noout", "-out", key], check=True)
@@ -195,23 +193,20 @@ def start_reference(stack, directory, kube_apiserver):
         f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}",
         "--unsafe-no-fsync",
     ])
-    version = subprocess.run([kube_apiserver, "--version"], check=True, capture_output=True, text=True).stdout
-    gates = ",".join(f"{gate}=true" for gate in GATES_ON_IN_1_36)
     server = Server("kube-apiserver", free_port(), secrets.token_hex(16))
     wait_until_ready(server, *spawn(stack, directory, "kube-apiserver", [
         kube_apiserver, *common_flags(directory, server), f"--etcd-servers={etcd}",
         f"--cert-dir={directory}/certificates", "--service-account-issuer=https://kubernetes.default.svc",
-        f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
-        *([f"--feature-gates={gates}"] if " v1.34." in version else []),
+        f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}", *flags,
     ]))
     return server
 
 
-def start_mainstay(stack, directory, mainstay):
+def start_mainstay(stack, directory, mainstay, flags=()):
     """Starts Mainstay. `stack` stops it."""
     server = Server("Mainstay", free_port(), secrets.token_hex(16))
     wait_until_ready(server, *spawn(stack, directory, "mainstay", [
         mainstay, "serve", *common_flags(directory, server), f"--data-dir={directory}/mainstay",
-        "--listen-client-urls=http://127.0.0.1:0", "--cores=1", "--controllers=-*",
+        "--listen-client-urls=http://127.0.0.1:0", "--cores=1", "--controllers=-*", *flags,
     ]))
     return server

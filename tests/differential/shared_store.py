@@ -12,7 +12,7 @@ import tempfile
 import time
 
 from .seeds import NAMESPACES, RESOURCES, Resource, specs
-from .servers import GATES_ON_IN_1_36, Server, free_port, spawn, wait_until_ready
+from .servers import Server, free_port, minor_of, spawn, wait_until_ready
 
 SCHEMA = {"openAPIV3Schema": {"type": "object", "properties": {"spec": {"type": "integer"}}}}
 PARTS = {
@@ -56,18 +56,15 @@ def start(stack, directory, mainstay, kube_apiserver):
         "--service-cluster-ip-range=10.96.0.0/16", "--authorization-mode=RBAC", f"--token-auth-file={tokens}",
         f"--etcd-servers={etcd}",
     ]
-    version = subprocess.run([kube_apiserver, "--version"], check=True, capture_output=True, text=True).stdout
-    gates = ",".join(f"{gate}=true" for gate in GATES_ON_IN_1_36)
     reference, ours = Server("kube-apiserver", free_port(), token), Server("Mainstay", free_port(), token)
     wait_until_ready(reference, *spawn(stack, directory, "kube-apiserver", [
         kube_apiserver, *common, f"--secure-port={reference.port}", f"--cert-dir={directory}/certificates",
         "--service-account-issuer=https://kubernetes.default.svc",
         f"--service-account-key-file={key}", f"--service-account-signing-key-file={key}",
-        *([f"--feature-gates={gates}"] if " v1.34." in version else []),
     ]))
     wait_until_ready(ours, *spawn(stack, directory, "mainstay", [
         mainstay, "apiserver", *common, f"--secure-port={ours.port}", f"--data-dir={directory}/mainstay",
-        "--cores=1", "--controllers=-*",
+        "--cores=1", "--controllers=-*", f"--emulated-version=1.{minor_of(kube_apiserver)}",
     ]))
     return reference, ours
 
@@ -126,8 +123,7 @@ def main(mainstay, kube_apiserver):
         served = [one for one in RESOURCES if one.since_minor <= minor]
         for writer, reader in (servers, servers[::-1]):
             for resource in [*served, *custom_resources(f"{writer.name.lower()}.example.com")]:
-                # 1.34 writes null for the devices of a slice that has only counters, where 1.36 omits them.
-                for seed in (one for one in resource.seeds if minor >= 36 or "sharedCounters" not in str(one)):
+                for seed in resource.seeds:
                     number += 1
                     if problem := check(writer, reader, resource, seed, resource.name.format(n=number)):
                         problems.append(f"{resource.api_version} {resource.kind} from {writer.name}: {problem}")

@@ -1,5 +1,5 @@
 //! A quick run of the differential test in `tests/differential`, which sends the same generated requests to
-//! kube-apiserver and to Mainstay.
+//! kube-apiserver and to Mainstay, which emulates its release.
 //!
 //! `MAINSTAY_TEST_KUBE_BIN` names the directory of `kube-apiserver`. `MAINSTAY_TEST_SEED` replaces the fixed seed.
 
@@ -9,7 +9,7 @@ use mainstay_tests::{etcd, process, skip};
 
 const WHAT: &str = "differential test against kube-apiserver";
 /// Enough for one sequence of every resource.
-const REQUESTS: &str = "1400";
+const REQUESTS: &str = "1500";
 
 #[test]
 fn responses_equal_those_of_kube_apiserver() {
