@@ -19,6 +19,8 @@ pub mod limits;
 pub mod local;
 #[doc(hidden)]
 pub mod memory;
+#[doc(hidden)]
+pub mod meter;
 pub mod net;
 pub mod peer;
 #[doc(hidden)]

@@ -52,3 +52,7 @@ pub(crate) const STALL_MS: u64 = 50;
 
 /// How often a busy executor reads its CPU time. A stall is underestimated by at most this much.
 pub(crate) const STALL_BASELINE_MS: u64 = 10;
+
+/// Processor ticks after which a core that charges a meter reads its CPU time: about a millisecond. A
+/// shorter time without a CPU may be charged.
+pub(crate) const METER_READING_TICKS: u64 = 1 << 21;

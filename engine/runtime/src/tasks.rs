@@ -15,7 +15,7 @@ use std::{io, ptr};
 
 use rustix::event::{EventfdFlags, eventfd};
 
-use super::{scheduler, simulated, watchdog};
+use super::{meter, scheduler, simulated, watchdog};
 
 thread_local! {
     static INBOX: OnceCell<Arc<Inbox>> = const { OnceCell::new() };
@@ -165,6 +165,7 @@ pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
     let inbox = INBOX.with(|own| own.get().cloned()).expect("this thread is a core");
     // Weak, so that the scheduler can drop a task that has no wakers left.
     let mut known = Weak::new();
+    let mut own_meter = None;
     poll_fn(move |context| {
         if is_stopped() {
             return Poll::Pending;
@@ -174,7 +175,8 @@ pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
             known = Arc::downgrade(&relay);
             relay
         });
-        watchdog::watch(|| future.as_mut().poll(&mut Context::from_waker(&relay.into())))
+        let poll = || future.as_mut().poll(&mut Context::from_waker(&relay.into()));
+        watchdog::watch(|| meter::poll_task(&mut own_meter, poll))
     })
 }
 

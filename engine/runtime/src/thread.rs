@@ -24,6 +24,7 @@ fn job<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> (Job, impl Future<Output = T>) {
     let (sender, receiver) = oneshot::channel();
+    let work = crate::meter::offloaded(work);
     let job = Box::new(move || drop(sender.send(catch_unwind(AssertUnwindSafe(work)))));
     let result = async {
         let result = receiver.await.expect("an accepted job is run");
