@@ -44,7 +44,9 @@ def put(path: Path, content: bytes, mode: int = 0o644) -> None:
 def install_programs(programs: Path, directory: Path, names: list[str]) -> None:
     directory.mkdir(parents=True)
     for name in names:
-        output_of("strip", "-o", directory / name, programs / name)
+        # The server names the functions of its CPU profiles by its symbol table.
+        unwanted = "--strip-debug" if name == "mainstay" else "--strip-all"
+        output_of("strip", unwanted, "-o", directory / name, programs / name)
 
 
 def tar_of(root: Path) -> bytes:

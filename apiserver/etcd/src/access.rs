@@ -23,6 +23,8 @@ pub struct AccessPolicy {
     pub own_names: Vec<String>,
     /// `--enable-grpc-gateway=false`.
     pub without_gateway: bool,
+    /// `--enable-pprof`.
+    pub serves_profiles: bool,
     pub exposure: Exposure,
 }
 

@@ -39,6 +39,9 @@ impl EtcdServer {
         caller: Option<&Rc<Caller>>,
     ) -> Response<BoxedBody> {
         let path = request.uri().path();
+        if let Some(caller) = caller.filter(|_| self.is_debug_path(path)) {
+            return Box::pin(self.debug(request, caller)).await;
+        }
         let (root, check) = match path.match_indices('/').nth(1) {
             Some((position, _)) => (&path[..position], &path[position + 1..]),
             None => (path, ""),

@@ -5,9 +5,10 @@ use std::rc::Rc;
 use mainstay_engine::StoreError;
 use mainstay_engine::request::{Operation, OperationResponse, Transaction, TransactionResponse};
 use mainstay_net::grpc::{Code, Status};
+use mainstay_net::usage::{self, Cost};
 use mainstay_proto::kv::{
     CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse, PutRequest,
-    PutResponse, RangeRequest, RangeResponse, Request, TxnRequest, TxnResponse,
+    PutResponse, RangeRequest, RangeResponse, Request, RequestOp, TxnRequest, TxnResponse,
 };
 
 use super::convert::KeysOnly;
@@ -38,7 +39,9 @@ pub(super) async fn put(
     validate::put(&request)?;
     server.check_write(alarm::put_cost(&request)).await?;
     server.metrics.put_total.add(1);
+    let bytes = request.key.len() + request.value.len();
     let (revision, response) = single(&server, Operation::Put(convert::put(request))).await?;
+    usage::add(Cost::WrittenBytes, bytes);
     let OperationResponse::Put { previous } = response else { return Err(mismatch()) };
     Ok(PutResponse {
         header: Some(server.header(revision)),
@@ -87,11 +90,23 @@ pub(super) async fn transaction(
     if !is_read_only(&request) {
         server.check_write(alarm::transaction_cost(&request)).await?;
     }
+    let bytes = [&request.failure, &request.success].map(|branch| put_bytes(branch));
     let transaction = convert::transaction(request)?;
     let keys_only = KeysOnly::of(&transaction);
     let response = server.store.transact(transaction).await.map_err(from_store)?;
+    usage::add(Cost::WrittenBytes, bytes[usize::from(response.succeeded)]);
     let header = server.header(response.revision);
     Ok(convert::transaction_response(header, response, keys_only.as_ref()))
+}
+
+/// The keys and values that a branch puts. A nested transaction counts as successful.
+fn put_bytes(branch: &[RequestOp]) -> usize {
+    let bytes = |operation: &RequestOp| match &operation.request {
+        Some(Request::Put(put)) => put.key.len() + put.value.len(),
+        Some(Request::Txn(nested)) => put_bytes(&nested.success),
+        _ => 0,
+    };
+    branch.iter().map(bytes).sum()
 }
 
 /// Whether neither branch of the transaction writes.

@@ -17,6 +17,7 @@ mod compat;
 mod convert;
 #[doc(hidden)]
 pub mod corruption;
+mod debug;
 mod election;
 mod endpoints;
 mod errors;
@@ -55,6 +56,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
 use mainstay_net::grpc::{Code, Head, Status};
 use mainstay_net::readiness::Condition;
+use mainstay_net::usage::{key_prefix, path_resource};
 use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody, grpc, in_a_box};
 use mainstay_proto::ResponseHeader;
 pub use methods::{Kind, Method};
@@ -229,12 +231,16 @@ impl EtcdServer {
         if at_gateway {
             return Box::pin(gateway::handle(self, caller, request));
         }
+        let is_endpoint = !is_grpc && !is_service_path(request.uri().path());
+        if is_endpoint {
+            self.auth.charge(&caller, path_resource(request.uri().path()));
+        }
         if request.uri().path() == endpoints::USAGE && request.method() == http::Method::GET {
             return Box::pin(async move {
                 self.usage(&caller, request.uri().query().unwrap_or("")).await
             });
         }
-        if !is_grpc && !is_service_path(request.uri().path()) {
+        if is_endpoint {
             return Box::pin(async move { self.endpoint(&request, Some(&caller)).await });
         }
         let (method, timeout) = match Head::of(&request) {
@@ -266,6 +272,9 @@ impl EtcdServer {
         body: RequestBody,
     ) -> ResponseFuture {
         let call = self.metrics.call(method);
+        if method.kind() != Kind::Unary {
+            self.auth.charge(&caller, method.service().as_bytes());
+        }
         if method.kind() != Kind::Unary
             && let Err(error) = self.check_leadership(&caller, method == Method::Snapshot)
         {
@@ -427,6 +436,8 @@ impl Unary {
         let received = &call;
         let request_bytes = server.options.request_bytes;
         let response = async move |request: Q, size: usize| {
+            let service = || received.method().service().as_bytes();
+            server.auth.charge(&caller, request.first_key().map_or_else(service, key_prefix));
             received.received(size);
             server.check_leadership(&caller, request.is_served_by_learners())?;
             validate::size(size, limit).map_err(Status::from)?;

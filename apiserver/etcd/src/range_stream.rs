@@ -83,6 +83,7 @@ impl Streamed {
         caller: &Rc<Caller>,
         request: RangeRequest,
     ) -> Result<Streamed, Status> {
+        server.auth.charge(caller, mainstay_net::usage::key_prefix(&request.key));
         validate::range_stream(&request)?;
         let permit = server.auth.permit(caller, request.need()?).await?;
         server.metrics.range_total.add(1);

@@ -65,4 +65,6 @@ impl ServingOptions {
 pub struct ApiOptions {
     pub features: Features,
     pub runtime_config: RuntimeConfig,
+    /// Serve `/debug/pprof`: `--profiling`.
+    pub profiling: bool,
 }

@@ -20,6 +20,10 @@ impl Kube {
     /// [`start_background`](Self::start_background).
     pub fn start_informers(self: &Rc<Self>, first: bool) {
         self.feeds.start_partition(&self.reader, &self.shutdown);
+        let reader = Rc::downgrade(&self.reader);
+        mainstay_net::usage::set_resource_names(move || {
+            reader.upgrade().map(|reader| reader.catalog.names_by_directory()).unwrap_or_default()
+        });
         let kube = self.clone();
         kube.reader
             .catalog

@@ -16,6 +16,7 @@ use super::held::{self, Held};
 use super::http2::ReceivedBody;
 use super::limits::{HELD_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
 use super::pace::Pace;
+use super::usage::{self, Cost, Payer};
 
 /// The error of a body that ends early.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
@@ -40,6 +41,8 @@ enum Inner {
         trailers: Option<&'static HeaderMap>,
     },
     Streamed(Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>),
+    /// A streamed response, with whom it is charged to.
+    Metered(Pin<Box<dyn Body<Data = Bytes, Error = BoxError>>>, Payer),
 }
 
 impl fmt::Debug for BoxedBody {
@@ -86,6 +89,23 @@ impl BoxedBody {
         match self.inner {
             Inner::Whole { .. } => self,
             Inner::Streamed(body) => BoxedBody::new(GuardedBody { body, guard: Some(guard) }),
+            Inner::Metered(body, payer) => BoxedBody::of(Inner::Metered(
+                Box::pin(GuardedBody { body, guard: Some(guard) }),
+                payer,
+            )),
+        }
+    }
+
+    /// Charges this response, and the work of producing a streamed one, to whoever is charged now.
+    #[doc(hidden)]
+    #[inline]
+    pub fn meter(&mut self) {
+        usage::add(Cost::SentBytes, self.buffered_bytes());
+        if matches!(self.inner, Inner::Streamed(_))
+            && let Inner::Streamed(body) =
+                std::mem::replace(&mut self.inner, BoxedBody::empty().inner)
+        {
+            self.inner = Inner::Metered(body, Payer::current());
         }
     }
 
@@ -93,7 +113,7 @@ impl BoxedBody {
     pub fn whole_bytes(&self) -> Option<&[u8]> {
         match &self.inner {
             Inner::Whole { data, .. } => Some(data.as_deref().unwrap_or_default()),
-            Inner::Streamed(_) => None,
+            Inner::Streamed(_) | Inner::Metered(..) => None,
         }
     }
 
@@ -107,7 +127,7 @@ impl BoxedBody {
     pub(super) fn buffered_bytes(&self) -> usize {
         match &self.inner {
             Inner::Whole { data, .. } => data.as_ref().map_or(0, Bytes::len),
-            Inner::Streamed(_) => 0,
+            Inner::Streamed(_) | Inner::Metered(..) => 0,
         }
     }
 
@@ -145,13 +165,23 @@ impl Body for BoxedBody {
                     .map(Ok),
             ),
             Inner::Streamed(body) => body.as_mut().poll_frame(context),
+            Inner::Metered(body, payer) => {
+                payer.resume();
+                let polled = body.as_mut().poll_frame(context);
+                let bytes = match &polled {
+                    Poll::Ready(Some(Ok(frame))) => frame.data_ref().map_or(0, Bytes::len),
+                    _ => 0,
+                };
+                payer.suspend(bytes);
+                polled
+            }
         }
     }
 
     fn is_end_stream(&self) -> bool {
         match &self.inner {
             Inner::Whole { data, trailers } => data.is_none() && trailers.is_none(),
-            Inner::Streamed(body) => body.is_end_stream(),
+            Inner::Streamed(body) | Inner::Metered(body, _) => body.is_end_stream(),
         }
     }
 
@@ -162,7 +192,7 @@ impl Body for BoxedBody {
             Inner::Whole { data, trailers: None } => {
                 SizeHint::with_exact(data.as_ref().map_or(0, Bytes::len) as u64)
             }
-            Inner::Streamed(body) => body.size_hint(),
+            Inner::Streamed(body) | Inner::Metered(body, _) => body.size_hint(),
         }
     }
 }

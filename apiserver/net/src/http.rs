@@ -34,6 +34,7 @@ use super::http2::driver::{self, DriveError, World};
 use super::raw::Takeover;
 use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
+use super::usage::Payer;
 use super::{Bounds, held, http1, limits};
 
 /// Facts about a connection's client, shared by all its requests.
@@ -164,7 +165,8 @@ impl Server {
         let handler = move |request: Request<RequestBody>, info| {
             let (method, path) =
                 (request.method().clone(), request.uri().path_and_query().cloned());
-            Attributed { response: catch_panic(handler(request, info)), method, path }
+            let payer = Payer::default();
+            Attributed { response: catch_panic(handler(request, info)), method, path, payer }
         };
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
@@ -264,12 +266,13 @@ impl Server {
 }
 
 pin_project_lite::pin_project! {
-    /// A handler's future, which tells the watchdog its route and user.
+    /// A handler's future, which tells the watchdog its route and user, and keeps its meter.
     struct Attributed<F> {
         #[pin]
         response: F,
         method: http::Method,
         path: Option<http::uri::PathAndQuery>,
+        payer: Payer,
     }
 }
 
@@ -282,7 +285,13 @@ impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
             route: format!("{} {}", this.method, this.path.as_ref().map_or("", |one| one.path())),
             user: held::current_user(),
         };
-        watchdog::attribute(|| this.response.poll(context), describe).map(|mut response| {
+        this.payer.resume();
+        let polled = watchdog::attribute(|| this.response.poll(context), describe);
+        if polled.is_pending() {
+            this.payer.suspend(0);
+        }
+        polled.map(|mut response| {
+            response.body_mut().meter();
             if held::is_dismissed() {
                 response.extensions_mut().insert(GoAway);
             }

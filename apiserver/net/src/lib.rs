@@ -26,6 +26,8 @@ mod pace;
 pub mod peers;
 mod percent;
 pub mod pki;
+#[doc(hidden)]
+pub mod profile;
 pub mod raw;
 #[doc(hidden)]
 pub mod readiness;
@@ -34,6 +36,8 @@ mod refuse;
 mod request_line;
 mod rt;
 pub mod tls;
+#[doc(hidden)]
+pub mod usage;
 pub mod wake_flag;
 pub mod websocket;
 

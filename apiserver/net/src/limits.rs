@@ -304,3 +304,59 @@ pub(crate) const SUMMARY_PREFIXES: usize = 12;
 /// How often open status pages may cause a scan of all keys.
 #[cfg(feature = "store-summary")]
 pub(crate) const SUMMARY_SCAN_INTERVAL_MS: u64 = 30_000;
+
+/// Rows of the usage report that a core keeps, its users, and the rows of one user. A controller may
+/// watch hundreds of resources, and a core may serve thousands of nodes. A row takes 300 to 800 bytes.
+pub(crate) const USAGE_ROWS: usize = 16_384;
+pub(crate) const USAGE_USERS: usize = 8192;
+pub(crate) const USAGE_ROWS_PER_USER: usize = 1024;
+
+/// The bytes that a row keeps of a user's name, or of a resource with its group.
+pub(crate) const USAGE_NAME_BYTES: usize = 192;
+
+/// The same of a user agent. kube-controller-manager's name the controller at about byte 100.
+pub(crate) const USAGE_AGENT_BYTES: usize = 160;
+
+/// After this time work counts half in the choice of the rows to keep.
+pub(crate) const USAGE_HALF_LIFE_MS: u64 = 600_000;
+
+/// In that choice an open watch counts as this many nanoseconds of work: several requests.
+pub(crate) const USAGE_WATCH_WEIGHT: u64 = 1_000_000;
+
+/// The rows of one table of a report.
+pub(crate) const USAGE_REPORT_ROWS: usize = 1000;
+
+/// The longest period of a report: half of the usual request timeout.
+pub(crate) const USAGE_REPORT_SECONDS: usize = 30;
+
+/// The largest prefixes, such as the Pods of one namespace, that count towards stored sizes.
+pub(crate) const USAGE_SCANNED_PREFIXES: usize = 50_000;
+
+/// Stored sizes are reused for this many times as long as their scan took, up to this time.
+pub(crate) const USAGE_SCAN_PAUSE_FACTOR: u64 = 100;
+pub(crate) const USAGE_SCAN_PAUSE_MS: u64 = 60_000;
+
+/// The CPU time between two samples of a thread, as in Go.
+pub(crate) const PROFILE_PERIOD: Duration = Duration::from_millis(10);
+
+/// The longest profile.
+pub(crate) const PROFILE_SECONDS: u64 = 300;
+
+/// Samples that may wait to be unwound: one period's, on 32 busy CPUs. Each needs two descriptors.
+pub(crate) const PROFILE_SLOTS: usize = 32;
+
+/// The part of a stack that a sample copies, which takes some 30 µs.
+pub(crate) const PROFILE_STACK_BYTES: usize = 128 << 10;
+
+/// How often a profile looks for new threads.
+pub(crate) const PROFILE_THREAD_SCAN: Duration = Duration::from_millis(50);
+
+/// The distinct stacks of a profile, and the frames of one: 16 MiB together.
+pub(crate) const PROFILE_STACKS: usize = 16_384;
+pub(crate) const PROFILE_FRAMES: usize = 128;
+
+/// Instructions whose unwinding rule is remembered.
+pub(crate) const PROFILE_RULES: usize = 50_000;
+
+/// The longest function name.
+pub(crate) const PROFILE_NAME_BYTES: usize = 2048;

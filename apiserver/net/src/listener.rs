@@ -23,6 +23,7 @@ use super::limits;
 pub use super::refuse::ConnectionLimiter;
 use super::refuse::refuse;
 use super::tls::{Acceptor, Piecewise};
+use super::usage::{self, Labels, UNAUTHENTICATED};
 use crate::listen_url::ListenAddress;
 
 /// A TCP address or Unix socket that cannot be bound.
@@ -156,6 +157,11 @@ where
     H: Fn(Request<RequestBody>, Rc<ConnectionInfo>) -> F + 'static,
     F: Future<Output = Response<BoxedBody>> + 'static,
 {
+    usage::charge(Labels {
+        user: UNAUTHENTICATED,
+        resource: b"(connections)",
+        ..Labels::default()
+    });
     let (peer_address, batching) = (stream.peer_address(), stream.batching());
     let mut info = ConnectionInfo { peer_address, batching, ..ConnectionInfo::default() };
     let peer = || peer_address.map_or_else(|| "unix".to_owned(), |peer| peer.to_string());

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clap::{Args, Command};
+use clap::{ArgAction, Args, Command};
 use mainstay_net::listen_url::{ListenUrl, parse_mode, parse_url};
 
 use super::ClientAccessFlags;
@@ -53,6 +53,11 @@ pub(crate) struct EtcdApiFlags {
     #[arg(long, value_name = "COST", default_value_t = 10,
           value_parser = clap::value_parser!(u32).range(4..=31))]
     pub(crate) bcrypt_cost: u32,
+    /// Serve CPU profiles at /debug/pprof/profile on the client URLs, to etcd's root user
+    #[arg(long, value_name = "BOOL", default_value_t = false, action = ArgAction::Set,
+          num_args = 0..=1, default_missing_value = "true", require_equals = true,
+          value_parser = clap::builder::BoolishValueParser::new())]
+    pub(crate) enable_pprof: bool,
 }
 
 pub(crate) fn parse_operations(text: &str) -> Result<usize, String> {
@@ -121,7 +126,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("unsafe-no-fsync", Switch, SAFE),
     ("socket-reuse-port", Switch, "every core listens on the same port already"),
     ("socket-reuse-address", Switch, "it is always set"),
-    ("enable-pprof", Switch, "there is no Go runtime to profile"),
     ("enable-v2", Switch, NO_V2),
     ("v2-deprecation", Value, NO_V2),
     ("metrics", Value, "all metrics are always served"),

@@ -21,6 +21,7 @@ const TOPICS: [(&str, &[&str]); 14] = [
             "bcrypt",
             "cors",
             "enable-grpc",
+            "enable-pprof",
             "host-whitelist",
             "listen-",
             "unix-socket",

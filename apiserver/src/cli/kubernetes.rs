@@ -46,6 +46,11 @@ pub(crate) struct KubernetesApiFlags {
     /// all reconnect at once
     #[arg(long, value_name = "DURATION", default_value = "0s", value_parser = duration::parse)]
     pub(crate) shutdown_watch_termination_grace_period: Duration,
+    /// Serve CPU profiles at /debug/pprof/profile to users who are authorized for that path
+    #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
+          num_args = 0..=1, default_missing_value = "true", require_equals = true,
+          value_parser = clap::builder::BoolishValueParser::new())]
+    pub(crate) profiling: bool,
     /// Prefix of all keys in an external etcd
     #[arg(long, value_name = "PREFIX", default_value = "/registry")]
     pub(crate) etcd_prefix: String,
@@ -104,7 +109,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("peer-ca-file", Value, "requests are not passed on to servers of other versions"),
     ("permit-address-sharing", Switch, ALWAYS_SHARED),
     ("permit-port-sharing", Switch, ALWAYS_SHARED),
-    ("profiling", Switch, NO_GO),
     ("runtime-config-emulation-forward-compatible", Switch, ONE_VERSION),
     ("send-retry-after-while-not-ready-once", Switch, "it listens once it is ready"),
     ("service-account-lookup", Switch, "whether the account of a token exists is always looked up"),
@@ -182,6 +186,7 @@ mod tests {
         assert_eq!(flags.api.event_ttl, Duration::from_secs(1800));
         assert_eq!(flags.serving.tls_sni_cert_key[0].names, ["a.example", "*.b.example"]);
         let names: Vec<_> = flags.ignored.reasons().map(|(name, _)| name).collect();
-        assert_eq!(names, ["profiling", "watch-cache-sizes"]);
+        assert_eq!(names, ["watch-cache-sizes"]);
+        assert!(!flags.api.profiling);
     }
 }

@@ -30,7 +30,8 @@ pub(super) fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<Notice
     let features = Features { gates, allow_privileged: flags.api.allow_privileged };
     let runtime_config =
         RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?;
-    Ok((ApiOptions { features: features.unless_chosen(), runtime_config }, notices))
+    let (features, profiling) = (features.unless_chosen(), flags.api.profiling);
+    Ok((ApiOptions { features, runtime_config, profiling }, notices))
 }
 
 /// Checks the feature gates and `--runtime-config`, and starts loading the schema.

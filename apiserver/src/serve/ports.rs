@@ -148,6 +148,7 @@ fn access_policy(flags: &StoreConfig, url: &ListenUrl) -> AccessPolicy {
     let advertised =
         flags.etcd.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
     let mut policy = AccessPolicy::default();
+    policy.serves_profiles = flags.etcd.enable_pprof;
     policy.exposure = match url.tcp() {
         Some(address) if is_default => Exposure::Default(address),
         Some(address) if address.ip().is_loopback() => Exposure::Loopback,

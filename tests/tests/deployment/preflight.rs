@@ -75,6 +75,7 @@ fn the_configuration_serves_as_the_manifests_did() {
     let flags = format!(
         "{KEYS} --bind-address=127.0.0.1 --secure-port={port} --authorization-mode=RBAC \
          --etcd-servers=http://127.0.0.1:{etcd} --profiling=false --tls-min-version=VersionTLS13 \
+         --contention-profiling=false \
          --feature-gates=SomeGate=true --service-cluster-ip-range=$(RANGE)"
     );
     manifest(path, "kube-apiserver", &flags);
@@ -84,7 +85,7 @@ fn the_configuration_serves_as_the_manifests_did() {
         assert!(is_ok, "{report}");
         let expected = [
             "warning --snapshot-count: no effect",
-            "warning --profiling: no effect",
+            "warning --contention-profiling: no effect",
             "warning --feature-gates: SomeGate has no effect",
             "warning --tls-min-version: kube-apiserver's value also applies to the etcd API",
             "warning kube-apiserver: it is v1.34.0",

@@ -10,7 +10,7 @@ use std::task::{Poll, Waker};
 
 use bytes::Bytes;
 use futures_util::future::{Either, select};
-use http::HeaderMap;
+use http::{HeaderMap, HeaderValue};
 use mainstay_engine::request::LeaseStatus;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
@@ -33,6 +33,7 @@ const TOKEN_SECRET: &[u8] = b"auth/token-secret";
 #[derive(Debug, Clone)]
 pub(crate) struct Caller {
     token: Option<Box<str>>,
+    agent: Option<HeaderValue>,
     connection: Rc<ConnectionInfo>,
     /// The client prefers an error to waiting when there is no leader.
     requires_leader: bool,
@@ -61,7 +62,8 @@ impl Caller {
             let text = text.strip_prefix("Bearer ").unwrap_or(text);
             Box::from(if text.len() <= limits::AUTH_TOKEN_BYTES { text } else { "" })
         });
-        Caller { token, connection, requires_leader, gateway, is_restricted: false }
+        let agent = headers.get(http::header::USER_AGENT).cloned();
+        Caller { token, agent, connection, requires_leader, gateway, is_restricted: false }
     }
 
     pub(crate) fn restricted(self, is_restricted: bool) -> Caller {
@@ -78,6 +80,10 @@ impl Caller {
         self.token.as_deref()
     }
 
+    pub(super) fn agent(&self) -> &[u8] {
+        self.agent.as_ref().map_or(&[], HeaderValue::as_bytes)
+    }
+
     pub(crate) fn connection(&self) -> &ConnectionInfo {
         &self.connection
     }
@@ -88,7 +94,7 @@ impl Caller {
     }
 
     /// The common name of the client certificate.
-    fn common_name(&self) -> Option<Arc<str>> {
+    pub(super) fn common_name(&self) -> Option<Arc<str>> {
         let leaf = self.connection.peer_certificates.first()?;
         common_name(leaf).map(Arc::from)
     }

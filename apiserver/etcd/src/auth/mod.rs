@@ -16,6 +16,7 @@ mod state;
 mod tests;
 mod token;
 mod turns;
+mod usage;
 
 use std::time::Duration;
 

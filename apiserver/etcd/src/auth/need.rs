@@ -27,6 +27,11 @@ pub(crate) trait Guarded {
         false
     }
 
+    /// The first key that the request names, by which its costs are reported.
+    fn first_key(&self) -> Option<&[u8]> {
+        None
+    }
+
     /// The required permissions. As in etcd, validation errors are reported first.
     fn need(&self) -> Result<Need, Status>;
 }

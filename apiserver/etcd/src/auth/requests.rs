@@ -20,6 +20,10 @@ use crate::validate;
 impl Guarded for RangeRequest {
     const READS: bool = true;
 
+    fn first_key(&self) -> Option<&[u8]> {
+        Some(&self.key)
+    }
+
     fn is_served_by_learners(&self) -> bool {
         self.serializable
     }
@@ -31,6 +35,10 @@ impl Guarded for RangeRequest {
 }
 
 impl Guarded for PutRequest {
+    fn first_key(&self) -> Option<&[u8]> {
+        Some(&self.key)
+    }
+
     fn need(&self) -> Result<Need, Status> {
         validate::put(self)?;
         Ok(put(Need::who(Who::User), self))
@@ -38,6 +46,10 @@ impl Guarded for PutRequest {
 }
 
 impl Guarded for DeleteRangeRequest {
+    fn first_key(&self) -> Option<&[u8]> {
+        Some(&self.key)
+    }
+
     fn need(&self) -> Result<Need, Status> {
         validate::delete_range(self)?;
         Ok(delete_range(Need::who(Who::User), self))
@@ -45,6 +57,16 @@ impl Guarded for DeleteRangeRequest {
 }
 
 impl Guarded for TxnRequest {
+    fn first_key(&self) -> Option<&[u8]> {
+        let of_operation = || match self.success.first()?.request.as_ref()? {
+            Request::Range(request) => request.first_key(),
+            Request::Put(request) => request.first_key(),
+            Request::DeleteRange(request) => request.first_key(),
+            Request::Txn(request) => request.first_key(),
+        };
+        self.compare.first().map(|compare| &compare.key[..]).or_else(of_operation)
+    }
+
     fn need(&self) -> Result<Need, Status> {
         Ok(transaction(Need::who(Who::User), self))
     }

@@ -7,6 +7,7 @@ use mainstay_engine::durations::{DurationCounts, Durations};
 use mainstay_engine::limits::CORES;
 use mainstay_engine::runtime::timer::monotonic_us;
 use mainstay_net::grpc::Code;
+use mainstay_net::usage::{self, Cost};
 
 use crate::{Kind, Method};
 
@@ -151,8 +152,13 @@ impl CallGuard {
         &self.metrics.calls[self.method as usize]
     }
 
+    pub(crate) fn method(&self) -> Method {
+        self.method
+    }
+
     /// Counts a received message.
     pub fn received(&self, bytes: usize) {
+        usage::add(Cost::ReceivedBytes, bytes);
         self.metrics().received.add(1);
         self.metrics.received_bytes.add(bytes as u64);
     }

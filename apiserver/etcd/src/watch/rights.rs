@@ -30,6 +30,7 @@ impl Rights {
         &self,
         create: &WatchCreateRequest,
     ) -> Result<Result<Permit, String>, Status> {
+        self.auth.charge(&self.caller, mainstay_net::usage::key_prefix(&create.key));
         match self.auth.permit(&self.caller, create.need()?).await {
             Ok(permit) => Ok(Ok(permit)),
             // etcd checks this before permissions.

@@ -13,6 +13,7 @@ use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_engine::{Revision, StoreError, request};
 use mainstay_net::grpc::{Messages, Status};
 use mainstay_net::held::Held;
+use mainstay_net::usage::OpenWatch;
 use mainstay_net::wake_flag::WakeFlag;
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::watch::{FilterType, WatchCreateRequest, WatchRequest, WatchRequestUnion};
@@ -291,6 +292,7 @@ impl Session {
                     watcher,
                     cost,
                     _counted: Gauge::up(&self.server.metrics.watchers),
+                    open: OpenWatch::begin(),
                 };
                 self.room.add(cost);
                 self.watchers.insert(entry);
@@ -367,6 +369,7 @@ impl Session {
         };
         entry.delivered = entry.delivered.max(batch.revision);
         let Some(last) = batch.events.last() else { return };
+        entry.open.payer().resume();
         self.progress.event_sent(last.record.mod_revision());
         entry.silent = false;
         self.server.metrics.events_total.add(batch.events.len() as u64);

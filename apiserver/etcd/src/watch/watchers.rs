@@ -8,6 +8,7 @@ use mainstay_engine::request::WatchBatch;
 use mainstay_engine::{Revision, StoreError, Watcher};
 use mainstay_net::ready;
 use mainstay_net::ready::Ready;
+use mainstay_net::usage::OpenWatch;
 use slab::Slab;
 
 use crate::auth::Permit;
@@ -31,6 +32,7 @@ pub(super) struct Entry {
     /// Its memory in bytes.
     pub(super) cost: usize,
     pub(super) _counted: Gauge,
+    pub(super) open: OpenWatch,
 }
 
 impl Entry {

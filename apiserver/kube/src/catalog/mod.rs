@@ -515,6 +515,15 @@ impl Catalog {
         self.ordered.iter().chain(custom).cloned().collect()
     }
 
+    /// The name of each stored resource by its key prefix. Of several groups, the first names it.
+    pub(crate) fn names_by_directory(&self) -> std::collections::HashMap<String, String> {
+        let named = |entry: &Rc<Entry>| {
+            let name = format!("{}.{}", entry.resource.plural, entry.resource.group);
+            (entry.directory(""), name.trim_end_matches('.').to_owned())
+        };
+        self.all().iter().rev().filter(|entry| entry.resource.stored).map(named).collect()
+    }
+
     /// Whether built-in resources are in this group.
     pub fn has_builtin_group(&self, group: &str) -> bool {
         self.ordered.iter().any(|entry| entry.resource.group == group)

@@ -113,7 +113,10 @@ impl Turn {
 /// Whether a request is exempt from the request timeout.
 pub fn is_long_running(info: &RequestInfo) -> bool {
     const CONNECTIONS: [&str; 5] = ["attach", "exec", "proxy", "log", "portforward"];
-    info.verb == "watch" || (info.is_resource && CONNECTIONS.contains(&info.subresource.as_str()))
+    match info.is_resource {
+        true => info.verb == "watch" || CONNECTIONS.contains(&info.subresource.as_str()),
+        false => info.verb == "watch" || info.path.starts_with("/debug/pprof/"),
+    }
 }
 
 fn rejection(retry_after_seconds: u64) -> HttpResponse {

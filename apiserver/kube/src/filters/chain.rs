@@ -18,8 +18,10 @@ use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
+use mainstay_net::usage::{self, Cost, UNAUTHENTICATED};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
+use super::usage::charge;
 use super::{deadline, shutdown};
 use crate::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
 use crate::metrics::{Labels, Running};
@@ -158,18 +160,24 @@ where
     let deadline_ms = timer::monotonic_ms().saturating_add(limit.as_millis() as u64);
     let authorization = &kube.authorization;
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
-    let mut user = kube.authentication.user(kube.client(), connection, headers, path).await?;
+    let user = kube.authentication.user(kube.client(), connection, headers, path).await;
+    let mut user = user.inspect_err(|_| charge(call, UNAUTHENTICATED))?;
     let auditor = kube.options.audit.as_ref();
     if let Err(rejection) = call.trail.begin(auditor, call, audit_id, &user, connection).await {
+        charge(call, &user.name);
         return Ok(Reply::Now(rejection));
     }
     let attributes = authz::Attributes::of(&call.info, &call.query);
-    if let Some(impersonated) = authn::impersonated(headers)? {
+    if let Some(impersonated) =
+        authn::impersonated(headers).inspect_err(|_| charge(call, &user.name))?
+    {
         let becoming = authorization.impersonate(&user, &impersonated, &attributes);
-        let (other, constraint) = Box::pin(becoming).await?;
+        let (other, constraint) =
+            Box::pin(becoming).await.inspect_err(|_| charge(call, &user.name))?;
         call.trail.impersonated(&other, constraint);
         user = Rc::new(other);
     }
+    charge(call, &user.name);
     super::memory::admit(&call.info, &user)?;
     if let Err(rejection) = kube.fairness.admit(&kube.reader, call, &user, limit).await {
         return Ok(Reply::Now(rejection));
@@ -199,14 +207,16 @@ where
         let response = handlers::dispatch(kube, call, user, Bytes::new()).await?;
         let is_watch = call.info.verb == "watch" && response.status().is_success();
         if is_watch && mainstay_net::websocket::is_requested(headers) {
-            let (encoding, events) =
+            let (encoding, mut events) =
                 (call.representation(Offer::Watch)?.encoding, response.into_body());
+            events.meter();
             return websocket::stream_events(&call.head, connection, encoding, events)
                 .map(Reply::Now);
         }
         return Ok(Reply::Now(response));
     }
     let body = mainstay_net::held::charged(read_body(body).await?);
+    usage::add(Cost::ReceivedBytes, body.len());
     let write = WriteInFlight::begin(kube.clone())?;
     handlers::begin_write(kube, call, user, body, deadline_ms, write).await.map(Reply::Later)
 }

@@ -5,5 +5,6 @@ pub mod chain;
 pub mod deadline;
 mod memory;
 mod shutdown;
+mod usage;
 
 pub use crate::options::cors;

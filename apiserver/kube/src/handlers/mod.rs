@@ -3,6 +3,7 @@
 mod body;
 mod components;
 mod create;
+mod debug;
 mod delete;
 mod get;
 pub mod health;
@@ -28,6 +29,7 @@ use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::usage::Payer;
 
 use self::target::find_target;
 use self::update::Begun;
@@ -90,7 +92,9 @@ pub(crate) async fn begin_write<G: 'static>(
         }
     }
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
+    let payer = Payer::current();
     let (working, waiting) = detached::detach(async move {
+        payer.resume();
         let (_guard, writer) = (guard, user.clone());
         let request = ResourceRequest { kube: &kube, call: &call, target, user };
         let writing = async {

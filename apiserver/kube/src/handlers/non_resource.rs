@@ -11,6 +11,7 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
+use mainstay_net::{profile, usage};
 
 use super::health;
 use super::health::Check;
@@ -36,6 +37,8 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
         ".well-known" | "openid" => return Ok(issuer(kube, call)),
         "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call).await,
         "openapi" => return openapi(kube, call).await,
+        "debug" if path == usage::PATH => return Ok(super::debug::top(kube, call).await),
+        "debug" if profile::is_path(path) => return Ok(super::debug::pprof(kube, call).await),
         "debug" => return Ok(fairness_page(kube, call).await),
         _ => {}
     }

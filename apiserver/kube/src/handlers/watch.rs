@@ -5,6 +5,7 @@ use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
+use mainstay_net::usage::OpenWatch;
 
 use super::ResourceRequest;
 use crate::metrics::{Labels, Running};
@@ -40,9 +41,10 @@ impl ResourceRequest<'_> {
         let events =
             watch::start(self.kube.reader.clone(), self.kube.feeds.clone(), request, end).await?;
         let running = Running::watch(&Labels::of(self.call, &self.kube.reader.catalog));
+        let counted = OpenWatch::begin();
         let events = events.map(move |event| {
             // Counted as long as the stream exists.
-            let _open = &running;
+            let _open = (&running, &counted);
             event
         });
         let body = match turn_to_end {

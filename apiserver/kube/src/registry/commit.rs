@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::usage::{self, Cost};
 
 use super::GenericRegistry;
 use crate::admission::quota::{Charge, QuotaUpdate};
@@ -166,6 +167,9 @@ impl GenericRegistry {
 
 impl Commit<'_> {
     fn result(self, value: Option<Bytes>, written: Written) -> Committed {
+        if let (Written::Done(_), Some(value)) = (&written, &value) {
+            usage::add(Cost::WrittenBytes, self.key.len() + value.len());
+        }
         match written {
             Written::Lost(found) => Committed::Conflict(found),
             Written::Done(revision) => Committed::Done(Stored {

@@ -48,7 +48,11 @@ pub fn call_unix(
             return Err(format!("unix://{path_text}: no response within {timeout:?}"));
         }
         stream.set_read_timeout(Some(left)).map_err(failed)?;
-        let length = stream.read(&mut buffer).map_err(failed)?;
+        let length = match stream.read(&mut buffer) {
+            // A read with a timeout is not restarted after a signal, such as the profiler's.
+            Err(error) if error.kind() == std::io::ErrorKind::Interrupted => continue,
+            read => read.map_err(failed)?,
+        };
         if length == 0 {
             return Err(format!("unix://{path_text}: closed without a response"));
         }

@@ -10,7 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use http::header::{self, HeaderMap, HeaderValue};
-use http::{Response, Uri};
+use http::{Response, StatusCode, Uri};
 
 use super::CONTENT_TYPE;
 use crate::BoxedBody;
@@ -52,12 +52,19 @@ impl View {
     }
 }
 
-fn response(content_type: &'static str, body: BoxedBody) -> Response<BoxedBody> {
+pub(crate) fn response(content_type: &'static str, body: BoxedBody) -> Response<BoxedBody> {
     let mut response = Response::new(body);
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache, private"));
+    response
+}
+
+/// A response of one line of text.
+pub(crate) fn plain_text(status: StatusCode, line: &str) -> Response<BoxedBody> {
+    let mut response = response("text/plain; charset=utf-8", BoxedBody::full(format!("{line}\n")));
+    *response.status_mut() = status;
     response
 }
 

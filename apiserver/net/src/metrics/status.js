@@ -1,6 +1,6 @@
 "use strict";
-// Polls /metrics and shows the differences between scrapes. Text from the server is only ever
-// assigned to textContent.
+// Polls /metrics and shows the differences between scrapes, and polls /debug/top. Text from the server
+// only ever becomes text nodes.
 
 const POLL_MS = 2000;
 // Rates and histograms cover this many intervals.
@@ -167,22 +167,58 @@ function render(summary) {
   ].find(([applies]) => applies)?.[1]);
 }
 
-async function get(query) {
-  const response = await fetch(location.pathname + query, { signal: AbortSignal.timeout(10000) });
+function topTable({ by: [by], rows, omittedRows }, seconds) {
+  const over = (format) => (value) => (seconds ? `${format(value / seconds)}/s` : format(value));
+  const cpu = (value) => (seconds ? `${count((100 * value) / seconds)}%` : duration(value));
+  const columns = [
+    ["CPU", "cpuSeconds", cpu], ["Requests", "requests", over(count)],
+    ["Received", "receivedBytes", over(bytes)], ["Sent", "sentBytes", over(bytes)],
+    ["Written", "writtenBytes", over(bytes)], ["Watches", "watches", count], ["Stored", "storedBytes", bytes],
+  ];
+  const made = table(rows.map((row) => ({
+    name: row[by] || "-", values: columns.map(([, field, format]) => (field in row ? format(row[field]) : "")),
+  })));
+  const title = { user: "User", agent: "User agent", resource: "Resource" }[by];
+  const headings = columns.map(([name, field]) => (rows.some((row) => field in row) ? name : ""));
+  made.prepend(element("tr", "", ...[omittedRows ? `${title} (${count(omittedRows)} more)` : title, ...headings]
+    .map((text) => element("th", "", text))));
+  return made;
+}
+
+async function pollTop() {
+  const [seconds, sort] = ["period", "sort"].map((id) => document.getElementById(id).value);
+  try {
+    const report = JSON.parse(await get(`debug/top?seconds=${seconds}&sort=${sort}&limit=8`));
+    show("top", ...report.tables.map((one) => topTable(one, Number(seconds) && report.seconds)));
+  } catch (error) {
+    const isRefused = /^HTTP 40[134]$/.test(error.message);
+    show("top", element("p", "dim", isRefused
+      ? "This needs permission for /debug/top, and is not on metrics listeners."
+      : `Not available: ${error.message}`));
+    if (isRefused) return;
+  }
+  setTimeout(pollTop, POLL_MS);
+}
+
+/** `target` is relative to the page, which may be behind a proxy's prefix. */
+async function get(target) {
+  const response = await fetch(target, { signal: AbortSignal.timeout(10000) });
   if (!response.ok) throw new Error(`HTTP ${response.status}`);
   return response.text();
 }
 
 async function poll() {
   try {
-    const metrics = parse(await get(""));
+    const metrics = parse(await get("metrics"));
     scrapes.push({ metrics, time: performance.now() });
     scrapes.splice(0, scrapes.length - WINDOW - 1);
-    render(JSON.parse(await get("?view=summary")));
+    render(JSON.parse(await get("metrics?view=summary")));
   } catch (error) {
     showState(`cannot reach the server, the figures are stale: ${error.message}`);
   }
   setTimeout(poll, POLL_MS);
 }
 
+if (location.hash === "#total") document.getElementById("period").value = "0";
 poll();
+pollTop();

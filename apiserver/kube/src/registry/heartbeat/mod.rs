@@ -25,6 +25,7 @@ use mainstay_json::parser;
 use mainstay_machinery::codec::Format;
 use mainstay_machinery::codec::protobuf::heartbeat::Echo;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::usage::{self, Cost};
 
 use self::difference::{Difference, Renewed};
 use self::fingerprint::Heartbeat;
@@ -255,6 +256,7 @@ impl GenericRegistry {
         let Written::Done(revision) = writing.await.map_err(storage_error)? else {
             return Ok(None);
         };
+        usage::add(Cost::WrittenBytes, update.key.len() + update.value.len());
         self.validated.replace(&update.key, revision, update.form);
         let (key, value) = (update.key.clone(), update.value.clone());
         Ok(Some(Stored { key, value, revision, stale: false, first: false }))
