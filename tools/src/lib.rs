@@ -29,6 +29,7 @@ mod schema;
 mod snapshot;
 mod staging;
 mod state;
+mod top;
 
 #[derive(Parser)]
 #[command(name = "mainstayctl", version = version(), about = "Inspect, verify and operate Mainstay")]
@@ -41,6 +42,8 @@ struct Arguments {
 enum Command {
     /// Check whether this machine is fit to run a server.
     Doctor(doctor::Doctor),
+    /// Show what each user, user agent and resource costs a running server.
+    Top(top::Top),
     /// Create the links etcd and kube-apiserver, under which mainstay replaces those programs.
     Link(link::Link),
     /// Print a kubeconfig for a user, with a certificate from the server's CA.
@@ -93,6 +96,7 @@ pub fn run() -> ExitCode {
     let arguments = Arguments::parse();
     let result = match arguments.command {
         Command::Doctor(command) => command.run(),
+        Command::Top(command) => command.run(),
         Command::Link(command) => command.run(),
         Command::Kubeconfig(command) => command.run(),
         Command::Components(command) => command.run(),

@@ -1,4 +1,4 @@
-//! A minimal gRPC client.
+//! A minimal HTTP/2 client, for gRPC calls and plain requests.
 
 use std::time::Duration;
 
@@ -6,6 +6,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use h2::RecvStream;
 use h2::client::SendRequest;
 use http::{HeaderMap, Request, StatusCode};
+use mainstay_gate::kubeconfig::Endpoint;
 use mainstay_proto::auth::{AuthenticateRequest, AuthenticateResponse};
 use prost::Message;
 use rustls::pki_types::ServerName;
@@ -74,7 +75,8 @@ pub(crate) struct Client {
     sender: SendRequest<Bytes>,
     /// As in `http://127.0.0.1:2379`.
     base: String,
-    token: Option<String>,
+    /// The header that authenticates a request, and its value.
+    token: Option<(&'static str, String)>,
 }
 
 impl Client {
@@ -89,23 +91,64 @@ impl Client {
             None => (false, endpoint),
         };
         let address = address.trim_end_matches('/');
-        let socket = with_timeout(TcpStream::connect(address)).await?.map_err(Failure::other)?;
-        socket.set_nodelay(true).map_err(Failure::other)?;
+        let socket = connect(address).await?;
         let (sender, base) = if secure {
             let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
             let host = host.trim_start_matches('[').trim_end_matches(']');
             let name = ServerName::try_from(host.to_owned()).map_err(Failure::other)?;
             let connecting = tls::connector(access)?.connect(name, socket.compat());
-            let socket = with_timeout(connecting).await?.map_err(Failure::other)?;
+            let socket = with_timeout(connecting).await?.map_err(tls_failure)?;
             (handshake(socket.compat()).await?, format!("https://{address}"))
         } else {
             (handshake(socket).await?, format!("http://{address}"))
         };
         let mut client = Client { sender, base, token: None };
         if let Some(user) = &access.user {
-            client.token = Some(client.sign_in(user).await?);
+            client.token = Some(("token", client.sign_in(user).await?));
         }
         Ok(client)
+    }
+
+    /// Connects to the server of a kubeconfig.
+    pub(crate) async fn connect_to_kubernetes(endpoint: &Endpoint) -> Result<Client, Failure> {
+        let url = endpoint.url.parse::<http::Uri>().ok();
+        let url = url.filter(|url| url.scheme_str() == Some("https"));
+        let url = url.ok_or_else(|| Failure::other("the kubeconfig's server is no https URL"))?;
+        let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
+        let name = endpoint.server_name.as_deref().unwrap_or(host).to_owned();
+        let name = ServerName::try_from(name).map_err(Failure::other)?;
+        let connector = tls::connector_of(endpoint)?;
+        let socket = connect((host, url.port_u16().unwrap_or(443))).await?;
+        let socket = with_timeout(connector.connect(name, socket.compat())).await?;
+        let sender = handshake(socket.map_err(tls_failure)?.compat()).await?;
+        let token = Some(("authorization", endpoint.authorization.clone()));
+        let base = endpoint.url.trim_end_matches('/').to_owned();
+        Ok(Client { sender, base, token: token.filter(|(_, value)| !value.is_empty()) })
+    }
+
+    fn head(&self, method: &str, path: &str) -> http::request::Builder {
+        let head = Request::builder().method(method).uri(format!("{}{path}", self.base));
+        let head = head.header("user-agent", concat!("mainstayctl/", env!("CARGO_PKG_VERSION")));
+        self.token.iter().fold(head, |head, (name, value)| head.header(*name, value))
+    }
+
+    /// The status and body of a plain request.
+    pub(crate) async fn get(&self, path: &str) -> Result<(StatusCode, Vec<u8>), CallError> {
+        let head = self.head("GET", path).body(());
+        let head = head.map_err(|error| CallError::Failed(error.to_string()))?;
+        let mut sender = with_timeout(self.sender.clone().ready()).await??;
+        let (response, _) = sender.send_request(head, true)?;
+        let (parts, mut stream) = with_timeout(response).await??.into_parts();
+        let mut body = Vec::new();
+        while let Some(chunk) = with_timeout(stream.data()).await?.transpose()? {
+            stream.flow_control().release_capacity(chunk.len())?;
+            body.extend_from_slice(&chunk);
+            if body.len() > MESSAGE_BYTES_MAX {
+                let reason = format!("the response is larger than {MESSAGE_BYTES_MAX} bytes");
+                return Err(CallError::Failed(reason));
+            }
+        }
+        Ok((parts.status, body))
     }
 
     pub(crate) fn is_signed_in(&self) -> bool {
@@ -140,14 +183,8 @@ impl Client {
         path: &str,
         request: &Q,
     ) -> Result<ResponseStream<A>, CallError> {
-        let mut head = Request::builder()
-            .method("POST")
-            .uri(format!("{}{path}", self.base))
-            .header("content-type", "application/grpc")
-            .header("te", "trailers");
-        if let Some(token) = &self.token {
-            head = head.header("token", token);
-        }
+        let head = self.head("POST", path);
+        let head = head.header("content-type", "application/grpc").header("te", "trailers");
         let head = head.body(()).map_err(|error| CallError::Failed(error.to_string()))?;
         let mut sender = with_timeout(self.sender.clone().ready()).await??;
         let (response, mut sending) = sender.send_request(head, false)?;
@@ -164,6 +201,21 @@ impl Client {
         let buffer = BytesMut::new();
         Ok(ResponseStream { body, headers: parts.headers, buffer, kind: std::marker::PhantomData })
     }
+}
+
+async fn connect(address: impl tokio::net::ToSocketAddrs) -> Result<TcpStream, Failure> {
+    let socket = with_timeout(TcpStream::connect(address)).await?.map_err(|error| {
+        Failure::other(format!("cannot connect: {error}; check the URL, and that the server runs"))
+    })?;
+    socket.set_nodelay(true).map_err(Failure::other)?;
+    Ok(socket)
+}
+
+fn tls_failure(error: std::io::Error) -> Failure {
+    Failure::other(format!(
+        "the TLS handshake failed: {error}; check that the port serves TLS, and that the CA and the \
+         client certificate are this server's"
+    ))
 }
 
 async fn handshake(

@@ -42,6 +42,10 @@ pub(crate) struct Access {
 }
 
 impl Access {
+    pub(crate) fn is_given(&self) -> bool {
+        self.cacert.is_some() || self.cert.is_some() || self.user.is_some()
+    }
+
     /// These flags if any is set, and otherwise the given files.
     pub(crate) fn or_files(&self, [cacert, cert, key]: [Option<PathBuf>; 3]) -> Access {
         match self.cacert.is_some() || self.cert.is_some() {

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use futures_rustls::TlsConnector;
+use mainstay_gate::kubeconfig::Endpoint;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ClientConfig, RootCertStore};
@@ -25,7 +26,7 @@ pub(super) fn connector(access: &Access) -> Result<TlsConnector, Failure> {
     for certificate in certificates(authority)? {
         roots.add(certificate).map_err(|error| named(authority, error))?;
     }
-    with_roots(roots, access.cert.as_deref().zip(access.key.as_deref()))
+    with_files(roots, access.cert.as_deref().zip(access.key.as_deref()))
 }
 
 /// A connector that trusts the PEM bundle `authority`, and presents a certificate and key file.
@@ -33,14 +34,43 @@ pub(crate) fn connector_for(
     authority: &[u8],
     identity: Option<(&Path, &Path)>,
 ) -> Result<TlsConnector, Failure> {
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(authority).flatten());
-    with_roots(roots, identity)
+    with_files(roots_of(authority), identity)
 }
 
-fn with_roots(
+/// A connector with the CA and the client certificate of a kubeconfig.
+pub(super) fn connector_of(endpoint: &Endpoint) -> Result<TlsConnector, Failure> {
+    let Some(authority) = &endpoint.authorities else {
+        return Err(Failure::other(
+            "the kubeconfig has no certificate-authority, with which to verify the server",
+        ));
+    };
+    let source = Path::new("the kubeconfig's client certificate");
+    let identity = (!endpoint.certificate.is_empty()).then(|| {
+        let chain = CertificateDer::pem_slice_iter(&endpoint.certificate).flatten().collect();
+        PrivateKeyDer::from_pem_slice(&endpoint.key).map(|key| (source, chain, key))
+    });
+    with_roots(roots_of(authority), identity.transpose().map_err(|error| named(source, error))?)
+}
+
+fn roots_of(authority: &[u8]) -> RootCertStore {
+    let mut roots = RootCertStore::empty();
+    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(authority).flatten());
+    roots
+}
+
+fn with_files(
     roots: RootCertStore,
     identity: Option<(&Path, &Path)>,
+) -> Result<TlsConnector, Failure> {
+    let Some((certificate, key)) = identity else { return with_roots(roots, None) };
+    let secret = PrivateKeyDer::from_pem_file(key).map_err(|error| named(key, error))?;
+    with_roots(roots, Some((certificate, certificates(certificate)?, secret)))
+}
+
+/// `identity` begins with where it comes from.
+fn with_roots(
+    roots: RootCertStore,
+    identity: Option<(&Path, Vec<CertificateDer<'static>>, PrivateKeyDer<'static>)>,
 ) -> Result<TlsConnector, Failure> {
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let builder = ClientConfig::builder_with_provider(provider)
@@ -48,11 +78,8 @@ fn with_roots(
         .map_err(Failure::other)?
         .with_root_certificates(roots);
     let mut config = match identity {
-        Some((certificate, key)) => {
-            let secret = PrivateKeyDer::from_pem_file(key).map_err(|error| named(key, error))?;
-            builder
-                .with_client_auth_cert(certificates(certificate)?, secret)
-                .map_err(|error| named(certificate, error))?
+        Some((source, chain, key)) => {
+            builder.with_client_auth_cert(chain, key).map_err(|error| named(source, error))?
         }
         None => builder.with_no_client_auth(),
     };

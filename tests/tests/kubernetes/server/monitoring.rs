@@ -105,6 +105,7 @@ fn the_status_page_shows_live_figures() {
         return;
     }
     let api = used_server(&[]);
+    http::get_as(&api.server.etcd, "/version", "User-Agent: <i>agent\r\n");
     let output = Command::new("timeout")
         .args(["100", "chromium", "--headless", "--no-sandbox", "--disable-gpu", "--dump-dom"])
         .args([
@@ -114,7 +115,7 @@ fn the_status_page_shows_live_figures() {
         ])
         .arg("--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
         .arg(format!("--user-data-dir={}", api.directory.path().join("browser").display()))
-        .arg(format!("http://{}/metrics?view=status", api.server.etcd))
+        .arg(format!("http://{}/metrics?view=status#total", api.server.etcd))
         .output()
         .unwrap();
     let page = String::from_utf8_lossy(&output.stdout);
@@ -122,6 +123,9 @@ fn the_status_page_shows_live_figures() {
     for text in
         ["serving, updated at", "core 1", "leader", "Free on the file system", "/&lt;b&gt;/"]
     {
+        assert!(shown.contains(text), "{text} is missing in {shown}");
+    }
+    for text in ["<td class=\"\">etcd:127.0.0.1<", ">&lt;i&gt;agent<", ">configmaps<", ">Stored<"] {
         assert!(shown.contains(text), "{text} is missing in {shown}");
     }
 }
