@@ -1,5 +1,7 @@
 //! What changed between releases of Kubernetes without a feature gate.
 
+use mainstay_json::Value;
+use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::release::Release;
 use mainstay_machinery::status::FieldError;
 
@@ -31,6 +33,8 @@ pub(crate) const INIT_RESIZE_POLICY: Change = Change::since(35);
 pub(crate) const DECLARATIVE_ERRORS: Change = Change::since(35);
 /// A device request with both forms, and a list that is too long, are not validated further.
 pub(crate) const DEVICE_SHORT_CIRCUITS: Change = Change::since(35);
+/// A pod with pod-level resources can be resized, if the gate for that is on.
+pub(crate) const POD_LEVEL_RESIZE: Change = Change::since(35);
 /// Tolerations know the operators `Lt` and `Gt`, at least to refuse them.
 pub(crate) const TOLERATION_COMPARISONS: Change = Change::since(35);
 /// Tables show a node's architecture, and that a Job has met its success criteria.
@@ -49,10 +53,61 @@ const WORDING: [(Change, &str, &str); 5] = [
     ),
 ];
 
+/// Reworded warnings, like [`WORDING`].
+const WARNING_WORDING: [(Change, &str, &str); 1] = [(
+    Change::since(35),
+    "\" is invalid: use \"",
+    "\" will be considered invalid in a future Kubernetes release: use \"",
+)];
+
+/// Fields of `spec` that were written as null when absent: the first release that omits them, the kind
+/// and the field.
+const NULL_FIELDS: [(Change, &str, &str); 1] = [(Change::since(35), "ResourceSlice", "devices")];
+
+/// Go's errors for a value of the wrong type name the embedded structures in its path.
+const EMBEDDED_NAMES: Change = Change::since(35);
+
 impl Features {
+    fn lacks(&self, change: Change) -> bool {
+        self.gates.release() < change.0
+    }
+
+    /// Words warnings as this server's release does.
+    pub fn reword_warnings(&self, warnings: &mut [String]) {
+        for (_, new, old) in WARNING_WORDING.iter().filter(|(since, ..)| self.lacks(*since)) {
+            warnings.iter_mut().for_each(|warning| *warning = warning.replacen(new, old, 1));
+        }
+    }
+
+    /// Words a decoding error as this server's release does.
+    pub fn reword_decoding(&self, message: String) -> String {
+        const BEFORE_PATH: &str = " into Go struct field ";
+        let parts = message.rsplit_once(BEFORE_PATH).filter(|_| self.lacks(EMBEDDED_NAMES));
+        let Some((head, (path, tail))) =
+            parts.and_then(|(head, rest)| Some((head, rest.split_once(' ')?)))
+        else {
+            return message;
+        };
+        // The path begins with the name of a type.
+        let steps = path.split('.').enumerate();
+        let steps =
+            steps.filter(|(index, step)| *index == 0 || !step.starts_with(char::is_uppercase));
+        let path: Vec<&str> = steps.map(|(_, step)| step).collect();
+        format!("{head}{BEFORE_PATH}{} {tail}", path.join("."))
+    }
+
+    /// Adds to a normalized built-in object what this server's release writes although it is absent.
+    pub fn add_nulls(&self, kind: &str, object: &mut Object) {
+        for (since, of_kind, field) in NULL_FIELDS {
+            if self.lacks(since) && kind == of_kind {
+                object::map_mut(object, "spec").entry(field).or_insert(Value::Null);
+            }
+        }
+    }
+
     /// Words errors as this server's release does.
     pub fn reword(&self, errors: &mut [FieldError]) {
-        for (_, new, old) in WORDING.iter().filter(|(since, ..)| self.gates.release() < since.0) {
+        for (_, new, old) in WORDING.iter().filter(|(since, ..)| self.lacks(*since)) {
             errors.iter_mut().for_each(|error| error.reword(new, old));
         }
     }

@@ -164,8 +164,9 @@ impl Entry {
             Some(custom) => crd::decode(custom, &self.gvk(), format, body),
             None => {
                 let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
-                codec::decode_object(schema, type_id, &self.gvk(), format, body)
-                    .map_err(|error| ApiError::bad_request(error.to_string()))
+                codec::decode_object(schema, type_id, &self.gvk(), format, body).map_err(|error| {
+                    ApiError::bad_request(self.features.reword_decoding(error.to_string()))
+                })
             }
         }
     }
@@ -195,7 +196,9 @@ impl Entry {
                 codec::decode_tree(schema, type_id, &self.gvk(), tree).map_err(
                     |error| match error {
                         ObjectError::CannotBeHandled { problem, .. }
-                        | ObjectError::Unrecognized { problem, .. } => problem,
+                        | ObjectError::Unrecognized { problem, .. } => {
+                            self.features.reword_decoding(problem)
+                        }
                     },
                 )
             }
@@ -206,11 +209,10 @@ impl Entry {
     pub fn canonicalize(&self, object: &mut Object) {
         match &self.custom {
             Some(custom) => custom.complete(object),
-            None => mainstay_machinery::codec::canonicalize(
-                Schema::builtin(),
-                self.resource.type_id,
-                object,
-            ),
+            None => {
+                codec::canonicalize(Schema::builtin(), self.resource.type_id, object);
+                self.features.add_nulls(&self.resource.kind, object);
+            }
         }
     }
 
@@ -263,6 +265,7 @@ impl Entry {
             None => {
                 let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
                 mainstay_machinery::codec::canonicalize_to_store(schema, type_id, object);
+                self.features.add_nulls(&self.resource.kind, object);
             }
         }
     }

@@ -31,11 +31,16 @@ pub fn warnings(entry: &Entry, object: &Object, old: Option<&Object>) -> Vec<Str
     } else if entry.resource.group == crd::GROUP {
         crd::formats::warnings(object, old)
     } else {
-        entry.features.apply_to(|| resources::warnings::of(&entry.resource, object, old))
+        let mut warnings =
+            entry.features.apply_to(|| resources::warnings::of(&entry.resource, object, old));
+        entry.features.reword_warnings(&mut warnings);
+        warnings
     }
 }
 
 /// The warnings for an update of the status.
 pub fn status_warnings(entry: &Entry, object: &Object) -> Vec<String> {
-    resources::warnings::of_status(&entry.resource, object)
+    let mut warnings = resources::warnings::of_status(&entry.resource, object);
+    entry.features.reword_warnings(&mut warnings);
+    warnings
 }

@@ -78,9 +78,10 @@ pub(crate) fn field_filter(entry: &Entry, subresource: &str) -> &'static FieldFi
         ]
     });
     let [no_spec, nor_labels, nor_owners, nor_metadata] = &*FILTERS;
-    // Before 1.35, a write to a ServiceCIDR's status owns the metadata that it cannot change.
+    // Before 1.35, a write to a ServiceCIDR's status also owns what it cannot change.
     if entry.features.gates.release() < Release::new(35) && entry.resource.kind == "ServiceCIDR" {
-        return no_spec;
+        static EVERYTHING: FieldFilter = FieldFilter::All;
+        return &EVERYTHING;
     }
     match protected(entry) {
         Protected::Nothing => no_spec,

@@ -267,11 +267,9 @@ pub(super) fn check_uid(
 ) -> Result<(), ApiError> {
     let uid = object::uid(new);
     if !uid.is_empty() && uid != object::uid(old) {
-        // From 1.35, kube-apiserver checks a dry run before it adds the storage prefix.
-        let is_bare =
-            context.options.dry_run && target.entry.features.gates.release().minor() >= 35;
+        // kube-apiserver checks a dry run before it adds the storage prefix.
         let key = target.key();
-        let key = key.strip_prefix("/registry").filter(|_| is_bare).unwrap_or(&key);
+        let key = key.strip_prefix("/registry").filter(|_| context.options.dry_run).unwrap_or(&key);
         let reason = format!(
             "StorageError: invalid object, Code: 4, Key: {key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: {uid}, UID in object meta: {}",
             object::uid(old)

@@ -159,7 +159,12 @@ impl Gates {
 
     /// The gates that are off although this one, which needs them, is on.
     fn missing_for(&self, row: &Row) -> Vec<&'static str> {
-        let is_off = |name: &&str| Feature::named(name).is_some_and(|other| !self.has(other));
+        let is_removed = |other: Feature| {
+            other.row().state(self.release).is_some_and(|state| state.stage == Stage::Removed)
+        };
+        let is_off = |name: &&str| {
+            Feature::named(name).is_some_and(|other| !self.has(other) && !is_removed(other))
+        };
         let needs = if self.has(row.feature) { &row.needs[..] } else { &[] };
         needs.iter().copied().filter(is_off).collect()
     }

@@ -14,6 +14,7 @@ use super::text::numbered_lines;
 use super::{FieldKind, Schema, TypeId};
 use crate::gates::{Feature, Gates};
 use crate::object::Object;
+use crate::release::{Release, Releases};
 
 const GATED_FIELDS: &str = include_str!("gated_fields.txt");
 
@@ -59,7 +60,7 @@ impl RestrictedFields {
 
     /// The unknown fields, and those whose gate is off.
     pub fn disabled(gates: &Gates) -> RestrictedFields {
-        let gated = gated_fields().filter(|(feature, _)| !gates.has(*feature));
+        let gated = gated_fields(gates.release()).filter(|(feature, _)| !gates.has(*feature));
         let gated = gated.map(|(feature, field)| (field, Group::Gated(feature)));
         RestrictedFields::new(gated.chain(absent(gates)).collect())
     }
@@ -181,8 +182,12 @@ fn absent(gates: &Gates) -> impl Iterator<Item = ((TypeId, &'static str), Group)
 }
 
 /// The entries of `gated_fields.txt`, for each version that has the field.
-fn gated_fields() -> impl Iterator<Item = (Feature, (TypeId, &'static str))> {
-    numbered_lines(GATED_FIELDS).flat_map(|(_, line)| {
+fn gated_fields(release: Release) -> impl Iterator<Item = (Feature, (TypeId, &'static str))> {
+    let lines = numbered_lines(GATED_FIELDS).filter_map(move |(_, line)| {
+        let (line, releases) = line.split_once(" in=").unwrap_or((line, "-"));
+        releases.parse::<Releases>().expect("a range follows in=").contains(release).then_some(line)
+    });
+    lines.flat_map(|line| {
         let mut words = line.split(' ');
         let feature = words.next().and_then(Feature::named).expect("a line begins with a gate");
         let group = words.next().expect("a group follows the gate");
@@ -252,7 +257,6 @@ mod tests {
 
     use super::*;
     use crate::object::into_object;
-    use crate::release::Release;
 
     fn type_id(name: &str) -> TypeId {
         Schema::builtin().type_named(&format!("io.k8s.api.{name}")).unwrap()

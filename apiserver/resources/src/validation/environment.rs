@@ -1,10 +1,12 @@
 //! Validation of environment variables and downward API references.
 
+use mainstay_machinery::feature;
 use mainstay_machinery::names;
 use mainstay_machinery::status::FieldError;
 
 use super::common;
 use super::field_ref::{Errors, FieldRef};
+use crate::features::is_on;
 
 const FIELDS_OF_VARIABLES: [&str; 9] = [
     "metadata.name",
@@ -66,7 +68,12 @@ fn source(variable: &FieldRef<'_>, errors: &mut Errors) {
     }
     let value_is_set = !variable.child("value").is_empty();
     if count == 0 {
-        let detail = "must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`";
+        let last = match is_on(feature!(EnvFiles)) {
+            true => ", `secretKeyRef` or `fileKeyRef`",
+            false => " or `secretKeyRef`",
+        };
+        let detail =
+            format!("must specify one of: `fieldRef`, `resourceFieldRef`, `configMapKeyRef`{last}");
         errors.push(from.invalid_as("", detail));
     } else if value_is_set {
         errors.push(from.invalid_as("", "may not be specified when `value` is not empty"));

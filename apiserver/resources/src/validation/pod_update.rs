@@ -11,6 +11,7 @@ use mainstay_machinery::{go_format, object};
 use super::field_ref::{Errors, FieldRef};
 use super::scheduling::toleration_identity;
 use super::{annotations, common, pods};
+use crate::changes;
 use crate::features::is_on;
 
 const MUTABLE_FIELDS: &str = "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)";
@@ -227,6 +228,12 @@ pub fn resize(new: &Object, old: &Object) -> Errors {
             .push(FieldError::forbidden("spec", "Pod running on node without support for resize"));
     }
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
+    if !changes::POD_LEVEL_RESIZE.applies() && before.child("resources").is_set() {
+        return vec![FieldError::forbidden(
+            "[]",
+            "pods with pod-level resources cannot be resized",
+        )];
+    }
     let has_amounts = |kind: &&str| !before.descend(&["resources", kind]).is_empty();
     if !is_on(feature!(InPlacePodLevelResourcesVerticalScaling))
         && ["requests", "limits"].iter().any(has_amounts)
