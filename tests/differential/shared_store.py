@@ -123,7 +123,8 @@ def main(mainstay, kube_apiserver):
         served = [one for one in RESOURCES if one.since_minor <= minor]
         for writer, reader in (servers, servers[::-1]):
             for resource in [*served, *custom_resources(f"{writer.name.lower()}.example.com")]:
-                for seed in resource.seeds:
+                # Before 1.36 the gate of this field is off, and both servers refuse a slice that depends on it.
+                for seed in (one for one in resource.seeds if minor >= 36 or "perDeviceNodeSelection" not in str(one)):
                     number += 1
                     if problem := check(writer, reader, resource, seed, resource.name.format(n=number)):
                         problems.append(f"{resource.api_version} {resource.kind} from {writer.name}: {problem}")
