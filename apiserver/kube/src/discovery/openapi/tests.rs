@@ -14,7 +14,7 @@ fn openapi() -> OpenApi {
 
 /// The documents with every resource of the default release served.
 fn everything() -> OpenApi {
-    let schema = Schema::builtin();
+    let schema = Schema::described(&Gates::default());
     let rows = schema.resources().iter().filter(|row| row.served || row.on_request).map(|row| {
         let mut row = Resource::clone(row);
         row.served = true;
