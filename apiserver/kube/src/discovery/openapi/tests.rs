@@ -9,7 +9,7 @@ use mainstay_test_support::recordings;
 use super::*;
 
 fn openapi() -> OpenApi {
-    OpenApi::new(Schema::builtin())
+    OpenApi::new(Box::leak(Box::new(Schema::described(&Gates::default()))))
 }
 
 /// The documents with every resource of the default release served.
