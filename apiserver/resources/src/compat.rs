@@ -1,5 +1,7 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+pub(crate) mod paths;
+
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::Features;

@@ -5,8 +5,9 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Schema};
 
-use super::autoscalers;
-use super::prerelease::older_devices;
+use crate::kinds::autoscaling::horizontal_pod_autoscaler;
+use crate::kinds::core::event::{EVENT_FIELDS, rename_all};
+use crate::kinds::resource::v1beta1;
 
 /// Converts an object from one API version to another.
 pub fn convert(object: &mut Object, from: &str, to: &str) {
@@ -27,14 +28,14 @@ pub fn convert(object: &mut Object, from: &str, to: &str) {
             object::default_text(object, "reportingComponent", "");
             object::default_text(object, "reportingInstance", "");
         }
-        ("autoscaling/v1", "autoscaling/v2") => autoscalers::to_v2(object),
-        ("autoscaling/v2", "autoscaling/v1") => autoscalers::to_v1(object),
+        ("autoscaling/v1", "autoscaling/v2") => horizontal_pod_autoscaler::versions::to_v2(object),
+        ("autoscaling/v2", "autoscaling/v1") => horizontal_pod_autoscaler::versions::to_v1(object),
         ("resource.k8s.io/v1beta1", "resource.k8s.io/v1") => {
-            older_devices::to_v1(object);
+            v1beta1::to_v1(object);
             canonicalize(object, "resource.k8s.io", "v1");
         }
         ("resource.k8s.io/v1", "resource.k8s.io/v1beta1") => {
-            older_devices::from_v1(object);
+            v1beta1::from_v1(object);
             canonicalize(object, "resource.k8s.io", "v1beta1");
         }
         _ => {}
@@ -44,7 +45,7 @@ pub fn convert(object: &mut Object, from: &str, to: &str) {
 }
 
 /// Normalizes a converted object to the schema of its new version.
-pub(super) fn canonicalize(object: &mut Object, group: &str, version: &str) {
+pub(crate) fn canonicalize(object: &mut Object, group: &str, version: &str) {
     let kind = GroupVersionKind {
         group: group.to_owned(),
         version: version.to_owned(),
@@ -53,25 +54,6 @@ pub(super) fn canonicalize(object: &mut Object, group: &str, version: &str) {
     let schema = Schema::builtin();
     if let Some(type_id) = schema.type_of_kind(&kind) {
         mainstay_machinery::codec::canonicalize(schema, type_id, object);
-    }
-}
-
-/// Corresponding field names in `v1` and `events.k8s.io/v1`.
-const EVENT_FIELDS: [(&str, &str); 7] = [
-    ("involvedObject", "regarding"),
-    ("message", "note"),
-    ("source", "deprecatedSource"),
-    ("firstTimestamp", "deprecatedFirstTimestamp"),
-    ("lastTimestamp", "deprecatedLastTimestamp"),
-    ("count", "deprecatedCount"),
-    ("reportingComponent", "reportingController"),
-];
-
-fn rename_all(object: &mut Object, names: &[(&str, &str)]) {
-    for (from, to) in names {
-        if let Some(value) = object.remove(from) {
-            object.insert((*to).to_owned(), value);
-        }
     }
 }
 

@@ -9,6 +9,7 @@ use mainstay_machinery::{feature, object};
 
 use crate::features::is_on;
 
+pub(crate) const TEMPLATE: [&str; 2] = ["spec", "template"];
 const CONTAINERS: [&str; 3] = ["containers", "initContainers", "ephemeralContainers"];
 
 /// A feature of a pod spec that needs more than its fields dropped: its gate, whether a spec uses it, and
@@ -82,12 +83,12 @@ fn drop_image_volumes(spec: &mut Object) {
 }
 
 /// Drops disabled fields from the pod template at `path` in a new object. An empty path stands for a Pod.
-pub(super) fn drop_from_template(object: &mut Object, path: &[&str]) {
+pub(crate) fn drop_from_template(object: &mut Object, path: &[&str]) {
     drop_from_updated(object, &Object::new(), path);
 }
 
 /// Like [`drop_from_template`], but keeps the fields of a feature that the stored object already uses.
-pub(super) fn drop_from_updated(new: &mut Object, old: &Object, path: &[&str]) {
+pub(crate) fn drop_from_updated(new: &mut Object, old: &Object, path: &[&str]) {
     let owner = path.iter().try_fold(new, |owner, name| owner.get_mut(name)?.as_object_mut());
     let Some(Value::Object(spec)) = owner.and_then(|owner| owner.get_mut("spec")) else { return };
     let stored = path.iter().chain(&["spec"]).try_fold(old, |owner, name| object::map(owner, name));
@@ -99,21 +100,21 @@ pub(super) fn drop_from_updated(new: &mut Object, old: &Object, path: &[&str]) {
 }
 
 /// Removes fields from the optional structure `owner`.
-pub(super) fn drop_fields(object: &mut Object, owner: &str, fields: &[&str]) {
+pub(crate) fn drop_fields(object: &mut Object, owner: &str, fields: &[&str]) {
     if let Some(Value::Object(owner)) = object.get_mut(owner) {
         fields.iter().for_each(|field| drop(owner.remove(field)));
     }
 }
 
 /// Removes the fields of `spec` that the stored object does not set.
-pub(super) fn drop_unused(new: &mut Object, old: &Object, fields: &[&str]) {
+pub(crate) fn drop_unused(new: &mut Object, old: &Object, fields: &[&str]) {
     for field in fields.iter().filter(|field| !in_use(old, &["spec", field])) {
         drop_fields(new, "spec", &[field]);
     }
 }
 
 /// Whether the stored object sets the field at `path`. A field that is in use is not dropped.
-pub(super) fn in_use(old: &Object, path: &[&str]) -> bool {
+pub(crate) fn in_use(old: &Object, path: &[&str]) -> bool {
     object::at(old, path).is_some_and(|value| !value.is_null())
 }
 

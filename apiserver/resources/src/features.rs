@@ -13,20 +13,20 @@ pub struct Features {
 
 thread_local! {
     /// Set only while [`Features::apply_to`] runs.
-    static OF_CALLER: Cell<Option<Features>> = const { Cell::new(None) };
+    static OF_CALLER: Cell<Option<crate::Features>> = const { Cell::new(None) };
 }
 
-impl Default for Features {
-    fn default() -> Features {
-        Features { gates: Gates::default(), allow_privileged: true }.unless_chosen()
+impl Default for crate::Features {
+    fn default() -> crate::Features {
+        crate::Features { gates: Gates::default(), allow_privileged: true }.unless_chosen()
     }
 }
 
-impl Features {
+impl crate::Features {
     /// Calls hooks of a [`Strategy`](crate::Strategy) with these features. The hooks are function
     /// pointers, whose released signatures have no parameter for them.
     pub fn apply_to<T>(self, hooks: impl FnOnce() -> T) -> T {
-        struct Restore(Option<Features>);
+        struct Restore(Option<crate::Features>);
         impl Drop for Restore {
             fn drop(&mut self) {
                 OF_CALLER.set(self.0);
@@ -37,25 +37,24 @@ impl Features {
     }
 
     /// The features that the running hook was called with.
-    pub(crate) fn of_caller() -> Features {
+    pub(crate) fn of_caller() -> crate::Features {
         OF_CALLER.get().unwrap_or_default()
     }
 }
 
 /// Whether a feature is on for the running hook.
 pub(crate) fn is_on(feature: Feature) -> bool {
-    Features::of_caller().gates.has(feature)
+    crate::Features::of_caller().gates.has(feature)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
 
     #[test]
     fn features_end_with_their_call() {
-        let strict = Features { allow_privileged: false, ..Features::default() };
-        assert_eq!(strict.apply_to(Features::of_caller), strict);
+        let strict = crate::Features { allow_privileged: false, ..crate::Features::default() };
+        assert_eq!(strict.apply_to(crate::Features::of_caller), strict);
         assert!(std::panic::catch_unwind(|| strict.apply_to(|| panic!("in a hook"))).is_err());
-        assert_eq!(Features::of_caller(), Features::default());
+        assert_eq!(crate::Features::of_caller(), crate::Features::default());
     }
 }

@@ -5,6 +5,11 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
+use crate::changes;
+use crate::validation::common;
+use crate::validation::field_ref::{Errors, FieldRef};
+use Refusal::{Forbidden, Immutable};
+
 /// The error that a change causes.
 #[derive(Clone, Copy)]
 enum Refusal {
@@ -13,9 +18,6 @@ enum Refusal {
     /// Forbidden, with this detail.
     Forbidden(&'static str),
 }
-
-use crate::changes;
-use Refusal::{Forbidden, Immutable};
 
 /// The path of a field, its name in errors, and the error.
 type Rule = (&'static [&'static str], &'static str, Refusal);
@@ -72,6 +74,24 @@ pub fn check(group: &str, plural: &str, new: &Object, old: &Object) -> Vec<Field
         });
     }
     errors
+}
+
+/// Requires the spec to be unchanged. Errors format it as the Go type `kind`.
+pub(crate) fn spec_is_fixed(kind: &'static str, new: &Object, old: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec"));
+    common::immutable_formatted(kind, &now, &before, &mut errors);
+    errors
+}
+
+/// Requires a field to be unchanged. The error does not include its value.
+pub(crate) fn unchanged(path: &[&str], new: &Object, old: &Object) -> Errors {
+    let (now, before) = (object::at(new, path), object::at(old, path));
+    if object::same(now, before) {
+        return Errors::new();
+    }
+    let nothing = mainstay_json::Value::Null;
+    vec![FieldRef::at(path.join("."), &nothing).invalid(common::IMMUTABLE)]
 }
 
 #[cfg(test)]

@@ -2,15 +2,13 @@
 //! and warnings.
 
 pub mod address_range;
-pub mod app_armor;
 mod apps;
-pub mod autoscalers;
 mod batch;
-pub mod certificates;
 mod changes;
 mod compat;
 pub mod convert;
 mod core;
+mod defaulting;
 mod disabled;
 pub mod expressions;
 mod features;
@@ -18,10 +16,11 @@ pub mod fields;
 pub mod flow_control_defaults;
 mod images;
 pub mod immutable;
+mod kinds;
 #[doc(hidden)]
 pub mod limits;
-mod match_label_keys;
 pub mod on_read;
+mod pod_template;
 mod pods;
 mod policies;
 pub mod prerelease;
@@ -38,19 +37,20 @@ pub mod warnings;
 
 use mainstay_machinery::schema::Resource;
 
+use crate::prerelease::older_devices;
+
 #[doc(hidden)]
 pub use self::features::Features;
 pub use self::qos::quality_of_service;
 pub use self::selector::{selector_matches, selector_text};
-pub use self::storage::stamp_phase;
 pub use self::strategy::Strategy;
+#[doc(hidden)]
+pub use crate::compat::paths::root::*;
 
 /// The strategy of a resource in the version it is served in.
 pub fn strategy_of(resource: &Resource) -> Strategy {
     match (resource.group.as_str(), resource.version.as_str()) {
-        ("resource.k8s.io", "v1beta1") => {
-            prerelease::older_devices::strategy_of_version(&resource.plural)
-        }
+        ("resource.k8s.io", "v1beta1") => older_devices::strategy_of_version(&resource.plural),
         (group, _) => strategy(group, &resource.plural),
     }
 }
@@ -58,22 +58,22 @@ pub fn strategy_of(resource: &Resource) -> Strategy {
 /// The strategy of the resource `plural` in `group`.
 pub fn strategy(group: &str, plural: &str) -> Strategy {
     let mut strategy = group_strategy(group, plural);
-    validation::attach(group, plural, &mut strategy);
+    crate::validation::attach(group, plural, &mut strategy);
     strategy
 }
 
 fn group_strategy(group: &str, plural: &str) -> Strategy {
-    if let Some(strategy) = prerelease::strategy(group, plural) {
+    if let Some(strategy) = crate::prerelease::strategy(group, plural) {
         return strategy;
     }
     match (group, plural) {
-        ("", "pods") => pods::strategy(),
-        ("", "services") => services::strategy(),
-        ("", _) => core::strategy(plural),
-        ("apps", _) => apps::strategy(plural),
-        ("batch", _) => batch::strategy(plural),
-        ("events.k8s.io", _) => Strategy { repeated: &[], ..core::strategy(plural) },
-        ("storage.k8s.io", _) => storage::strategy(plural),
-        _ => policies::strategy(group, plural),
+        ("", "pods") => crate::pods::strategy(),
+        ("", "services") => crate::services::strategy(),
+        ("", _) => crate::core::strategy(plural),
+        ("apps", _) => crate::apps::strategy(plural),
+        ("batch", _) => crate::batch::strategy(plural),
+        ("events.k8s.io", _) => Strategy { repeated: &[], ..crate::core::strategy(plural) },
+        ("storage.k8s.io", _) => crate::storage::strategy(plural),
+        _ => crate::policies::strategy(group, plural),
     }
 }

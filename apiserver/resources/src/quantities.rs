@@ -8,7 +8,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::quantity::Quantity;
 
 /// Rounds each quantity of a resource list up to milli-units.
-pub(super) fn round(owner: &mut Object, field: &str) {
+pub(crate) fn round(owner: &mut Object, field: &str) {
     // Only a fraction, an exponent or a suffix below `m` can need rounding.
     let is_fine = |byte| matches!(byte, b'.' | b'e' | b'E' | b'n' | b'u');
     let may_change = |amount: &Value| amount.as_str().is_some_and(|text| text.bytes().any(is_fine));
@@ -26,22 +26,22 @@ pub(super) fn round(owner: &mut Object, field: &str) {
 }
 
 /// Applies [`round`] to several fields of the optional structure `owner`.
-pub(super) fn round_all(object: &mut Object, owner: &str, fields: &[&str]) {
+pub(crate) fn round_all(object: &mut Object, owner: &str, fields: &[&str]) {
     if let Some(Value::Object(owner)) = object.get_mut(owner) {
         fields.iter().for_each(|field| round(owner, field));
     }
 }
 
-pub(super) type ResourceList = BTreeMap<String, Quantity>;
+type ResourceList = BTreeMap<String, Quantity>;
 
 /// Parses a resource list, skipping invalid quantities.
-pub(super) fn read(amounts: Option<&Value>) -> ResourceList {
+pub(crate) fn read(amounts: Option<&Value>) -> ResourceList {
     let entries = amounts.and_then(Value::as_object).into_iter().flatten();
     let parse = |amount: &Value| Quantity::parse(amount.as_str()?).ok();
     entries.filter_map(|(name, amount)| Some((name.to_string(), parse(amount)?))).collect()
 }
 
-pub(super) fn add(sums: &mut ResourceList, more: &ResourceList) {
+fn add(sums: &mut ResourceList, more: &ResourceList) {
     for (name, amount) in more {
         let sum = sums.get(name).map_or_else(|| amount.clone(), |own| own.plus(amount));
         sums.insert(name.clone(), sum);
@@ -58,7 +58,7 @@ fn at_least(most: &mut ResourceList, other: &ResourceList) {
 
 /// The peak of `kind` (`requests` or `limits`) over a pod's lifetime. Init containers run one at a
 /// time, alongside the sidecars started before them.
-pub(super) fn of_containers(spec: &Object, kind: &str) -> ResourceList {
+pub(crate) fn of_containers(spec: &Object, kind: &str) -> ResourceList {
     let own = |container: &Value| read(container.get("resources").and_then(|all| all.get(kind)));
     let mut total = ResourceList::new();
     for container in object::list(spec, "containers") {

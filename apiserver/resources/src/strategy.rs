@@ -1,18 +1,24 @@
 //! The hooks and flags in which resources differ.
 
 use mainstay_machinery::metadata::MetadataRules;
-use mainstay_machinery::names::{self, NameRule};
+use mainstay_machinery::names;
+use mainstay_machinery::names::NameRule;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
 pub(crate) type Change = fn(&mut Object);
+
 /// Takes the new object and the stored one.
 pub(crate) type ChangeFrom = fn(&mut Object, &Object);
+
 /// Takes the subresource name, the new object and the stored one.
 pub(crate) type ChangePart = fn(&str, &mut Object, &Object);
+
 pub(crate) type Check = fn(&Object) -> Vec<FieldError>;
+
 /// Takes the new object and the stored one.
 pub(crate) type CheckChange = fn(&Object, &Object) -> Vec<FieldError>;
+
 /// Takes the subresource name, the new object and the stored one.
 pub(crate) type CheckPart = fn(&str, &Object, &Object) -> Vec<FieldError>;
 
@@ -79,9 +85,9 @@ pub struct Strategy {
     pub expires: bool,
 }
 
-impl Default for Strategy {
-    fn default() -> Strategy {
-        Strategy {
+impl Default for crate::Strategy {
+    fn default() -> crate::Strategy {
+        crate::Strategy {
             defaults: |_| {},
             prepare_create: |_| {},
             prepare_update: |_, _| {},
@@ -115,7 +121,7 @@ impl Default for Strategy {
     }
 }
 
-impl Strategy {
+impl crate::Strategy {
     /// Whether writes to this subresource can take the heartbeat fast path.
     pub fn has_heartbeats(&self, subresource: &str) -> bool {
         match subresource {

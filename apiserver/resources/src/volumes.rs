@@ -1,14 +1,12 @@
 //! Defaults of pod volumes and PersistentVolume sources.
 
 use mainstay_json::{Value, json};
-use mainstay_machinery::feature;
-use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::{feature, object};
 
-use super::images;
-use super::pods::for_each;
-use super::quantities;
+use crate::defaulting::each;
 use crate::features::is_on;
+use crate::{images, quantities};
 
 /// The mode of files in volumes, 0644.
 const DEFAULT_FILE_MODE: i64 = 420;
@@ -30,7 +28,7 @@ const TEXTS: [(&str, &str, &str); 10] = [
 const MAY_BE_EMPTY: [&str; 2] = ["azureDisk", "hostPath"];
 
 /// Sets the defaults of a volume source.
-pub(super) fn default_source(volume: &mut Object) {
+pub(crate) fn default_source(volume: &mut Object) {
     for (kind, field, text) in TEXTS {
         let Some(Value::Object(source)) = volume.get_mut(kind) else { continue };
         match MAY_BE_EMPTY.contains(&kind) {
@@ -44,13 +42,13 @@ pub(super) fn default_source(volume: &mut Object) {
 }
 
 /// Defaults of a claim's spec.
-pub(super) fn default_claim_spec(spec: &mut Object) {
+pub(crate) fn default_claim_spec(spec: &mut Object) {
     object::default(spec, "volumeMode", "Filesystem");
     quantities::round_all(spec, "resources", &["limits", "requests"]);
 }
 
 /// Defaults of a volume of a pod.
-pub(super) fn default_pod_volume(volume: &mut Object) {
+pub(crate) fn default_pod_volume(volume: &mut Object) {
     if volume.iter().all(|(name, value)| name == "name" || value.is_null()) {
         volume.insert("emptyDir", json!({}));
     }
@@ -58,8 +56,8 @@ pub(super) fn default_pod_volume(volume: &mut Object) {
     for source in ["secret", "configMap", "downwardAPI", "projected"] {
         if let Some(Value::Object(source)) = volume.get_mut(source) {
             object::default(source, "defaultMode", DEFAULT_FILE_MODE);
-            for_each(source, "items", default_field_reference);
-            for_each(source, "sources", default_projection);
+            each(source, "items", default_field_reference);
+            each(source, "sources", default_projection);
         }
     }
     if let Some(Value::Object(image)) = volume.get_mut("image")
@@ -75,7 +73,7 @@ pub(super) fn default_pod_volume(volume: &mut Object) {
     }
 }
 
-pub(super) fn default_field_reference(source: &mut Object) {
+pub(crate) fn default_field_reference(source: &mut Object) {
     if let Some(Value::Object(reference)) = source.get_mut("fieldRef") {
         object::default_text(reference, "apiVersion", "v1");
     }
@@ -86,7 +84,7 @@ fn default_projection(projection: &mut Object) {
         object::default(token, "expirationSeconds", 3600);
     }
     if let Some(Value::Object(downward)) = projection.get_mut("downwardAPI") {
-        for_each(downward, "items", default_field_reference);
+        each(downward, "items", default_field_reference);
     }
 }
 

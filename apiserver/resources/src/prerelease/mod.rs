@@ -1,63 +1,65 @@
 //! Kinds that exist only in alpha and beta versions. They are served when `--runtime-config`
 //! enables their version; see `RuntimeConfig`.
 
-mod candidates;
-mod devices;
-mod migration;
 pub mod older_devices;
-pub(crate) mod pod_certificates;
-pub mod pod_request;
-mod scheduling;
-pub(crate) mod trust;
 
-use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
-use super::Strategy;
-use super::validation::field_ref::{Errors, FieldRef};
+use crate::Strategy;
+use crate::immutable::{spec_is_fixed, unchanged};
+use crate::kinds::apiserverinternal::storage_version;
+use crate::kinds::certificates::{cluster_trust_bundle, pod_certificate_request};
+use crate::kinds::coordination::lease_candidate;
+use crate::kinds::resource::{device_taint_rule, resource_pool_status_request};
+use crate::kinds::scheduling;
+use crate::kinds::scheduling::{pod_group, workload};
+use crate::kinds::storagemigration::storage_version_migration;
+
+#[doc(hidden)]
+pub use crate::compat::paths::prerelease::*;
 
 /// The strategy of a prerelease resource.
-pub(super) fn strategy(group: &str, plural: &str) -> Option<Strategy> {
+pub(crate) fn strategy(group: &str, plural: &str) -> Option<Strategy> {
     // Updates must carry a `resourceVersion`.
     let conditional = Strategy { unconditional_update: false, ..Strategy::default() };
     Some(match (group, plural) {
         ("certificates.k8s.io", "clustertrustbundles") => Strategy {
             // The name is validated together with the signer.
             name_rule: |_| Vec::new(),
-            validate_new: |bundle| trust::bundle(bundle, None),
-            validate_update: trust::bundle_change,
+            validate_new: |bundle| cluster_trust_bundle::validate(bundle, None),
+            validate_update: cluster_trust_bundle::validate_update,
             ..conditional
         },
         ("certificates.k8s.io", "podcertificaterequests") => Strategy {
             defaults: |request| {
                 object::default(object::map_mut(request, "spec"), "maxExpirationSeconds", 86_400);
             },
-            validate_new: pod_certificates::request,
+            validate_new: pod_certificate_request::validate_new,
             validate_update: |new, old| {
                 spec_is_fixed("certificates.PodCertificateRequestSpec", new, old)
             },
-            validate_status_update: pod_certificates::status,
+            validate_status_update: pod_certificate_request::validate_status,
             ..conditional
         },
         ("coordination.k8s.io", "leasecandidates") => Strategy {
             name_rule: names::config_key,
             create_on_update: true,
-            validate: candidates::candidate,
-            validate_update: candidates::change,
+            validate: lease_candidate::validate,
+            validate_update: lease_candidate::validate_update,
             checks_change_last: true,
             ..conditional
         },
         ("internal.apiserver.k8s.io", "storageversions") => Strategy {
-            name_rule: migration::version_name,
-            validate_status_update: |new, _| migration::version_status(new),
+            name_rule: storage_version::version_name,
+            validate_status_update: |new, _| storage_version::validate_status(new),
             ..conditional
         },
         ("storagemigration.k8s.io", "storageversionmigrations") => Strategy {
-            validate: migration::migration,
+            validate: storage_version_migration::validate,
             validate_update: |new, old| {
                 spec_is_fixed("storagemigration.StorageVersionMigrationSpec", new, old)
             },
-            validate_status_update: migration::migration_status,
+            validate_status_update: storage_version_migration::validate_status,
             checks_change_last: true,
             ..conditional
         },
@@ -66,25 +68,25 @@ pub(super) fn strategy(group: &str, plural: &str) -> Option<Strategy> {
                 object::default_text(object::map_mut(group, "spec"), "disruptionMode", "Pod");
             },
             prepare_create: |group| scheduling::drop_disabled(object::map_mut(group, "spec")),
-            prepare_update: scheduling::drop_new_disabled,
-            validate_new: scheduling::group,
-            validate_update: scheduling::group_change,
-            validate_status_update: scheduling::group_status,
+            prepare_update: pod_group::drop_new_disabled,
+            validate_new: pod_group::validate_new,
+            validate_update: pod_group::validate_update,
+            validate_status_update: pod_group::validate_status,
             ..Strategy::default()
         },
         ("scheduling.k8s.io", "workloads") => Strategy {
-            prepare_create: scheduling::drop_from_templates,
-            prepare_update: |new, _| scheduling::drop_from_templates(new),
-            validate_new: scheduling::workload,
-            validate_update: scheduling::workload_change,
+            prepare_create: workload::drop_from_templates,
+            prepare_update: |new, _| workload::drop_from_templates(new),
+            validate_new: workload::validate_new,
+            validate_update: workload::validate_update,
             ..Strategy::default()
         },
         ("resource.k8s.io", "devicetaintrules") => Strategy {
-            prepare_create: devices::stamp_taint,
-            prepare_update: devices::stamp_change,
+            prepare_create: device_taint_rule::stamp_taint,
+            prepare_update: device_taint_rule::stamp_change,
             generation: true,
-            validate: devices::taint_rule,
-            validate_status_update: |new, _| devices::taint_rule_status(new),
+            validate: device_taint_rule::validate,
+            validate_status_update: |new, _| device_taint_rule::validate_status(new),
             returns_deleted: true,
             ..Strategy::default()
         },
@@ -92,32 +94,14 @@ pub(super) fn strategy(group: &str, plural: &str) -> Option<Strategy> {
             defaults: |request| {
                 object::default(object::map_mut(request, "spec"), "limit", 100);
             },
-            validate_new: devices::pool_request,
+            validate_new: resource_pool_status_request::validate_new,
             validate_update: |new, old| unchanged(&["spec"], new, old),
-            validate_status_update: devices::pool_status,
+            validate_status_update: resource_pool_status_request::validate_status,
             returns_deleted: true,
             ..conditional
         },
         _ => return None,
     })
-}
-
-/// Requires the spec to be unchanged. Errors format it as the Go type `kind`.
-fn spec_is_fixed(kind: &'static str, new: &Object, old: &Object) -> Errors {
-    let mut errors = Errors::new();
-    let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec"));
-    super::validation::common::immutable_formatted(kind, &now, &before, &mut errors);
-    errors
-}
-
-/// Requires a field to be unchanged. The error does not include its value.
-fn unchanged(path: &[&str], new: &Object, old: &Object) -> Errors {
-    let (now, before) = (object::at(new, path), object::at(old, path));
-    if object::same(now, before) {
-        return Errors::new();
-    }
-    let nothing = mainstay_json::Value::Null;
-    vec![FieldRef::at(path.join("."), &nothing).invalid(super::validation::common::IMMUTABLE)]
 }
 
 #[cfg(test)]
@@ -126,11 +110,13 @@ mod tests {
     use mainstay_machinery::object::into_object;
 
     use super::*;
+    use crate::validation;
+    use crate::validation::field_ref::Errors;
 
     /// The field paths of the errors for a new object.
     fn invalid_fields(group: &str, plural: &str, name: &str, spec: Value) -> Vec<String> {
         let mut strategy = strategy(group, plural).unwrap();
-        super::super::validation::attach(group, plural, &mut strategy);
+        validation::attach(group, plural, &mut strategy);
         let mut object = into_object(json!({"metadata": {"name": name}, "spec": spec}));
         (strategy.defaults)(&mut object);
         (strategy.prepare_create)(&mut object);

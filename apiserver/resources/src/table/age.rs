@@ -25,11 +25,11 @@ impl RowCell {
         RowCell::age_between(String::new(), time, "")
     }
 
-    pub(super) fn since(since_unix_seconds: i64) -> RowCell {
+    pub(crate) fn since(since_unix_seconds: i64) -> RowCell {
         RowCell::Age { before: String::new(), since_unix_seconds, after: "" }
     }
 
-    pub(super) fn age_between(before: String, time: &str, after: &'static str) -> RowCell {
+    pub(crate) fn age_between(before: String, time: &str, after: &'static str) -> RowCell {
         match parse_time(time) {
             Some(since_unix_seconds) => RowCell::Age { before, since_unix_seconds, after },
             None => RowCell::Fixed((before + UNKNOWN + after).into()),

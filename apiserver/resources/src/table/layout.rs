@@ -9,10 +9,10 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::release::Releases;
 
-use super::RowCell;
-use super::cells::{self, AgeFunction, CellFunction};
-use crate::Features;
-use crate::selector_text;
+use super::age::RowCell;
+use super::cells;
+use super::cells::{AgeFunction, CellFunction};
+use crate::{Features, selector_text};
 
 const COLUMNS: &str = include_str!("columns.txt");
 const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
@@ -21,7 +21,7 @@ const AGE_LINE: &str = "Age | string | @ObjectMeta.creationTimestamp | age";
 
 /// The tables of all resources.
 #[derive(Debug)]
-pub(super) struct Layouts {
+struct Layouts {
     all: Vec<Layout>,
     /// Indices into `all`, by `group/plural`.
     indices: HashMap<&'static str, usize>,
@@ -29,7 +29,7 @@ pub(super) struct Layouts {
 
 /// The columns of one resource.
 #[derive(Debug, Default)]
-pub(super) struct Layout {
+struct Layout {
     columns: Vec<Column>,
 }
 

@@ -1,27 +1,22 @@
 //! `Table` responses: the columns of each resource and the cells of each object. `columns.txt`
 //! defines both, `layout.rs` parses it, and the other modules hold the cells that need code.
 
-mod access;
 mod age;
-mod cells;
-mod events;
-mod jobs;
+pub(crate) mod cells;
 mod layout;
-mod metrics;
-mod network;
-mod nodes;
-mod pods;
 mod prerelease;
-mod storage;
-mod workloads;
 
-pub use age::{RowCell, age, age_of_time, duration_text};
-use layout::layouts;
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
+use self::layout::layouts;
+use crate::kinds::core::pod;
+use crate::kinds::flowcontrol::flow_schema;
+
+pub use age::{RowCell, age, age_of_time, duration_text};
+
 /// The cells of a row: strings, numbers or booleans.
-pub(crate) type Cells = Vec<Value>;
+type Cells = Vec<Value>;
 
 /// `columnDefinitions` of a resource's tables.
 pub fn column_definitions(group: &str, plural: &str) -> Value {
@@ -40,28 +35,19 @@ pub fn row_cells(group: &str, plural: &str, object: &Object) -> Vec<RowCell> {
 
 /// The conditions of a row. Only terminated pods have one.
 pub fn conditions(group: &str, plural: &str, object: &Object) -> Vec<Value> {
-    if (group, plural) == ("", "pods") { pods::conditions(object) } else { Vec::new() }
+    if (group, plural) == ("", "pods") { pod::table::conditions(object) } else { Vec::new() }
 }
 
 /// Sorts the rows of a resource that has its own order.
 pub fn sort(group: &str, plural: &str, objects: &mut [Object]) {
     if has_own_order(group, plural) {
-        access::sort_flow_schemas(objects);
+        flow_schema::sort_flow_schemas(objects);
     }
 }
 
 /// Whether [`sort`] does anything.
 pub fn has_own_order(group: &str, plural: &str) -> bool {
     (group, plural) == ("flowcontrol.apiserver.k8s.io", "flowschemas")
-}
-
-/// Joins the first `limit` items and counts the rest.
-fn truncated_list(mut all: Vec<String>, limit: usize, separator: &str, count: usize) -> String {
-    if count <= limit {
-        return all.join(separator);
-    }
-    all.truncate(limit);
-    format!("{} + {} more...", all.join(separator), count - limit)
 }
 
 /// The column definitions of a resource.
@@ -103,12 +89,5 @@ mod tests {
                 assert!(described, "{} {}", row.plural, column["name"]);
             }
         }
-    }
-
-    #[test]
-    fn long_lists_are_truncated() {
-        let all = || vec!["a".to_owned(), "b".to_owned(), "c".to_owned()];
-        assert_eq!(truncated_list(all(), 3, ",", 3), "a,b,c");
-        assert_eq!(truncated_list(all(), 2, ", ", 3), "a, b + 1 more...");
     }
 }

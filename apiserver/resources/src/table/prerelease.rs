@@ -1,12 +1,11 @@
 //! Table cells of the kinds that exist only in alpha and beta versions.
 
-use mainstay_json::Value;
 use mainstay_machinery::object;
-use mainstay_machinery::object::Object;
 
-use super::cells::CellFunction;
-use super::nodes::condition;
-use super::{RowCell, truncated_list};
+use super::cells::{CellFunction, condition, holds};
+use crate::kinds::apiserverinternal::storage_version::storage_versions;
+use crate::kinds::resource::resource_pool_status_request::{pool_request_status, sum};
+use crate::kinds::scheduling::pod_group::pod_group_status;
 
 pub(super) fn function(word: &str) -> Option<CellFunction> {
     Some(match word {
@@ -41,82 +40,6 @@ pub(super) fn function(word: &str) -> Option<CellFunction> {
         "pod_group_status" => pod_group_status,
         _ => return None,
     })
-}
-
-pub(super) fn taint_age(object: &Object) -> RowCell {
-    match object::text_at(object, &["spec", "taint", "timeAdded"]) {
-        "" => RowCell::Fixed("".into()),
-        time => RowCell::age(time),
-    }
-}
-
-pub(super) fn pool_request_age(object: &Object) -> RowCell {
-    match completed(object) {
-        Some(condition) => RowCell::age(object::text(condition, "lastTransitionTime")),
-        None => RowCell::Fixed("<none>".into()),
-    }
-}
-
-/// The condition of this type, if it is true.
-fn holds<'a>(object: &'a Object, kind: &str) -> Option<&'a Object> {
-    condition(object, kind).filter(|condition| object::text(condition, "status") == "True")
-}
-
-fn completed(object: &Object) -> Option<&Object> {
-    holds(object, "Complete")
-}
-
-/// The sum of a field over all pools. For a string field, the number of pools that set it.
-fn sum(object: &Object, field: &str) -> Value {
-    let has_status = object::at(object, &["status"]).is_some_and(|status| !status.is_null());
-    if !has_status || holds(object, "Failed").is_some() {
-        return "-".into();
-    }
-    let pools = object::list_at(object, &["status", "pools"]).iter();
-    let amounts = pools.filter_map(|pool| match pool.get(field) {
-        Some(Value::String(_)) => Some(1),
-        other => other.and_then(Value::as_i64),
-    });
-    amounts.sum::<i64>().to_string().into()
-}
-
-fn pool_request_status(object: &Object) -> Value {
-    if completed(object).is_none() {
-        return if holds(object, "Failed").is_some() { "Failed" } else { "Pending" }.into();
-    }
-    let listed = object::list_at(object, &["status", "pools"]).len();
-    match object::integer_at(object, &["status", "poolCount"]) {
-        all if all > listed as i64 => format!("Complete ({listed}/{all} pools)").into(),
-        _ => "Complete".into(),
-    }
-}
-
-fn storage_versions(object: &Object) -> Value {
-    const LISTED: usize = 3;
-    let servers = object::list_at(object, &["status", "storageVersions"]);
-    let part = |server: &Value, name: &str| server[name].as_str().unwrap_or("").to_owned();
-    let texts: Vec<String> = servers
-        .iter()
-        .map(|server| {
-            format!("{}={}", part(server, "apiServerID"), part(server, "encodingVersion"))
-        })
-        .collect();
-    match texts.len() {
-        0 => "<unset>".into(),
-        count => truncated_list(texts, LISTED, ",", count).into(),
-    }
-}
-
-fn pod_group_status(object: &Object) -> Value {
-    if let Some(disruption) = condition(object, "DisruptionTarget") {
-        return object::text(disruption, "reason").into();
-    }
-    match (condition(object, "PodGroupScheduled"), holds(object, "PodGroupScheduled")) {
-        (None, _) => "Pending",
-        (_, None) => "Unschedulable",
-        _ => "Scheduled",
-    }
-    .into()
 }
 
 #[cfg(test)]

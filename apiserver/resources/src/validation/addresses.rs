@@ -27,7 +27,7 @@ pub fn parse_leniently(text: &str) -> Option<IpAddr> {
     Some(IpAddr::V4(Ipv4Addr::from(numbers)))
 }
 
-pub(super) fn parse_range_leniently(text: &str) -> Option<(IpAddr, u32)> {
+pub(crate) fn parse_range_leniently(text: &str) -> Option<(IpAddr, u32)> {
     let (address, bits) = text.split_once('/')?;
     let address = parse_leniently(address)?;
     let most = if address.is_ipv4() { 32 } else { 128 };
@@ -214,7 +214,7 @@ pub fn reachable(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Requires the address of a network interface with its prefix length, in canonical form.
-pub(super) fn interface_address(field: &FieldRef<'_>, errors: &mut Errors) {
+pub(crate) fn interface_address(field: &FieldRef<'_>, errors: &mut Errors) {
     let Some((address, bits)) = parse_range_leniently(field.text()) else {
         return errors.push(field.invalid_text(
             "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)",

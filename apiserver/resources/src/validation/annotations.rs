@@ -2,9 +2,9 @@
 
 use mainstay_json::Value;
 
-use super::common;
 use super::containers::all_containers;
 use super::field_ref::{Errors, FieldRef};
+use super::{common, scheduling};
 
 /// Marks the mirror pod of a static pod.
 pub const MIRROR: &str = "kubernetes.io/config.mirror";
@@ -23,7 +23,7 @@ pub fn pod(field: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
         let detail = "must set spec.nodeName if mirror pod annotation is set";
         errors.push(mirror.invalid_text(detail));
     }
-    embedded_list(field, TOLERATIONS, super::scheduling::tolerations, errors);
+    embedded_list(field, TOLERATIONS, scheduling::tolerations, errors);
     if let Some(cost) = find(DELETION_COST).filter(|cost| !is_cost(cost.text())) {
         errors.push(cost.invalid_text("must be a 32bit integer"));
     }
@@ -137,7 +137,7 @@ pub fn change(new: &FieldRef<'_>, old: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates an annotation that holds, as JSON, a list that has since become a field.
-pub(super) fn embedded_list(
+pub(crate) fn embedded_list(
     annotations: &FieldRef<'_>,
     key: &str,
     validate: fn(&FieldRef<'_>, &mut Errors),
@@ -158,7 +158,7 @@ pub(super) fn embedded_list(
 
 #[cfg(test)]
 mod tests {
-    use mainstay_json::{Value, json};
+    use mainstay_json::json;
 
     use super::*;
 

@@ -3,13 +3,12 @@
 use std::collections::HashSet;
 
 use mainstay_json::Value;
-use mainstay_machinery::feature;
-use mainstay_machinery::names;
 use mainstay_machinery::status::FieldError;
+use mainstay_machinery::{feature, names};
 
 use super::field_ref::{Errors, FieldRef};
 use super::volumes::Volumes;
-use super::{common, compute, environment, security};
+use super::{common, compute, environment, pod_spec, security};
 use crate::changes;
 use crate::features::is_on;
 
@@ -135,7 +134,7 @@ pub fn ephemeral_containers(
         if !seen.insert(name.text()) {
             errors.push(name.duplicate_of(name.text()));
         }
-        super::pods::trimmed_image(&container, errors);
+        pod_spec::trimmed_image(&container, errors);
         let target = container.child("targetContainerName");
         if !target.is_empty() && !other_names.contains(&target.text()) {
             errors.push(target.not_found());

@@ -4,55 +4,70 @@
 //! and texts of kube-apiserver. [`attach`] assigns validators to resources.
 
 pub mod addresses;
-pub mod admission;
 pub mod annotations;
-pub mod autoscaling;
-pub mod batch;
-pub mod certificates;
-pub mod cluster;
+pub(crate) mod claims;
 pub mod common;
 pub mod compute;
+pub(crate) mod conditions;
 pub mod containers;
-pub mod cron;
-pub mod devices;
-pub mod discovery;
 pub mod environment;
-pub mod events;
 mod field_path;
 pub mod field_ref;
-pub mod flowcontrol;
-pub mod job_status;
-mod mandatory_flows;
-pub mod networking;
-mod node_legacy;
-mod pod_status;
-pub mod pod_update;
-pub mod pods;
+pub(crate) mod pod_spec;
 mod projections;
-pub mod quotas;
 pub mod ratchet;
-pub mod rbac;
+pub(crate) mod replicas;
 pub mod scheduling;
 pub mod security;
 pub mod selectors;
-pub mod services;
+pub(crate) mod signers;
 pub mod sources;
-pub mod stateful;
 pub mod statuses;
-pub mod storage;
 #[cfg(test)]
 pub(crate) mod testing;
-mod url;
+pub(crate) mod url;
 pub mod volumes;
 pub mod windows;
-pub mod workloads;
 
-use field_ref::{Errors, FieldRef};
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
-use crate::strategy::{Check, CheckChange, Strategy};
+use self::field_ref::{Errors, FieldRef};
+use crate::Strategy;
+use crate::kinds::admissionregistration::{
+    mutating_admission_policy, mutating_admission_policy_binding, validating_admission_policy,
+    validating_admission_policy_binding, webhooks,
+};
+use crate::kinds::apiregistration::api_service;
+use crate::kinds::apps::{controller_revision, daemon_set, deployment, replica_set, stateful_set};
+use crate::kinds::autoscaling::horizontal_pod_autoscaler;
+use crate::kinds::batch::{cron_job, job};
+use crate::kinds::certificates::certificate_signing_request;
+use crate::kinds::coordination::lease;
+use crate::kinds::core::{
+    endpoints, event, limit_range, namespace, node, persistent_volume, persistent_volume_claim,
+    pod, replication_controller, resource_quota, service,
+};
+use crate::kinds::discovery::endpoint_slice;
+use crate::kinds::flowcontrol::{flow_schema, priority_level_configuration};
+use crate::kinds::networking::{ingress, ingress_class, ip_address, network_policy, service_cidr};
+use crate::kinds::node::runtime_class;
+use crate::kinds::policy::pod_disruption_budget;
+use crate::kinds::rbac::{cluster_role, cluster_role_binding, role, role_binding};
+use crate::kinds::resource::{
+    device_class, resource_claim, resource_claim_template, resource_slice,
+};
+use crate::kinds::scheduling::priority_class;
+use crate::kinds::storage::{
+    csi_driver, csi_node, csi_storage_capacity, storage_class, volume_attachment,
+    volume_attributes_class,
+};
+use crate::kinds::{flowcontrol, rbac};
+use crate::strategy::{Check, CheckChange};
+
+#[doc(hidden)]
+pub use crate::compat::paths::validation::*;
 
 /// The validators of one resource.
 struct Rules {
@@ -95,54 +110,72 @@ pub fn attach(group: &str, plural: &str, strategy: &mut Strategy) {
 
 fn core(plural: &str) -> Option<Rules> {
     Some(match plural {
-        "pods" => {
-            Rules { every: pods::pod, new: pods::new_pod, change: pod_update::change, ..NONE }
-        }
+        "pods" => Rules {
+            every: pod::validation::validate,
+            new: pod::validation::validate_new,
+            change: pod::update::change,
+            ..NONE
+        },
         "podtemplates" => every(|object| {
             let mut errors = Errors::new();
-            pods::template(&FieldRef::of(object, "template"), &mut errors);
+            pod_spec::template(&FieldRef::of(object, "template"), &mut errors);
             errors
         }),
-        "replicationcontrollers" => every(workloads::replication_controller),
+        "replicationcontrollers" => every(replication_controller::validate),
         "services" => Rules {
-            every: services::service,
-            change: services::service_change,
+            every: service::validation::validate,
+            change: service::validation::validate_update,
             change_last: false,
             ..NONE
         },
-        "endpoints" => every(discovery::endpoints),
-        "events" => every(events::core_event),
-        "limitranges" => every(quotas::limit_range),
-        "resourcequotas" => Rules { every: quotas::quota, change: quotas::quota_change, ..NONE },
-        "namespaces" => every(cluster::namespace),
-        "nodes" => Rules { every: cluster::new_node, change: cluster::node_change, ..NONE },
+        "endpoints" => every(endpoints::validate),
+        "events" => every(event::validation::core_event),
+        "limitranges" => every(limit_range::validate),
+        "resourcequotas" => Rules {
+            every: resource_quota::validate,
+            change: resource_quota::validate_update,
+            ..NONE
+        },
+        "namespaces" => every(namespace::validate),
+        "nodes" => Rules {
+            every: node::validation::validate,
+            change: node::validation::validate_update,
+            ..NONE
+        },
         "persistentvolumes" => Rules {
-            every: storage::volume,
+            every: persistent_volume::validation::validate,
             // kube-apiserver validates the whole volume a second time, so each error appears twice.
             change: |new, old| {
-                storage::volume(new).into_iter().chain(storage::volume_change(new, old)).collect()
+                persistent_volume::validation::validate(new)
+                    .into_iter()
+                    .chain(persistent_volume::validation::validate_update(new, old))
+                    .collect()
             },
             ..NONE
         },
-        "persistentvolumeclaims" => {
-            Rules { every: storage::claim, change: storage::claim_change, ..NONE }
-        }
+        "persistentvolumeclaims" => Rules {
+            every: persistent_volume_claim::validation::validate,
+            change: persistent_volume_claim::validation::validate_update,
+            ..NONE
+        },
         _ => return None,
     })
 }
 
 fn apps(plural: &str) -> Option<Rules> {
-    let selecting = |every| Rules { every, change: workloads::selector_change, ..NONE };
+    let selecting = |every| Rules { every, change: replicas::selector_change, ..NONE };
     Some(match plural {
-        "deployments" => selecting(workloads::deployment),
-        "replicasets" => selecting(workloads::replica_set),
-        "daemonsets" => Rules { change_last: false, ..selecting(workloads::daemon_set) },
-        "statefulsets" => {
-            Rules { new: stateful::new_stateful_set, change: stateful::change, ..NONE }
-        }
+        "deployments" => selecting(deployment::validate),
+        "replicasets" => selecting(replica_set::validate),
+        "daemonsets" => Rules { change_last: false, ..selecting(daemon_set::validate) },
+        "statefulsets" => Rules {
+            new: stateful_set::validation::validate_new,
+            change: stateful_set::validation::validate_update,
+            ..NONE
+        },
         "controllerrevisions" => Rules {
-            every: workloads::controller_revision,
-            new: workloads::new_controller_revision,
+            every: controller_revision::validate,
+            new: controller_revision::validate_new,
             ..NONE
         },
         _ => return None,
@@ -152,90 +185,108 @@ fn apps(plural: &str) -> Option<Rules> {
 fn other(group: &str, plural: &str) -> Option<Rules> {
     Some(match (group, plural) {
         ("admissionregistration.k8s.io", _) => every(match plural {
-            "mutatingadmissionpolicies" => admission::mutating_policy,
-            "mutatingadmissionpolicybindings" => admission::mutating_binding,
-            "validatingadmissionpolicies" => admission::validating_policy,
-            "validatingadmissionpolicybindings" => admission::validating_binding,
-            _ => admission::webhooks,
+            "mutatingadmissionpolicies" => mutating_admission_policy::validate,
+            "mutatingadmissionpolicybindings" => mutating_admission_policy_binding::validate,
+            "validatingadmissionpolicies" => validating_admission_policy::validate,
+            "validatingadmissionpolicybindings" => validating_admission_policy_binding::validate,
+            _ => webhooks::validate,
         }),
-        ("apiregistration.k8s.io", "apiservices") => every(certificates::api_service),
-        ("autoscaling", _) => {
-            Rules { new: autoscaling::new_autoscaler, change: autoscaling::change, ..NONE }
+        ("apiregistration.k8s.io", "apiservices") => every(api_service::validate),
+        ("autoscaling", _) => Rules {
+            new: horizontal_pod_autoscaler::validation::validate_new,
+            change: horizontal_pod_autoscaler::validation::validate_update,
+            ..NONE
+        },
+        ("batch", "jobs") => Rules {
+            every: job::validation::validate,
+            change: job::validation::validate_update,
+            ..NONE
+        },
+        ("batch", "cronjobs") => {
+            Rules { every: cron_job::validate, new: cron_job::validate_new, ..NONE }
         }
-        ("batch", "jobs") => Rules { every: batch::job, change: batch::job_change, ..NONE },
-        ("batch", "cronjobs") => Rules { every: batch::cron_job, new: batch::new_cron_job, ..NONE },
         ("certificates.k8s.io", "certificatesigningrequests") => {
-            Rules { new: certificates::request, ..NONE }
+            Rules { new: certificate_signing_request::validation::validate_new, ..NONE }
         }
-        ("coordination.k8s.io", "leases") => every(cluster::lease),
+        ("coordination.k8s.io", "leases") => every(lease::validate),
         ("discovery.k8s.io", "endpointslices") => Rules {
-            every: discovery::slice,
-            new: discovery::slice_endpoints,
-            change: discovery::slice_change,
+            every: endpoint_slice::validate,
+            new: endpoint_slice::validate_new,
+            change: endpoint_slice::validate_update,
             ..NONE
         },
         ("events.k8s.io", "events") => Rules {
-            every: events::event,
-            new: events::new_event,
-            change: events::event_change,
+            every: event::validation::event,
+            new: event::validation::new_event,
+            change: event::validation::event_change,
             ..NONE
         },
-        ("flowcontrol.apiserver.k8s.io", "flowschemas") => every(flowcontrol::schema),
-        ("flowcontrol.apiserver.k8s.io", _) => every(flowcontrol::level),
+        ("flowcontrol.apiserver.k8s.io", "flowschemas") => every(flow_schema::validate),
+        ("flowcontrol.apiserver.k8s.io", _) => every(priority_level_configuration::validate),
         ("networking.k8s.io", "ingresses") => {
-            Rules { every: networking::ingress, new: networking::new_ingress, ..NONE }
+            Rules { every: ingress::validate, new: ingress::validate_new, ..NONE }
         }
         ("networking.k8s.io", "ingressclasses") => {
-            Rules { every: networking::ingress_class, change_last: false, ..NONE }
+            Rules { every: ingress_class::validate, change_last: false, ..NONE }
         }
         ("networking.k8s.io", "ipaddresses") => {
-            Rules { every: networking::address, change: networking::address_change, ..NONE }
+            Rules { every: ip_address::validate, change: ip_address::validate_update, ..NONE }
         }
-        ("networking.k8s.io", "networkpolicies") => every(networking::policy),
-        ("networking.k8s.io", "servicecidrs") => Rules {
-            new: networking::service_ranges,
-            change: networking::service_ranges_change,
-            ..NONE
-        },
-        ("node.k8s.io", "runtimeclasses") => every(cluster::runtime_class),
-        ("policy", "poddisruptionbudgets") => every(cluster::disruption_budget),
-        ("rbac.authorization.k8s.io", "roles") => every(rbac::role),
-        ("rbac.authorization.k8s.io", "clusterroles") => every(rbac::cluster_role),
+        ("networking.k8s.io", "networkpolicies") => every(network_policy::validate),
+        ("networking.k8s.io", "servicecidrs") => {
+            Rules { new: service_cidr::validate_new, change: service_cidr::validate_update, ..NONE }
+        }
+        ("node.k8s.io", "runtimeclasses") => every(runtime_class::validate),
+        ("policy", "poddisruptionbudgets") => every(pod_disruption_budget::validate),
+        ("rbac.authorization.k8s.io", "roles") => every(role::validate),
+        ("rbac.authorization.k8s.io", "clusterroles") => every(cluster_role::validate),
         ("rbac.authorization.k8s.io", "rolebindings") => {
-            Rules { every: rbac::role_binding, change: rbac::binding_change, ..NONE }
+            Rules { every: role_binding::validate, change: rbac::binding_change, ..NONE }
         }
         ("rbac.authorization.k8s.io", "clusterrolebindings") => {
-            Rules { every: rbac::cluster_role_binding, change: rbac::binding_change, ..NONE }
+            Rules { every: cluster_role_binding::validate, change: rbac::binding_change, ..NONE }
         }
-        ("resource.k8s.io", "deviceclasses") => every(devices::class),
-        ("resource.k8s.io", "resourceclaims") => {
-            Rules { new: devices::claim, change: devices::claim_change, ..NONE }
-        }
-        ("resource.k8s.io", "resourceclaimtemplates") => {
-            Rules { every: devices::template, change: devices::template_change, ..NONE }
-        }
-        ("resource.k8s.io", "resourceslices") => {
-            Rules { new: devices::slice, change: devices::slice_change, ..NONE }
-        }
-        ("scheduling.k8s.io", "priorityclasses") => {
-            Rules { new: cluster::priority_class, change: cluster::priority_class_change, ..NONE }
-        }
-        ("storage.k8s.io", "storageclasses") => every(storage::class),
+        ("resource.k8s.io", "deviceclasses") => every(device_class::validate),
+        ("resource.k8s.io", "resourceclaims") => Rules {
+            new: resource_claim::validate_new,
+            change: resource_claim::validate_update,
+            ..NONE
+        },
+        ("resource.k8s.io", "resourceclaimtemplates") => Rules {
+            every: resource_claim_template::validate,
+            change: resource_claim_template::validate_update,
+            ..NONE
+        },
+        ("resource.k8s.io", "resourceslices") => Rules {
+            new: resource_slice::validation::validate_new,
+            change: resource_slice::validation::validate_update,
+            ..NONE
+        },
+        ("scheduling.k8s.io", "priorityclasses") => Rules {
+            new: priority_class::validate_new,
+            change: priority_class::validate_update,
+            ..NONE
+        },
+        ("storage.k8s.io", "storageclasses") => every(storage_class::validate),
         ("storage.k8s.io", "volumeattributesclasses") => {
-            Rules { every: storage::attributes_class, change_last: false, ..NONE }
+            Rules { every: volume_attributes_class::validate, change_last: false, ..NONE }
         }
-        ("storage.k8s.io", "volumeattachments") => {
-            Rules { every: storage::attachment, change: storage::attachment_change, ..NONE }
-        }
+        ("storage.k8s.io", "volumeattachments") => Rules {
+            every: volume_attachment::validate,
+            change: volume_attachment::validate_update,
+            ..NONE
+        },
         ("storage.k8s.io", "csinodes") => {
-            Rules { every: storage::csi_node, change: storage::csi_node_change, ..NONE }
+            Rules { every: csi_node::validate, change: csi_node::validate_update, ..NONE }
         }
         ("storage.k8s.io", "csidrivers") => {
-            Rules { every: storage::csi_driver, change: storage::csi_driver_change, ..NONE }
+            Rules { every: csi_driver::validate, change: csi_driver::validate_update, ..NONE }
         }
-        ("storage.k8s.io", "csistoragecapacities") => {
-            Rules { every: storage::capacity, change: storage::capacity_change, ..NONE }
-        }
+        ("storage.k8s.io", "csistoragecapacities") => Rules {
+            every: csi_storage_capacity::validate,
+            change: csi_storage_capacity::validate_update,
+            ..NONE
+        },
         _ => return None,
     })
 }
@@ -248,39 +299,43 @@ fn attach_status(group: &str, plural: &str, strategy: &mut Strategy) {
     }
     match (group, plural) {
         ("", "pods") => {
-            strategy.validate_status_update = pod_update::status;
+            strategy.validate_status_update = pod::update::status;
             strategy.validate_subresource = |name, new, old| match name {
-                "ephemeralcontainers" => pod_update::ephemeral_change(new, old),
-                "resize" => pod_update::resize(new, old),
+                "ephemeralcontainers" => pod::update::ephemeral_change(new, old),
+                "resize" => pod::update::resize(new, old),
                 _ => Errors::new(),
             };
         }
         ("", "namespaces") => {
-            strategy.validate_subresource = |_, new, _| cluster::finalized_namespace(new)
+            strategy.validate_subresource = |_, new, _| namespace::validate_finalize(new)
         }
-        ("batch", "jobs") => strategy.validate_status_update = job_status::change,
+        ("batch", "jobs") => strategy.validate_status_update = job::status::change,
         ("apps", "statefulsets") => strategy.name_rule = names::dns_label,
         ("flowcontrol.apiserver.k8s.io", _) => {
-            strategy.validate_status_update = |new, _| flowcontrol::status(new)
+            strategy.validate_status_update = |new, _| flowcontrol::validate_status(new)
         }
         ("admissionregistration.k8s.io", "validatingadmissionpolicies") => {
-            strategy.validate_status_update = |new, _| admission::policy_status(new)
+            strategy.validate_status_update =
+                |new, _| validating_admission_policy::validate_status(new)
         }
-        ("", "services") => strategy.validate_status_update = |new, _| services::status(new),
+        ("", "services") => {
+            strategy.validate_status_update = |new, _| service::validation::validate_status(new)
+        }
 
         ("autoscaling", _) => {
-            strategy.validate_status_update = |new, _| autoscaling::status(new);
+            strategy.validate_status_update =
+                |new, _| horizontal_pod_autoscaler::validation::validate_status(new);
         }
         ("networking.k8s.io", "ingresses") => {
-            strategy.validate_status_update = |new, _| networking::ingress_status(new);
+            strategy.validate_status_update = |new, _| ingress::validate_status(new);
         }
         ("resource.k8s.io", "resourceclaims") => {
-            strategy.validate_status_update = devices::claim_status;
+            strategy.validate_status_update = resource_claim::status::validate;
         }
-        ("networking.k8s.io", "ipaddresses") => strategy.name_rule = networking::address_name,
+        ("networking.k8s.io", "ipaddresses") => strategy.name_rule = ip_address::address_name,
         ("apiregistration.k8s.io", _) => {
             strategy.name_rule = names::path_segment;
-            strategy.validate_status_update = |new, _| certificates::api_service_status(new);
+            strategy.validate_status_update = |new, _| api_service::validate_status(new);
         }
         // Only the rules of a path segment apply, which every name gets.
         ("certificates.k8s.io", "certificatesigningrequests") => {
@@ -299,7 +354,7 @@ fn attach_status(group: &str, plural: &str, strategy: &mut Strategy) {
 }
 
 /// Whether two specs are equal except for these fields.
-fn same_except(new: &Object, old: &Object, fields: &[&str]) -> bool {
+pub(crate) fn same_except(new: &Object, old: &Object, fields: &[&str]) -> bool {
     let empty = Object::new();
     let (now, before) =
         (object::map(new, "spec").unwrap_or(&empty), object::map(old, "spec").unwrap_or(&empty));

@@ -2,11 +2,10 @@
 
 use std::collections::HashSet;
 
-use super::certificates::signer_name;
 use super::field_ref::{Errors, FieldRef};
+use super::signers::signer_name;
 use super::volumes::{downward_file, key_to_path};
-use super::{common, selectors};
-use crate::prerelease::{pod_certificates, trust};
+use super::{common, selectors, signers};
 
 const MAX_TOKEN_SECONDS: i64 = 1 << 32;
 const MIN_TOKEN_SECONDS: i64 = 600;
@@ -116,7 +115,7 @@ fn trust_bundle(source: &FieldRef<'_>, errors: &mut Errors) {
             }
             let signer =
                 name.text().rsplit_once(':').map_or("", |(signer, _)| signer).replace(':', "/");
-            for detail in trust::name_errors(name.text(), &signer) {
+            for detail in signers::bundle_name_errors(name.text(), &signer) {
                 errors.push(name.invalid(format!("not a valid clustertrustbundlename: {detail}")));
             }
             if selector.is_set() {
@@ -141,9 +140,9 @@ fn trust_bundle(source: &FieldRef<'_>, errors: &mut Errors) {
 fn pod_certificate(source: &FieldRef<'_>, errors: &mut Errors) {
     let (signer, seconds) = (source.child("signerName"), source.child("maxExpirationSeconds"));
     signer_name(&signer, errors);
-    pod_certificates::user_annotations(&source.child("userAnnotations"), errors);
+    signers::user_annotations(&source.child("userAnnotations"), errors);
     common::listed(&source.child("keyType"), &KEY_TYPES, errors);
-    let (least, most) = pod_certificates::lifetime_seconds(signer.text());
+    let (least, most) = signers::lifetime_seconds(signer.text());
     match seconds.number() {
         Some(number) if number < least => errors
             .push(seconds.invalid(format!("if provided, maxExpirationSeconds must be >= {least}"))),

@@ -5,8 +5,9 @@
 
 use std::collections::HashSet;
 
-use super::field_ref::Errors;
 use mainstay_machinery::status::FieldError;
+
+use super::field_ref::Errors;
 
 /// Rules that were tightened, as a part of the field path and a part of the message.
 type Rule = (&'static str, &'static str);
@@ -74,15 +75,15 @@ pub fn ratchet(errors: &mut Errors, errors_of_stored: impl FnOnce() -> Errors) {
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;
-
-    use super::super::networking::policy;
-    use super::*;
     use mainstay_machinery::object::into_object;
+
+    use super::*;
+    use crate::kinds::networking::network_policy;
 
     #[test]
     fn only_stored_values_of_tightened_rules_are_accepted() {
         let errors = |cidr: &str| {
-            policy(&into_object(
+            network_policy::validate(&into_object(
                 json!({"spec": {"ingress": [{"from": [{"ipBlock": {"cidr": cidr}}]}]}}),
             ))
         };
@@ -102,7 +103,7 @@ mod tests {
     fn some_rules_are_waived_for_the_whole_object() {
         let errors = |value: &str| {
             let expression = json!({"key": "a", "operator": "In", "values": [value]});
-            policy(&into_object(
+            network_policy::validate(&into_object(
                 json!({"spec": {"podSelector": {"matchExpressions": [expression]}}}),
             ))
         };

@@ -2,9 +2,8 @@
 
 use std::collections::{HashMap, HashSet};
 
-use mainstay_machinery::feature;
-use mainstay_machinery::names;
 use mainstay_machinery::status::{FieldError, quoted};
+use mainstay_machinery::{feature, names};
 
 use super::field_ref::{Errors, FieldRef};
 use super::{common, selectors};
@@ -141,7 +140,7 @@ pub fn tolerations(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// What distinguishes tolerations: everything but `tolerationSeconds`.
-pub(super) fn toleration_identity<'a>(toleration: &FieldRef<'a>) -> [&'a str; 4] {
+pub(crate) fn toleration_identity<'a>(toleration: &FieldRef<'a>) -> [&'a str; 4] {
     ["key", "operator", "value", "effect"].map(|name| toleration.child(name).text())
 }
 

@@ -5,6 +5,7 @@ use mainstay_machinery::object::Object;
 
 use super::common;
 use super::field_ref::{Errors, FieldRef};
+use crate::selector_matches;
 
 const NO_OPERATOR: &str = "not a valid selector operator";
 
@@ -90,7 +91,7 @@ pub fn selects_everything(field: &FieldRef<'_>) -> bool {
 
 /// Whether labels match a selector.
 pub fn matches(selector: &FieldRef<'_>, labels: &Object) -> bool {
-    selector.map().is_some_and(|selector| super::super::selector_matches(selector, labels))
+    selector.map().is_some_and(|selector| selector_matches(selector, labels))
 }
 
 /// Validates a node selector.

@@ -4,16 +4,16 @@ use mainstay_machinery::status::quoted;
 
 /// The parts of a URL, still percent-encoded.
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct Url<'a> {
-    pub(super) scheme: String,
-    pub(super) user: Option<&'a str>,
+pub(crate) struct Url<'a> {
+    pub(crate) scheme: String,
+    pub(crate) user: Option<&'a str>,
     /// With the port.
-    pub(super) host: &'a str,
-    pub(super) query: &'a str,
-    pub(super) fragment: &'a str,
+    pub(crate) host: &'a str,
+    pub(crate) query: &'a str,
+    pub(crate) fragment: &'a str,
 }
 
-pub(super) fn parse(text: &str) -> Result<Url<'_>, String> {
+pub(crate) fn parse(text: &str) -> Result<Url<'_>, String> {
     let (address, fragment) = text.split_once('#').unwrap_or((text, ""));
     let url =
         without_fragment(address).map_err(|error| format!("parse {}: {error}", quoted(address)))?;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashSet};
 use mainstay_machinery::names;
 
 use super::field_ref::{Errors, FieldRef};
-use super::{common, environment, selectors, sources, storage};
+use super::{claims, common, environment, projections, selectors, sources};
 
 /// All volume sources except `emptyDir`, in the order of validation.
 const SOURCES: [&str; 29] = [
@@ -266,9 +266,9 @@ fn kind_rules(kind: &str, field: &FieldRef<'_>, pod: &str, errors: &mut Errors) 
                 downward_file(&file.with_path(field.path()), errors);
             }
         }
-        "projected" => super::projections::projected(field, errors),
+        "projected" => projections::projected(field, errors),
         "csi" => {
-            storage::driver_name(&field.child("driver"), errors);
+            claims::driver_name(&field.child("driver"), errors);
             let secret = field.child("nodePublishSecretRef");
             let name = secret.child("name");
             if secret.is_set() && name.is_empty() {
@@ -283,7 +283,7 @@ fn kind_rules(kind: &str, field: &FieldRef<'_>, pod: &str, errors: &mut Errors) 
             match template.is_set() {
                 true => {
                     selectors::template_metadata(&template.child("metadata"), errors);
-                    storage::claim_spec(&template.child("spec"), errors);
+                    claims::claim_spec(&template.child("spec"), errors);
                 }
                 false => errors.push(template.required("")),
             }

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 
 use crate::validation::containers::all_containers;
 use crate::validation::field_ref::FieldRef;
+use crate::warnings;
 
 pub(super) fn of_containers(spec: &FieldRef<'_>) -> Vec<String> {
     let containers = all_containers(spec);
@@ -22,7 +23,7 @@ pub(super) fn of_containers(spec: &FieldRef<'_>) -> Vec<String> {
         let earlier = by_number
             .entry((port.child("containerPort").number_or_zero(), port.child("protocol").text()))
             .or_default();
-        for other in earlier.iter().take(super::COMPARED_ITEMS) {
+        for other in earlier.iter().take(warnings::COMPARED_ITEMS) {
             if let Some(detail) = clash(port, other) {
                 let (path, other) = (port.path(), other.path());
                 warnings.push(format!("{path}: {detail} port definition with {other}"));

@@ -56,11 +56,11 @@ const OLD_ANNOTATIONS: [(&str, &str); 3] = [
     ),
 ];
 
-pub(super) fn template(template: &FieldRef<'_>) -> Vec<String> {
+pub(crate) fn template(template: &FieldRef<'_>) -> Vec<String> {
     pod_or_template(&template.child("metadata"), &template.child("spec"), true)
 }
 
-pub(super) fn pod(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
+pub(crate) fn pod(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     pod_or_template(metadata, spec, false)
 }
 
@@ -97,7 +97,7 @@ pub(super) fn old_topologies(topologies: &FieldRef<'_>) -> Vec<String> {
 }
 
 /// Warnings about deprecated labels and invalid values in match expressions.
-pub(super) fn old_keys(term: &FieldRef<'_>, checks_values: bool) -> Vec<String> {
+pub(crate) fn old_keys(term: &FieldRef<'_>, checks_values: bool) -> Vec<String> {
     let mut warnings = Vec::new();
     for expression in term.child("matchExpressions").items() {
         let key = expression.child("key");

@@ -2,11 +2,11 @@
 
 use super::templates;
 use crate::validation::field_ref::FieldRef;
+use crate::warnings;
 
-const STORAGE_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
-const MOUNT_OPTIONS: &str = "volume.beta.kubernetes.io/mount-options";
-const USE_CLASS_NAME: &str = "deprecated since v1.8; use \"storageClassName\" attribute instead";
-const USE_MOUNT_OPTIONS: &str = "deprecated since v1.31; use \"mountOptions\" attribute instead";
+pub(crate) const STORAGE_CLASS: &str = "volume.beta.kubernetes.io/storage-class";
+pub(crate) const USE_CLASS_NAME: &str =
+    "deprecated since v1.8; use \"storageClassName\" attribute instead";
 
 /// Volume sources that kubelets no longer support.
 const OLD_KINDS: [(&str, &str); 9] = [
@@ -21,11 +21,7 @@ const OLD_KINDS: [(&str, &str); 9] = [
     ("rbd", "deprecated in v1.28, non-functional in v1.31+"),
 ];
 
-/// The deprecated sources of PersistentVolumes, in the order of their warnings.
-const OLD_PERSISTENT_KINDS: [&str; 6] =
-    ["cephfs", "photonPersistentDisk", "scaleIO", "storageos", "glusterfs", "rbd"];
-
-fn old_kind(volume: &FieldRef<'_>, kind: &str) -> Option<String> {
+pub(crate) fn old_kind(volume: &FieldRef<'_>, kind: &str) -> Option<String> {
     volume.value().get(kind).filter(|source| !source.is_null())?;
     let (_, detail) = OLD_KINDS.iter().find(|(name, _)| *name == kind)?;
     // kube-apiserver spells this source differently in warnings.
@@ -48,33 +44,7 @@ pub(super) fn of_pod(volumes: &FieldRef<'_>) -> Vec<String> {
     warnings
 }
 
-pub(super) fn persistent(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
-    let mut warnings = Vec::new();
-    for (name, detail) in [(STORAGE_CLASS, USE_CLASS_NAME), (MOUNT_OPTIONS, USE_MOUNT_OPTIONS)] {
-        if metadata.child("annotations").child(name).is_set() {
-            warnings.push(format!("metadata.annotations[{name}]: {detail}"));
-        }
-    }
-    if spec.child("persistentVolumeReclaimPolicy").text() == "Recycle" {
-        warnings.push("spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.".to_owned());
-    }
-    for term in spec.descend(&["nodeAffinity", "required", "nodeSelectorTerms"]).items() {
-        warnings.extend(templates::old_keys(&term, false));
-    }
-    warnings.extend(OLD_PERSISTENT_KINDS.iter().filter_map(|kind| old_kind(spec, kind)));
-    warnings
-}
-
-pub(super) fn claim(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
-    let mut warnings = Vec::new();
-    if metadata.child("annotations").child(STORAGE_CLASS).is_set() {
-        warnings.push(format!("metadata.annotations[{STORAGE_CLASS}]: {USE_CLASS_NAME}"));
-    }
-    warnings.extend(claim_spec(spec));
-    warnings
-}
-
-pub(super) fn claim_spec(spec: &FieldRef<'_>) -> Vec<String> {
+pub(crate) fn claim_spec(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for amounts in ["requests", "limits"] {
         let amounts = spec.child("resources").child(amounts);
@@ -189,7 +159,8 @@ fn projected_files(source: &FieldRef<'_>) -> Vec<File> {
 fn collisions(new: Vec<File>, seen: &mut Vec<File>) -> Vec<String> {
     let mut found = Vec::new();
     for file in new {
-        let others = seen.iter().take(super::COMPARED_ITEMS).filter(|other| other.overlaps(&file));
+        let others =
+            seen.iter().take(warnings::COMPARED_ITEMS).filter(|other| other.overlaps(&file));
         found.extend(others.map(|other| format!("{} with {}", file.describe(), other.describe())));
         seen.push(file);
     }

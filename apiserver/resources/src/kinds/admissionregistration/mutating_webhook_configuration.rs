@@ -1,0 +1,33 @@
+//! MutatingWebhookConfigurations.
+
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+use super::default_webhooks;
+use crate::defaulting::each;
+
+pub(crate) fn defaults(configuration: &mut Object) {
+    default_webhooks(configuration);
+    each(configuration, "webhooks", |webhook| {
+        object::default(webhook, "reinvocationPolicy", "Never");
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn webhooks_get_their_defaults() {
+        let mut configuration =
+            into_object(json!({"webhooks": [{"clientConfig": {"service": {}}, "rules": [{}]}]}));
+        defaults(&mut configuration);
+        let webhook = &configuration["webhooks"][0];
+        assert_eq!(webhook["clientConfig"]["service"]["port"], 443);
+        assert_eq!(webhook["rules"][0]["scope"], "*");
+        assert_eq!(webhook["reinvocationPolicy"], "Never");
+    }
+}

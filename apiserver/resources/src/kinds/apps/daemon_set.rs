@@ -1,0 +1,110 @@
+//! DaemonSets.
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::FieldError;
+use mainstay_machinery::{go_format, object};
+
+use crate::disabled;
+use crate::disabled::TEMPLATE;
+use crate::pod_template::default_template;
+use crate::validation::field_ref::{Errors, FieldRef};
+use crate::validation::replicas::{Counts, SELECTOR, matching_labels};
+use crate::validation::{common, pod_spec, selectors};
+
+const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
+pub(crate) const COUNTS: Counts = Counts {
+    fields: &[
+        "currentNumberScheduled",
+        "numberMisscheduled",
+        "desiredNumberScheduled",
+        "numberReady",
+        "observedGeneration",
+        "updatedNumberScheduled",
+        "numberAvailable",
+        "numberUnavailable",
+        "collisionCount",
+    ],
+    parts: &[],
+    ready: "",
+};
+
+pub(crate) fn defaults(object: &mut Object) {
+    let spec = object::map_mut(object, "spec");
+    object::default(spec, "revisionHistoryLimit", 10);
+    let strategy = object::map_mut(spec, "updateStrategy");
+    object::default_text(strategy, "type", "RollingUpdate");
+    if object::text(strategy, "type") == "RollingUpdate" {
+        let rolling = object::map_mut(strategy, "rollingUpdate");
+        object::default(rolling, "maxUnavailable", 1);
+        object::default(rolling, "maxSurge", 0);
+    }
+    default_template(spec);
+    let annotations = object::map_mut(object::metadata_mut(object), "annotations");
+    object::default(annotations, TEMPLATE_GENERATION, "0");
+}
+
+pub(crate) fn template_generation(set: &Object) -> i64 {
+    object::text_at(set, &["metadata", "annotations", TEMPLATE_GENERATION]).parse().unwrap_or(1)
+}
+
+pub(crate) fn set_template_generation(set: &mut Object, generation: i64) {
+    let annotations = object::map_mut(object::metadata_mut(set), "annotations");
+    annotations.insert(TEMPLATE_GENERATION, generation.to_string().into());
+}
+
+/// Increments the template generation annotation when the template changes.
+pub(crate) fn update_template_generation(new: &mut Object, old: &Object) {
+    disabled::drop_from_updated(new, old, &TEMPLATE);
+    let changed = !object::same(object::at(new, &TEMPLATE), object::at(old, &TEMPLATE));
+    set_template_generation(new, template_generation(old).saturating_add(changed.into()));
+}
+
+pub fn validate(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(object, "spec");
+    let selector = spec.child("selector");
+    selectors::label_selector(&selector, &mut errors);
+    let field = spec.child("template");
+    if !selectors::is_invalid(&selector) {
+        matching_labels(&selector, &field, &mut errors);
+    }
+    if selector.is_set() && selectors::selects_everything(&selector) {
+        let detail = "empty selector is invalid for daemonset";
+        errors.push(selector.invalid_struct(SELECTOR, detail));
+    }
+    pod_spec::template(&field, &mut errors);
+    pod_spec::restarted(&field.child("spec"), "DaemonSet", &mut errors);
+    common::non_negative(&spec.child("minReadySeconds"), &mut errors);
+    daemon_strategy(&spec.child("updateStrategy"), &mut errors);
+    common::non_negative(&spec.child("revisionHistoryLimit"), &mut errors);
+    errors
+}
+
+fn daemon_strategy(field_ref: &FieldRef<'_>, errors: &mut Errors) {
+    let rolling = field_ref.child("rollingUpdate");
+    match field_ref.child("type").text() {
+        "OnDelete" => {}
+        "RollingUpdate" if !rolling.is_set() => errors.push(rolling.required("")),
+        "RollingUpdate" => {
+            let fields = ["maxUnavailable", "maxSurge"].map(|name| rolling.child(name));
+            fields.iter().for_each(|field| common::amount_or_percentage(field, errors));
+            fields.iter().for_each(|field| common::at_most_100_percent(field, errors));
+            let [unavailable, surge] = fields;
+            match (common::amount(unavailable.value()) != 0, common::amount(surge.value()) != 0) {
+                (true, true) => {
+                    let detail = "may not be set when maxUnavailable is non-zero";
+                    errors.push(surge.invalid(detail));
+                }
+                (false, false) => {
+                    errors.push(unavailable.required("cannot be 0 when maxSurge is 0"));
+                }
+                _ => {}
+            }
+        }
+        _ => {
+            let formatted = go_format::text("apps.DaemonSetUpdateStrategy", field_ref.value());
+            let supported = ["RollingUpdate", "OnDelete"];
+            errors.push(FieldError::not_supported_raw(field_ref.path(), &formatted, &supported));
+        }
+    }
+}

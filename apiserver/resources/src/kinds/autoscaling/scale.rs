@@ -1,0 +1,1 @@
+//! Scales, which the `scale` subresource of other kinds reads and writes.

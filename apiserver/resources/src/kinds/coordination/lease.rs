@@ -1,0 +1,43 @@
+//! Leases.
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{feature, names};
+
+use crate::disabled;
+use crate::features::is_on;
+use crate::validation::common;
+use crate::validation::field_ref::{Errors, FieldRef};
+
+/// Drops the fields of coordinated leader election unless its gate is on.
+pub(crate) fn drop_election(lease: &mut Object, old: &Object) {
+    if !is_on(feature!(CoordinatedLeaderElection)) {
+        disabled::drop_unused(lease, old, &["strategy", "preferredHolder"]);
+    }
+}
+
+pub fn validate(lease: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(lease, "spec");
+    let duration = spec.child("leaseDurationSeconds");
+    if duration.number().is_some_and(|seconds| seconds <= 0) {
+        errors.push(duration.invalid("must be greater than 0"));
+    }
+    common::non_negative(&spec.child("leaseTransitions"), &mut errors);
+    let (strategy, holder) = (spec.child("strategy"), spec.child("preferredHolder"));
+    if strategy.is_set() {
+        lease_strategy(&strategy, &mut errors);
+    }
+    if !holder.is_empty() && strategy.is_empty() {
+        errors.push(holder.forbidden("may only be specified if `strategy` is defined"));
+    }
+    errors
+}
+
+/// Requires the built-in strategy or a domain-prefixed name.
+fn lease_strategy(field: &FieldRef<'_>, errors: &mut Errors) {
+    if field.text().contains('/') {
+        common::named(field, names::qualified_name, errors);
+    } else {
+        common::listed(field, &["OldestEmulationVersion"], errors);
+    }
+}

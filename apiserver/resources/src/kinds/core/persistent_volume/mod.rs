@@ -1,0 +1,70 @@
+//! PersistentVolumes.
+
+pub(crate) mod validation;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+use crate::defaulting::default_phase;
+use crate::validation::field_ref::FieldRef;
+use crate::warnings::templates;
+use crate::warnings::volumes::{STORAGE_CLASS, USE_CLASS_NAME, old_kind};
+use crate::{quantities, volumes};
+
+const MOUNT_OPTIONS: &str = "volume.beta.kubernetes.io/mount-options";
+const USE_MOUNT_OPTIONS: &str = "deprecated since v1.31; use \"mountOptions\" attribute instead";
+
+/// The deprecated sources of PersistentVolumes, in the order of their warnings.
+const OLD_PERSISTENT_KINDS: [&str; 6] =
+    ["cephfs", "photonPersistentDisk", "scaleIO", "storageos", "glusterfs", "rbd"];
+
+/// Sets `lastPhaseTransitionTime` when a PersistentVolume's phase changes.
+pub fn stamp_phase(new: &mut Object, old: &Object, now: &str) {
+    const TIME: &str = "lastPhaseTransitionTime";
+    let at = |object: &Object, name: &str| object::at(object, &["status", name]).cloned();
+    let (phase, time) = (at(new, "phase") == at(old, "phase"), at(new, TIME));
+    let own = time.filter(|time| !time.is_null());
+    let stamp = match (phase, own) {
+        (true, None) => at(old, TIME),
+        (false, own) if own.is_none() || own == at(old, TIME) => Some(now.into()),
+        _ => return,
+    };
+    if let Some(time) = stamp {
+        object::map_mut(new, "status").insert(TIME, time);
+    }
+}
+
+pub(crate) fn defaults(volume: &mut Object) {
+    default_phase(volume, "Pending");
+    let spec = object::map_mut(volume, "spec");
+    object::default_text(spec, "persistentVolumeReclaimPolicy", "Retain");
+    object::default(spec, "volumeMode", "Filesystem");
+    quantities::round(spec, "capacity");
+    volumes::default_source(spec);
+}
+
+pub(crate) fn deprecations(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (name, detail) in [(STORAGE_CLASS, USE_CLASS_NAME), (MOUNT_OPTIONS, USE_MOUNT_OPTIONS)] {
+        if metadata.child("annotations").child(name).is_set() {
+            warnings.push(format!("metadata.annotations[{name}]: {detail}"));
+        }
+    }
+    if spec.child("persistentVolumeReclaimPolicy").text() == "Recycle" {
+        warnings.push("spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. Instead, the recommended approach is to use dynamic provisioning.".to_owned());
+    }
+    for term in spec.descend(&["nodeAffinity", "required", "nodeSelectorTerms"]).items() {
+        warnings.extend(templates::old_keys(&term, false));
+    }
+    warnings.extend(OLD_PERSISTENT_KINDS.iter().filter_map(|kind| old_kind(spec, kind)));
+    warnings
+}
+
+pub(crate) fn volume_claim(object: &Object) -> Value {
+    let claim = object::at(object, &["spec", "claimRef"]).and_then(Value::as_object);
+    let text = claim.map(|claim| {
+        format!("{}/{}", object::text(claim, "namespace"), object::text(claim, "name"))
+    });
+    text.unwrap_or_default().into()
+}

@@ -1,0 +1,132 @@
+//! PriorityLevelConfigurations.
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+use super::mandatory;
+use crate::validation::common;
+use crate::validation::field_ref::{Errors, FieldRef};
+
+const MAX_QUEUES: i64 = 10_000_000;
+/// The most hash bits that shuffle sharding may consume.
+const MAX_HASH_BITS: u32 = 60;
+const AMOUNT: &str = "must be a non-negative integer";
+
+pub(crate) fn defaults(level: &mut Object) {
+    let spec = object::map_mut(level, "spec");
+    if let Some(Value::Object(exempt)) = spec.get_mut("exempt") {
+        object::default(exempt, "nominalConcurrencyShares", 0);
+        object::default(exempt, "lendablePercent", 0);
+    }
+    let Some(Value::Object(limited)) = spec.get_mut("limited") else { return };
+    object::default(limited, "nominalConcurrencyShares", 30);
+    object::default(limited, "lendablePercent", 0);
+    let Some(Value::Object(response)) = limited.get_mut("limitResponse") else { return };
+    if let Some(Value::Object(queuing)) = response.get_mut("queuing") {
+        for (field, value) in [("queues", 64), ("handSize", 8), ("queueLengthLimit", 50)] {
+            if object::integer_at(queuing, &[field]) == 0 {
+                queuing.insert(field, value.into());
+            }
+        }
+    }
+}
+
+pub fn validate(level: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(level, "spec");
+    let (kind, limited, exempt) = (spec.child("type"), spec.child("limited"), spec.child("exempt"));
+    if (object::name(level) == "exempt") != (kind.text() == "Exempt") {
+        let detail = "must be 'Exempt' if and only if `name` is 'exempt'";
+        errors.push(kind.invalid_text(detail));
+    }
+    match kind.text() {
+        "Exempt" => {
+            if limited.is_set() {
+                errors.push(limited.forbidden("must be nil if the type is not Limited"));
+            }
+            shares(&exempt, &mut errors);
+            lendable(&exempt, &mut errors);
+        }
+        "Limited" => {
+            if exempt.is_set() {
+                errors.push(exempt.forbidden("must be nil if the type is Limited"));
+            }
+            match limited.is_set() {
+                true => limits(&limited, &mut errors),
+                false => errors.push(limited.required("must not be empty when type is Limited")),
+            }
+        }
+        _ => {
+            errors.push(kind.unsupported(&["Exempt", "Limited"]));
+        }
+    }
+    mandatory::level(level, &mut errors);
+    errors
+}
+
+fn shares(field: &FieldRef<'_>, errors: &mut Errors) {
+    let shares = field.child("nominalConcurrencyShares");
+    if shares.number_or_zero() < 0 {
+        errors.push(shares.invalid(AMOUNT));
+    }
+}
+
+fn lendable(field: &FieldRef<'_>, errors: &mut Errors) {
+    common::within(&field.child("lendablePercent"), 0, 100, errors);
+}
+
+fn limits(field: &FieldRef<'_>, errors: &mut Errors) {
+    shares(field, errors);
+    let response = field.child("limitResponse");
+    let (kind, queuing) = (response.child("type"), response.child("queuing"));
+    match kind.text() {
+        "Reject" if queuing.is_set() => {
+            let detail = "must be nil if limited.limitResponse.type is not Limited";
+            errors.push(queuing.forbidden(detail));
+        }
+        "Reject" => {}
+        "Queue" if !queuing.is_set() => {
+            let detail = "must not be empty if limited.limitResponse.type is Limited";
+            errors.push(queuing.required(detail));
+        }
+        "Queue" => queues(&queuing, errors),
+        _ => errors.push(kind.unsupported(&["Queue", "Reject"])),
+    }
+    lendable(field, errors);
+    let borrowing = field.child("borrowingLimitPercent");
+    if borrowing.number_or_zero() < 0 {
+        errors.push(borrowing.invalid("if specified, must be a non-negative integer"));
+    }
+}
+
+fn queues(field: &FieldRef<'_>, errors: &mut Errors) {
+    let [length, queues, hand] =
+        ["queueLengthLimit", "queues", "handSize"].map(|name| field.child(name));
+    if length.number_or_zero() <= 0 {
+        errors.push(length.invalid_number("must be positive"));
+    }
+    let (count, size) = (queues.number_or_zero(), hand.number_or_zero());
+    if count <= 0 {
+        errors.push(queues.invalid_number("must be positive"));
+    } else if count > MAX_QUEUES {
+        errors.push(queues.invalid(format!("must not be greater than {MAX_QUEUES}")));
+    }
+    if size <= 0 {
+        errors.push(hand.invalid_number("must be positive"));
+    } else if size > count {
+        errors.push(hand.invalid(format!("should not be greater than queues ({count})")));
+    } else if entropy_bits(count, size) > MAX_HASH_BITS {
+        let detail = format!(
+            "required entropy bits of deckSize {count} and handSize {size} should not be greater than {MAX_HASH_BITS}"
+        );
+        errors.push(hand.invalid(detail));
+    }
+}
+
+/// The entropy, in bits, of an ordered choice of `hand` queues out of `deck`.
+fn entropy_bits(deck: i64, hand: i64) -> u32 {
+    // More than 64 draws exceed the limit in any case.
+    let bits: f64 = (0..hand.min(64)).map(|drawn| ((deck - drawn) as f64).log2()).sum();
+    bits.ceil() as u32
+}

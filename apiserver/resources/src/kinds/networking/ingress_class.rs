@@ -1,0 +1,49 @@
+//! IngressClasses.
+
+use mainstay_json::Value;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
+
+use super::reference;
+use crate::validation::common;
+use crate::validation::field_ref::{Errors, FieldRef};
+
+const MAX_CONTROLLER_BYTES: usize = 250;
+
+pub fn validate(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(object, "spec");
+    let controller = spec.child("controller");
+    if controller.text().len() > MAX_CONTROLLER_BYTES {
+        errors.push(controller.too_long(MAX_CONTROLLER_BYTES));
+    }
+    common::domain_prefixed_path(&controller, &mut errors);
+    let parameters = spec.child("parameters");
+    if !parameters.is_set() {
+        return errors;
+    }
+    reference(&parameters, &mut errors);
+    let (scope, namespace) = (parameters.child("scope"), parameters.child("namespace"));
+    match scope.text() {
+        _ if !scope.is_set() => errors.push(scope.required("")),
+        "Namespace" if !namespace.is_set() => {
+            errors.push(namespace.required("`parameters.scope` is set to 'Namespace'"));
+        }
+        "Namespace" => common::named(&namespace, names::dns_label, &mut errors),
+        "Cluster" if namespace.is_set() => {
+            errors.push(namespace.forbidden("`parameters.scope` is set to 'Cluster'"));
+        }
+        _ => common::listed(&scope, &["Cluster", "Namespace"], &mut errors),
+    }
+    errors
+}
+
+pub(crate) fn ingress_class_parameters(object: &Object) -> Value {
+    let parameters = object::at(object, &["spec", "parameters"]).and_then(Value::as_object);
+    let Some(parameters) = parameters else { return "<none>".into() };
+    let part = |name: &str| object::text(parameters, name);
+    match parameters.get("apiGroup").and_then(Value::as_str) {
+        Some(group) => format!("{}.{group}/{}", part("kind"), part("name")).into(),
+        None => format!("{}/{}", part("kind"), part("name")).into(),
+    }
+}

@@ -1,0 +1,64 @@
+//! ServiceCIDRs.
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::FieldError;
+
+use super::family;
+use crate::validation::field_ref::{Errors, FieldRef};
+use crate::validation::{addresses, common};
+
+pub fn validate_new(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    ranges(&FieldRef::of(object, "spec").child("cidrs"), &mut errors);
+    errors
+}
+
+fn ranges(field: &FieldRef<'_>, errors: &mut Errors) {
+    if field.is_empty() {
+        errors.push(field.required("at least one CIDR required"));
+        return;
+    }
+    if field.len() > 2 {
+        let formatted = format!("{{\"CIDRs\":{}}}", field.value());
+        errors.push(FieldError::invalid_raw(
+            field.path(),
+            &formatted,
+            "may only hold up to 2 values",
+        ));
+        return;
+    }
+    for range in field.items() {
+        addresses::strict_range(&range, errors);
+    }
+    if let [Some(first), Some(second)] =
+        field.texts()[..].iter().map(|one| family(one)).collect::<Vec<_>>()[..]
+        && first == second
+    {
+        let detail = "may specify no more than one IP for each IP family, i.e 192.168.0.0/24 and 2001:db8::/64";
+        errors.push(field.invalid(detail));
+    }
+}
+
+/// The only allowed change is adding a second CIDR.
+pub fn validate_update(new: &Object, old: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let now = FieldRef::of(new, "spec").child("cidrs");
+    let before = FieldRef::of(old, "spec").child("cidrs").texts();
+    match (before.len(), now.len()) {
+        (old_count, count) if old_count == count => {
+            for (range, old) in now.items().iter().zip(before) {
+                if range.text() != old {
+                    errors.push(range.invalid(common::IMMUTABLE));
+                }
+            }
+        }
+        (1, 2) => {
+            if now.texts()[0] != before[0] {
+                errors.push(now.items()[0].invalid(common::IMMUTABLE));
+            }
+            ranges(&now, &mut errors);
+        }
+        _ => errors.push(now.invalid(common::IMMUTABLE)),
+    }
+    errors
+}

@@ -1,0 +1,41 @@
+//! RuntimeClasses.
+
+use std::collections::HashSet;
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::status::FieldError;
+use mainstay_machinery::{go_format, names};
+
+use crate::changes;
+use crate::validation::field_ref::{Errors, FieldRef};
+use crate::validation::{common, compute, scheduling, selectors};
+
+pub fn validate(class: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let (handler, is_declarative) =
+        (FieldRef::of(class, "handler"), changes::DECLARATIVE_ERRORS.applies());
+    match is_declarative {
+        true => common::required_name(&handler, names::dns_label, &mut errors),
+        false => common::named(&handler, names::dns_label, &mut errors),
+    }
+    let fixed = FieldRef::of(class, "overhead").child("podFixed");
+    compute::overhead(&fixed, "overhead", &mut errors);
+    let class_scheduling = FieldRef::of(class, "scheduling");
+    selectors::labels(&class_scheduling.child("nodeSelector"), &mut errors);
+    let list = class_scheduling.child("tolerations");
+    match is_declarative {
+        true => scheduling::tolerations(&list, &mut errors),
+        false => scheduling::tolerations(
+            &list.with_path(format!("{}.tolerations", list.path())),
+            &mut errors,
+        ),
+    }
+    let mut seen = HashSet::new();
+    for toleration in list.items() {
+        if !seen.insert(scheduling::toleration_identity(&toleration)) {
+            let formatted = go_format::text("core.Toleration", toleration.value());
+            errors.push(FieldError::duplicate_raw(toleration.path(), &formatted, ""));
+        }
+    }
+    errors
+}

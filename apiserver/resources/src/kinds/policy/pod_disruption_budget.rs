@@ -1,0 +1,34 @@
+//! PodDisruptionBudgets.
+
+use mainstay_machinery::object::Object;
+
+use crate::validation::conditions::conditions;
+use crate::validation::field_ref::{Errors, FieldRef};
+use crate::validation::{common, selectors};
+
+pub fn validate(budget: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(budget, "spec");
+    let fields = ["minAvailable", "maxUnavailable"].map(|name| spec.child(name));
+    if fields.iter().all(FieldRef::is_set) {
+        let detail = "minAvailable and maxUnavailable cannot be both set";
+        errors.push(spec.invalid_struct("policy.PodDisruptionBudgetSpec", detail));
+    }
+    for amount in fields.iter().filter(|amount| amount.is_set()) {
+        common::amount_or_percentage(amount, &mut errors);
+        common::at_most_100_percent(amount, &mut errors);
+    }
+    selectors::label_selector(&spec.child("selector"), &mut errors);
+    let policy = spec.child("unhealthyPodEvictionPolicy");
+    common::one_of_if_set(&policy, &["AlwaysAllow", "IfHealthyBudget"], &mut errors);
+    errors
+}
+
+pub(crate) fn validate_status(status: &FieldRef<'_>) -> Errors {
+    let mut errors = Errors::new();
+    conditions(&status.child("conditions"), &mut errors);
+    for field in ["disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"] {
+        common::non_negative(&status.child(field), &mut errors);
+    }
+    errors
+}

@@ -1,0 +1,24 @@
+//! DeviceClasses.
+
+use mainstay_machinery::names;
+use mainstay_machinery::object::Object;
+
+use super::validation::{MAX_CONFIGURATIONS, MAX_SELECTORS, configuration, each, selector};
+use crate::validation::field_ref::{Errors, FieldRef};
+
+pub fn validate(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(object, "spec");
+    each(&spec.child("selectors"), MAX_SELECTORS, &mut errors, selector);
+    each(&spec.child("config"), MAX_CONFIGURATIONS, &mut errors, configuration);
+    let resource = spec.child("extendedResourceName");
+    let name = resource.text();
+    let is_own = name.contains('/')
+        && !name.contains("kubernetes.io/")
+        && !name.starts_with("requests.")
+        && names::qualified_name(&format!("requests.{name}")).is_empty();
+    if resource.is_set() && !is_own {
+        errors.push(resource.invalid_text("must be a valid extended resource name"));
+    }
+    errors
+}

@@ -1,0 +1,71 @@
+//! DeviceTaintRules (KEP-5055).
+
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
+
+use crate::table::RowCell;
+use crate::validation::field_ref::{Errors, FieldRef};
+use crate::validation::{claims, common, conditions};
+
+const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
+const MAX_CONDITIONS: usize = 10;
+
+fn taint(rule: &mut Object) -> &mut Object {
+    object::map_mut(object::map_mut(rule, "spec"), "taint")
+}
+
+/// Defaults `timeAdded` to the creation time.
+pub(crate) fn stamp_taint(rule: &mut Object) {
+    let now = object::meta_text(rule, "creationTimestamp").to_owned();
+    object::default(taint(rule), "timeAdded", now.as_str());
+}
+
+/// Keeps the stored `timeAdded` if an update omits it.
+pub(crate) fn stamp_change(new: &mut Object, old: &Object) {
+    if let Some(before) = object::at(old, &["spec", "taint", "timeAdded"]) {
+        object::default(taint(new), "timeAdded", before.clone());
+    }
+}
+
+pub(crate) fn validate(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(object, "spec");
+    let selector = spec.child("deviceSelector");
+    let (driver, pool, device) =
+        (selector.child("driver"), selector.child("pool"), selector.child("device"));
+    if driver.is_set() {
+        claims::driver_name(&driver, &mut errors);
+    }
+    if pool.is_set() {
+        common::required(&pool, &mut errors);
+        for part in pool.text().split('/').filter(|_| !pool.is_empty()) {
+            let detail = names::dns_subdomain(part).into_iter();
+            errors.extend(detail.map(|detail| pool.invalid_as(part, detail)));
+        }
+    }
+    if device.is_set() {
+        common::named(&device, names::dns_label, &mut errors);
+    }
+    let taint = spec.child("taint");
+    common::named(&taint.child("key"), names::qualified_name, &mut errors);
+    common::named(&taint.child("value"), names::label_value, &mut errors);
+    common::one_of(&taint.child("effect"), &EFFECTS, &mut errors);
+    errors
+}
+
+pub(crate) fn validate_status(new: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let conditions = FieldRef::of(new, "status").child("conditions");
+    conditions::conditions(&conditions, &mut errors);
+    if conditions.len() > MAX_CONDITIONS {
+        errors.push(conditions.too_many(MAX_CONDITIONS));
+    }
+    errors
+}
+
+pub(crate) fn taint_age(object: &Object) -> RowCell {
+    match object::text_at(object, &["spec", "taint", "timeAdded"]) {
+        "" => RowCell::Fixed("".into()),
+        time => RowCell::age(time),
+    }
+}

@@ -1,0 +1,98 @@
+//! The group `resource.k8s.io`: dynamic resource allocation (KEP-4381).
+
+pub(crate) mod device_class;
+pub(crate) mod device_taint_rule;
+mod expressions;
+pub(crate) mod resource_claim;
+pub(crate) mod resource_claim_template;
+pub(crate) mod resource_pool_status_request;
+pub(crate) mod resource_slice;
+pub(crate) mod v1beta1;
+mod validation;
+
+use mainstay_json::Value;
+use mainstay_machinery::object;
+use mainstay_machinery::object::Object;
+
+use crate::defaulting::each;
+
+pub(crate) fn default_devices(spec: &mut Object) {
+    let Some(Value::Object(devices)) = spec.get_mut("devices") else { return };
+    let exact = |request: &mut Object| {
+        object::default_text(request, "allocationMode", "ExactCount");
+        if object::text(request, "allocationMode") == "ExactCount"
+            && object::integer_at(request, &["count"]) == 0
+        {
+            request.insert("count", 1.into());
+        }
+        each(request, "tolerations", |one| object::default_text(one, "operator", "Equal"));
+    };
+    each(devices, "requests", |request| {
+        if let Some(Value::Object(exactly)) = request.get_mut("exactly") {
+            exact(exactly);
+        }
+        each(request, "firstAvailable", exact);
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+    use crate::validation::field_ref::Errors;
+
+    #[test]
+    fn devices_are_checked() {
+        type Rule = fn(&Object) -> Errors;
+        let with_request = |exact_request: Value| json!({"spec": {"devices": {"requests": [{"name": "r", "exactly": exact_request}]}}});
+        let exact = |count: i64| json!({"deviceClassName": "c", "allocationMode": "ExactCount", "count": count});
+        let about = |requests: Value| {
+            let mut claim = with_request(exact(1));
+            claim["spec"]["devices"]["constraints"] =
+                json!([{"requests": requests, "matchAttribute": "d.example.com/a"}]);
+            claim
+        };
+        let cases: Vec<(Rule, Value, &[&str])> = vec![
+            (resource_claim::validate_new, with_request(exact(1)), &[]),
+            (
+                resource_claim::validate_new,
+                with_request(exact(-1)),
+                &["spec.devices.requests[0].exactly.count"],
+            ),
+            (
+                resource_claim::validate_new,
+                json!({"spec": {"devices": {"requests": [{"name": "r"}]}}}),
+                &["spec.devices.requests[0]"],
+            ),
+            (resource_claim::validate_new, about(json!(["r"])), &[]),
+            (
+                resource_claim::validate_new,
+                about(json!(["x"])),
+                &["spec.devices.constraints[0].requests[0]"],
+            ),
+            (
+                device_class::validate,
+                json!({"spec": {"selectors": [{}]}}),
+                &["spec.selectors[0].cel"],
+            ),
+            (device_class::validate, json!({"spec": {"config": [{}]}}), &["spec.config[0].opaque"]),
+            (
+                device_class::validate,
+                json!({"spec": {"selectors": [{"cel": {"expression": "device.x"}}]}}),
+                &["spec.selectors[0].cel.expression"],
+            ),
+            (
+                resource_slice::validation::validate_new,
+                json!({"spec": {"driver": "d", "pool": {"name": ""}, "devices": [{"name": "a"}, {"name": "a"}]}}),
+                &["spec.pool.name", "spec.pool.resourceSliceCount", "spec", "spec.devices[1]"],
+            ),
+        ];
+        for (rule, object, expected) in cases {
+            let errors = rule(&into_object(object.clone()));
+            let fields: Vec<&str> = errors.iter().map(|error| error.field.as_str()).collect();
+            assert_eq!(fields, expected, "{object}");
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! ResourcePoolStatusRequests (KEP-5677).
+
+use mainstay_json::Value;
+use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
+
+use crate::table::RowCell;
+use crate::table::cells::holds;
+use crate::validation::field_ref::{Errors, FieldRef};
+use crate::validation::{common, conditions};
+
+const MAX_POOLS: usize = 1000;
+const MAX_ERROR_BYTES: usize = 256;
+
+pub(crate) fn validate_new(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let spec = FieldRef::of(object, "spec");
+    common::required_name(&spec.child("driver"), caseless, &mut errors);
+    let (pool, limit) = (spec.child("poolName"), spec.child("limit"));
+    if pool.is_set() {
+        pool_name(&pool, &mut errors);
+    }
+    at_least(&limit, 1, &mut errors);
+    if limit.number_or_zero() > 1000 {
+        errors.push(limit.invalid("must be less than or equal to 1000"));
+    }
+    errors
+}
+
+fn caseless(name: &str) -> Vec<String> {
+    names::dns_subdomain(&name.to_lowercase())
+}
+
+fn pool_name(field: &FieldRef<'_>, errors: &mut Errors) {
+    for (index, part) in field.text().split('/').enumerate() {
+        let detail = names::dns_subdomain(part).into_iter();
+        errors
+            .extend(detail.map(|detail| field.invalid_text(format!("segment {index}: {detail}"))));
+    }
+}
+
+fn at_least(field: &FieldRef<'_>, least: i64, errors: &mut Errors) {
+    if field.number().is_some_and(|number| number < least) {
+        errors.push(field.invalid(format!("must be greater than or equal to {least}")));
+    }
+}
+
+/// Validates the status, which is immutable once set.
+pub(crate) fn validate_status(new: &Object, old: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let [now, before] = [new, old].map(|object| FieldRef::of(object, "status"));
+    if before.is_set() {
+        let kind = "?resource.ResourcePoolStatusRequestStatus";
+        common::immutable_formatted(kind, &now, &before, &mut errors);
+        return errors;
+    }
+    if !now.is_set() {
+        return errors;
+    }
+    conditions::conditions(&now.child("conditions"), &mut errors);
+    let (count, pools) = (now.child("poolCount"), now.child("pools"));
+    common::required_value(&count, &mut errors);
+    at_least(&count, 0, &mut errors);
+    if pools.len() > MAX_POOLS {
+        errors.push(pools.too_many(MAX_POOLS));
+        return errors;
+    }
+    pools.items().iter().for_each(|pool| pool_result(pool, &mut errors));
+    errors
+}
+
+fn pool_result(pool: &FieldRef<'_>, errors: &mut Errors) {
+    common::required_name(&pool.child("driver"), caseless, errors);
+    let name = pool.child("poolName");
+    match name.is_empty() {
+        true => errors.push(name.required("")),
+        false => pool_name(&name, errors),
+    }
+    let generation = pool.child("generation");
+    match generation.value() {
+        Value::Number(number) if number.as_i64() != Some(0) => at_least(&generation, 0, errors),
+        _ => errors.push(generation.required("")),
+    }
+    at_least(&pool.child("resourceSliceCount"), 1, errors);
+    for field in ["totalDevices", "allocatedDevices", "availableDevices", "unavailableDevices"] {
+        at_least(&pool.child(field), 0, errors);
+    }
+    common::named_if_set(&pool.child("nodeName"), names::dns_subdomain, errors);
+    let problem = pool.child("validationError");
+    if problem.text().len() > MAX_ERROR_BYTES {
+        errors.push(problem.too_long(MAX_ERROR_BYTES));
+    }
+}
+
+pub(crate) fn pool_request_age(object: &Object) -> RowCell {
+    match completed(object) {
+        Some(condition) => RowCell::age(object::text(condition, "lastTransitionTime")),
+        None => RowCell::Fixed("<none>".into()),
+    }
+}
+
+fn completed(object: &Object) -> Option<&Object> {
+    holds(object, "Complete")
+}
+
+/// The sum of a field over all pools. For a string field, the number of pools that set it.
+pub(crate) fn sum(object: &Object, field: &str) -> Value {
+    let has_status = object::at(object, &["status"]).is_some_and(|status| !status.is_null());
+    if !has_status || holds(object, "Failed").is_some() {
+        return "-".into();
+    }
+    let pools = object::list_at(object, &["status", "pools"]).iter();
+    let amounts = pools.filter_map(|pool| match pool.get(field) {
+        Some(Value::String(_)) => Some(1),
+        other => other.and_then(Value::as_i64),
+    });
+    amounts.sum::<i64>().to_string().into()
+}
+
+pub(crate) fn pool_request_status(object: &Object) -> Value {
+    if completed(object).is_none() {
+        return if holds(object, "Failed").is_some() { "Failed" } else { "Pending" }.into();
+    }
+    let listed = object::list_at(object, &["status", "pools"]).len();
+    match object::integer_at(object, &["status", "poolCount"]) {
+        all if all > listed as i64 => format!("Complete ({listed}/{all} pools)").into(),
+        _ => "Complete".into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
+
+    use super::*;
+
+    #[test]
+    fn pool_status_is_set_once() {
+        let with_status = |count: i64| {
+            let pool = json!({"driver": "d.example.com", "poolName": "p", "generation": 1});
+            into_object(json!({"status": {"poolCount": count, "pools": [pool]}}))
+        };
+        let nothing = Object::new();
+        for (new, old, expected) in [
+            (with_status(1), &nothing, 0),
+            (with_status(-1), &nothing, 1),
+            (with_status(1), &with_status(1), 0),
+            (with_status(2), &with_status(1), 1),
+        ] {
+            assert_eq!(validate_status(&new, old).len(), expected);
+        }
+    }
+}

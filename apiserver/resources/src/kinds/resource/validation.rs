@@ -1,0 +1,322 @@
+//! The validation of device requests, selectors and configurations, which the kinds of this group share.
+
+use std::collections::{HashMap, HashSet};
+
+use mainstay_json::Value;
+use mainstay_machinery::names;
+use mainstay_machinery::object::Object;
+
+use super::expressions;
+use crate::changes;
+use crate::validation::field_ref::{Errors, FieldRef};
+use crate::validation::{claims, common};
+
+const MAX_CONDITIONS: usize = 4;
+const MAX_POOL_BYTES: usize = 253;
+const MODES: [&str; 2] = ["All", "ExactCount"];
+pub(super) const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
+pub(super) const MAX_REQUESTS: usize = 32;
+const MAX_CONSTRAINTS: usize = 32;
+pub(super) const MAX_CONFIGURATIONS: usize = 32;
+pub(super) const MAX_SELECTORS: usize = 32;
+const MAX_SUBREQUESTS: usize = 8;
+
+const MAX_PARAMETER_BYTES: usize = 10 * 1024;
+const MAX_ID_BYTES: usize = 32;
+const NO_REQUEST: &str = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
+const C_IDENTIFIER: &str = "a valid C identifier must start with alphabetic character or '_', followed by a string of alphanumeric characters or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName', regex used for validation is '[A-Za-z_][A-Za-z0-9_]*')";
+
+/// Validates the binding conditions of a device.
+pub(super) fn binding(device: &FieldRef<'_>, errors: &mut Errors) {
+    let [conditions, failures] =
+        ["bindingConditions", "bindingFailureConditions"].map(|name| device.child(name));
+    for list in [&conditions, &failures] {
+        each(list, MAX_CONDITIONS, errors, |name, errors| {
+            common::named(name, names::qualified_name, errors);
+        });
+    }
+    let required: HashSet<&str> = conditions.texts().into_iter().collect();
+    for list in [&conditions, &failures] {
+        for (item, is_repeated) in common::with_repeats(list) {
+            if is_repeated {
+                errors.push(item.duplicate());
+            }
+            if list.path() == failures.path() && required.contains(item.text()) {
+                let detail = "bindingFailureConditions must not overlap with bindingConditions";
+                errors.push(item.invalid(detail));
+            }
+        }
+    }
+    match (conditions.is_empty(), failures.is_empty()) {
+        (true, false) => {
+            let detail = "bindingConditions are required to use bindingFailureConditions";
+            errors.push(conditions.invalid(detail));
+        }
+        (false, true) => {
+            let detail = "bindingFailureConditions are required to use bindingConditions";
+            errors.push(failures.invalid(detail));
+        }
+        _ => {}
+    }
+}
+
+pub(super) fn pool_name(name: &FieldRef<'_>, errors: &mut Errors) {
+    if name.is_empty() {
+        errors.push(name.required(""));
+    } else {
+        if name.text().len() > MAX_POOL_BYTES {
+            errors.push(name.too_long(MAX_POOL_BYTES));
+        }
+        // A pool name is DNS subdomains separated by slashes.
+        for part in name.text().split('/') {
+            let detail = names::dns_subdomain(part);
+            errors.extend(detail.into_iter().map(|detail| name.invalid_as(part, detail)));
+        }
+    }
+}
+
+pub(super) fn claim_spec(spec: &FieldRef<'_>, errors: &mut Errors) {
+    let devices = spec.child("devices");
+    let requests = devices.child("requests");
+    each(&requests, MAX_REQUESTS, errors, request);
+    unique_by(&requests, "name", MAX_REQUESTS, errors);
+    let names = request_names(&requests);
+    each(&devices.child("constraints"), MAX_CONSTRAINTS, errors, |constraint, errors| {
+        request_references(&constraint.child("requests"), &names, errors);
+        let [same, other] =
+            ["matchAttribute", "distinctAttribute"].map(|name| constraint.child(name));
+        match (same.is_set(), other.is_set()) {
+            (true, _) => full_name(&same, errors),
+            (_, true) => full_name(&other, errors),
+            _ => errors.push(constraint.required("exactly one of \"matchAttribute\" or \"distinctAttribute\" is required, but multiple fields are set")),
+        }
+    });
+    each(&devices.child("config"), MAX_CONFIGURATIONS, errors, |own, errors| {
+        request_references(&own.child("requests"), &names, errors);
+        configuration(own, errors);
+    });
+}
+
+/// Validates each element, unless the list is too long.
+pub(super) fn each(
+    list: &FieldRef<'_>,
+    most: usize,
+    errors: &mut Errors,
+    mut rule: impl FnMut(&FieldRef<'_>, &mut Errors),
+) {
+    if list.len() > most {
+        errors.push(list.too_many(most));
+        if changes::DEVICE_SHORT_CIRCUITS.applies() {
+            return;
+        }
+    }
+    list.items().iter().for_each(|item| rule(item, errors));
+}
+
+/// Requires `field` to be unique across the elements, unless the list has more than `limit` and is refused for that.
+pub(super) fn unique_by(list: &FieldRef<'_>, field: &str, limit: usize, errors: &mut Errors) {
+    if list.len() > limit {
+        return;
+    }
+    let mut seen: HashSet<&str> = HashSet::new();
+    for item in list.items() {
+        let name = item.child(field).text();
+        if !seen.insert(name) {
+            let is_declarative = changes::DECLARATIVE_ERRORS.applies();
+            errors.push(if is_declarative { item } else { item.child(field) }.duplicate_of(name));
+        }
+    }
+}
+
+/// The names that constraints and configurations can refer to: requests and subrequests.
+pub(super) fn request_names(requests: &FieldRef<'_>) -> HashSet<String> {
+    // Of two requests with one name, which is an error of its own, the later one counts.
+    let by_name: HashMap<&str, FieldRef<'_>> =
+        requests.items().into_iter().map(|one| (one.child("name").text(), one)).collect();
+    let mut names = HashSet::new();
+    for (name, request) in by_name {
+        let parts = request.child("firstAvailable").items();
+        names.extend(parts.iter().map(|part| format!("{name}/{}", part.child("name").text())));
+        names.insert(name.to_owned());
+    }
+    names
+}
+
+pub(super) fn request_reference(
+    reference: &FieldRef<'_>,
+    known: &HashSet<String>,
+    errors: &mut Errors,
+) {
+    let parts: Vec<&str> = reference.text().split('/').collect();
+    for part in parts.iter().filter(|_| parts.len() <= 2) {
+        errors.extend(
+            names::dns_label(part).into_iter().map(|detail| reference.invalid_as(*part, detail)),
+        );
+    }
+    if parts.len() > 2 || !known.contains(reference.text()) {
+        errors.push(reference.invalid_text(NO_REQUEST));
+    }
+}
+
+pub(super) fn request_references(
+    list: &FieldRef<'_>,
+    known: &HashSet<String>,
+    errors: &mut Errors,
+) {
+    each(list, MAX_REQUESTS, errors, |reference, errors| {
+        request_reference(reference, known, errors)
+    });
+    unique_items(list, MAX_REQUESTS, errors);
+}
+
+/// Requires distinct strings, unless the list has more than `limit` and is refused for that.
+pub(super) fn unique_items(list: &FieldRef<'_>, limit: usize, errors: &mut Errors) {
+    if list.len() <= limit {
+        common::distinct(list, errors);
+    }
+}
+
+fn request(request: &FieldRef<'_>, errors: &mut Errors) {
+    common::named(&request.child("name"), names::dns_label, errors);
+    let (exactly, first) = (request.child("exactly"), request.child("firstAvailable"));
+    match (exactly.is_set(), !first.is_empty()) {
+        (false, false) => {
+            let detail = "exactly one of `exactly` or `firstAvailable` is required";
+            errors.push(request.required(detail));
+        }
+        (true, true) => {
+            let detail = "exactly one of `exactly` or `firstAvailable` is required, but multiple fields are set";
+            errors.push(request.invalid_as(Value::Null, detail));
+            if changes::DEVICE_SHORT_CIRCUITS.applies() {
+                return;
+            }
+        }
+        _ => {}
+    }
+    each(&first, MAX_SUBREQUESTS, errors, |part, errors| {
+        common::named(&part.child("name"), names::dns_label, errors);
+        exact_request(part, errors);
+    });
+    unique_by(&first, "name", MAX_SUBREQUESTS, errors);
+    if exactly.is_set() {
+        exact_request(&exactly, errors);
+    }
+}
+
+fn exact_request(field: &FieldRef<'_>, errors: &mut Errors) {
+    common::required_name(&field.child("deviceClassName"), names::dns_subdomain, errors);
+    each(&field.child("selectors"), MAX_SELECTORS, errors, selector);
+    let (mode, count) = (field.child("allocationMode"), field.child("count"));
+    match mode.text() {
+        "All" if count.number_or_zero() != 0 => {
+            errors.push(count.invalid("must not be specified when allocationMode is 'All'"));
+        }
+        "All" => {}
+        "ExactCount" => common::positive(&count, errors),
+        _ => errors.push(mode.unsupported(&MODES)),
+    }
+    for toleration in field.child("tolerations").items() {
+        validate_toleration(&toleration, errors);
+    }
+}
+
+fn validate_toleration(toleration: &FieldRef<'_>, errors: &mut Errors) {
+    common::named_if_set(&toleration.child("key"), names::qualified_name, errors);
+    let (operator, value) = (toleration.child("operator"), toleration.child("value"));
+    match operator.text() {
+        "Exists" if !value.is_empty() => {
+            errors.push(value.invalid("must be empty for operator `Exists`"));
+        }
+        "Exists" => {}
+        "Equal" => common::named(&value, names::label_value, errors),
+        "" => errors.push(operator.required("")),
+        _ => errors.push(operator.unsupported(&["Equal", "Exists"])),
+    }
+    let effect = toleration.child("effect");
+    if !effect.is_empty() {
+        common::listed(&effect, &EFFECTS, errors);
+    }
+}
+
+pub(super) fn selector(selector: &FieldRef<'_>, errors: &mut Errors) {
+    let expression = selector.child("cel");
+    match expression.is_set() {
+        true => expressions::check(&expression.child("expression"), errors),
+        false => errors.push(expression.required("")),
+    }
+}
+
+/// Validates the opaque configuration of a driver.
+pub(super) fn configuration(field: &FieldRef<'_>, errors: &mut Errors) {
+    let opaque = field.child("opaque");
+    if !opaque.is_set() {
+        errors.push(opaque.required(""));
+        return;
+    }
+    claims::driver_name(&opaque.child("driver"), errors);
+    json_object(&opaque.child("parameters"), errors);
+}
+
+/// Requires a JSON object of limited size.
+pub(super) fn json_object(parameters: &FieldRef<'_>, errors: &mut Errors) {
+    let bytes = parameters.value().to_string().len();
+    if !parameters.is_set() {
+        errors.push(parameters.required(""));
+    } else if bytes > MAX_PARAMETER_BYTES {
+        errors.push(parameters.too_long(MAX_PARAMETER_BYTES));
+    } else if parameters.map().is_none() {
+        errors.push(parameters.invalid_as("<value omitted>", "must be a valid JSON object"));
+    }
+}
+
+/// Requires `domain/name` or `name`.
+pub(super) fn qualified(formatted: &FieldRef<'_>, name: &str, errors: &mut Errors) {
+    let parts: Vec<&str> = name.split('/').collect();
+    match parts[..] {
+        [""] if !changes::DECLARATIVE_ERRORS.applies() => {
+            errors.push(formatted.required("name required"));
+        }
+        [id] => identifier(formatted, id, errors),
+        [domain, id] => {
+            match domain {
+                "" => errors.push(formatted.invalid_as("", "the domain must not be empty")),
+                _ => {
+                    let value = Value::from(domain);
+                    claims::driver_name(&FieldRef::at(formatted.path(), &value), errors);
+                }
+            }
+            match id {
+                "" => errors.push(formatted.invalid_as("", "the name must not be empty")),
+                _ => identifier(formatted, id, errors),
+            }
+        }
+        _ => {}
+    }
+}
+
+fn identifier(formatted: &FieldRef<'_>, id: &str, errors: &mut Errors) {
+    if id.len() > MAX_ID_BYTES {
+        errors.push(formatted.too_long(MAX_ID_BYTES));
+    }
+    let fits = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
+    let begins = id.bytes().next().is_some_and(|byte| !byte.is_ascii_digit());
+    if !begins || !id.bytes().all(fits) {
+        errors.push(formatted.invalid_as(id, C_IDENTIFIER));
+    }
+}
+
+fn full_name(field: &FieldRef<'_>, errors: &mut Errors) {
+    qualified(field, field.text(), errors);
+    let is_reported = field.is_empty() && !changes::DECLARATIVE_ERRORS.applies();
+    if !field.text().contains('/') && !is_reported {
+        let detail = "a fully qualified name must be a domain and a name separated by a slash";
+        errors.push(field.invalid_text(detail));
+    }
+}
+
+pub(super) fn spec_change(kind: &'static str, new: &Object, old: &Object) -> Errors {
+    let mut errors = Errors::new();
+    let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec"));
+    common::immutable_formatted(kind, &now, &before, &mut errors);
+    errors
+}

@@ -1,0 +1,42 @@
+//! The group `scheduling.k8s.io`, and what Workloads and PodGroups share (KEP-4671).
+
+pub(crate) mod pod_group;
+pub(crate) mod priority_class;
+pub(crate) mod workload;
+
+use mainstay_machinery::object::Object;
+
+use crate::validation::field_ref::{Errors, FieldRef};
+
+/// Fields of features that are off: TopologyAwareWorkloadScheduling, DRAWorkloadResourceClaims and
+/// WorkloadAwarePreemption.
+const DISABLED: [&str; 5] =
+    ["disruptionMode", "priority", "priorityClassName", "resourceClaims", "schedulingConstraints"];
+
+pub(crate) fn drop_disabled(spec: &mut Object) {
+    DISABLED.iter().for_each(|field| drop(spec.remove(field)));
+}
+
+/// Exactly one of `basic` and `gang` must be set.
+fn policy(field: &FieldRef<'_>, errors: &mut Errors) {
+    let (basic, gang) = (field.child("basic"), field.child("gang"));
+    match (basic.is_set(), gang.is_set()) {
+        (false, false) => {
+            errors.push(field.invalid_as("", "must specify one of: `basic`, `gang`"));
+        }
+        (true, true) => {
+            let detail = "must specify exactly one of: `basic`, `gang`";
+            errors.push(field.invalid_as("{basic, gang}", detail));
+        }
+        _ => {}
+    }
+    let least = gang.child("minCount");
+    match least.number_or_zero() {
+        _ if !gang.is_set() => {}
+        0 => errors.push(least.required("")),
+        number if number < 1 => {
+            errors.push(least.invalid("must be greater than or equal to 1"));
+        }
+        _ => {}
+    }
+}
