@@ -4,6 +4,7 @@ pub(crate) mod access;
 pub(crate) mod admission;
 pub mod charges;
 pub(crate) mod controllers;
+pub(crate) mod kinds;
 pub(crate) mod reads;
 pub(crate) mod registry;
 
@@ -22,9 +23,10 @@ pub(crate) use self::registry::Registry;
 
 /// What `registry` had before it was taken apart.
 pub(crate) mod registry_paths {
+    pub use super::kinds::{admin_access, strategy};
     pub use super::registry::{ObjectCache, Registry};
     pub use super::{by_node, scale};
-    pub use crate::catalog::{self, Target, strategy};
+    pub use crate::catalog::{self, Target};
     pub use crate::metadata::{managed, new_object};
     pub use crate::reader::{index, list, selectable, selection};
     pub use crate::storage::storage_error;

@@ -14,7 +14,7 @@ use mainstay_machinery::request::negotiation::{CBOR, Encoding, body_types};
 use mainstay_machinery::schema::{GroupVersionKind, Schema, TypeId};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, value};
-use mainstay_resources::autoscalers;
+use mainstay_resources::kinds;
 use memchr::memmem::Finder;
 
 use crate::catalog::Entry;
@@ -266,10 +266,8 @@ fn encode_protobuf(document: &Value) -> Bytes {
     }
 }
 
-/// Annotations of DaemonSets and autoscalers that kube-apiserver converts to internal fields, so
-/// that their partial metadata omits them.
+/// The annotations of any kind that kube-apiserver converts to internal fields, so
+/// that partial metadata omits them.
 pub fn inner_annotations() -> impl Iterator<Item = &'static &'static str> {
-    autoscalers::CARRIED.iter().chain(&[TEMPLATE_GENERATION])
+    kinds::ALL.iter().flat_map(|kind| kind.internal_annotations)
 }
-
-pub(crate) const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";

@@ -10,7 +10,6 @@ use mainstay_gate::User;
 use mainstay_machinery::object::Object;
 
 use crate::catalog::Target;
-use crate::crd;
 use crate::slices::{Slices, is_large};
 use crate::write_context::WriteContext;
 
@@ -77,10 +76,6 @@ impl Slices {
 fn may_compile(target: &Target) -> bool {
     match &target.entry.custom {
         Some(custom) => custom.schema.is_slow_to_compile(),
-        None => {
-            let group = target.entry.resource.group.as_str();
-            matches!(group, crd::GROUP | "admissionregistration.k8s.io")
-                && target.subresource.is_empty()
-        }
+        None => target.entry.kind.compiles && target.subresource.is_empty(),
     }
 }

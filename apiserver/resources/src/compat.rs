@@ -1,6 +1,8 @@
 //! Released names of items that were renamed or moved. New code must not use them.
 
+pub(crate) mod by_name;
 pub(crate) mod paths;
+pub(crate) mod strategy;
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

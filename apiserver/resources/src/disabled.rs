@@ -118,6 +118,16 @@ pub(crate) fn in_use(old: &Object, path: &[&str]) -> bool {
     object::at(old, path).is_some_and(|value| !value.is_null())
 }
 
+/// [`drop_from_template`] for `spec.template`.
+pub(crate) fn drop_from_new_spec(object: &mut Object) {
+    drop_from_template(object, &TEMPLATE);
+}
+
+/// [`drop_from_updated`] for `spec.template`.
+pub(crate) fn drop_from_updated_spec(new: &mut Object, old: &Object) {
+    drop_from_updated(new, old, &TEMPLATE);
+}
+
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;

@@ -19,8 +19,16 @@ use crate::catalog::Target;
 const NODE_NAME: &str = "authentication.kubernetes.io/node-name";
 
 impl Admission {
+    /// Whether a write needs [`authorize_parts`](Self::authorize_parts).
+    pub(crate) fn authorizes_parts(target: &Target) -> bool {
+        let row = &target.entry.resource;
+        target.subresource == "status"
+            && row.plural == "resourceclaims"
+            && row.group == "resource.k8s.io"
+    }
+
     /// An error for each changed part that the user may not change. `verb` is `update` or `patch`.
-    pub(crate) async fn authorize_claim_status(
+    pub(crate) async fn authorize_parts(
         &self,
         target: &Target,
         verb: &str,

@@ -39,7 +39,7 @@ use std::sync::Arc;
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
-use mainstay_resources as resources;
+use mainstay_resources::kinds::certificates::certificate_signing_request;
 
 use self::attempt::{WriteRequest, is_claim, is_core, is_pod, is_service};
 use self::extension::reinvocation::Rounds;
@@ -121,7 +121,7 @@ impl Admission {
         context: &WriteContext,
     ) -> Result<(), ApiError> {
         self.authorization.check_escalation(target, &context.user, object, None).await?;
-        if resources::certificates::are_of(&target.entry.resource) {
+        if certificate_signing_request::are_of(&target.entry.resource) {
             certificates::create(object, &context.user);
         }
         order::change(WriteRequest::new(self, target, None, context), object).await

@@ -8,10 +8,10 @@ use http::Request;
 use mainstay_machinery::object;
 use mainstay_net::client::{Bounds, Failure, Route};
 use mainstay_net::metrics::{Counter, REGISTRY};
+use mainstay_resources::kinds::apiregistration::api_service::LOCAL_MESSAGE;
 
 use super::objects::Condition;
 use super::{Remote, resolve};
-use crate::registry::lifecycle::LOCAL_API_SERVICE_MESSAGE;
 use crate::server::Kube;
 use crate::services;
 use crate::services::port_name;
@@ -34,7 +34,7 @@ static OUTAGES: Counter<2> = Counter::new(
 
 /// The condition of a locally served API.
 pub(super) fn local() -> Condition {
-    Condition { is_available: true, reason: "Local", message: LOCAL_API_SERVICE_MESSAGE.to_owned() }
+    Condition { is_available: true, reason: "Local", message: LOCAL_MESSAGE.to_owned() }
 }
 
 fn unavailable(reason: &'static str, message: String) -> Condition {

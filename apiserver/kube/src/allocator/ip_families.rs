@@ -5,8 +5,8 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
+use mainstay_resources::kinds::core::service::validation::cluster_addresses;
 use mainstay_resources::validation::field_ref::{Errors, FieldRef};
-use mainstay_resources::validation::services;
 
 const POLICY: &str = "spec.ipFamilyPolicy";
 
@@ -50,7 +50,7 @@ pub(super) fn resolve(
     let policy = own.filter(|policy| !policy.is_null()).unwrap_or_else(|| default_policy.into());
     object::default(object::map_mut(service, "spec"), "ipFamilyPolicy", policy);
     let mut errors = Errors::new();
-    services::cluster_addresses(&FieldRef::of(service, "spec"), &mut errors);
+    cluster_addresses(&FieldRef::of(service, "spec"), &mut errors);
     if !errors.is_empty() {
         return errors;
     }

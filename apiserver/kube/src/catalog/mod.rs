@@ -1,10 +1,10 @@
-//! The catalog of served resources, each with its schema row, strategy and storage keys. Built-in
+//! The catalog of served resources, each with its schema row, kind and storage keys. Built-in
 //! resources are fixed. Custom resources follow their definitions.
 
 pub(crate) mod fields;
 mod heartbeat;
+pub(crate) mod kinds;
 pub(crate) mod scale;
-pub mod strategy;
 mod target;
 
 use std::cell::{Cell, RefCell};
@@ -18,13 +18,13 @@ use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::EncodingTemplates;
 use mainstay_machinery::codec::{Decoded, Format, ObjectError};
 use mainstay_machinery::gates::Gates;
-use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::value::Splice;
 use mainstay_machinery::{codec, object};
-use mainstay_resources as resources;
+use mainstay_resources::kind::{Generation, Kind};
+use mainstay_resources::kinds::CUSTOM;
 use mainstay_resources::{Features, Strategy};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -40,6 +40,8 @@ pub use self::target::Target;
 /// One served resource of one version.
 pub struct Entry {
     pub resource: Arc<Resource>,
+    pub(crate) kind: &'static Kind,
+    /// The released form of `kind`. The server does not use it.
     pub strategy: Strategy,
     /// `apps/v1`
     pub api_version: String,
@@ -52,23 +54,23 @@ pub struct Entry {
     pub stencils: Option<Box<RefCell<EncodingTemplates>>>,
     /// The custom resource's definition. `None` for built-in resources.
     pub custom: Option<CustomType>,
-    /// What the hooks of `strategy` are called with.
+    /// What the hooks of `kind` are called with.
     pub(crate) features: Features,
     /// `None` for a custom resource.
     pub(crate) filters: Option<Arc<fields::FieldFilters>>,
 }
 
 impl Entry {
-    fn new(resource: Arc<Resource>) -> Entry {
+    fn new(kind: &'static Kind, resource: Arc<Resource>) -> Entry {
         let api_version = group_version(&resource.group, &resource.version);
         let stored_api_version =
             group_version(&resource.stored_as.group, &resource.stored_as.version);
         let splice =
             (api_version == stored_api_version).then(|| Splice::new(&api_version, &resource.kind));
-        let strategy = crate::catalog::strategy::strategy_of(&resource);
         Entry {
             resource,
-            strategy,
+            kind,
+            strategy: kind.into(),
             api_version,
             stored_api_version,
             splice,
@@ -81,48 +83,16 @@ impl Entry {
     }
 
     fn of_builtin(schema: &Schema, resource: Arc<Resource>, features: Features) -> Entry {
-        let entry = Entry { features, ..features.apply_to(|| Entry::new(resource)) };
-        let pulse = HeartbeatFields::of(schema, entry.resource.type_id, entry.strategy.renewed);
+        let entry =
+            Entry { features, ..features.apply_to(|| Entry::new(kinds::of(&resource), resource)) };
+        let pulse =
+            HeartbeatFields::of(schema, entry.resource.type_id, entry.kind.heartbeat.renewed);
         let stencils = || Box::new(RefCell::new(EncodingTemplates::new(entry.resource.type_id)));
         Entry { stencils: pulse.is_some().then(stencils), pulse: pulse.map(Box::new), ..entry }
     }
 
-    /// The `Scale` kind, which is decoded, patched and applied like a resource but is not stored.
-    fn of_scale(schema: &Schema) -> Entry {
-        let gvk = GroupVersionKind {
-            group: "autoscaling".to_owned(),
-            version: "v1".to_owned(),
-            kind: "Scale".to_owned(),
-        };
-        Entry::new(Arc::new(Resource {
-            group: gvk.group.clone(),
-            version: gvk.version.clone(),
-            plural: "scale".to_owned(),
-            singular: String::new(),
-            kind: gvk.kind.clone(),
-            namespaced: true,
-            short_names: Vec::new(),
-            categories: Vec::new(),
-            verbs: Vec::new(),
-            subresources: Vec::new(),
-            storage_prefix: String::new(),
-            type_id: schema.type_of_kind(&gvk).expect("the schema table has Scale"),
-            stored_as: gvk,
-            stored: false,
-            served: false,
-            on_request: false,
-            field_selectors: Vec::new(),
-        }))
-    }
-
     pub(crate) fn of_custom(row: Row) -> Entry {
-        let mut entry = Entry::new(Arc::new(row.resource));
-        entry.strategy = Strategy {
-            generation: true,
-            unconditional_update: false,
-            metadata_rules: MetadataRules::Plain,
-            ..Strategy::default()
-        };
+        let mut entry = Entry::new(&CUSTOM, Arc::new(row.resource));
         if !row.custom.is_served_as_stored() {
             entry.splice = None;
         }
@@ -228,8 +198,26 @@ impl Entry {
         if self.resource.namespaced { namespace } else { "" }
     }
 
+    pub(crate) fn generation(&self) -> &'static Generation {
+        self.kind.generation.with(&self.features.gates)
+    }
+
+    /// The warnings for a create, or for an update that replaces `old`.
+    pub(crate) fn warnings(&self, object: &Object, old: Option<&Object>) -> Vec<String> {
+        let mut warnings = self.features.apply_to(|| (self.kind.warnings)(object, old));
+        self.features.reword_warnings(&mut warnings);
+        warnings
+    }
+
+    /// The warnings for an update of the status.
+    pub(crate) fn status_warnings(&self, object: &Object) -> Vec<String> {
+        let mut warnings = (self.kind.status.warnings)(object);
+        self.features.reword_warnings(&mut warnings);
+        warnings
+    }
+
     pub(crate) fn set_defaults(&self, object: &mut Object) {
-        self.features.apply_to(|| (self.strategy.defaults)(object));
+        self.features.apply_to(|| (self.kind.defaults)(object));
     }
 
     /// Applies defaults and normalizes the object.
@@ -242,10 +230,7 @@ impl Entry {
     /// Like [`completed`](Self::completed), for a write to a subresource.
     pub(crate) fn completed_for(&self, subresource: &str, mut object: Object) -> Object {
         // A status write discards the spec, but some kinds derive labels or status from it.
-        let row = &self.resource;
-        let has_pod_spec = self.custom.is_none()
-            && (row.group == "apps" || (row.group.is_empty() && row.plural == "pods"));
-        if subresource != "status" || !has_pod_spec {
+        if subresource != "status" || !self.kind.status.skips_spec {
             return self.completed(object);
         }
         let spec = object.remove("spec");
@@ -277,11 +262,7 @@ impl Entry {
 
     /// The group and kind, as "invalid" names them.
     pub fn named_kind(&self) -> Named<'_> {
-        // Events of both groups are validated as core events.
-        let group = match self.resource.group.as_str() {
-            "events.k8s.io" => "",
-            group => group,
-        };
+        let group = self.kind.group_in_errors.unwrap_or(&self.resource.group);
         Named { group, kind: &self.resource.kind }
     }
 
@@ -309,12 +290,11 @@ impl Entry {
     /// A copy that another thread can use for decoding and validation.
     pub(crate) fn detached(&self) -> Entry {
         Entry {
-            strategy: self.strategy.clone(),
             splice: self.splice.clone(),
             custom: self.custom.clone(),
             features: self.features,
             filters: self.filters.clone(),
-            ..Entry::new(self.resource.clone())
+            ..Entry::new(self.kind, self.resource.clone())
         }
     }
 
@@ -331,19 +311,15 @@ impl Entry {
             return object;
         }
         let found = object::text(&object, "apiVersion");
-        if !found.is_empty()
-            && found != self.stored_api_version
-            && self.resource.group != crd::GROUP
-        {
+        if let Some(upgrade) = self.kind.storage.upgrade {
+            upgrade(&mut object);
+        } else if !found.is_empty() && found != self.stored_api_version {
             // Another release of kube-apiserver had another storage version.
             let found = found.to_owned();
-            resources::convert::convert(&mut object, &found, &self.stored_api_version);
-        }
-        if self.resource.group == crd::GROUP {
-            crd::v1beta1::upgrade(&mut object);
+            self.kind.convert(&mut object, &found, &self.stored_api_version);
         }
         if self.api_version != self.stored_api_version {
-            resources::convert::convert(&mut object, &self.stored_api_version, &self.api_version);
+            self.kind.convert(&mut object, &self.stored_api_version, &self.api_version);
         }
         object
     }
@@ -354,9 +330,8 @@ impl Entry {
             custom.write_stored(&mut object, &self.stored_api_version);
             return object;
         }
-        // CRDs are stored as v1, although discovery names kube-apiserver's storage version.
-        if self.api_version != self.stored_api_version && self.resource.group != crd::GROUP {
-            resources::convert::convert(&mut object, &self.api_version, &self.stored_api_version);
+        if self.api_version != self.stored_api_version && self.kind.storage.upgrade.is_none() {
+            self.kind.convert(&mut object, &self.api_version, &self.stored_api_version);
         }
         object
     }
@@ -444,7 +419,7 @@ impl Catalog {
         Catalog {
             schema,
             gates: api.features.gates,
-            scale: Rc::new(Entry::of_scale(schema)),
+            scale: Rc::new(scale::entry(schema)),
             entries,
             ordered,
             custom,

@@ -1,13 +1,45 @@
 //! The `Scale` of an object, and where the object has its replicas.
 
+use std::sync::Arc;
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::schema::{GroupVersionKind, Resource, Schema};
 use mainstay_resources::selector_text;
 
-use crate::catalog::Entry;
+use crate::catalog::{Entry, kinds};
 use crate::crd::ScalePaths;
 use crate::crd::json_path::JsonPath;
+
+/// The `Scale` kind, which is decoded, patched and applied like a resource but is not stored.
+pub(super) fn entry(schema: &Schema) -> Entry {
+    let gvk = GroupVersionKind {
+        group: "autoscaling".to_owned(),
+        version: "v1".to_owned(),
+        kind: "Scale".to_owned(),
+    };
+    let resource = Arc::new(Resource {
+        group: gvk.group.clone(),
+        version: gvk.version.clone(),
+        plural: "scale".to_owned(),
+        singular: String::new(),
+        kind: gvk.kind.clone(),
+        namespaced: true,
+        short_names: Vec::new(),
+        categories: Vec::new(),
+        verbs: Vec::new(),
+        subresources: Vec::new(),
+        storage_prefix: String::new(),
+        type_id: schema.type_of_kind(&gvk).expect("the schema table has Scale"),
+        stored_as: gvk,
+        stored: false,
+        served: false,
+        on_request: false,
+        field_selectors: Vec::new(),
+    });
+    Entry::new(kinds::of(&resource), resource)
+}
 
 /// The `Scale` of an object.
 pub fn scale_of(entry: &Entry, object: &Object) -> Object {

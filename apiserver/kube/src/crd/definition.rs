@@ -1,4 +1,4 @@
-//! The strategy for CRDs, and the resources that an established CRD adds to the catalog.
+//! The kind of CRDs, and the resources that an established CRD adds to the catalog.
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::Now;
@@ -6,7 +6,7 @@ use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::{GroupVersionKind, Resource, Subresource};
-use mainstay_resources::Strategy;
+use mainstay_resources::kind::{Create, Delete, Generation, Kind, Status, Storage, Update};
 use std::sync::Arc;
 
 use super::columns::Column;
@@ -15,36 +15,50 @@ use super::json_path::JsonPath;
 use super::schema::{Compiled, CustomSchema, Shared};
 use super::{CLEANUP_FINALIZER, CustomType, Row, ScalePaths, defaults, flag, str_field, types};
 
+#[doc(hidden)]
+pub use crate::compat::kinds::definition_strategy as strategy;
+
 /// In the order of upstream's discovery documents.
 const VERBS: [&str; 8] =
     ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
 
-/// The registry strategy for CRDs.
-pub fn strategy() -> Strategy {
-    Strategy {
-        defaults: complete,
-        prepare_create: |definition| {
-            let stored: Vec<&str> = storage_version(definition).into_iter().collect();
-            let status = json!({"storedVersions": stored});
-            definition.insert("status", status);
-        },
-        prepare_update: |definition, _| {
-            let Some(version) = storage_version(definition).map(str::to_owned) else { return };
-            let status = object::map_mut(definition, "status");
-            let mut stored = object::list(status, "storedVersions").to_vec();
-            if !stored.iter().any(|own| own == version.as_str()) {
-                stored.push(version.into());
-                status.insert("storedVersions", stored.into());
-            }
-        },
-        generation: true,
-        // The cleanup finalizer has no slash.
-        metadata_rules: MetadataRules::Plain,
-        unconditional_update: false,
-        validate_new: super::rules::definition,
-        validate_update: super::rules::change,
-        validate_status_update: |new, _| super::rules::status(new),
-        ..Strategy::default()
+pub(crate) static KIND: Kind = Kind {
+    // The cleanup finalizer has no slash.
+    metadata_rules: MetadataRules::Plain,
+    generation: Generation::OF_SPEC,
+    defaults: complete,
+    warnings: super::formats::warnings,
+    create: Create {
+        prepare: prepare_create,
+        validate: super::rules::definition,
+        ..Create::DEFAULT
+    },
+    update: Update {
+        prepare: prepare_update,
+        validate: super::rules::change,
+        needs_version: true,
+        ..Update::DEFAULT
+    },
+    status: Status { validate: |new, _| super::rules::status(new), ..Status::DEFAULT },
+    delete: Delete { mark: Some(|old, _, now| marked_for_deletion(old, now)), ..Delete::DEFAULT },
+    storage: Storage { upgrade: Some(super::v1beta1::upgrade), ..Storage::DEFAULT },
+    compiles: true,
+    ..Kind::new(super::GROUP, "customresourcedefinitions")
+};
+
+fn prepare_create(definition: &mut Object) {
+    let stored: Vec<&str> = storage_version(definition).into_iter().collect();
+    let status = json!({"storedVersions": stored});
+    definition.insert("status", status);
+}
+
+fn prepare_update(definition: &mut Object, _: &Object) {
+    let Some(version) = storage_version(definition).map(str::to_owned) else { return };
+    let status = object::map_mut(definition, "status");
+    let mut stored = object::list(status, "storedVersions").to_vec();
+    if !stored.iter().any(|own| own == version.as_str()) {
+        stored.push(version.into());
+        status.insert("storedVersions", stored.into());
     }
 }
 

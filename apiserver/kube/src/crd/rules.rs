@@ -6,7 +6,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
-use mainstay_resources::validation::admission;
+use mainstay_resources::kinds::admissionregistration::webhooks;
 use mainstay_resources::validation::common;
 use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 use rustls::pki_types::CertificateDer;
@@ -409,7 +409,7 @@ fn conversion(conversion: &FieldRef<'_>, errors: &mut Errors) {
         return;
     }
     match client.is_set() {
-        true => admission::client_config(&client, errors),
+        true => webhooks::client_config(&client, errors),
         false => errors.push(client.required("required when strategy is set to Webhook")),
     }
     let mut unique = HashSet::new();

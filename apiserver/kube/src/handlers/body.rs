@@ -39,6 +39,16 @@ impl ResourceRequest<'_> {
         body: &Bytes,
         context: &WriteContext,
     ) -> Result<object::Object, ApiError> {
+        self.decode_subresource_or(None, body, context).await
+    }
+
+    /// Also accepts the `older` version of that kind, which has the same fields.
+    pub(super) async fn decode_subresource_or(
+        &self,
+        older: Option<&'static str>,
+        body: &Bytes,
+        context: &WriteContext,
+    ) -> Result<object::Object, ApiError> {
         let row = &self.target.entry.resource;
         let known = row.subresource(&self.call.info.subresource);
         let kind = known.ok_or_else(ApiError::no_such_path)?.kind.clone();
@@ -50,13 +60,12 @@ impl ResourceRequest<'_> {
                 let decode = |kind: &GroupVersionKind| {
                     codec::decode_object(schema, type_id, kind, format, &body)
                 };
-                match decode(&own) {
-                    // Older clients send `policy/v1beta1`, which has the same fields.
-                    Err(error) if own.kind == "Eviction" => {
-                        decode(&GroupVersionKind { version: "v1beta1".to_owned(), ..own })
+                match (decode(&own), older) {
+                    (Err(error), Some(version)) => {
+                        decode(&GroupVersionKind { version: version.to_owned(), ..own })
                             .or(Err(error))
                     }
-                    decoded => decoded,
+                    (decoded, _) => decoded,
                 }
             });
         let mut decoded =

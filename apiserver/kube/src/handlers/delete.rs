@@ -26,7 +26,7 @@ impl ResourceRequest<'_> {
             .delete_with_admission(&self.target, &options, self.now(), Some(deletion))
             .await?;
         match deleted {
-            Deleted::Gone(object) if !self.target.entry.strategy.returns_deleted => {
+            Deleted::Gone(object) if !self.target.entry.kind.delete.returns_object => {
                 self.plain(StatusCode::OK, success_status(&self.target, &object))
             }
             // Only the deprecated way to ask for a cascade tells that the deletion is pending.
@@ -80,11 +80,12 @@ impl ResourceRequest<'_> {
         reading.await
     }
 
-    /// Warns that deleting a Job orphans its pods by default.
+    /// Warns of a default propagation policy that may surprise.
     fn warn_of_orphans(&self, options: &DeleteOptions) {
-        let row = &self.target.entry.resource;
-        if options.propagation.is_none() && row.group == "batch" && row.plural == "jobs" {
-            self.call.warnings.add("child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning");
+        if let (None, Some(warning)) =
+            (options.propagation, self.target.entry.kind.delete.policy_warning)
+        {
+            self.call.warnings.add(warning);
         }
     }
 }

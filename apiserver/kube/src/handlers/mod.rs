@@ -1,12 +1,12 @@
 //! Routes a request to the handler of its verb, or to the non-resource paths.
 
 mod body;
-mod components;
 mod create;
 mod debug;
 mod delete;
 mod get;
 pub mod health;
+mod kinds;
 mod list;
 mod metrics;
 pub mod non_resource;
@@ -143,18 +143,14 @@ async fn route(handler: ResourceRequest<'_>, body: Bytes) -> Result<HttpResponse
     // Large futures are boxed to keep the future of a read small.
     match (call.info.verb, call.info.subresource.as_str()) {
         ("get", "scale") => Box::pin(handler.get_scale()).await,
-        ("get" | "list", "") if handler.is_components() => Box::pin(handler.components()).await,
+        ("get" | "list" | "create", "") if !handler.target.entry.resource.stored => {
+            kinds::serve(&handler, &body).await
+        }
         ("get", _) => handler.get().await,
         ("list", "") => Box::pin(handler.list()).await,
         ("watch", "") => Box::pin(handler.watch()).await,
-        ("create", "") if handler.is_bindings() => Box::pin(handler.bind(&body)).await,
-        ("create", "binding") => Box::pin(handler.bind(&body)).await,
-        ("create", "eviction") => Box::pin(handler.evict(&body)).await,
-        ("create", "token") => Box::pin(handler.token(&body)).await,
-        ("create", "") if !handler.target.entry.resource.stored => {
-            Box::pin(handler.review(&body)).await
-        }
         ("create", "") => Box::pin(handler.create(&body)).await,
+        ("create", _) => kinds::serve(&handler, &body).await,
 
         ("update" | "patch", _) => Box::pin(handler.update(&body)).await,
         ("delete", "") => Box::pin(handler.delete(&body)).await,
@@ -175,7 +171,7 @@ impl ResourceRequest<'_> {
     fn warn_of_deprecation(&self) {
         let ResourceRequest { call, target, .. } = self;
         let of_custom = || target.entry.custom.as_ref()?.deprecation.as_deref();
-        if let Some(warning) = deprecation(target).or_else(of_custom) {
+        if let Some(warning) = target.entry.kind.deprecation.or_else(of_custom) {
             call.warnings.add(warning);
             call.warnings.annotate("k8s.io/deprecated", "true");
         }
@@ -222,16 +218,5 @@ impl Deref for Write<'_> {
 impl Drop for Write<'_> {
     fn drop(&mut self) {
         self.of_request.absorb(&self.context.warnings);
-    }
-}
-
-/// The warning sent with every response of a deprecated API.
-fn deprecation(target: &Target) -> Option<&'static str> {
-    match (target.entry.resource.group.as_str(), target.entry.resource.plural.as_str()) {
-        ("", "componentstatuses") => Some("v1 ComponentStatus is deprecated in v1.19+"),
-        ("", "endpoints") => {
-            Some("v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice")
-        }
-        _ => None,
     }
 }

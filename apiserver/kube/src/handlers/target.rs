@@ -40,13 +40,7 @@ pub(super) fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<T
     let allowed = verbs.iter().any(|verb| verb == info.verb);
     let needs_namespace = row.namespaced && info.namespace.is_empty();
     let misused = match info.verb {
-        "create" => {
-            needs_namespace
-                || (!info.name.is_empty()
-                    && info.subresource.is_empty()
-                    && info.resource != "namespaces")
-                || (info.resource == "namespaces" && !info.name.is_empty())
-        }
+        "create" => needs_namespace || (!info.name.is_empty() && info.subresource.is_empty()),
         "update" | "patch" => info.name.is_empty(),
         "deletecollection" => needs_namespace,
         _ => false,

@@ -12,18 +12,14 @@ use mainstay_machinery::patch::apply::{
 };
 use mainstay_machinery::schema::{Schema, TypeId};
 use mainstay_machinery::status::ApiError;
-use mainstay_resources::certificates;
 
 use crate::catalog::Target;
 use crate::write_context::WriteContext;
 
 // Built once, since every write needs one.
 static EVERYTHING: FieldFilter = FieldFilter::All;
-static NO_STATUS: Filter = LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
-static NO_SPEC_NOR_STATUS: Filter =
-    LazyLock::new(|| FieldFilter::except_fields(&[&["spec"], &["status"]]));
-
-type Filter = LazyLock<FieldFilter>;
+static NO_STATUS: LazyLock<FieldFilter> =
+    LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
 
 /// Calls `work` with the field manager's view of the request.
 fn with_request<T>(
@@ -33,15 +29,13 @@ fn with_request<T>(
     work: impl FnOnce(&Request<'_>) -> T,
 ) -> T {
     let entry = &target.entry;
-    let row = &entry.resource;
-    let filter: &FieldFilter = match target.subresource.as_str() {
-        // A certificate request's spec and status belong to the server and the signer.
-        "" if certificates::are_of(row) => &NO_SPEC_NOR_STATUS,
-        name @ ("approval" | "status") => crate::metadata::status::field_filter(entry, name),
-        "finalize" => &NO_STATUS,
-        "" if entry.has_subresource("status") && !entry.strategy.whole_updates => &NO_STATUS,
-        _ => &EVERYTHING,
-    };
+    let filter = (entry.kind.field_filter)(&target.subresource).unwrap_or_else(|| {
+        match target.subresource.as_str() {
+            "status" => crate::metadata::status::field_filter(entry),
+            "" if entry.has_subresource("status") => &NO_STATUS,
+            _ => &EVERYTHING,
+        }
+    });
     let now = context.now.seconds();
     work(&Request {
         schema,

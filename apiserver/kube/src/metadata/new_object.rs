@@ -43,12 +43,12 @@ pub fn generated_name(object: &Object, random: &Random) -> Option<String> {
 
 /// Validates a new object's metadata by its kind's rules.
 pub fn validate_new(object: &Object, entry: &Entry) -> Vec<FieldError> {
-    let strategy = &entry.strategy;
-    if strategy.metadata_rules == MetadataRules::None {
+    let kind = entry.kind;
+    if kind.metadata_rules == MetadataRules::None {
         return Vec::new();
     }
-    let mut errors = validate(object, entry.resource.namespaced, strategy.name_rule);
-    if strategy.metadata_rules == MetadataRules::Strict {
+    let mut errors = validate(object, entry.resource.namespaced, kind.name_rule);
+    if kind.metadata_rules == MetadataRules::Strict {
         errors.extend(known_finalizers(object));
     }
     errors

@@ -76,7 +76,11 @@ impl ObjectReader {
         // Events are numerous and rarely updated, and would evict pods.
         // A custom object decodes differently after its CRD changes.
         let is_json = !stored.value.starts_with(mainstay_machinery::value::PROTOBUF_PREFIX);
-        if is_json && entry.splice.is_some() && !entry.strategy.expires && entry.custom.is_none() {
+        if is_json
+            && entry.splice.is_some()
+            && !entry.kind.storage.expires
+            && entry.custom.is_none()
+        {
             debug_assert_eq!(self.decode(entry, stored).as_ref().ok(), Some(&object));
             let written = Written { object, value: stored.value.clone() };
             self.cache.written.borrow_mut().put(stored, written, stored.value.len());

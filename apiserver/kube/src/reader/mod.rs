@@ -91,7 +91,7 @@ impl ObjectReader {
         }
         // kube-apiserver stored it, possibly in a version that lacked some defaults.
         let family = self.service_addresses.first.family();
-        mainstay_resources::on_read::complete(&entry.resource, &mut object, family);
+        (entry.kind.storage.complete)(&mut object, family);
         Ok(entry.completed(object))
     }
 

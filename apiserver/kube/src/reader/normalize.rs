@@ -27,7 +27,7 @@ pub(crate) fn normalizer(catalog: &Catalog, family: &'static str) -> Normalize {
         let directory = &key[..keys::resource_prefix_len(keys::ROOT, key)];
         if let Some(entry) = entries.get(directory) {
             let mut object = entry.from_stored(decode(key, bytes)?);
-            mainstay_resources::on_read::complete(&entry.resource, &mut object, family);
+            (entry.kind.storage.complete)(&mut object, family);
             return Ok(Some(value::encode(&entry.to_stored(entry.completed(object))).into()));
         }
         let is_custom = directory.ends_with(b"/") && directory.contains(&b'.');

@@ -83,12 +83,11 @@ impl SelectableFields {
         if let Some((_, text)) = known.iter().find(|(name, _)| name == field) {
             return Ok(text.clone());
         }
-        let row = &entry.resource;
         let glanced =
             self.is_in_stored_text(entry, field).then(|| glance(&self.value, field.split('.')));
         let text = match glanced.flatten() {
             Some(value) => fields::text(Some(&value)),
-            None => fields::value(&row.group, &row.plural, self.object(reader, entry)?, field),
+            None => entry.kind.field_value(self.object(reader, entry)?, field),
         };
         let text = Text::from(text);
         known.push((field.into(), text.clone()));
@@ -117,14 +116,10 @@ impl SelectableFields {
 
     /// Whether the stored text has the field as clients see it.
     fn is_in_stored_text(&self, entry: &Entry, field: &str) -> bool {
-        let row = &entry.resource;
         match field {
             // In every version.
             "metadata.name" | "metadata.namespace" => self.value.starts_with(b"{"),
-            _ => {
-                entry.serves_as_stored(&self.value)
-                    && fields::is_plain(&row.group, &row.plural, field)
-            }
+            _ => entry.serves_as_stored(&self.value) && entry.kind.is_plain_field(field),
         }
     }
 
@@ -182,7 +177,7 @@ mod tests {
         let tree = pod.as_object().unwrap();
         let known = entry.resource.field_selectors.iter().map(String::as_str);
         for field in known.chain(["metadata.name", "metadata.namespace"]) {
-            let expected = fields::value("", "pods", tree, field);
+            let expected = entry.kind.field_value(tree, field);
             for encoding in [Encoding::Json, Encoding::Protobuf, Encoding::Cbor] {
                 for wanted in [&expected, "decoy", "absent", ""] {
                     let selectable =
@@ -191,7 +186,7 @@ mod tests {
                     assert_eq!(has, wanted == expected, "{field}={wanted} in {encoding:?}");
                     assert_eq!(selectable.labels(reader, entry).unwrap(), object::labels(tree));
                     let needs_tree =
-                        encoding != Encoding::Json || !fields::is_plain("", "pods", field);
+                        encoding != Encoding::Json || !entry.kind.is_plain_field(field);
                     assert_eq!(selectable.object.get().is_some(), needs_tree, "{field}");
                 }
             }

@@ -10,7 +10,6 @@ use mainstay_machinery::request::field_selector::{FieldRequirement, FieldSelecto
 use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::{ApiError, quoted};
-use mainstay_resources::fields;
 
 use super::ObjectReader;
 use super::index::{IndexKey, Term};
@@ -112,10 +111,9 @@ impl Selection {
 
     pub fn matches_object(&self, object: &Object) -> bool {
         let Selector { labels, fields, name } = &*self.selector;
-        let row = &self.entry.resource;
         (name.is_empty() || name == object::name(object))
             && labels.matches_value(object::labels(object))
-            && fields.matches(|field| fields::value(&row.group, &row.plural, object, field))
+            && fields.matches(|field| self.entry.kind.field_value(object, field))
     }
 
     /// The requirements that an index can serve. Every selected object meets each of them.

@@ -110,22 +110,27 @@ impl GenericRegistry {
         let entry = &target.entry;
         let version = object::metadata_mut(&mut object).remove("resourceVersion");
         crate::metadata::new_object::fill_new(&mut object, context.now, &self.reader.random);
-        if entry.has_subresource("status") && !entry.strategy.keeps_status_on_create {
+        if entry.has_subresource("status") && !entry.kind.create.keeps_status {
             object.remove("status");
         }
-        if entry.strategy.generation && !entry.strategy.generation_begins_unset {
+        if entry.generation().starts_at_one {
             object::metadata_mut(&mut object).insert("generation", 1.into());
         }
         entry.drop_disabled(&mut object, None);
-        entry.features.apply_to(|| (entry.strategy.prepare_create)(&mut object));
-        super::lifecycle::of(entry).prepare_create(&mut object, context);
+        entry.features.apply_to(|| (entry.kind.create.prepare)(&mut object));
+        for warning in (entry.kind.create.finish)(&mut object, context.now) {
+            context.warnings.add(warning);
+        }
         // kube-apiserver applies defaults again when it decodes what it stored.
         entry.set_defaults(&mut object);
         entry.canonicalize_to_store(&mut object);
         self.allocator.prepare(entry, &mut object, None).await?;
-        let plural = entry.resource.plural.as_str();
-        let access = super::admin_access::check(&self.reader, plural, &object).await?;
-        let mut errors: Vec<FieldError> = access.into_iter().collect();
+        let mut errors = Vec::new();
+        if let Some(label) = (entry.kind.create.namespace_label)(&object) {
+            errors.extend(
+                Box::pin(super::namespace_label::check(&self.reader, &object, label)).await?,
+            );
+        }
         errors.extend(self.compute(target, context, false, [&object], validate).await);
         if !errors.is_empty()
             && let Some(trial) = self.with_node_ports(entry, None, &object, context).await?
@@ -143,7 +148,7 @@ impl GenericRegistry {
             return Err(ApiError::invalid(entry.named_kind_of(&object), &name, &errors));
         }
         check_custom(target, &object)?;
-        for warning in super::strategy::warnings(entry, &object, None) {
+        for warning in entry.warnings(&object, None) {
             context.warnings.add(warning);
         }
         let quotas = self.admission.validate_create(target, &object, context).await?;
@@ -197,8 +202,8 @@ fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<Fi
     let mut errors =
         entry.features.apply_to(|| crate::metadata::new_object::validate_new(object, entry));
     entry.features.apply_to(|| {
-        errors.extend((entry.strategy.validate)(object));
-        errors.extend((entry.strategy.validate_new)(object));
+        errors.extend((entry.kind.validate)(object));
+        errors.extend((entry.kind.create.validate)(object));
     });
     errors.extend(entry.custom.iter().flat_map(|custom| custom.validate(object, None)));
     errors

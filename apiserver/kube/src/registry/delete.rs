@@ -3,11 +3,11 @@
 use bytes::Bytes;
 use mainstay_json::{Value, json};
 use mainstay_machinery::clock::{Now, parse_time};
-use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::{ApiError, Named};
 use mainstay_machinery::{object, value};
+use mainstay_resources::finalizers::{is_policy, set_policy};
 
 use super::GenericRegistry;
 use super::commit::{Commit, Committed};
@@ -26,7 +26,7 @@ pub enum Deleted {
 }
 
 /// The write that a deletion needs.
-pub(super) enum Plan {
+enum Plan {
     Remove(Object),
     Store(Object),
     /// Watchers see the end of the grace period before the removal.
@@ -148,23 +148,10 @@ fn check_preconditions_of(
     options: &DeleteOptions,
     old: &Object,
 ) -> Result<(), ApiError> {
-    let row = &target.entry.resource;
-    if row.group.is_empty() && row.plural == "namespaces" {
-        for (what, expected, field) in [
-            ("UID", &options.uid, "uid"),
-            ("ResourceVersion", &options.resource_version, "resourceVersion"),
-        ] {
-            let found = object::meta_text(old, field);
-            if let Some(expected) = expected.as_ref().filter(|expected| *expected != found) {
-                let reason = format!(
-                    "Precondition failed: {what} in precondition: {expected}, {what} in object meta: {found}"
-                );
-                return Err(ApiError::conflict(target.resource(), &target.name, &reason));
-            }
-        }
+    if let Some(reason) = (target.entry.kind.delete.failed_precondition)(old, options) {
+        return Err(ApiError::conflict(target.resource(), &target.name, &reason));
     }
-    let group = if row.group == "events.k8s.io" { "" } else { &row.group };
-    check_preconditions(Named { group, kind: &row.kind }, options, old)
+    check_preconditions(target.entry.named_kind(), options, old)
 }
 
 pub(super) fn check_preconditions(
@@ -193,16 +180,20 @@ pub(super) fn check_preconditions(
 }
 
 fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Plan {
-    let strategy = &target.entry.strategy;
-    if let Some(plan) = super::lifecycle::of(&target.entry).plan_deletion(old, options, now) {
-        return plan;
+    let kind = target.entry.kind;
+    match kind.delete.mark {
+        Some(mark) if !object::is_being_deleted(old) => {
+            return Plan::Store(mark(old, options, now));
+        }
+        Some(_) if (kind.delete.blocks_removal)(old) => return Plan::Nothing,
+        _ => {}
     }
     let mut new = old.clone();
     let requested =
         options.grace_period_seconds.map(|seconds| if seconds < 0 { 1 } else { seconds });
     let remaining = object::integer_at(old, &["metadata", "deletionGracePeriodSeconds"]);
     // The grace period that this request begins or shortens, if it does.
-    let grace_seconds = match (strategy.grace_seconds)(old, requested) {
+    let grace_seconds = match (kind.delete.grace_seconds)(old, requested) {
         Some(seconds) if !object::is_being_deleted(old) => {
             mark(&mut new, seconds, &now.seconds_after(seconds));
             Some(seconds)
@@ -213,14 +204,13 @@ fn plan(target: &Target, options: &DeleteOptions, old: &Object, now: Now) -> Pla
         },
         _ => None,
     };
-    if strategy.expires {
-        // Events cannot own anything.
-        set_finalizers(&mut new, Some(Propagation::Background));
+    if kind.storage.expires {
+        // Such objects cannot own anything.
+        set_policy(&mut new, Some(Propagation::Background));
     } else {
         let has_policy = object::finalizers(old).iter().any(|name| is_policy(name));
-        let by_default =
-            (strategy.orphans_by_default && !has_policy).then_some(Propagation::Orphan);
-        set_finalizers(&mut new, options.propagation.or(by_default));
+        let by_default = (kind.delete.orphans && !has_policy).then_some(Propagation::Orphan);
+        set_policy(&mut new, options.propagation.or(by_default));
     }
     match (object::finalizers(&new).is_empty(), grace_seconds) {
         (true, None) => Plan::Remove(old.clone()),
@@ -245,32 +235,6 @@ fn shorten(new: &mut Object, before: i64, seconds: i64, now: Now) -> i64 {
     metadata.insert("deletionTimestamp", now.seconds_after(from_now.max(0)).into());
     metadata.insert("deletionGracePeriodSeconds", seconds.into());
     seconds
-}
-
-fn is_policy(finalizer: &str) -> bool {
-    finalizer == ORPHAN_FINALIZER || finalizer == FOREGROUND_FINALIZER
-}
-
-/// Sets the finalizer that selects the garbage collector's propagation policy.
-pub(super) fn set_finalizers(object: &mut Object, propagation: Option<Propagation>) {
-    let required = match propagation {
-        None => return,
-        Some(Propagation::Background) => None,
-        Some(Propagation::Orphan) => Some(ORPHAN_FINALIZER),
-        Some(Propagation::Foreground) => Some(FOREGROUND_FINALIZER),
-    };
-    let mut finalizers = object::finalizers(object);
-    if finalizers.iter().map(String::as_str).find(|name| is_policy(name)) == required {
-        return;
-    }
-    finalizers.retain(|name| !is_policy(name));
-    finalizers.extend(required.map(str::to_owned));
-    let metadata = object::metadata_mut(object);
-    if finalizers.is_empty() {
-        metadata.remove("finalizers");
-    } else {
-        metadata.insert("finalizers", json!(finalizers));
-    }
 }
 
 /// Marks an object as being deleted, once.

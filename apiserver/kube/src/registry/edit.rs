@@ -224,7 +224,7 @@ impl GenericRegistry {
         match edit {
             _ if !target.subresource.is_empty() => Err(target.not_found()),
             Edit::Replace(object)
-                if target.entry.strategy.create_on_update
+                if target.entry.kind.update.creates
                     && matches!(object::meta_text(object, "resourceVersion"), "" | "0")
                     && object::uid(object).is_empty() =>
             {
@@ -288,7 +288,7 @@ fn check_preconditions(
 ) -> Result<(), ApiError> {
     check_uid(target, new, old, context)?;
     let version = requested_version(new)?;
-    if version.is_none() && !target.entry.strategy.unconditional_update {
+    if version.is_none() && target.entry.kind.update.needs_version {
         let errors =
             [FieldError::invalid("metadata.resourceVersion", 0, "must be specified for an update")];
         return Err(ApiError::invalid(target.resource(), &target.name, &errors));

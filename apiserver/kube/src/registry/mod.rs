@@ -1,8 +1,7 @@
 //! The generic registry: the writing verbs of all resources. Behaviour specific to a kind is in its
-//! [`Strategy`](mainstay_resources::Strategy).
+//! [`Kind`](mainstay_resources::kind::Kind).
 
 mod across_versions;
-pub mod admin_access;
 mod client;
 mod commit;
 pub mod create;
@@ -13,7 +12,7 @@ mod edit;
 mod heartbeat;
 #[cfg(test)]
 mod kind_tests;
-pub(crate) mod lifecycle;
+pub(crate) mod namespace_label;
 pub(crate) mod offload;
 pub mod patch;
 mod patched;
@@ -106,6 +105,6 @@ impl GenericRegistry {
 
     /// The TTL of this resource's objects in seconds, or 0 for none.
     fn seconds_to_live(&self, entry: &Entry) -> i64 {
-        if entry.strategy.expires { self.event_seconds } else { 0 }
+        if entry.kind.storage.expires { self.event_seconds } else { 0 }
     }
 }

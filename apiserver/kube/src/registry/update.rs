@@ -1,4 +1,4 @@
-//! One attempt to update an object or one of its subresources: strategy, admission, validation, write.
+//! One attempt to update an object or one of its subresources: preparation, admission, validation, write.
 
 use bytes::Bytes;
 use mainstay_machinery::metadata::MetadataRules;
@@ -7,13 +7,13 @@ use mainstay_machinery::patch::apply::same_but_for_times;
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError, quoted};
 use mainstay_machinery::{metadata, names, object, value};
-use mainstay_resources as resources;
-use mainstay_resources::validation::ratchet::ratchet;
+use mainstay_resources::kind::Increment;
 
 use super::GenericRegistry;
 use super::commit::{Commit, Committed};
 use super::create::dedup_owners_after_admission;
 use super::edit::Edit;
+use crate::admission::Admission;
 use crate::admission::quota::Charge;
 use crate::catalog::{Entry, Target};
 use crate::metadata::managed;
@@ -74,7 +74,7 @@ impl GenericRegistry {
         let entry = &target.entry;
         let (mut new, quotas) = self.admitted(target, verb, change, old, context).await?;
         let charge = Charge { target, quotas: &quotas, context };
-        let writes_anyway = stored.stale || (stored.first && entry.strategy.first_update_writes);
+        let writes_anyway = stored.stale || (stored.first && entry.kind.update.first_writes);
         let is_removed = is_removed(entry, &new);
         if !writes_anyway && !is_removed && same_but_for_times(old, &new) {
             return Ok(Some(Saved::changed(old.clone())));
@@ -98,7 +98,7 @@ impl GenericRegistry {
             return Ok(Some(Saved::changed(new)));
         }
         value::set_revision(&mut new, stored.revision);
-        if entry.strategy.has_heartbeats(&target.subresource) {
+        if entry.kind.has_heartbeats(&target.subresource) {
             self.validated.mark_validated(&stored.key, stored.revision);
         }
         Ok(Some(Saved { stored: Some(stored), ..Saved::changed(new) }))
@@ -144,8 +144,9 @@ impl GenericRegistry {
             check_namespace(target, &mut new)?;
             dedup_owners_after_admission(&mut new, context);
             new = GenericRegistry::prepare(target, Change::Tracked(new), old, context)?;
-        } else if entry.resource.kind == "Pod" && generation(&new) != generation(old) {
-            // Plugins restore fields that a client omits, such as the priority.
+        } else if entry.generation().increment == Increment::AfterAdmission
+            && generation(&new) != generation(old)
+        {
             set_generation(target, &mut new, old);
         }
         if target.subresource.is_empty() {
@@ -160,23 +161,24 @@ impl GenericRegistry {
             errors = GenericRegistry::validate_update(target, context, [&trial, old]);
         }
         errors = self.check_rules(target, &new, Some(old), errors, context).await;
+        if Admission::authorizes_parts(target) {
+            let denied = self.admission.authorize_parts(target, verb, [&new, old], &context.user);
+            errors = Box::pin(denied).await.into_iter().chain(errors).collect();
+        }
         if target.subresource == "status"
-            && entry.resource.plural == "resourceclaims"
-            && entry.resource.group == "resource.k8s.io"
+            && let Some(label) = (entry.kind.status.namespace_label)(&new, old)
         {
-            let access =
-                Box::pin(super::admin_access::check_status(&self.reader, &new, old)).await?;
-            let denied =
-                self.admission.authorize_claim_status(target, verb, [&new, old], &context.user);
-            errors = access.into_iter().chain(Box::pin(denied).await).chain(errors).collect();
+            let missing =
+                Box::pin(super::namespace_label::check(&self.reader, &new, label)).await?;
+            errors = missing.into_iter().chain(errors).collect();
         }
         if !errors.is_empty() {
             entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
         }
         let warnings = match target.subresource.as_str() {
-            "" | "scale" => crate::catalog::strategy::warnings(entry, &new, Some(old)),
-            "status" => crate::catalog::strategy::status_warnings(entry, &new),
+            "" | "scale" => entry.warnings(&new, Some(old)),
+            "status" => entry.status_warnings(&new),
             _ => Vec::new(),
         };
         warnings.into_iter().for_each(|warning| context.warnings.add(warning));
@@ -210,22 +212,13 @@ impl GenericRegistry {
             managed::track_update(entry.schema(), target, Some(old), &mut new, context);
         }
         metadata::carry_over(&mut new, old);
-        let is_counted_first = super::lifecycle::of(entry).counts_dropped_fields();
+        let is_counted_first = entry.generation().increment == Increment::BeforePrepare;
         if is_counted_first {
             set_generation(target, &mut new, old);
         }
         entry.drop_disabled(&mut new, Some(old));
-        entry.features.apply_to(|| match target.subresource.as_str() {
-            "status" => {
-                (entry.strategy.prepare_status_update)(&mut new, old);
-                super::lifecycle::of(entry).prepare_status_update(&mut new, old, context.now);
-            }
-            "finalize" => {}
-            "approval" => resources::certificates::approve(&mut new, old, &context.now.seconds()),
-            name @ ("ephemeralcontainers" | "resize") => {
-                (entry.strategy.prepare_subresource)(name, &mut new, old);
-            }
-            _ => (entry.strategy.prepare_update)(&mut new, old),
+        entry.features.apply_to(|| {
+            entry.kind.prepare_update(&target.subresource, &mut new, old, context.now)
         });
         if !is_counted_first {
             set_generation(target, &mut new, old);
@@ -245,40 +238,21 @@ impl GenericRegistry {
         let mut errors = metadata::validate(new, namespaced, names::path_segment);
         let of_change = metadata::validate_update(new, old);
         errors.extend(of_change.iter().cloned());
-        if entry.strategy.metadata_rules != MetadataRules::None {
+        if entry.kind.metadata_rules != MetadataRules::None {
             errors.extend(of_change);
             // Names are held to the rule of the default release, which accepts those of the older ones.
             errors.extend(crate::metadata::new_object::validate_new(new, entry));
         }
-        entry.features.apply_to(|| match target.subresource.as_str() {
-            "approval" => errors.extend(resources::certificates::check_approval(new, old)),
-            "status" => {
-                errors.extend((entry.strategy.validate_status_update)(new, old));
-                if let Some(custom) = &entry.custom {
-                    errors.extend(custom.validate_status(new, old));
-                }
+        errors.extend(
+            entry.features.apply_to(|| entry.kind.validate_update(&target.subresource, new, old)),
+        );
+        match &entry.custom {
+            Some(custom) if target.subresource == "status" => {
+                errors.extend(custom.validate_status(new, old))
             }
-            name @ ("ephemeralcontainers" | "finalize" | "resize") => {
-                errors.extend((entry.strategy.validate_subresource)(name, new, old));
-            }
-            _ => {
-                let row = &entry.resource;
-                let mut change = (entry.strategy.validate_update)(new, old);
-                change.extend(resources::immutable::check(&row.group, &row.plural, new, old));
-                let mut state = (entry.strategy.validate)(new);
-                ratchet(&mut state, || (entry.strategy.validate)(old));
-                ratchet(&mut change, || (entry.strategy.validate_update)(old, old));
-                let (first, second) = match entry.strategy.checks_change_last {
-                    true => (state, change),
-                    false => (change, state),
-                };
-                errors.extend(first);
-                errors.extend(second);
-                if let Some(custom) = &entry.custom {
-                    errors.extend(custom.validate(new, Some(old)));
-                }
-            }
-        });
+            Some(custom) => errors.extend(custom.validate(new, Some(old))),
+            None => {}
+        }
         errors
     }
 }
@@ -335,19 +309,15 @@ pub(super) fn confine(target: &Target, new: &mut Object, old: &Object) {
 
 /// A write to the main resource keeps the old status. A write to the status keeps everything else.
 fn separate_status(target: &Target, new: &mut Object, old: &Object) {
-    match target.subresource.as_str() {
-        "status" | "approval" => {
-            let names: Vec<_> = new.keys().chain(old.keys()).cloned().collect();
-            for name in names {
-                if !matches!(name.as_str(), "status" | "metadata" | "kind" | "apiVersion") {
-                    object::copy_field(old, new, &name);
-                }
+    if target.entry.kind.writes_status(&target.subresource) {
+        let names: Vec<_> = new.keys().chain(old.keys()).cloned().collect();
+        for name in names {
+            if !matches!(name.as_str(), "status" | "metadata" | "kind" | "apiVersion") {
+                object::copy_field(old, new, &name);
             }
         }
-        _ if target.entry.has_subresource("status") && !target.entry.strategy.whole_updates => {
-            object::copy_field(old, new, "status");
-        }
-        _ => {}
+    } else if target.entry.has_subresource("status") {
+        object::copy_field(old, new, "status");
     }
 }
 
@@ -355,11 +325,11 @@ fn separate_status(target: &Target, new: &mut Object, old: &Object) {
 fn set_generation(target: &Target, new: &mut Object, old: &Object) {
     let empty = Object::new();
     let before = object::metadata(old).unwrap_or(&empty);
-    if !target.entry.strategy.generation || target.entry.strategy.generation_is_fixed {
+    if target.entry.generation().increment == Increment::Never {
         object::copy_field(before, object::metadata_mut(new), "generation");
         return;
     }
-    let counted = target.entry.strategy.generation_counts.iter();
+    let counted = target.entry.generation().metadata.iter();
     let metadata_changed = target.subresource.is_empty()
         && counted
             .map(|field| ["metadata", *field])
@@ -395,7 +365,7 @@ fn is_desired_state(field: &str) -> bool {
 
 /// Whether an update to this state deletes the object.
 fn is_removed(entry: &Entry, object: &Object) -> bool {
-    is_finished(object) && !super::lifecycle::of(entry).blocks_removal(object)
+    is_finished(object) && !(entry.kind.delete.blocks_removal)(object)
 }
 
 /// Whether a terminating object has no grace period or finalizers left.

@@ -4,12 +4,10 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::request::query::Query;
-use mainstay_resources::table::RowCell;
-use mainstay_resources::{autoscalers, table};
+use mainstay_resources::table::{RowCell, Table};
 
-use crate::catalog::Entry;
+use crate::catalog::{Entry, kinds};
 use crate::crd;
-use crate::encoding::TEMPLATE_GENERATION;
 
 #[doc(hidden)]
 pub use crate::encoding::inner_annotations;
@@ -63,6 +61,15 @@ impl IncludeObject {
 }
 
 impl ShapeContext<'_> {
+    /// The table of the subject.
+    pub(crate) fn table(&self) -> &'static Table {
+        let (Subject { group, plural }, row) = (self.subject, &self.entry.resource);
+        match plural == row.plural && group == row.group {
+            true => &self.entry.kind.table,
+            false => &kinds::find(group, "", plural).table,
+        }
+    }
+
     /// Whether the object is a `Scale`.
     fn is_scale(&self) -> bool {
         self.subject.plural == Subject::SCALE.plural && self.subject.group == Subject::SCALE.group
@@ -111,7 +118,9 @@ pub fn shape_list(
 ) -> Object {
     match shape {
         Shape::Table(version) => {
-            table::sort(context.subject.group, context.subject.plural, &mut objects);
+            if let Some(sort) = context.table().sort {
+                sort(&mut objects);
+            }
             let rows = objects.into_iter().map(|object| row(context, version, object));
             table(context, version, metadata, rows.collect())
         }
@@ -150,12 +159,7 @@ pub fn partial(object: Object, version: MetaVersion) -> Object {
 
 /// The `PartialObjectMetadata` of an object of `entry`.
 pub(crate) fn partial_of(entry: &Entry, object: Object, version: MetaVersion) -> Object {
-    let inner: &[&str] = match (entry.resource.group.as_str(), entry.resource.plural.as_str()) {
-        ("apps", "daemonsets") => &[TEMPLATE_GENERATION],
-        ("autoscaling", "horizontalpodautoscalers") => &autoscalers::CARRIED,
-        _ => &[],
-    };
-    partial_without(inner, object, version)
+    partial_without(entry.kind.internal_annotations, object, version)
 }
 
 fn partial_without(inner: &[&str], mut object: Object, version: MetaVersion) -> Object {
@@ -186,11 +190,10 @@ fn table(
     metadata: Value,
     rows: Vec<Value>,
 ) -> Object {
-    let Subject { group, plural } = context.subject;
     let columns = match (context.with_columns, &context.entry.custom) {
         (false, _) => Value::Null,
         (true, Some(custom)) if !context.is_scale() => crd::columns::definitions(&custom.columns),
-        (true, _) => context.entry.features.apply_to(|| table::column_definitions(group, plural)),
+        (true, _) => context.entry.features.apply_to(|| context.table().column_definitions()),
     };
     let table = head("Table", version.group_version(), metadata);
     with(with(table, "columnDefinitions", columns), "rows", rows.into())
@@ -200,19 +203,15 @@ fn table(
 pub(crate) fn row_cells(context: &ShapeContext<'_>, object: &Object) -> Vec<RowCell> {
     match &context.entry.custom {
         Some(custom) if !context.is_scale() => crd::columns::row_cells(&custom.columns, object),
-        _ => context
-            .entry
-            .features
-            .apply_to(|| table::row_cells(context.subject.group, context.subject.plural, object)),
+        _ => context.entry.features.apply_to(|| context.table().cells(object)),
     }
 }
 
 /// An object's row in a table.
 fn row(context: &ShapeContext<'_>, version: MetaVersion, object: Object) -> Value {
-    let Subject { group, plural } = context.subject;
     let cells = row_cells(context, &object).into_iter();
     let cells: Vec<Value> = cells.map(|cell| cell.at(context.now_unix_seconds)).collect();
-    let conditions = table::conditions(group, plural, &object);
+    let conditions = (context.table().conditions)(&object);
     let included = match context.include {
         IncludeObject::Nothing => Value::Null,
         IncludeObject::Metadata => Value::Object(partial_of(context.entry, object, version)),

@@ -1,6 +1,8 @@
 //! The released paths of items that now belong to a kind or to another module.
 
 pub(crate) mod root {
+    pub use crate::compat::by_name::{strategy, strategy_of};
+    pub use crate::compat::strategy::Strategy;
     pub use crate::kinds::core::persistent_volume::stamp_phase;
     pub mod app_armor {
         pub use crate::kinds::core::pod::app_armor::annotations_to_fields;
@@ -13,20 +15,42 @@ pub(crate) mod root {
             approve, are_of, check, check_approval, set_status,
         };
     }
+    pub mod on_read {
+        pub use crate::compat::by_name::complete;
+    }
+    pub mod prerelease {
+        pub mod older_devices {
+            pub use crate::compat::by_name::strategy_of_version;
+            pub use crate::kinds::resource::v1beta1::{from_v1, to_v1};
+        }
+        pub mod pod_request {
+            pub use crate::kinds::certificates::pod_certificate_request::proof::{
+                Leaf, NOT_PROVEN, check, issued, prove,
+            };
+        }
+    }
 }
 
-pub(crate) mod prerelease {
-    pub(crate) mod older_devices {
-        pub use crate::kinds::resource::v1beta1::{from_v1, to_v1};
-    }
-    pub mod pod_request {
-        pub use crate::kinds::certificates::pod_certificate_request::proof::{
-            Leaf, NOT_PROVEN, check, issued, prove,
-        };
-    }
+pub(crate) mod convert {
+    pub use crate::compat::by_name::convert;
+}
+
+pub(crate) mod fields {
+    pub use crate::compat::by_name::{field_value as value, is_plain_field as is_plain};
+}
+
+pub(crate) mod immutable {
+    pub use crate::compat::by_name::check_immutable as check;
+}
+
+pub(crate) mod table {
+    pub use crate::compat::by_name::{
+        cells, column_definitions, conditions, has_own_order, row_cells, sort,
+    };
 }
 
 pub(crate) mod validation {
+    pub use crate::compat::by_name::attach;
     pub mod admission {
         pub use crate::kinds::admissionregistration::mutating_admission_policy::validate as mutating_policy;
         pub use crate::kinds::admissionregistration::mutating_admission_policy_binding::validate as mutating_binding;
@@ -145,7 +169,8 @@ pub(crate) mod validation {
             validate_new as new_stateful_set, validate_update as change,
         };
     }
-    pub(crate) mod statuses {
+    pub mod statuses {
+        pub use crate::compat::by_name::status_rule as rule;
         pub use crate::kinds::certificates::certificate_signing_request::validation::validate_status as certificate_request;
         pub use crate::validation::conditions::conditions;
     }
@@ -183,4 +208,8 @@ pub(crate) mod validation {
         pub use crate::kinds::core::replication_controller::validate as replication_controller;
         pub use crate::validation::replicas::{matching_labels, selector, selector_change};
     }
+}
+
+pub(crate) mod warnings {
+    pub use crate::compat::by_name::{status_warnings as of_status, warnings as of};
 }

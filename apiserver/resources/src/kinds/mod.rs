@@ -1,14 +1,15 @@
-//! One module for each built-in kind, by API group.
+//! One module for each built-in kind, by API group. Each defines a [`Kind`], and `ALL` lists it.
+//! What the kinds of a group share is in the group's module.
 
-pub(crate) mod admissionregistration;
-pub(crate) mod apiregistration;
-pub(crate) mod apiserverinternal;
+pub mod admissionregistration;
+pub mod apiregistration;
+mod apiserverinternal;
 pub(crate) mod apps;
 pub(crate) mod autoscaling;
 pub(crate) mod batch;
-pub(crate) mod certificates;
+pub mod certificates;
 pub(crate) mod coordination;
-pub(crate) mod core;
+pub mod core;
 pub(crate) mod discovery;
 pub(crate) mod flowcontrol;
 pub(crate) mod networking;
@@ -18,4 +19,324 @@ pub(crate) mod rbac;
 pub(crate) mod resource;
 pub(crate) mod scheduling;
 pub(crate) mod storage;
-pub(crate) mod storagemigration;
+mod storagemigration;
+
+use mainstay_machinery::metadata::{MetadataRules, finalizer_warnings};
+
+use crate::kind::{Generation, Kind, Protected, Status, Update};
+
+/// Every built-in kind that has rules of its own. One for a single version precedes the general one.
+pub static ALL: &[&Kind] = &[
+    &core::pod::KIND,
+    &core::component_status::KIND,
+    &core::config_map::KIND,
+    &core::endpoints::KIND,
+    &core::event::KIND,
+    &core::event::OF_EVENTS_GROUP,
+    &core::limit_range::KIND,
+    &core::namespace::KIND,
+    &core::node::KIND,
+    &core::persistent_volume::KIND,
+    &core::persistent_volume_claim::KIND,
+    &core::pod_template::KIND,
+    &core::replication_controller::KIND,
+    &core::resource_quota::KIND,
+    &core::secret::KIND,
+    &core::service::KIND,
+    &core::service_account::KIND,
+    &admissionregistration::mutating_admission_policy::KIND,
+    &admissionregistration::mutating_admission_policy_binding::KIND,
+    &admissionregistration::mutating_webhook_configuration::KIND,
+    &admissionregistration::validating_admission_policy::KIND,
+    &admissionregistration::validating_admission_policy_binding::KIND,
+    &admissionregistration::validating_webhook_configuration::KIND,
+    &apiregistration::api_service::KIND,
+    &apiserverinternal::storage_version::KIND,
+    &apps::controller_revision::KIND,
+    &apps::daemon_set::KIND,
+    &apps::deployment::KIND,
+    &apps::replica_set::KIND,
+    &apps::stateful_set::KIND,
+    &autoscaling::horizontal_pod_autoscaler::KIND,
+    &autoscaling::scale::KIND,
+    &batch::cron_job::KIND,
+    &batch::job::KIND,
+    &certificates::certificate_signing_request::KIND,
+    &certificates::cluster_trust_bundle::KIND,
+    &certificates::pod_certificate_request::KIND,
+    &coordination::lease::KIND,
+    &coordination::lease_candidate::KIND,
+    &discovery::endpoint_slice::KIND,
+    &flowcontrol::flow_schema::KIND,
+    &flowcontrol::priority_level_configuration::KIND,
+    &networking::ingress::KIND,
+    &networking::ingress_class::KIND,
+    &networking::ip_address::KIND,
+    &networking::network_policy::KIND,
+    &networking::service_cidr::KIND,
+    &node::runtime_class::KIND,
+    &policy::pod_disruption_budget::KIND,
+    &rbac::cluster_role::KIND,
+    &rbac::cluster_role_binding::KIND,
+    &rbac::role::KIND,
+    &rbac::role_binding::KIND,
+    &resource::device_class::KIND,
+    &resource::device_taint_rule::KIND,
+    &resource::v1beta1::RESOURCE_CLAIM,
+    &resource::resource_claim::KIND,
+    &resource::v1beta1::RESOURCE_CLAIM_TEMPLATE,
+    &resource::resource_claim_template::KIND,
+    &resource::resource_pool_status_request::KIND,
+    &resource::v1beta1::RESOURCE_SLICE,
+    &resource::resource_slice::KIND,
+    &scheduling::pod_group::KIND,
+    &scheduling::priority_class::KIND,
+    &scheduling::workload::KIND,
+    &storage::csi_driver::KIND,
+    &storage::csi_node::KIND,
+    &storage::csi_storage_capacity::KIND,
+    &storage::storage_class::KIND,
+    &storage::volume_attachment::KIND,
+    &storage::volume_attributes_class::KIND,
+    &storagemigration::storage_version_migration::KIND,
+];
+
+/// A built-in kind without rules of its own.
+static PLAIN: Kind = Kind::new("", "");
+
+/// Every custom resource. Its definition has the rest of its rules.
+pub static CUSTOM: Kind = Kind {
+    metadata_rules: MetadataRules::Plain,
+    generation: Generation::OF_SPEC,
+    warnings: finalizer_warnings,
+    update: Update { needs_version: true, ..Update::DEFAULT },
+    status: Status { protected: Protected::Everything, ..Status::DEFAULT },
+    ..Kind::new("", "")
+};
+
+/// The kind of a built-in resource. `version` may be empty.
+pub fn find(group: &str, version: &str, plural: &str) -> &'static Kind {
+    let is_it = |kind: &&Kind| {
+        kind.plural == plural && kind.group == group && ["", version].contains(&kind.version)
+    };
+    ALL.iter().copied().find(is_it).unwrap_or(&PLAIN)
+}
+
+#[cfg(test)]
+mod tests {
+    use mainstay_json::{Value, json};
+    use mainstay_machinery::object::into_object;
+    use mainstay_machinery::schema::Schema;
+
+    use super::*;
+    use crate::compat::by_name::{cells, column_definitions};
+    use crate::validation::field_ref::Errors;
+
+    /// The field paths of the errors for a new object.
+    fn invalid_fields(group: &str, plural: &str, name: &str, spec: Value) -> Vec<String> {
+        let kind = find(group, "", plural);
+        let mut object = into_object(json!({"metadata": {"name": name}, "spec": spec}));
+        (kind.defaults)(&mut object);
+        (kind.create.prepare)(&mut object);
+        let mut errors: Errors = Vec::new();
+        let wrong_name = (kind.name_rule)(name);
+        errors.extend(
+            wrong_name
+                .iter()
+                .map(|_| mainstay_machinery::status::FieldError::required("metadata.name", "")),
+        );
+        errors.extend((kind.validate)(&object));
+        errors.extend((kind.create.validate)(&object));
+        errors.into_iter().map(|error| error.field).collect()
+    }
+
+    /// The column definitions of a resource.
+    fn columns_of(group: &str, plural: &str) -> Vec<Value> {
+        column_definitions(group, plural).as_array().cloned().unwrap_or_default()
+    }
+
+    #[test]
+    fn new_objects_are_checked() {
+        let gang = json!({"gang": {"minCount": 2}});
+        let cases: Vec<(&str, &str, &str, Value, &[&str])> = vec![
+            (
+                "certificates.k8s.io",
+                "clustertrustbundles",
+                "a",
+                json!({"trustBundle": "x"}),
+                &["spec.trustBundle"],
+            ),
+            (
+                "certificates.k8s.io",
+                "clustertrustbundles",
+                "a:b",
+                json!({"trustBundle": ""}),
+                &["metadata.name", "spec.trustBundle"],
+            ),
+            (
+                "certificates.k8s.io",
+                "podcertificaterequests",
+                "a",
+                json!({
+                    "signerName": "example.com/s", "podName": "p", "podUID": "1", "serviceAccountName": "s",
+                    "serviceAccountUID": "2", "nodeName": "n", "nodeUID": "3",
+                }),
+                &["spec"],
+            ),
+            (
+                "coordination.k8s.io",
+                "leasecandidates",
+                "a",
+                json!({
+                    "leaseName": "l", "binaryVersion": "1.36.0", "emulationVersion": "1.35.0",
+                    "strategy": "OldestEmulationVersion",
+                }),
+                &[],
+            ),
+            (
+                "coordination.k8s.io",
+                "leasecandidates",
+                "a",
+                json!({"strategy": "x"}),
+                &["spec.leaseName", "spec.binaryVersion", "spec.strategy.strategy"],
+            ),
+            ("internal.apiserver.k8s.io", "storageversions", "apps.deployments", json!({}), &[]),
+            ("internal.apiserver.k8s.io", "storageversions", "x", json!({}), &["metadata.name"]),
+            (
+                "storagemigration.k8s.io",
+                "storageversionmigrations",
+                "m",
+                json!({"resource": {"resource": "A"}}),
+                &["spec.resource.resource"],
+            ),
+            ("scheduling.k8s.io", "podgroups", "g", json!({"schedulingPolicy": gang}), &[]),
+            (
+                "scheduling.k8s.io",
+                "podgroups",
+                "g",
+                json!({"schedulingPolicy": {}}),
+                &["spec.schedulingPolicy"],
+            ),
+            (
+                "scheduling.k8s.io",
+                "workloads",
+                "w",
+                json!({"podGroupTemplates": [{"name": "t", "schedulingPolicy": gang}]}),
+                &[],
+            ),
+            ("scheduling.k8s.io", "workloads", "w", json!({}), &["spec.podGroupTemplates"]),
+            (
+                "resource.k8s.io",
+                "devicetaintrules",
+                "d",
+                json!({"taint": {"key": "k", "effect": "None"}}),
+                &[],
+            ),
+            (
+                "resource.k8s.io",
+                "devicetaintrules",
+                "d",
+                json!({"taint": {"key": "k"}}),
+                &["spec.taint.effect"],
+            ),
+            (
+                "resource.k8s.io",
+                "resourcepoolstatusrequests",
+                "r",
+                json!({"driver": "d.example.com"}),
+                &[],
+            ),
+            (
+                "resource.k8s.io",
+                "resourcepoolstatusrequests",
+                "r",
+                json!({"limit": 0}),
+                &["spec.driver", "spec.limit"],
+            ),
+        ];
+        for (group, plural, name, spec, expected) in cases {
+            assert_eq!(
+                invalid_fields(group, plural, name, spec.clone()),
+                expected,
+                "{plural} {spec}"
+            );
+        }
+    }
+
+    #[test]
+    fn every_row_has_a_cell_for_each_column() {
+        let object = into_object(json!({"metadata": {"name": "x"}}));
+        for row in Schema::builtin().resources() {
+            let columns = columns_of(&row.group, &row.plural);
+            let cells = cells(&row.group, &row.plural, &object, 0);
+            // An IPAddress has one more cell than columns.
+            let surplus = usize::from(row.plural == "ipaddresses");
+            assert_eq!(columns.len() + surplus, cells.len(), "{}", row.plural);
+        }
+    }
+
+    #[cfg(feature = "explain-docs")]
+    #[test]
+    fn every_column_is_described() {
+        // Versions that are off by default have no field descriptions.
+        for row in Schema::builtin().resources().iter().filter(|row| row.served) {
+            for column in columns_of(&row.group, &row.plural) {
+                // kube-apiserver has no description for these either.
+                let bare = ["Handler", "BinaryVersion", "EmulationVersion"];
+                let described =
+                    column["description"] != "" || bare.iter().any(|name| column["name"] == *name);
+                assert!(described, "{} {}", row.plural, column["name"]);
+            }
+        }
+    }
+
+    #[test]
+    fn prerelease_cells() {
+        let pool = json!({"totalDevices": 4, "validationError": "x"});
+        let condition = |kind: &str| json!([{"type": kind, "status": "True", "reason": "R"}]);
+        let complete = json!({"status": {"poolCount": 2, "pools": [pool], "conditions": condition("Complete")}});
+        for (resource, column, object, expected) in [
+            ("resource.k8s.io/resourcepoolstatusrequests", "Total", json!({}), "-"),
+            ("resource.k8s.io/resourcepoolstatusrequests", "Total", complete.clone(), "4"),
+            ("resource.k8s.io/resourcepoolstatusrequests", "Errors", complete.clone(), "1"),
+            (
+                "resource.k8s.io/resourcepoolstatusrequests",
+                "Status",
+                complete,
+                "Complete (1/2 pools)",
+            ),
+            ("resource.k8s.io/resourcepoolstatusrequests", "Status", json!({}), "Pending"),
+            (
+                "storagemigration.k8s.io/storageversionmigrations",
+                "Status",
+                json!({"status": {"conditions": condition("Running")}}),
+                "Running",
+            ),
+            (
+                "storagemigration.k8s.io/storageversionmigrations",
+                "Resource",
+                json!({"spec": {"resource": {"group": "apps", "resource": "d"}}}),
+                "d.apps",
+            ),
+            (
+                "scheduling.k8s.io/podgroups",
+                "Status",
+                json!({"status": {"conditions": condition("PodGroupScheduled")}}),
+                "Scheduled",
+            ),
+            (
+                "internal.apiserver.k8s.io/storageversions",
+                "StorageVersions",
+                json!({"status": {"storageVersions": [{"apiServerID": "a", "encodingVersion": "v1"}]}}),
+                "a=v1",
+            ),
+        ] {
+            let (group, plural) = resource.split_once('/').unwrap();
+            let table = &find(group, "", plural).table;
+            let columns = table.column_definitions();
+            let index = columns.as_array().unwrap().iter().position(|one| one["name"] == column);
+            let cell = table.cells(&into_object(object)).remove(index.unwrap()).at(0);
+            assert_eq!(cell, expected, "{resource} {column}");
+        }
+    }
+}

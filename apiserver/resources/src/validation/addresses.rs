@@ -3,6 +3,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use mainstay_machinery::feature;
+use mainstay_machinery::object::Object;
 
 use super::field_ref::{Errors, FieldRef};
 use crate::features::is_on;
@@ -224,6 +225,12 @@ pub(crate) fn interface_address(field: &FieldRef<'_>, errors: &mut Errors) {
     if canonical != field.text() {
         errors.push(field.invalid_text(format!("must be in canonical form (\"{canonical}\")")));
     }
+}
+
+/// The warnings about the addresses in `status.loadBalancer`.
+pub(crate) fn load_balancer_warnings(object: &Object) -> Vec<String> {
+    let points = FieldRef::of(object, "status").descend(&["loadBalancer", "ingress"]).items();
+    points.iter().filter_map(|point| warning(&point.child("ip").with_path(point.path()))).collect()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::patch::merge;
 
-use crate::strategy::{Check, CheckChange};
+use crate::kind::{Check, CheckChange};
 
 /// `base` after a JSON merge patch.
 pub(crate) fn merged(base: &Value, patch: Value) -> Value {

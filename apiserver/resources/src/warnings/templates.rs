@@ -69,7 +69,7 @@ fn old_label(label: &str) -> Option<&'static str> {
 }
 
 /// Warnings about deprecated labels in a plain selector.
-pub(super) fn old_labels(selector: &FieldRef<'_>) -> Vec<String> {
+pub(crate) fn old_labels(selector: &FieldRef<'_>) -> Vec<String> {
     let labels = selector.entries();
     let warning = |(label, _): &(&str, FieldRef<'_>)| {
         old_label(label).map(|detail| format!("{}: {detail}", selector.path()))
@@ -78,7 +78,7 @@ pub(super) fn old_labels(selector: &FieldRef<'_>) -> Vec<String> {
 }
 
 /// Warnings about deprecated labels in a label selector.
-pub(super) fn old_labels_selected(selector: &FieldRef<'_>) -> Vec<String> {
+pub(crate) fn old_labels_selected(selector: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = old_keys(selector, false);
     for (label, _) in selector.child("matchLabels").entries() {
         let field = selector.child("matchLabels").child(label);
@@ -88,7 +88,7 @@ pub(super) fn old_labels_selected(selector: &FieldRef<'_>) -> Vec<String> {
 }
 
 /// Warnings about deprecated labels in the topologies of a StorageClass.
-pub(super) fn old_topologies(topologies: &FieldRef<'_>) -> Vec<String> {
+pub(crate) fn old_topologies(topologies: &FieldRef<'_>) -> Vec<String> {
     let terms = topologies.items();
     let expressions = terms.iter().flat_map(|term| term.child("matchLabelExpressions").items());
     let keys = expressions.map(|expression| expression.child("key"));

@@ -14,7 +14,7 @@ use crate::admission::Settings;
 use crate::admission::plugins::Enabled;
 use crate::authn::User;
 use crate::catalog::Target;
-use crate::catalog::strategy::strategy_of;
+use crate::catalog::kinds;
 use crate::registry::patch::PatchKind;
 use crate::storage::{Stored, Write};
 use crate::write_context::WriteContext;
@@ -404,8 +404,8 @@ fn other_writes_skip_the_fast_path() {
 #[test]
 fn no_resource_has_fast_paths_for_both_object_and_status() {
     for resource in Schema::builtin().resources() {
-        let strategy = strategy_of(resource);
-        assert!(!strategy.has_heartbeats("") || !strategy.has_heartbeats("status"), "{resource:?}");
+        let kind = kinds::of(resource);
+        assert!(!kind.has_heartbeats("") || !kind.has_heartbeats("status"), "{resource:?}");
     }
 }
 

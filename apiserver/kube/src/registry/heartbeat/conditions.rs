@@ -26,7 +26,7 @@ pub(super) struct Patch<'n, 'a> {
 
 /// The context of the write.
 pub(super) struct Renewal<'a> {
-    /// See [`Strategy`](mainstay_resources::Strategy).
+    /// See [`Heartbeat`](mainstay_resources::kind::Heartbeat).
     pub renewed: &'static [&'static str],
     pub writer: Writer<'a>,
 }

@@ -19,7 +19,7 @@ type Members<'a> = [(Cow<'a, str>, Node<'a>)];
 pub(super) struct Difference<'a> {
     pub schema: &'a Schema,
     pub type_id: TypeId,
-    /// See [`Strategy`](mainstay_resources::Strategy).
+    /// See [`Heartbeat`](mainstay_resources::kind::Heartbeat).
     pub renewed: &'static [[&'static str; 2]],
     pub writer: Writer<'a>,
 }

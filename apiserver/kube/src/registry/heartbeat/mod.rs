@@ -109,7 +109,7 @@ impl GenericRegistry {
         if target.subresource == "status" {
             let Ok(body) = parser::parse(body) else { return Ok(None) };
             let Some(patch) = conditions::Patch::read(&body) else { return Ok(None) };
-            let update = conditions::Renewal { renewed: entry.strategy.renewed_conditions, writer };
+            let update = conditions::Renewal { renewed: entry.kind.heartbeat.conditions, writer };
             return self.edit(target, |stored| update.applied(&patch, stored)).await;
         }
         match repeat::Patch::read(entry, body) {
@@ -144,7 +144,7 @@ impl GenericRegistry {
 
     /// Whether a write to this target can take the fast path.
     fn allows_fast_path(&self, target: &Target, context: &WriteContext) -> bool {
-        target.entry.strategy.has_heartbeats(&target.subresource)
+        target.entry.kind.has_heartbeats(&target.subresource)
             && target.entry.splice.is_some()
             && !context.options.dry_run
             && self.admission.ignores_heartbeats(target, context)
@@ -177,7 +177,7 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<Option<Stored>, ApiError> {
         let entry = &target.entry;
-        let has_any = target.subresource.is_empty() && !entry.strategy.renewed.is_empty();
+        let has_any = target.subresource.is_empty() && !entry.kind.heartbeat.renewed.is_empty();
         if !has_any || !self.allows_fast_path(target, context) {
             return Ok(None);
         }
@@ -211,13 +211,13 @@ impl GenericRegistry {
         let difference = Difference {
             schema: entry.schema(),
             type_id: entry.resource.type_id,
-            renewed: entry.strategy.renewed,
+            renewed: entry.kind.heartbeat.renewed,
             writer: writer(target, context, &now),
         };
         let Some(Renewed { value, offsets }) = difference.applied(&sent, &found.value) else {
             return Ok(None);
         };
-        let form = match (heartbeat, offsets, entry.strategy.renewed) {
+        let form = match (heartbeat, offsets, entry.kind.heartbeat.renewed) {
             (Some(heartbeat), Some(offsets), [path]) if heartbeat.is_read_right(&sent, *path) => {
                 let is_own = format == Format::Protobuf
                     && self.own_form(target, &found, context) == Some(heartbeat.form);

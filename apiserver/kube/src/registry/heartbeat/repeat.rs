@@ -25,7 +25,7 @@ pub(super) struct Patch<'a> {
 
 impl<'a> Patch<'a> {
     pub(super) fn read(entry: &'a Entry, body: &'a [u8]) -> Option<Patch<'a>> {
-        if entry.strategy.repeated.is_empty() {
+        if entry.kind.heartbeat.repeated.is_empty() {
             return None;
         }
         let Ok(Node::Object(members)) = parser::parse(body) else { return None };
@@ -68,7 +68,7 @@ impl<'a> Patch<'a> {
 
     /// The stored form of a new value, if the fast path may change the field.
     fn written(&self, name: &str, value: &Node<'_>) -> Option<String> {
-        if !self.entry.strategy.repeated.contains(&name) {
+        if !self.entry.kind.heartbeat.repeated.contains(&name) {
             return None;
         }
         let field = self.entry.schema().type_def(self.entry.resource.type_id).field(name)?;

@@ -79,7 +79,7 @@ impl GenericRegistry {
             return Ok(None);
         };
         options.resource_version = options.resource_version.map(|_| revision.to_string());
-        crate::catalog::strategy::status_warnings(&pod.entry, &found)
+        (pod.entry.kind.status.warnings)(&found)
             .into_iter()
             .for_each(|warning| context.warnings.add(warning));
         Ok(Some(options))

@@ -8,7 +8,6 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::request::negotiation::{MetaVersion, Shape};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value::write_json;
-use mainstay_resources::table;
 use mainstay_resources::table::RowCell;
 
 use super::template::Template;
@@ -116,7 +115,7 @@ fn put_cells(context: &ShapeContext<'_>, object: &Object, out: &mut Template) {
         }
     }
     out.text.push(b']');
-    let conditions = table::conditions(context.subject.group, context.subject.plural, object);
+    let conditions = (context.table().conditions)(object);
     if !conditions.is_empty() {
         out.text.extend_from_slice(br#","conditions":"#);
         Value::from(conditions).write(&mut out.text);

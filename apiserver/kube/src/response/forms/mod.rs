@@ -82,7 +82,7 @@ impl Forms {
 
     /// For a version that was just written. Heartbeats and Events are too short-lived to cache.
     pub(crate) fn of_write(reader: &ObjectReader, entry: &Entry, form: Form) -> Forms {
-        match entry.pulse.is_some() || entry.strategy.expires {
+        match entry.pulse.is_some() || entry.kind.storage.expires {
             true => Forms::uncached(form),
             false => Forms::new(reader, entry, form),
         }

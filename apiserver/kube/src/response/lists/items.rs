@@ -10,7 +10,6 @@ use mainstay_machinery::codec::{cbor, yaml_text};
 use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
-use mainstay_resources::table;
 
 use super::{Style, context};
 use crate::catalog::Entry;
@@ -41,8 +40,8 @@ pub(super) struct Items {
 impl Items {
     /// `None` for a list that can only be written as a whole.
     pub(super) fn of(reader: &Rc<ObjectReader>, entry: &Rc<Entry>, style: Style) -> Option<Items> {
-        let (row, shape) = (&entry.resource, style.representation.shape);
-        if matches!(shape, Shape::Table(_)) && table::has_own_order(&row.group, &row.plural) {
+        let shape = style.representation.shape;
+        if matches!(shape, Shape::Table(_)) && entry.kind.table.sort.is_some() {
             return None;
         }
         let form = match style.representation.encoding {

@@ -2,24 +2,39 @@
 
 pub(crate) mod mutating_admission_policy;
 pub(crate) mod mutating_admission_policy_binding;
-pub(crate) mod mutating_webhook_configuration;
+pub(super) mod mutating_webhook_configuration;
 mod policies;
 pub(crate) mod validating_admission_policy;
 pub(crate) mod validating_admission_policy_binding;
-mod validating_webhook_configuration;
-pub(crate) mod webhooks;
+pub(super) mod validating_webhook_configuration;
+pub mod webhooks;
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
+use crate::changes::STATIC_NAMES;
 use crate::defaulting::each;
+use crate::kind::{Generation, Kind, Update};
+
+/// What all kinds of this group have in common.
+const fn base(plural: &'static str) -> Kind {
+    Kind {
+        metadata_rules: MetadataRules::Plain,
+        generation: Generation::OF_SPEC,
+        warnings: name_warnings,
+        update: Update { needs_version: true, ..Update::DEFAULT },
+        compiles: true,
+        ..Kind::new("admissionregistration.k8s.io", plural)
+    }
+}
 
 fn default_rules(object: &mut Object, field: &str) {
     each(object, field, |rule| object::default(rule, "scope", "*"));
 }
 
-pub(crate) fn default_webhooks(configuration: &mut Object) {
+fn default_webhooks(configuration: &mut Object) {
     each(configuration, "webhooks", |webhook| {
         object::default(webhook, "failurePolicy", "Fail");
         object::default(webhook, "matchPolicy", "Equivalent");
@@ -43,7 +58,7 @@ fn default_match(resources: &mut Object) {
     default_rules(resources, "excludeResourceRules");
 }
 
-pub(crate) fn default_policy(policy: &mut Object) {
+fn default_policy(policy: &mut Object) {
     let spec = object::map_mut(policy, "spec");
     object::default(spec, "failurePolicy", "Fail");
     if let Some(Value::Object(constraints)) = spec.get_mut("matchConstraints") {
@@ -51,21 +66,31 @@ pub(crate) fn default_policy(policy: &mut Object) {
     }
 }
 
-pub(crate) fn default_binding(binding: &mut Object) {
+fn default_binding(binding: &mut Object) {
     let spec = object::map_mut(binding, "spec");
     if let Some(Value::Object(resources)) = spec.get_mut("matchResources") {
         default_match(resources);
     }
 }
 
-pub(crate) fn policy_parameter_kind(object: &Object) -> Value {
+fn name_warnings(object: &Object, _: Option<&Object>) -> Vec<String> {
+    const STATIC_SUFFIX: &str = ".static.k8s.io";
+    if !object::name(object).ends_with(STATIC_SUFFIX) || !STATIC_NAMES.applies() {
+        return Vec::new();
+    }
+    vec![format!(
+        "metadata.name: names ending with \"{STATIC_SUFFIX}\" are reserved for static manifest-based configurations and cannot be managed via the API"
+    )]
+}
+
+fn policy_parameter_kind(object: &Object) -> Value {
     let kind = object::at(object, &["spec", "paramKind"]).and_then(Value::as_object);
     let Some(kind) = kind else { return "<unset>".into() };
     format!("{}/{}", object::text(kind, "apiVersion"), object::text(kind, "kind")).into()
 }
 
 /// The parameter of a binding: `namespace/name` or a selector.
-pub(crate) fn policy_parameter(object: &Object) -> Value {
+fn policy_parameter(object: &Object) -> Value {
     let parameter = object::at(object, &["spec", "paramRef"]).and_then(Value::as_object);
     let Some(parameter) = parameter else { return "<unset>".into() };
     match (object::text(parameter, "namespace"), object::text(parameter, "name")) {

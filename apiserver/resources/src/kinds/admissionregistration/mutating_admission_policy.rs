@@ -4,9 +4,27 @@ use mainstay_machinery::object::Object;
 
 use super::policies::{language, mutating_operations, policy_basics};
 use super::webhooks::{REINVOCATION_POLICIES, conditions};
+use super::{base, default_policy, policy_parameter_kind};
 use crate::expressions::{CelEnvironment, ResultType};
+use crate::kind::Kind;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+
+pub(crate) static KIND: Kind = Kind {
+    defaults: default_policy,
+    validate,
+    table: Table::of(COLUMNS),
+    ..base("mutatingadmissionpolicies")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::integer("Mutations", Cell::Count(&["spec", "mutations"])).about("Mutation indicates the number of mutations rules defined in this configuration"),
+    Column::string("ParamKind", Cell::Computed(policy_parameter_kind)).about("ParamKind specifies the kind of resources used to parameterize this policy"),
+    AGE,
+];
 
 /// Validates a MutatingAdmissionPolicy.
 pub fn validate(policy: &Object) -> Errors {

@@ -3,10 +3,26 @@
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::default_webhooks;
+use super::{base, default_webhooks, webhooks};
 use crate::defaulting::each;
+use crate::kind::Kind;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 
-pub(crate) fn defaults(configuration: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    validate: webhooks::validate,
+    table: Table::of(COLUMNS),
+    ..base("mutatingwebhookconfigurations")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::integer("Webhooks", Cell::Count(&["webhooks"])).about("Webhooks indicates the number of webhooks registered in this configuration"),
+    AGE,
+];
+
+fn defaults(configuration: &mut Object) {
     default_webhooks(configuration);
     each(configuration, "webhooks", |webhook| {
         object::default(webhook, "reinvocationPolicy", "Never");

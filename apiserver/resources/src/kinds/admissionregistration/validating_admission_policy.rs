@@ -7,14 +7,36 @@ use mainstay_machinery::{names, object};
 
 use super::policies::{language, policy_basics};
 use super::webhooks::conditions;
+use super::{base, default_policy, policy_parameter_kind};
 use crate::expressions::{CelEnvironment, ResultType};
+use crate::kind::{Kind, Protected, Status};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, conditions};
+
+pub(crate) static KIND: Kind = Kind {
+    defaults: default_policy,
+    validate,
+    status: Status {
+        validate: |new, _| validate_status(new),
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..base("validatingadmissionpolicies")
+};
 
 const MAX_ANNOTATIONS: usize = 20;
 
 /// The maximum size of an audit annotation's expression.
 const ANNOTATION_EXPRESSION_BYTES: usize = 5 * 1024;
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::integer("Validations", Cell::Count(&["spec", "validations"])).about("Validations indicates the number of validation rules defined in this configuration"),
+    Column::string("ParamKind", Cell::Computed(policy_parameter_kind)).about("ParamKind specifies the kind of resources used to parameterize this policy"),
+    AGE,
+];
 
 /// Requires an expression to compile to the expected type.
 fn compiles(
@@ -101,7 +123,7 @@ fn audit_annotations(
 }
 
 /// Validates the status of a ValidatingAdmissionPolicy.
-pub(crate) fn validate_status(policy: &Object) -> Errors {
+fn validate_status(policy: &Object) -> Errors {
     let mut errors = Errors::new();
     let status = FieldRef::of(policy, "status");
     for warning in status.descend(&["typeChecking", "expressionWarnings"]).items() {

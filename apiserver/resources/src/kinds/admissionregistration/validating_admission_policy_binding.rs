@@ -3,10 +3,27 @@
 use mainstay_machinery::object::Object;
 
 use super::policies::binding_basics;
+use super::{base, default_binding, policy_parameter};
+use crate::kind::Kind;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
+pub(crate) static KIND: Kind = Kind {
+    defaults: default_binding,
+    validate,
+    table: Table::of(COLUMNS),
+    ..base("validatingadmissionpolicybindings")
+};
+
 const ACTIONS: [&str; 3] = ["Audit", "Deny", "Warn"];
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("PolicyName", Cell::Text(&["spec", "policyName"], "")).about("PolicyName indicates the policy definition which the policy binding binded to"),
+    Column::string("ParamRef", Cell::Computed(policy_parameter)).about("ParamRef indicates the param resource which sets the configuration param"),
+    AGE,
+];
 
 /// Validates a ValidatingAdmissionPolicyBinding.
 pub fn validate(binding: &Object) -> Errors {

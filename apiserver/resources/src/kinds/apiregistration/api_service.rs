@@ -2,25 +2,68 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use mainstay_json::Value;
+use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{FieldError, quoted};
 use mainstay_machinery::{names, object};
 
+use crate::kind::{Create, Kind, Protected, Status, Update};
 use crate::kinds::admissionregistration::webhooks;
 use crate::table::cells::condition;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
-pub(crate) fn defaults(service: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    name_rule: names::path_segment,
+    metadata_rules: MetadataRules::Plain,
+    defaults,
+    validate,
+    create: Create { finish: set_local_available, ..Create::DEFAULT },
+    update: Update { needs_version: true, ..Update::DEFAULT },
+    status: Status {
+        validate: |new, _| validate_status(new),
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("apiregistration.k8s.io", "apiservices")
+};
+
+/// The message of the `Available` condition of an APIService that this server serves itself.
+pub const LOCAL_MESSAGE: &str = "Local APIServices are always available";
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Service", Cell::Computed(api_service_reference)).about("The reference to the service that hosts this API endpoint."),
+    Column::string("Available", Cell::Computed(api_service_available)).about("Whether this service is available."),
+    AGE,
+];
+
+fn defaults(service: &mut Object) {
     let spec = object::map_mut(service, "spec");
     if let Some(Value::Object(service)) = spec.get_mut("service") {
         object::default(service, "port", 443);
     }
 }
 
+/// An APIService without a Service is available from the start.
+fn set_local_available(new: &mut Object, now: Now) -> Vec<String> {
+    if object::at(new, &["spec", "service"]).is_none_or(Value::is_null) {
+        let available = json!({
+            "type": "Available", "status": "True", "lastTransitionTime": now.seconds(),
+            "reason": "Local", "message": LOCAL_MESSAGE,
+        });
+        new.insert("status", json!({"conditions": [available]}));
+    }
+    Vec::new()
+}
+
 /// Validates the status of an APIService.
-pub(crate) fn validate_status(object: &Object) -> Errors {
+fn validate_status(object: &Object) -> Errors {
     let mut errors = Errors::new();
     for condition in FieldRef::of(object, "status").child("conditions").items() {
         common::listed(&condition.child("status"), &["True", "False", "Unknown"], &mut errors);
@@ -74,13 +117,13 @@ pub fn validate(object: &Object) -> Errors {
 }
 
 /// The `namespace/name` of an APIService's Service, or `Local`.
-pub(crate) fn api_service_reference(object: &Object) -> Value {
+fn api_service_reference(object: &Object) -> Value {
     let service = object::at(object, &["spec", "service"]).and_then(Value::as_object);
     let Some(service) = service else { return "Local".into() };
     format!("{}/{}", object::text(service, "namespace"), object::text(service, "name")).into()
 }
 
-pub(crate) fn api_service_available(object: &Object) -> Value {
+fn api_service_available(object: &Object) -> Value {
     let Some(available) = condition(object, "Available") else { return "Unknown".into() };
     match (object::text(available, "status"), object::text(available, "reason")) {
         ("True", _) => "True".into(),
@@ -91,7 +134,6 @@ pub(crate) fn api_service_available(object: &Object) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use mainstay_json::json;
     use mainstay_machinery::object::into_object;
 
     use super::*;

@@ -1,3 +1,3 @@
 //! The group `internal.apiserver.k8s.io`.
 
-pub(crate) mod storage_version;
+pub(super) mod storage_version;

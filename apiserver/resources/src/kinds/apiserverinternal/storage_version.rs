@@ -6,12 +6,34 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
+use crate::kind::{Kind, Protected, Status, Update};
 use crate::table::cells::truncated_list;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
+pub(crate) static KIND: Kind = Kind {
+    name_rule: version_name,
+    update: Update { needs_version: true, ..Update::DEFAULT },
+    status: Status {
+        validate: |new, _| validate_status(new),
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("internal.apiserver.k8s.io", "storageversions")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("CommonEncodingVersion", Cell::Text(&["status", "commonEncodingVersion"], "<unset>")).like("io.k8s.api.apiserverinternal.v1alpha1.StorageVersionStatus", "commonEncodingVersion"),
+    Column::string("StorageVersions", Cell::Computed(storage_versions)).like("io.k8s.api.apiserverinternal.v1alpha1.StorageVersionStatus", "storageVersions"),
+    AGE,
+];
+
 /// `<group>.<resource>`
-pub(crate) fn version_name(name: &str) -> Vec<String> {
+fn version_name(name: &str) -> Vec<String> {
     let Some((group, resource)) = name.rsplit_once('.') else {
         return vec!["name must be in the form of <group>.<resource>".to_owned()];
     };
@@ -23,7 +45,7 @@ pub(crate) fn version_name(name: &str) -> Vec<String> {
         .collect()
 }
 
-pub(crate) fn validate_status(new: &Object) -> Errors {
+fn validate_status(new: &Object) -> Errors {
     let mut errors = Errors::new();
     let status = FieldRef::of(new, "status");
     let servers = status.child("storageVersions").items();
@@ -126,7 +148,7 @@ fn conditions(status: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-pub(crate) fn storage_versions(object: &Object) -> Value {
+fn storage_versions(object: &Object) -> Value {
     const LISTED: usize = 3;
     let servers = object::list_at(object, &["status", "storageVersions"]);
     let part = |server: &Value, name: &str| server[name].as_str().unwrap_or("").to_owned();

@@ -4,8 +4,27 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
+use crate::immutable::Immutable;
+use crate::kind::{Create, Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+
+pub(crate) static KIND: Kind = Kind {
+    validate,
+    create: Create { validate: validate_new, ..Create::DEFAULT },
+    update: Update { immutable: &[Immutable::at(&["data"])], ..Update::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("apps", "controllerrevisions")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Controller", Cell::Computed(revision_controller)).about("Controller of the object"),
+    Column::string("Revision", Cell::Number(&["revision"])).like("io.k8s.api.apps.v1.ControllerRevision", "revision"),
+    AGE,
+];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
@@ -24,7 +43,7 @@ pub fn validate_new(object: &Object) -> Errors {
 }
 
 /// `kind.group/name` of the owner that controls a revision.
-pub(crate) fn revision_controller(object: &Object) -> Value {
+fn revision_controller(object: &Object) -> Value {
     let owners = object::list_at(object, &["metadata", "ownerReferences"]).iter();
     let mut owners = owners.filter_map(Value::as_object);
     let controls = |owner: &&Object| owner.get("controller") == Some(&Value::Bool(true));

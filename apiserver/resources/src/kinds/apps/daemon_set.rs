@@ -6,13 +6,45 @@ use mainstay_machinery::{go_format, object};
 
 use crate::disabled;
 use crate::disabled::TEMPLATE;
+use crate::kind::{Create, Generation, Kind, Status, Update};
 use crate::pod_template::default_template;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::replicas::{Counts, SELECTOR, matching_labels};
-use crate::validation::{common, pod_spec, selectors};
+use crate::validation::{common, pod_spec, replicas, selectors};
+use crate::warnings::workloads;
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    defaults,
+    validate,
+    warnings: template_warnings,
+    create: Create {
+        prepare: |set| {
+            disabled::drop_from_new_spec(set);
+            set_template_generation(set, template_generation(set).max(1));
+        },
+        ..Create::DEFAULT
+    },
+    update: Update {
+        prepare: update_template_generation,
+        validate: replicas::selector_change,
+        errors_first: true,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        prepare: |new, old| set_template_generation(new, template_generation(old)),
+        validate: |new, old| replicas::status(new, old, &COUNTS),
+        skips_spec: true,
+        ..Status::DEFAULT
+    },
+    internal_annotations: &[TEMPLATE_GENERATION],
+    table: Table::of(COLUMNS),
+    ..Kind::new("apps", "daemonsets")
+};
 
 const TEMPLATE_GENERATION: &str = "deprecated.daemonset.template.generation";
-pub(crate) const COUNTS: Counts = Counts {
+const COUNTS: Counts = Counts {
     fields: &[
         "currentNumberScheduled",
         "numberMisscheduled",
@@ -27,8 +59,22 @@ pub(crate) const COUNTS: Counts = Counts {
     parts: &[],
     ready: "",
 };
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::integer("Desired", Cell::Number(&["status", "desiredNumberScheduled"])).like("io.k8s.api.apps.v1.DaemonSetStatus", "desiredNumberScheduled"),
+    Column::integer("Current", Cell::Number(&["status", "currentNumberScheduled"])).like("io.k8s.api.apps.v1.DaemonSetStatus", "currentNumberScheduled"),
+    Column::integer("Ready", Cell::Number(&["status", "numberReady"])).like("io.k8s.api.apps.v1.DaemonSetStatus", "numberReady"),
+    Column::integer("Up-to-date", Cell::Number(&["status", "updatedNumberScheduled"])).like("io.k8s.api.apps.v1.DaemonSetStatus", "updatedNumberScheduled"),
+    Column::integer("Available", Cell::Number(&["status", "numberAvailable"])).like("io.k8s.api.apps.v1.DaemonSetStatus", "numberAvailable"),
+    Column::string("Node Selector", Cell::Selector(&["spec", "template", "spec", "nodeSelector"], "<none>")).like("io.k8s.api.core.v1.PodSpec", "nodeSelector"),
+    AGE,
+    Column::string("Containers", Cell::Each(&["spec", "template", "spec", "containers"], "name", "")).wide().about("Names of each container in the template."),
+    Column::string("Images", Cell::Each(&["spec", "template", "spec", "containers"], "image", "")).wide().about("Images referenced by each container in the template."),
+    Column::string("Selector", Cell::Selector(&["spec", "selector"], "<none>")).wide().like("io.k8s.api.apps.v1.DaemonSetSpec", "selector"),
+];
 
-pub(crate) fn defaults(object: &mut Object) {
+fn defaults(object: &mut Object) {
     let spec = object::map_mut(object, "spec");
     object::default(spec, "revisionHistoryLimit", 10);
     let strategy = object::map_mut(spec, "updateStrategy");
@@ -43,20 +89,29 @@ pub(crate) fn defaults(object: &mut Object) {
     object::default(annotations, TEMPLATE_GENERATION, "0");
 }
 
-pub(crate) fn template_generation(set: &Object) -> i64 {
+fn template_generation(set: &Object) -> i64 {
     object::text_at(set, &["metadata", "annotations", TEMPLATE_GENERATION]).parse().unwrap_or(1)
 }
 
-pub(crate) fn set_template_generation(set: &mut Object, generation: i64) {
+fn set_template_generation(set: &mut Object, generation: i64) {
     let annotations = object::map_mut(object::metadata_mut(set), "annotations");
     annotations.insert(TEMPLATE_GENERATION, generation.to_string().into());
 }
 
 /// Increments the template generation annotation when the template changes.
-pub(crate) fn update_template_generation(new: &mut Object, old: &Object) {
+fn update_template_generation(new: &mut Object, old: &Object) {
     disabled::drop_from_updated(new, old, &TEMPLATE);
     let changed = !object::same(object::at(new, &TEMPLATE), object::at(old, &TEMPLATE));
     set_template_generation(new, template_generation(old).saturating_add(changed.into()));
+}
+
+/// Warns only of a new or changed template.
+fn template_warnings(set: &Object, old: Option<&Object>) -> Vec<String> {
+    let path = ["metadata", "annotations", TEMPLATE_GENERATION];
+    match old.is_some_and(|old| object::at(old, &path) == object::at(set, &path)) {
+        true => Vec::new(),
+        false => workloads::of_template(set, None),
+    }
 }
 
 pub fn validate(object: &Object) -> Errors {

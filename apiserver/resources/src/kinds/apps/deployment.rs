@@ -4,12 +4,43 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, object};
 
+use super::ready_of_desired;
+use crate::disabled;
+use crate::kind::{Create, Generation, Kind, Protected, Status, Update};
 use crate::pod_template::default_template;
-use crate::validation::common;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::replicas::{Counts, selector, template};
+use crate::validation::{common, replicas};
+use crate::warnings::workloads;
 
-pub(crate) const COUNTS: Counts = Counts {
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation { metadata: &["annotations"], ..Generation::OF_SPEC },
+    defaults,
+    validate,
+    warnings: workloads::name_and_template,
+    create: Create { prepare: disabled::drop_from_new_spec, ..Create::DEFAULT },
+    update: Update {
+        prepare: disabled::drop_from_updated_spec,
+        validate: replicas::selector_change,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        prepare: |new, old| {
+            let empty = Object::new();
+            let before = object::metadata(old).unwrap_or(&empty);
+            object::copy_field(before, object::metadata_mut(new), "labels");
+        },
+        validate: |new, old| replicas::status(new, old, &COUNTS),
+        protected: Protected::Labels,
+        skips_spec: true,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("apps", "deployments")
+};
+
+const COUNTS: Counts = Counts {
     fields: &[
         "observedGeneration",
         "replicas",
@@ -23,8 +54,19 @@ pub(crate) const COUNTS: Counts = Counts {
     parts: &["updatedReplicas", "readyReplicas", "availableReplicas"],
     ready: "readyReplicas",
 };
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Ready", Cell::Computed(ready_of_desired)).about("Number of the pod with ready state"),
+    Column::string("Up-to-date", Cell::Number(&["status", "updatedReplicas"])).like("io.k8s.api.apps.v1.DeploymentStatus", "updatedReplicas"),
+    Column::string("Available", Cell::Number(&["status", "availableReplicas"])).like("io.k8s.api.apps.v1.DeploymentStatus", "availableReplicas"),
+    AGE,
+    Column::string("Containers", Cell::Each(&["spec", "template", "spec", "containers"], "name", "")).wide().about("Names of each container in the template."),
+    Column::string("Images", Cell::Each(&["spec", "template", "spec", "containers"], "image", "")).wide().about("Images referenced by each container in the template."),
+    Column::string("Selector", Cell::Selector(&["spec", "selector"], "")).wide().like("io.k8s.api.apps.v1.DeploymentSpec", "selector"),
+];
 
-pub(crate) fn defaults(object: &mut Object) {
+fn defaults(object: &mut Object) {
     let spec = object::map_mut(object, "spec");
     object::default(spec, "replicas", 1);
     object::default(spec, "revisionHistoryLimit", 10);

@@ -10,7 +10,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-pub(crate) fn ready_of_desired(object: &Object) -> Value {
+fn ready_of_desired(object: &Object) -> Value {
     let ready = object::integer_at(object, &["status", "readyReplicas"]);
     let desired = object::integer_at(object, &["spec", "replicas"]);
     format!("{ready}/{desired}").into()

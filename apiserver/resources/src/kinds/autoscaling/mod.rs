@@ -1,4 +1,4 @@
 //! The group `autoscaling`.
 
 pub(crate) mod horizontal_pod_autoscaler;
-mod scale;
+pub(super) mod scale;

@@ -281,7 +281,7 @@ fn replacement_policy(spec: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-pub(crate) fn warnings(spec: &FieldRef<'_>) -> Vec<String> {
+pub(super) fn warnings(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     let is_huge = spec.child("completions").number_or_zero() > MAX_COMPLETIONS
         && spec.child("parallelism").number_or_zero() > MAX_PARALLELISM;

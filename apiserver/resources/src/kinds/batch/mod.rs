@@ -2,4 +2,4 @@
 
 pub(crate) mod cron_job;
 pub(crate) mod job;
-pub(crate) mod job_spec;
+mod job_spec;

@@ -6,14 +6,30 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use x509_parser::pem::Pem;
 
+use crate::kind::{Create, Kind, Update};
+use crate::table::{Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::signers::signer_name;
 use crate::validation::{common, signers};
 
+pub(crate) static KIND: Kind = Kind {
+    // The name is validated together with the signer.
+    name_rule: |_| Vec::new(),
+    create: Create { validate: |bundle| validate(bundle, None), ..Create::DEFAULT },
+    update: Update { validate: validate_update, needs_version: true, ..Update::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("certificates.k8s.io", "clustertrustbundles")
+};
+
 const MAX_BUNDLE_BYTES: usize = 1024 * 1024;
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("SignerName", Cell::Text(&["spec", "signerName"], "<none>")).like("io.k8s.api.certificates.v1beta1.ClusterTrustBundleSpec", "signerName"),
+];
 
 /// Validates a bundle. Unchanged certificates are not validated again.
-pub(crate) fn validate(bundle: &Object, old: Option<&Object>) -> Errors {
+fn validate(bundle: &Object, old: Option<&Object>) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(bundle, "spec");
     let (signer, text) = (spec.child("signerName"), spec.child("trustBundle"));
@@ -34,7 +50,7 @@ pub(crate) fn validate(bundle: &Object, old: Option<&Object>) -> Errors {
     errors
 }
 
-pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
+fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = validate(new, Some(old));
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec").child("signerName"));
     common::immutable(&now, &before, &mut errors);

@@ -1,5 +1,5 @@
 //! The group `certificates.k8s.io`.
 
-pub(crate) mod certificate_signing_request;
-pub(crate) mod cluster_trust_bundle;
+pub mod certificate_signing_request;
+pub(super) mod cluster_trust_bundle;
 pub(crate) mod pod_certificate_request;

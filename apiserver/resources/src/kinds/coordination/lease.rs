@@ -1,15 +1,40 @@
 //! Leases.
 
+use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{feature, names};
 
 use crate::disabled;
 use crate::features::is_on;
+use crate::kind::{Create, Heartbeat, Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
+pub(crate) static KIND: Kind = Kind {
+    metadata_rules: MetadataRules::Plain,
+    validate,
+    create: Create { prepare: |lease| drop_election(lease, &Object::new()), ..Create::DEFAULT },
+    update: Update {
+        prepare: drop_election,
+        creates: true,
+        needs_version: true,
+        ..Update::DEFAULT
+    },
+    heartbeat: Heartbeat { renewed: &[["spec", "renewTime"]], ..Heartbeat::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("coordination.k8s.io", "leases")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Holder", Cell::Text(&["spec", "holderIdentity"], "")).like("io.k8s.api.coordination.v1.LeaseSpec", "holderIdentity"),
+    AGE,
+];
+
 /// Drops the fields of coordinated leader election unless its gate is on.
-pub(crate) fn drop_election(lease: &mut Object, old: &Object) {
+fn drop_election(lease: &mut Object, old: &Object) {
     if !is_on(feature!(CoordinatedLeaderElection)) {
         disabled::drop_unused(lease, old, &["strategy", "preferredHolder"]);
     }

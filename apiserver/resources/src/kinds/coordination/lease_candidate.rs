@@ -2,16 +2,41 @@
 
 use std::cmp::Ordering;
 
+use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 use semver::Version;
 
+use crate::kind::{Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
-const OLDEST: &str = "OldestEmulationVersion";
+pub(crate) static KIND: Kind = Kind {
+    name_rule: names::config_key,
+    metadata_rules: MetadataRules::Plain,
+    validate,
+    update: Update {
+        validate: validate_update,
+        creates: true,
+        needs_version: true,
+        ..Update::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("coordination.k8s.io", "leasecandidates")
+};
 
-pub(crate) fn validate(object: &Object) -> Errors {
+const OLDEST: &str = "OldestEmulationVersion";
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("LeaseName", Cell::Text(&["spec", "leaseName"], "")).like("io.k8s.api.coordination.v1beta1.LeaseCandidateSpec", "leaseName"),
+    Column::string("BinaryVersion", Cell::Text(&["spec", "binaryVersion"], "")),
+    Column::string("EmulationVersion", Cell::Text(&["spec", "emulationVersion"], "")),
+    AGE,
+];
+
+fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     common::required(&spec.child("leaseName"), &mut errors);
@@ -40,7 +65,7 @@ pub(crate) fn validate(object: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
+fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec").child("leaseName"));
     common::immutable(&now, &before, &mut errors);

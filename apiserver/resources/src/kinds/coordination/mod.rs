@@ -1,4 +1,4 @@
 //! The group `coordination.k8s.io`.
 
 pub(crate) mod lease;
-pub(crate) mod lease_candidate;
+pub(super) mod lease_candidate;

@@ -5,14 +5,32 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
-use super::{decoded_bytes, immutable_fields, validate_keys};
+use super::{decoded_bytes, immutable_fields, secret, validate_keys};
+use crate::kind::{Heartbeat, Kind, Update};
 use crate::limits::DATA_BYTES;
+use crate::table::{AGE, Cell, Column, NAME, Table};
+
+pub(crate) static KIND: Kind = Kind {
+    defaults: |config_map| secret::default_bytes(config_map, "binaryData"),
+    validate,
+    update: Update { validate: validate_update, errors_first: true, ..Update::DEFAULT },
+    heartbeat: Heartbeat { renewed: &[["data", "*"]], ..Heartbeat::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("", "configmaps")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Data", Cell::Computed(entries)).like("io.k8s.api.core.v1.ConfigMap", "data"),
+    AGE,
+];
 
 fn data_bytes(map: Option<&Object>) -> usize {
     map.into_iter().flatten().map(|(_, value)| value.as_str().map_or(0, str::len)).sum()
 }
 
-pub(crate) fn validate(object: &Object) -> Vec<FieldError> {
+fn validate(object: &Object) -> Vec<FieldError> {
     let (data, binary) = (object::map(object, "data"), object::map(object, "binaryData"));
     let mut errors = validate_keys(data, "data");
     for (key, _) in data.into_iter().flatten() {
@@ -28,11 +46,11 @@ pub(crate) fn validate(object: &Object) -> Vec<FieldError> {
     errors
 }
 
-pub(crate) fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
+fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
     immutable_fields(new, old, &["data", "binaryData"])
 }
 
-pub(crate) fn entries(object: &Object) -> Value {
+fn entries(object: &Object) -> Value {
     let entries = |field: &str| object::map(object, field).map_or(0, Object::len);
     (entries("data") + entries("binaryData")).into()
 }

@@ -4,12 +4,33 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
+use crate::kind::{Kind, Update};
 use crate::kinds::discovery::{application, is_by_controller};
 use crate::table::cells::{LISTED, text, truncated_list};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, common, containers};
 
-pub(crate) fn defaults(object: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    validate,
+    warnings: |endpoints, _| address_warnings(endpoints),
+    update: Update { creates: true, ..Update::DEFAULT },
+    deprecation: Some(
+        "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
+    ),
+    table: Table::of(COLUMNS),
+    ..Kind::new("", "endpoints")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Endpoints", Cell::Computed(addresses_cell)).like("io.k8s.api.core.v1.Endpoints", "subsets"),
+    AGE,
+];
+
+fn defaults(object: &mut Object) {
     let Some(Value::Array(subsets)) = object.get_mut("subsets") else { return };
     for subset in subsets.iter_mut().filter_map(Value::as_object_mut) {
         let Some(Value::Array(ports)) = subset.get_mut("ports") else { continue };
@@ -54,7 +75,7 @@ pub fn validate(object: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn address_warnings(object: &Object) -> Vec<String> {
+fn address_warnings(object: &Object) -> Vec<String> {
     if is_by_controller(object, "endpoints.kubernetes.io/managed-by") {
         return Vec::new();
     }
@@ -71,7 +92,7 @@ pub(crate) fn address_warnings(object: &Object) -> Vec<String> {
 }
 
 /// The `address:port` pairs of the ready addresses.
-pub(crate) fn addresses_cell(object: &Object) -> Value {
+fn addresses_cell(object: &Object) -> Value {
     let subsets = object::list(object, "subsets");
     if subsets.is_empty() {
         return "<none>".into();

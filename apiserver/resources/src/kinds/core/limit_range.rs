@@ -8,18 +8,27 @@ use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
 
+use crate::kind::{Create, Kind, Update};
 use crate::quantities;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, compute};
 
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    validate,
+    create: Create { prepare: prepare_create, ..Create::DEFAULT },
+    update: Update { creates: true, ..Update::DEFAULT },
+    ..Kind::new("", "limitranges")
+};
+
 /// A LimitRange without a name gets a unique one.
-pub(crate) fn prepare_create(object: &mut Object) {
+fn prepare_create(object: &mut Object) {
     let uid = object::uid(object).to_owned();
     object::default_text(object::metadata_mut(object), "name", &uid);
 }
 
 /// For containers, `default` defaults to `max`, and `defaultRequest` to `default` and then `min`.
-pub(crate) fn defaults(object: &mut Object) {
+fn defaults(object: &mut Object) {
     let spec = object::map_mut(object, "spec");
     let Some(Value::Array(limits)) = spec.get_mut("limits") else { return };
     for limit in limits.iter_mut().filter_map(Value::as_object_mut) {

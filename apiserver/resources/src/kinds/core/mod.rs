@@ -1,7 +1,7 @@
 //! The core group, and what several of its kinds share.
 
-pub(crate) mod component_status;
-pub(crate) mod config_map;
+pub(super) mod component_status;
+pub(super) mod config_map;
 pub(crate) mod endpoints;
 pub(crate) mod event;
 pub(crate) mod limit_range;
@@ -10,12 +10,12 @@ pub(crate) mod node;
 pub(crate) mod persistent_volume;
 pub(crate) mod persistent_volume_claim;
 pub(crate) mod pod;
-mod pod_template;
+pub(super) mod pod_template;
 pub(crate) mod replication_controller;
 pub(crate) mod resource_quota;
-pub(crate) mod secret;
-pub(crate) mod service;
-pub(crate) mod service_account;
+pub(super) mod secret;
+pub mod service;
+pub(super) mod service_account;
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
@@ -67,7 +67,7 @@ fn immutable_fields(new: &Object, old: &Object, fields: &[&str]) -> Vec<FieldErr
 }
 
 /// The abbreviated `accessModes` of the structure at `path`.
-pub(crate) fn access_modes(object: &Object, path: &[&str]) -> Value {
+fn access_modes(object: &Object, path: &[&str]) -> Value {
     let modes = object::at(object, path).and_then(|owner| owner.get("accessModes"));
     let has = |mode: &str| {
         modes.and_then(Value::as_array).is_some_and(|modes| modes.iter().any(|one| one == mode))
@@ -76,7 +76,7 @@ pub(crate) fn access_modes(object: &Object, path: &[&str]) -> Value {
     short.collect::<Vec<_>>().join(",").into()
 }
 
-pub(crate) fn volume_phase(object: &Object) -> Value {
+fn volume_phase(object: &Object) -> Value {
     match object::is_being_deleted(object) {
         true => "Terminating".into(),
         false => object::text_at(object, &["status", "phase"]).into(),
@@ -84,7 +84,7 @@ pub(crate) fn volume_phase(object: &Object) -> Value {
 }
 
 /// The storage class of a volume or claim. The beta annotation takes precedence.
-pub(crate) fn volume_class(object: &Object) -> Value {
+fn volume_class(object: &Object) -> Value {
     const ANNOTATION: &str = "volume.beta.kubernetes.io/storage-class";
     let annotated = object::at(object, &["metadata", "annotations", ANNOTATION]);
     match annotated.and_then(Value::as_str) {

@@ -1,13 +1,56 @@
 //! Namespaces.
 
+use std::sync::LazyLock;
+
 use mainstay_json::json;
+use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::patch::apply::FieldFilter;
+use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::{names, object};
 
+use crate::kind::{Create, Delete, Kind, Status, Subresource, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+use crate::{defaulting, finalizers};
 
-pub(crate) fn label_namespace(object: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    name_rule: names::dns_label,
+    defaults: |namespace| {
+        label_namespace(namespace);
+        defaulting::default_phase(namespace, "Active");
+    },
+    validate,
+    create: Create { prepare: prepare_create, ..Create::DEFAULT },
+    update: Update { prepare: prepare_update, ..Update::DEFAULT },
+    status: Status { validate: validate_status, ..Status::DEFAULT },
+    subresources: &[Subresource {
+        name: "finalize",
+        writes_status: false,
+        prepare: |_, _, _| {},
+        validate: |new, _| validate_finalize(new),
+    }],
+    field_filter,
+    delete: Delete {
+        failed_precondition,
+        mark: Some(mark_terminating),
+        // The namespace controller clears them after it has emptied the namespace.
+        blocks_removal: |namespace| !object::list_at(namespace, &["spec", "finalizers"]).is_empty(),
+        ..Delete::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("", "namespaces")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Status", Cell::Text(&["status", "phase"], "")).about("The status of the namespace"),
+    AGE,
+];
+
+fn label_namespace(object: &mut Object) {
     let name = object::name(object).to_owned();
     if !name.is_empty() {
         let labels = object::map_mut(object::metadata_mut(object), "labels");
@@ -15,7 +58,7 @@ pub(crate) fn label_namespace(object: &mut Object) {
     }
 }
 
-pub(crate) fn prepare_create(object: &mut Object) {
+fn prepare_create(object: &mut Object) {
     label_namespace(object);
     let spec = object::map_mut(object, "spec");
     let has_own = object::list(spec, "finalizers").iter().any(|name| name == "kubernetes");
@@ -28,9 +71,38 @@ pub(crate) fn prepare_create(object: &mut Object) {
 }
 
 /// `spec.finalizers` changes only through `/finalize`.
-pub(crate) fn prepare_update(new: &mut Object, old: &Object) {
+fn prepare_update(new: &mut Object, old: &Object) {
     object::copy_field(old, new, "spec");
     object::copy_field(old, new, "status");
+}
+
+fn field_filter(subresource: &str) -> Option<&'static FieldFilter> {
+    static NO_STATUS: LazyLock<FieldFilter> =
+        LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
+    (subresource == "finalize").then(|| &*NO_STATUS)
+}
+
+fn failed_precondition(namespace: &Object, options: &DeleteOptions) -> Option<String> {
+    let preconditions = [
+        ("UID", &options.uid, "uid"),
+        ("ResourceVersion", &options.resource_version, "resourceVersion"),
+    ];
+    preconditions.into_iter().find_map(|(what, expected, field)| {
+        let found = object::meta_text(namespace, field);
+        let expected = expected.as_ref().filter(|expected| *expected != found)?;
+        Some(format!(
+            "Precondition failed: {what} in precondition: {expected}, {what} in object meta: {found}"
+        ))
+    })
+}
+
+/// The first deletion only marks a namespace, even one without finalizers.
+fn mark_terminating(old: &Object, options: &DeleteOptions, now: Now) -> Object {
+    let mut new = old.clone();
+    object::metadata_mut(&mut new).insert("deletionTimestamp", now.seconds().into());
+    object::map_mut(&mut new, "status").insert("phase", "Terminating".into());
+    finalizers::set_policy(&mut new, options.propagation);
+    new
 }
 
 /// Validates the finalizers of a Namespace.
@@ -61,7 +133,7 @@ fn namespace_finalizer(finalizer: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-pub(crate) fn validate_status(new: &Object, _: &Object) -> Errors {
+fn validate_status(new: &Object, _: &Object) -> Errors {
     let phase = FieldRef::of(new, "status").child("phase").with_path("status.Phase");
     let (expected, state) = match object::is_being_deleted(new) {
         true => ("Terminating", "not empty"),

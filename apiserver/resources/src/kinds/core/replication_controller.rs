@@ -4,13 +4,48 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use crate::defaulting;
+use crate::kind::{Create, Delete, Generation, Kind, Status, Update};
 use crate::pod_template::default_pod_template;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
-use crate::validation::replicas::NO_MATCH;
-use crate::validation::{common, pod_spec};
+use crate::validation::replicas::{NO_MATCH, REPLICA_COUNTS};
+use crate::validation::{common, pod_spec, replicas};
+use crate::warnings::workloads;
+use crate::{defaulting, disabled};
 
-pub(crate) fn defaults(object: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    defaults,
+    validate,
+    warnings: workloads::name_and_template,
+    create: Create { prepare: disabled::drop_from_new_spec, ..Create::DEFAULT },
+    update: Update { prepare: disabled::drop_from_updated_spec, ..Update::DEFAULT },
+    status: Status {
+        prepare: |new, _| defaulting::default_labels(new),
+        validate: |new, old| replicas::status(new, old, &REPLICA_COUNTS),
+        ..Status::DEFAULT
+    },
+    delete: Delete { orphans: true, ..Delete::DEFAULT },
+    derived_fields: &[("status.replicas", |controller| {
+        object::integer_at(controller, &["status", "replicas"]).to_string()
+    })],
+    table: Table::of(COLUMNS),
+    ..Kind::new("", "replicationcontrollers")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::integer("Desired", Cell::Number(&["spec", "replicas"])).like("io.k8s.api.core.v1.ReplicationControllerSpec", "replicas"),
+    Column::integer("Current", Cell::Number(&["status", "replicas"])).like("io.k8s.api.core.v1.ReplicationControllerStatus", "replicas"),
+    Column::integer("Ready", Cell::Number(&["status", "readyReplicas"])).like("io.k8s.api.core.v1.ReplicationControllerStatus", "readyReplicas"),
+    AGE,
+    Column::string("Containers", Cell::Each(&["spec", "template", "spec", "containers"], "name", "")).wide().about("Names of each container in the template."),
+    Column::string("Images", Cell::Each(&["spec", "template", "spec", "containers"], "image", "")).wide().about("Images referenced by each container in the template."),
+    Column::string("Selector", Cell::Selector(&["spec", "selector"], "<none>")).wide().like("io.k8s.api.core.v1.ReplicationControllerSpec", "selector"),
+];
+
+fn defaults(object: &mut Object) {
     let template_labels = object::at(object, &["spec", "template", "metadata", "labels"]).cloned();
     let spec = object::map_mut(object, "spec");
     object::default(spec, "replicas", 1);

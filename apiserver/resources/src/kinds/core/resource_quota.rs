@@ -6,8 +6,31 @@ use mainstay_machinery::schema::quantity::Quantity;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, object};
 
+use crate::kind::{Delete, Kind, Status, Update};
+use crate::quantities;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, compute};
+
+pub(crate) static KIND: Kind = Kind {
+    defaults: |quota| {
+        quantities::round_all(quota, "spec", &["hard"]);
+        quantities::round_all(quota, "status", &["hard", "used"]);
+    },
+    validate,
+    warnings: |quota, old| match old {
+        None => requests_above_limits(&FieldRef::of(quota, "spec").child("hard")),
+        Some(_) => Vec::new(),
+    },
+    update: Update { validate: validate_update, ..Update::DEFAULT },
+    status: Status {
+        validate: |new, _| validate_status(&FieldRef::of(new, "status")),
+        ..Status::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("", "resourcequotas")
+};
 
 /// The quota resources that have no domain prefix.
 const QUOTA_RESOURCES: [&str; 18] = [
@@ -43,8 +66,15 @@ const SCOPES: [&str; 7] = [
 ];
 const CONFLICTS: [[&str; 2]; 2] =
     [["BestEffort", "NotBestEffort"], ["Terminating", "NotTerminating"]];
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Request", Cell::Computed(|quota| usage(quota, false))).about("Request represents a minimum amount of cpu/memory that a container may consume."),
+    Column::string("Limit", Cell::Computed(|quota| usage(quota, true))).about("Limits control the maximum amount of cpu/memory that a container may use independent of contention on the node."),
+    AGE,
+];
 
-pub(crate) fn validate_status(status: &FieldRef<'_>) -> Errors {
+fn validate_status(status: &FieldRef<'_>) -> Errors {
     let mut errors = Errors::new();
     for field in ["hard", "used"] {
         amounts(&status.child(field), &mut errors);
@@ -175,7 +205,7 @@ pub fn validate_update(new: &Object, old: &Object) -> Errors {
 }
 
 /// Warns about requests above the corresponding limits.
-pub(crate) fn requests_above_limits(hard: &FieldRef<'_>) -> Vec<String> {
+fn requests_above_limits(hard: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for resource in ["cpu", "memory", "storage", "ephemeral-storage"] {
         let mut request = format!("requests.{resource}");
@@ -197,7 +227,7 @@ pub(crate) fn requests_above_limits(hard: &FieldRef<'_>) -> Vec<String> {
 }
 
 /// `resource: used/hard` of either the `limits.*` resources or all others.
-pub(crate) fn usage(object: &Object, limits: bool) -> Value {
+fn usage(object: &Object, limits: bool) -> Value {
     let Some(hard) = object::at(object, &["status", "hard"]).and_then(Value::as_object) else {
         return "".into();
     };

@@ -8,9 +8,34 @@ use mainstay_machinery::{names, object};
 
 use super::{application, is_by_controller};
 use crate::defaulting::each;
+use crate::kind::{Create, Generation, Increment, Kind, Update};
 use crate::table::cells::{LISTED, truncated_list};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, common, containers, selectors};
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation {
+        increment: Increment::BeforePrepare,
+        metadata: &["labels"],
+        ..Generation::OF_SPEC
+    },
+    defaults,
+    validate,
+    warnings: |slice, old| address_warnings(slice, old.is_none()),
+    create: Create { prepare: drop_topology, validate: validate_new, ..Create::DEFAULT },
+    update: Update {
+        prepare: |new, old| {
+            if !object::same(new.get("endpoints"), old.get("endpoints")) {
+                drop_topology(new);
+            }
+        },
+        validate: validate_update,
+        ..Update::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("discovery.k8s.io", "endpointslices")
+};
 
 const MAX_ENDPOINTS: usize = 1000;
 const MAX_ADDRESSES: usize = 100;
@@ -18,8 +43,16 @@ const MAX_PORTS: usize = 20_000;
 const MAX_HINTS: usize = 8;
 const MAX_TOPOLOGY_LABELS: usize = 16;
 const MANAGED_BY: &str = "endpointslice.kubernetes.io/managed-by";
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("AddressType", Cell::Text(&["addressType"], "")).like("io.k8s.api.discovery.v1.EndpointSlice", "addressType"),
+    Column::string("Ports", Cell::Computed(slice_ports)).like("io.k8s.api.discovery.v1.EndpointSlice", "ports"),
+    Column::string("Endpoints", Cell::Computed(slice_addresses)).like("io.k8s.api.discovery.v1.EndpointSlice", "endpoints"),
+    AGE,
+];
 
-pub(crate) fn defaults(slice: &mut Object) {
+fn defaults(slice: &mut Object) {
     each(slice, "ports", |port| {
         object::default(port, "name", "");
         object::default(port, "protocol", "TCP");
@@ -27,7 +60,7 @@ pub(crate) fn defaults(slice: &mut Object) {
 }
 
 /// Drops `deprecatedTopology`, which only `v1beta1` could write.
-pub(crate) fn drop_topology(slice: &mut Object) {
+fn drop_topology(slice: &mut Object) {
     each(slice, "endpoints", |endpoint| drop(endpoint.remove("deprecatedTopology")));
 }
 
@@ -160,7 +193,7 @@ pub fn validate_update(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn address_warnings(object: &Object, is_new: bool) -> Vec<String> {
+fn address_warnings(object: &Object, is_new: bool) -> Vec<String> {
     let mut warnings = Vec::new();
     if is_new && object::text(object, "addressType") == "FQDN" {
         warnings.push("spec.addressType: FQDN endpoints are deprecated".to_owned());
@@ -182,7 +215,7 @@ fn some_or_unset(all: Vec<String>) -> Value {
     }
 }
 
-pub(crate) fn slice_ports(object: &Object) -> Value {
+fn slice_ports(object: &Object) -> Value {
     let texts = object::list(object, "ports").iter().map(|port| {
         match (port.get("port").and_then(Value::as_i64), port.get("name").and_then(Value::as_str)) {
             (Some(number), _) => number.to_string(),
@@ -193,7 +226,7 @@ pub(crate) fn slice_ports(object: &Object) -> Value {
     some_or_unset(texts.collect())
 }
 
-pub(crate) fn slice_addresses(object: &Object) -> Value {
+fn slice_addresses(object: &Object) -> Value {
     let endpoints = object::list(object, "endpoints").iter().filter_map(Value::as_object);
     let addresses = endpoints.flat_map(|one| object::list(one, "addresses"));
     some_or_unset(addresses.filter_map(Value::as_str).map(str::to_owned).collect())

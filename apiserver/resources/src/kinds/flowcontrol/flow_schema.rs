@@ -5,14 +5,43 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{FieldError, quoted};
 use mainstay_machinery::{names, object};
 
-use super::mandatory;
+use super::{mandatory, validate_status};
+use crate::kind::{Generation, Kind, Protected, Status};
 use crate::table::cells::condition;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    defaults: |schema| {
+        let spec = object::map_mut(schema, "spec");
+        if object::integer_at(spec, &["matchingPrecedence"]) == 0 {
+            spec.insert("matchingPrecedence", 1000.into());
+        }
+    },
+    validate,
+    status: Status {
+        validate: |new, _| validate_status(new),
+        protected: Protected::Everything,
+        ..Status::DEFAULT
+    },
+    table: Table { sort: Some(sort_flow_schemas), ..Table::of(COLUMNS) },
+    ..Kind::new("flowcontrol.apiserver.k8s.io", "flowschemas")
+};
 
 const VERBS: [&str; 9] =
     ["create", "delete", "deletecollection", "get", "list", "patch", "proxy", "update", "watch"];
 const MAX_PRECEDENCE: i64 = 10_000;
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("PriorityLevel", Cell::Text(&["spec", "priorityLevelConfiguration", "name"], "")).like("io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationReference", "name"),
+    Column::string("MatchingPrecedence", Cell::Number(&["spec", "matchingPrecedence"])).like("io.k8s.api.flowcontrol.v1.FlowSchemaSpec", "matchingPrecedence"),
+    Column::string("DistinguisherMethod", Cell::Text(&["spec", "distinguisherMethod", "type"], "<none>")).like("io.k8s.api.flowcontrol.v1.FlowSchemaSpec", "distinguisherMethod"),
+    AGE,
+    Column::string("MissingPL", Cell::Computed(flow_schema_dangling)).about("references a broken or non-existent PriorityLevelConfiguration"),
+];
 
 pub fn validate(schema: &Object) -> Errors {
     let mut errors = Errors::new();
@@ -171,12 +200,12 @@ fn path_rule(rule: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-pub(crate) fn flow_schema_dangling(object: &Object) -> Value {
+fn flow_schema_dangling(object: &Object) -> Value {
     condition(object, "Dangling").map_or("?", |dangling| object::text(dangling, "status")).into()
 }
 
 /// Sorts FlowSchemas in matching order.
-pub(crate) fn sort_flow_schemas(objects: &mut [Object]) {
+fn sort_flow_schemas(objects: &mut [Object]) {
     objects.sort_by_cached_key(|object| {
         let precedence = object::integer_at(object, &["spec", "matchingPrecedence"]);
         (precedence, object::name(object).to_owned())

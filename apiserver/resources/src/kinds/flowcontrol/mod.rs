@@ -12,7 +12,7 @@ use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
 /// Validates the status of a FlowSchema or PriorityLevelConfiguration.
-pub(crate) fn validate_status(object: &Object) -> Errors {
+fn validate_status(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let mut seen = HashSet::new();
     for condition in FieldRef::of(object, "status").child("conditions").items() {

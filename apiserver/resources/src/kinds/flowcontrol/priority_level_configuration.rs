@@ -4,16 +4,41 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::mandatory;
+use super::{mandatory, validate_status};
+use crate::kind::{Generation, Kind, Protected, Status};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    defaults,
+    validate,
+    status: Status {
+        validate: |new, _| validate_status(new),
+        protected: Protected::Everything,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("flowcontrol.apiserver.k8s.io", "prioritylevelconfigurations")
+};
 
 const MAX_QUEUES: i64 = 10_000_000;
 /// The most hash bits that shuffle sharding may consume.
 const MAX_HASH_BITS: u32 = 60;
 const AMOUNT: &str = "must be a non-negative integer";
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Type", Cell::Text(&["spec", "type"], "")).like("io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationSpec", "type"),
+    Column::string("NominalConcurrencyShares", Cell::Value(&["spec", "limited", "nominalConcurrencyShares"], "<none>")).like("io.k8s.api.flowcontrol.v1.LimitedPriorityLevelConfiguration", "nominalConcurrencyShares"),
+    Column::string("Queues", Cell::Value(&["spec", "limited", "limitResponse", "queuing", "queues"], "<none>")).like("io.k8s.api.flowcontrol.v1.QueuingConfiguration", "queues"),
+    Column::string("HandSize", Cell::Value(&["spec", "limited", "limitResponse", "queuing", "handSize"], "<none>")).like("io.k8s.api.flowcontrol.v1.QueuingConfiguration", "handSize"),
+    Column::string("QueueLengthLimit", Cell::Value(&["spec", "limited", "limitResponse", "queuing", "queueLengthLimit"], "<none>")).like("io.k8s.api.flowcontrol.v1.QueuingConfiguration", "queueLengthLimit"),
+    AGE,
+];
 
-pub(crate) fn defaults(level: &mut Object) {
+fn defaults(level: &mut Object) {
     let spec = object::map_mut(level, "spec");
     if let Some(Value::Object(exempt)) = spec.get_mut("exempt") {
         object::default(exempt, "nominalConcurrencyShares", 0);

@@ -5,15 +5,43 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
 use super::reference;
+use crate::kind::{Create, Generation, Kind, Status};
 use crate::kinds::core::service;
 use crate::table::cells::{LISTED, text, truncated_list};
+use crate::table::{AGE, Cell, Column, NAME, Table, cells};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, common};
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    validate,
+    warnings: |ingress, old| match old {
+        None => deprecations(&FieldRef::of(ingress, "metadata"), &FieldRef::of(ingress, "spec")),
+        Some(_) => Vec::new(),
+    },
+    create: Create { validate: validate_new, ..Create::DEFAULT },
+    status: Status {
+        validate: |new, _| validate_status(new),
+        warnings: addresses::load_balancer_warnings,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("networking.k8s.io", "ingresses")
+};
 
 const PATH_TYPES: [&str; 3] = ["Exact", "ImplementationSpecific", "Prefix"];
 const BAD_SEQUENCES: [&str; 6] = ["//", "/./", "/../", "%2f", "%2F", "\\"];
 const BAD_ENDS: [&str; 2] = ["/..", "/."];
 const INGRESS_CLASS: &str = "kubernetes.io/ingress.class";
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Class", Cell::Text(&["spec", "ingressClassName"], "<none>")).about("The name of the IngressClass resource that should be used for additional configuration"),
+    Column::string("Hosts", Cell::Computed(ingress_hosts)).about("Hosts that incoming requests are matched against before the ingress rule"),
+    Column::string("Address", Cell::Computed(|object| cells::load_balancer_addresses(object).into())).about("Address is a list containing ingress points for the load-balancer"),
+    Column::string("Ports", Cell::Computed(ingress_ports)).about("Ports of TLS configurations that open"),
+    AGE,
+];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
@@ -147,7 +175,7 @@ pub fn validate_status(object: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn deprecations(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
+fn deprecations(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     const OLD: &str = "kubernetes.io/ingress.class";
     let is_old = metadata.child("annotations").child(OLD).is_set();
     if !is_old || spec.child("ingressClassName").is_set() {
@@ -157,7 +185,7 @@ pub(crate) fn deprecations(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<
 }
 
 /// The hosts of the rules. A rule without a host is counted but not listed.
-pub(crate) fn ingress_hosts(object: &Object) -> Value {
+fn ingress_hosts(object: &Object) -> Value {
     let rules = object::list_at(object, &["spec", "rules"]);
     let mut hosts_listed: Vec<String> = Vec::new();
     let mut more = false;
@@ -175,7 +203,7 @@ pub(crate) fn ingress_hosts(object: &Object) -> Value {
     }
 }
 
-pub(crate) fn ingress_ports(object: &Object) -> Value {
+fn ingress_ports(object: &Object) -> Value {
     match object::list_at(object, &["spec", "tls"]).is_empty() {
         true => "80".into(),
         false => "80, 443".into(),

@@ -5,10 +5,39 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
 use super::reference;
+use crate::immutable::Immutable;
+use crate::kind::{Generation, Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    defaults: |class| {
+        if let Some(Value::Object(parameters)) =
+            object::map_mut(class, "spec").get_mut("parameters")
+        {
+            object::default(parameters, "scope", "Cluster");
+        }
+    },
+    validate,
+    update: Update {
+        immutable: &[Immutable::at(&["spec", "controller"])],
+        errors_first: true,
+        ..Update::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("networking.k8s.io", "ingressclasses")
+};
+
 const MAX_CONTROLLER_BYTES: usize = 250;
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Controller", Cell::Text(&["spec", "controller"], "")).about("Controller that is responsible for handling this class"),
+    Column::string("Parameters", Cell::Computed(ingress_class_parameters)).about("A reference to a resource with additional parameters"),
+    AGE,
+];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
@@ -38,7 +67,7 @@ pub fn validate(object: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn ingress_class_parameters(object: &Object) -> Value {
+pub(super) fn ingress_class_parameters(object: &Object) -> Value {
     let parameters = object::at(object, &["spec", "parameters"]).and_then(Value::as_object);
     let Some(parameters) = parameters else { return "<none>".into() };
     let part = |name: &str| object::text(parameters, name);

@@ -4,8 +4,25 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
+use crate::kind::{Kind, Update};
+use crate::table::{Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, common};
+
+pub(crate) static KIND: Kind = Kind {
+    name_rule: address_name,
+    validate,
+    update: Update { validate: validate_update, ..Update::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("networking.k8s.io", "ipaddresses")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("ParentRef", Cell::Computed(address_parent)).like("io.k8s.api.networking.v1.IPAddressSpec", "parentRef"),
+    Column::string("", Cell::Age),
+];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
@@ -31,7 +48,7 @@ pub fn address_name(name: &str) -> Vec<String> {
 }
 
 /// The parent of an IPAddress is immutable.
-pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
+fn validate_update(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "spec").child("parentRef"));
     common::immutable_formatted("?networking.ParentReference", &now, &before, &mut errors);
@@ -39,7 +56,7 @@ pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
 }
 
 /// The `resource.group/namespace/name` of an IPAddress's parent.
-pub(crate) fn address_parent(object: &Object) -> Value {
+pub(super) fn address_parent(object: &Object) -> Value {
     let parent = object::at(object, &["spec", "parentRef"]).and_then(Value::as_object);
     let Some(parent) = parent else { return "<none>".into() };
     let part = |name: &str| object::text(parent, name);

@@ -5,12 +5,29 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use crate::defaulting::each;
+use crate::kind::{Generation, Kind};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, common, selectors};
 
-const POLICY_PROTOCOLS: [&str; 3] = ["TCP", "UDP", "SCTP"];
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    defaults,
+    validate,
+    warnings: |policy, _| range_warnings(&FieldRef::of(policy, "spec")),
+    table: Table::of(COLUMNS),
+    ..Kind::new("networking.k8s.io", "networkpolicies")
+};
 
-pub(crate) fn defaults(policy: &mut Object) {
+const POLICY_PROTOCOLS: [&str; 3] = ["TCP", "UDP", "SCTP"];
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Pod-Selector", Cell::Selector(&["spec", "podSelector"], "<none>")).like("io.k8s.api.networking.v1.NetworkPolicySpec", "podSelector"),
+    AGE,
+];
+
+fn defaults(policy: &mut Object) {
     let spec = object::map_mut(policy, "spec");
     for direction in ["ingress", "egress"] {
         each(spec, direction, |rule| {
@@ -112,7 +129,7 @@ fn address_block(block: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-pub(crate) fn range_warnings(spec: &FieldRef<'_>) -> Vec<String> {
+fn range_warnings(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     for (direction, peers) in [("ingress", "from"), ("egress", "to")] {
         let rules = spec.child(direction).items();

@@ -4,8 +4,25 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
 use super::family;
+use crate::kind::{Create, Kind, Protected, Status, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, common};
+
+pub(crate) static KIND: Kind = Kind {
+    create: Create { validate: validate_new, ..Create::DEFAULT },
+    update: Update { validate: validate_update, ..Update::DEFAULT },
+    status: Status { protected: Protected::UserMetadata, ..Status::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("networking.k8s.io", "servicecidrs")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("CIDRs", Cell::List(&["spec", "cidrs"], "")).like("io.k8s.api.networking.v1.ServiceCIDRSpec", "cidrs"),
+    AGE,
+];
 
 pub fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();

@@ -2,13 +2,41 @@
 
 use std::collections::HashSet;
 
+use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, names};
 
 use crate::changes;
+use crate::immutable::Immutable;
+use crate::kind::{Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, compute, scheduling, selectors};
+use crate::warnings::templates;
+
+pub(crate) static KIND: Kind = Kind {
+    metadata_rules: MetadataRules::Plain,
+    validate,
+    warnings: |class, _| {
+        templates::old_labels(&FieldRef::of(class, "scheduling").child("nodeSelector"))
+    },
+    update: Update {
+        immutable: &[Immutable::at(&["handler"])],
+        creates: true,
+        needs_version: true,
+        ..Update::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("node.k8s.io", "runtimeclasses")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Handler", Cell::Text(&["handler"], "")),
+    AGE,
+];
 
 pub fn validate(class: &Object) -> Errors {
     let mut errors = Errors::new();

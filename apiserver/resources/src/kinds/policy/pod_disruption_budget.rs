@@ -1,10 +1,35 @@
 //! PodDisruptionBudgets.
 
+use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
 
+use crate::kind::{Generation, Kind, Status, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::conditions::conditions;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, selectors};
+
+pub(crate) static KIND: Kind = Kind {
+    metadata_rules: MetadataRules::None,
+    generation: Generation::OF_SPEC,
+    validate,
+    update: Update { needs_version: true, ..Update::DEFAULT },
+    status: Status {
+        validate: |new, _| validate_status(&FieldRef::of(new, "status")),
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("policy", "poddisruptionbudgets")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Min Available", Cell::Text(&["spec", "minAvailable"], "N/A")).about("The minimum number of pods that must be available."),
+    Column::string("Max Unavailable", Cell::Text(&["spec", "maxUnavailable"], "N/A")).about("The maximum number of pods that may be unavailable."),
+    Column::integer("Allowed Disruptions", Cell::Number(&["status", "disruptionsAllowed"])).about("Calculated number of pods that may be disrupted at this time."),
+    AGE,
+];
 
 pub fn validate(budget: &Object) -> Errors {
     let mut errors = Errors::new();
@@ -24,7 +49,7 @@ pub fn validate(budget: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn validate_status(status: &FieldRef<'_>) -> Errors {
+fn validate_status(status: &FieldRef<'_>) -> Errors {
     let mut errors = Errors::new();
     conditions(&status.child("conditions"), &mut errors);
     for field in ["disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"] {

@@ -16,7 +16,7 @@ use crate::validation::field_ref::{Errors, FieldRef};
 
 const GROUP: &str = "rbac.authorization.k8s.io";
 
-pub(crate) fn default_role_binding(binding: &mut Object) {
+fn default_role_binding(binding: &mut Object) {
     if let Some(Value::Object(role)) = binding.get_mut("roleRef") {
         object::default_text(role, "apiGroup", GROUP);
     }
@@ -99,13 +99,13 @@ pub fn binding_change(new: &Object, old: &Object) -> Errors {
     vec![FieldError::invalid_raw("roleRef", &formatted, "cannot change roleRef")]
 }
 
-pub(crate) fn binding_role(object: &Object) -> Value {
+fn binding_role(object: &Object) -> Value {
     let part = |name: &str| object::text_at(object, &["roleRef", name]);
     format!("{}/{}", part("kind"), part("name")).into()
 }
 
 /// The subjects of one kind. ServiceAccounts include their namespace.
-pub(crate) fn subjects(object: &Object, kind: &str) -> Value {
+fn subjects(object: &Object, kind: &str) -> Value {
     let subjects = object::list(object, "subjects").iter().filter_map(Value::as_object);
     let named = subjects.filter(|subject| object::text(subject, "kind") == kind).map(|subject| {
         let name = object::text(subject, "name");

@@ -3,8 +3,22 @@
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
+use super::v1beta1;
 use super::validation::{MAX_CONFIGURATIONS, MAX_SELECTORS, configuration, each, selector};
+use crate::kind::{Delete, Generation, Kind, Storage};
+use crate::table::{AGE, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    validate,
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    storage: Storage { convert: v1beta1::convert, ..Storage::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("resource.k8s.io", "deviceclasses")
+};
+
+const COLUMNS: &[Column] = &[NAME, AGE];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();

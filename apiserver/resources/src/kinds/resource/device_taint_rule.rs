@@ -3,31 +3,56 @@
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
-use crate::table::RowCell;
+use crate::kind::{Create, Delete, Generation, Kind, Protected, Status, Update};
+use crate::table::{AGE, Cell, Column, NAME, RowCell, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{claims, common, conditions};
 
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    validate,
+    create: Create { prepare: stamp_taint, ..Create::DEFAULT },
+    update: Update { prepare: stamp_change, ..Update::DEFAULT },
+    status: Status {
+        validate: |new, _| validate_status(new),
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("resource.k8s.io", "devicetaintrules")
+};
+
 const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
 const MAX_CONDITIONS: usize = 10;
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Key", Cell::Text(&["spec", "taint", "key"], "")).like("io.k8s.api.resource.v1beta2.DeviceTaint", "key"),
+    Column::string("Value", Cell::Text(&["spec", "taint", "value"], "")).like("io.k8s.api.resource.v1beta2.DeviceTaint", "value"),
+    Column::string("Effect", Cell::Text(&["spec", "taint", "effect"], "")).like("io.k8s.api.resource.v1beta2.DeviceTaint", "effect"),
+    Column::string("TimeAdded", Cell::Timed(taint_age)).like("io.k8s.api.resource.v1beta2.DeviceTaint", "timeAdded"),
+    AGE,
+];
 
 fn taint(rule: &mut Object) -> &mut Object {
     object::map_mut(object::map_mut(rule, "spec"), "taint")
 }
 
 /// Defaults `timeAdded` to the creation time.
-pub(crate) fn stamp_taint(rule: &mut Object) {
+fn stamp_taint(rule: &mut Object) {
     let now = object::meta_text(rule, "creationTimestamp").to_owned();
     object::default(taint(rule), "timeAdded", now.as_str());
 }
 
 /// Keeps the stored `timeAdded` if an update omits it.
-pub(crate) fn stamp_change(new: &mut Object, old: &Object) {
+fn stamp_change(new: &mut Object, old: &Object) {
     if let Some(before) = object::at(old, &["spec", "taint", "timeAdded"]) {
         object::default(taint(new), "timeAdded", before.clone());
     }
 }
 
-pub(crate) fn validate(object: &Object) -> Errors {
+fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let selector = spec.child("deviceSelector");
@@ -53,7 +78,7 @@ pub(crate) fn validate(object: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn validate_status(new: &Object) -> Errors {
+fn validate_status(new: &Object) -> Errors {
     let mut errors = Errors::new();
     let conditions = FieldRef::of(new, "status").child("conditions");
     conditions::conditions(&conditions, &mut errors);
@@ -63,7 +88,7 @@ pub(crate) fn validate_status(new: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn taint_age(object: &Object) -> RowCell {
+fn taint_age(object: &Object) -> RowCell {
     match object::text_at(object, &["spec", "taint", "timeAdded"]) {
         "" => RowCell::Fixed("".into()),
         time => RowCell::age(time),

@@ -1,11 +1,11 @@
 //! The group `resource.k8s.io`: dynamic resource allocation (KEP-4381).
 
 pub(crate) mod device_class;
-pub(crate) mod device_taint_rule;
+pub(super) mod device_taint_rule;
 mod expressions;
 pub(crate) mod resource_claim;
 pub(crate) mod resource_claim_template;
-pub(crate) mod resource_pool_status_request;
+pub(super) mod resource_pool_status_request;
 pub(crate) mod resource_slice;
 pub(crate) mod v1beta1;
 mod validation;
@@ -13,10 +13,12 @@ mod validation;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::status::FieldError;
 
 use crate::defaulting::each;
+use crate::kind::RequiredLabel;
 
-pub(crate) fn default_devices(spec: &mut Object) {
+fn default_devices(spec: &mut Object) {
     let Some(Value::Object(devices)) = spec.get_mut("devices") else { return };
     let exact = |request: &mut Object| {
         object::default_text(request, "allocationMode", "ExactCount");
@@ -33,6 +35,23 @@ pub(crate) fn default_devices(spec: &mut Object) {
         }
         each(request, "firstAvailable", exact);
     });
+}
+
+/// Admin access to devices is allowed only in namespaces that are labelled for it (KEP-5018).
+fn admin_access(field: String) -> RequiredLabel {
+    let name = "resource.kubernetes.io/admin-access";
+    let detail = format!(
+        "admin access to devices requires the `{name}: true` label on the containing namespace"
+    );
+    RequiredLabel { name, error: FieldError::forbidden(field, detail) }
+}
+
+/// The label that the requests of the claim spec at `path` need.
+fn label_of_requests(object: &Object, path: &[&str]) -> Option<RequiredLabel> {
+    let requests = object::list_at(object, &[path, &["devices", "requests"]].concat());
+    let index =
+        requests.iter().position(|one| one["exactly"]["adminAccess"] == Value::Bool(true))?;
+    Some(admin_access(format!("spec.devices.requests[{index}].adminAccess")))
 }
 
 #[cfg(test)]

@@ -1,10 +1,32 @@
 //! ResourceClaimTemplates.
 
+use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use super::validation::{claim_spec, spec_change};
+use super::{default_devices, label_of_requests, v1beta1};
+use crate::kind::{Create, Delete, Kind, Storage, Update};
+use crate::table::{AGE, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::selectors;
+
+pub(crate) static KIND: Kind = Kind {
+    defaults: |template| {
+        default_devices(object::map_mut(object::map_mut(template, "spec"), "spec"))
+    },
+    validate,
+    create: Create {
+        namespace_label: |template| label_of_requests(template, &["spec", "spec"]),
+        ..Create::DEFAULT
+    },
+    update: Update { validate: validate_update, ..Update::DEFAULT },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    storage: Storage { convert: v1beta1::convert, ..Storage::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("resource.k8s.io", "resourceclaimtemplates")
+};
+
+const COLUMNS: &[Column] = &[NAME, AGE];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();

@@ -4,15 +4,48 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
-use crate::table::RowCell;
+use crate::immutable;
+use crate::kind::{Create, Delete, Kind, Protected, Status, Update};
 use crate::table::cells::holds;
+use crate::table::{Cell, Column, NAME, RowCell, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, conditions};
 
+pub(crate) static KIND: Kind = Kind {
+    defaults: |request| object::default(object::map_mut(request, "spec"), "limit", 100),
+    create: Create { validate: validate_new, ..Create::DEFAULT },
+    update: Update {
+        validate: |new, old| immutable::unchanged(&["spec"], new, old),
+        needs_version: true,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        validate: validate_status,
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("resource.k8s.io", "resourcepoolstatusrequests")
+};
+
 const MAX_POOLS: usize = 1000;
 const MAX_ERROR_BYTES: usize = 256;
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Driver", Cell::Text(&["spec", "driver"], "")).about("The driver to query pools for."),
+    Column::string("Total", Cell::Computed(|request| sum(request, "totalDevices"))).about("Total number of devices across all pools."),
+    Column::string("Available", Cell::Computed(|request| sum(request, "availableDevices"))).about("Number of available devices across all pools."),
+    Column::string("Allocated", Cell::Computed(|request| sum(request, "allocatedDevices"))).about("Number of allocated devices across all pools."),
+    Column::string("Unavailable", Cell::Computed(|request| sum(request, "unavailableDevices"))).about("Number of unavailable devices across all pools."),
+    Column::string("Errors", Cell::Computed(|request| sum(request, "validationError"))).about("Number of pools with validation errors."),
+    Column::integer("Pools", Cell::Number(&["status", "poolCount"])).about("Total number of matching pools."),
+    Column::string("Status", Cell::Computed(pool_request_status)).about("Processing status."),
+    Column::string("Completed", Cell::Timed(pool_request_age)).about("Time since the observation completed."),
+];
 
-pub(crate) fn validate_new(object: &Object) -> Errors {
+fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     common::required_name(&spec.child("driver"), caseless, &mut errors);
@@ -46,7 +79,7 @@ fn at_least(field: &FieldRef<'_>, least: i64, errors: &mut Errors) {
 }
 
 /// Validates the status, which is immutable once set.
-pub(crate) fn validate_status(new: &Object, old: &Object) -> Errors {
+fn validate_status(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "status"));
     if before.is_set() {
@@ -92,7 +125,7 @@ fn pool_result(pool: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-pub(crate) fn pool_request_age(object: &Object) -> RowCell {
+fn pool_request_age(object: &Object) -> RowCell {
     match completed(object) {
         Some(condition) => RowCell::age(object::text(condition, "lastTransitionTime")),
         None => RowCell::Fixed("<none>".into()),
@@ -104,7 +137,7 @@ fn completed(object: &Object) -> Option<&Object> {
 }
 
 /// The sum of a field over all pools. For a string field, the number of pools that set it.
-pub(crate) fn sum(object: &Object, field: &str) -> Value {
+fn sum(object: &Object, field: &str) -> Value {
     let has_status = object::at(object, &["status"]).is_some_and(|status| !status.is_null());
     if !has_status || holds(object, "Failed").is_some() {
         return "-".into();
@@ -117,7 +150,7 @@ pub(crate) fn sum(object: &Object, field: &str) -> Value {
     amounts.sum::<i64>().to_string().into()
 }
 
-pub(crate) fn pool_request_status(object: &Object) -> Value {
+fn pool_request_status(object: &Object) -> Value {
     if completed(object).is_none() {
         return if holds(object, "Failed").is_some() { "Failed" } else { "Pending" }.into();
     }

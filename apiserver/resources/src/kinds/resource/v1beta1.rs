@@ -5,6 +5,42 @@ use mainstay_json::{Map, Value};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
+use super::{resource_claim, resource_claim_template, resource_slice};
+use crate::convert;
+use crate::kind::{Create, Kind, Status, Update};
+
+/// A kind in this version: that of `v1`, with each hook converting its arguments.
+macro_rules! through_v1 {
+    ($v1:path) => {
+        Kind {
+            version: "v1beta1",
+            defaults: |new| with_v1(new, $v1.defaults),
+            validate: |new| ($v1.validate)(&as_v1(new)),
+            create: Create {
+                prepare: |new| with_v1(new, $v1.create.prepare),
+                validate: |new| ($v1.create.validate)(&as_v1(new)),
+                ..$v1.create
+            },
+            update: Update {
+                prepare: |new, old| with_v1(new, |new| ($v1.update.prepare)(new, &as_v1(old))),
+                validate: |new, old| ($v1.update.validate)(&as_v1(new), &as_v1(old)),
+                ..$v1.update
+            },
+            status: Status {
+                validate: |new, old| ($v1.status.validate)(&as_v1(new), &as_v1(old)),
+                ..$v1.status
+            },
+            ..$v1
+        }
+    };
+}
+
+pub(crate) static RESOURCE_CLAIM: Kind = through_v1!(resource_claim::KIND);
+
+pub(crate) static RESOURCE_CLAIM_TEMPLATE: Kind = through_v1!(resource_claim_template::KIND);
+
+pub(crate) static RESOURCE_SLICE: Kind = through_v1!(resource_slice::KIND);
+
 /// Fields of `exactly` in later versions.
 const EXACTLY: [&str; 7] = [
     "adminAccess",
@@ -16,14 +52,28 @@ const EXACTLY: [&str; 7] = [
     "tolerations",
 ];
 
-pub(crate) fn as_v1(object: &Object) -> Object {
+pub(super) fn convert(object: &mut Object, from: &str, to: &str) {
+    match (from, to) {
+        ("resource.k8s.io/v1beta1", "resource.k8s.io/v1") => {
+            to_v1(object);
+            convert::canonicalize(object, "resource.k8s.io", "v1");
+        }
+        ("resource.k8s.io/v1", "resource.k8s.io/v1beta1") => {
+            from_v1(object);
+            convert::canonicalize(object, "resource.k8s.io", "v1beta1");
+        }
+        _ => {}
+    }
+}
+
+fn as_v1(object: &Object) -> Object {
     let mut as_v1 = object.clone();
     to_v1(&mut as_v1);
     as_v1
 }
 
 /// Applies `change` to the `v1` form of an object.
-pub(crate) fn with_v1(object: &mut Object, change: impl FnOnce(&mut Object)) {
+fn with_v1(object: &mut Object, change: impl FnOnce(&mut Object)) {
     to_v1(object);
     change(object);
     from_v1(object);
@@ -93,6 +143,7 @@ mod tests {
     use mainstay_machinery::object::into_object;
 
     use super::*;
+    use crate::compat::by_name::strategy_of_version;
 
     #[test]
     fn requests_and_devices_round_trip() {
@@ -114,5 +165,24 @@ mod tests {
             from_v1(&mut object);
             assert_eq!(object["spec"], older, "{kind}");
         }
+    }
+
+    #[test]
+    fn rules_are_those_of_the_later_version() {
+        let strategy = strategy_of_version("resourceclaims");
+        let mut claim = into_object(json!({
+            "kind": "ResourceClaim",
+            "spec": {"devices": {"requests": [{"name": "r", "deviceClassName": "c"}]}},
+        }));
+        (strategy.defaults)(&mut claim);
+        let request = &claim["spec"]["devices"]["requests"][0];
+        assert_eq!(
+            (&request["allocationMode"], &request["count"]),
+            (&json!("ExactCount"), &json!(1))
+        );
+        assert!((strategy.validate_new)(&claim).is_empty());
+        claim["spec"]["devices"]["requests"][0]["count"] = (-1).into();
+        let errors = (strategy.validate_new)(&claim);
+        assert_eq!(errors[0].field, "spec.devices.requests[0].exactly.count");
     }
 }

@@ -1,8 +1,8 @@
 //! The group `scheduling.k8s.io`, and what Workloads and PodGroups share (KEP-4671).
 
-pub(crate) mod pod_group;
+pub(super) mod pod_group;
 pub(crate) mod priority_class;
-pub(crate) mod workload;
+pub(super) mod workload;
 
 use mainstay_machinery::object::Object;
 
@@ -13,7 +13,7 @@ use crate::validation::field_ref::{Errors, FieldRef};
 const DISABLED: [&str; 5] =
     ["disruptionMode", "priority", "priorityClassName", "resourceClaims", "schedulingConstraints"];
 
-pub(crate) fn drop_disabled(spec: &mut Object) {
+fn drop_disabled(spec: &mut Object) {
     DISABLED.iter().for_each(|field| drop(spec.remove(field)));
 }
 

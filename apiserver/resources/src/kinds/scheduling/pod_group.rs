@@ -5,21 +5,54 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
 
-use super::{DISABLED, policy};
+use super::{DISABLED, drop_disabled, policy};
 use crate::immutable::unchanged;
+use crate::kind::{Create, Kind, Protected, Status, Update};
 use crate::table::cells::{condition, holds};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, conditions};
 
+pub(crate) static KIND: Kind = Kind {
+    defaults: |group| object::default_text(object::map_mut(group, "spec"), "disruptionMode", "Pod"),
+    create: Create {
+        prepare: |group| drop_disabled(object::map_mut(group, "spec")),
+        validate: validate_new,
+        ..Create::DEFAULT
+    },
+    update: Update { prepare: drop_new_disabled, validate: validate_update, ..Update::DEFAULT },
+    status: Status {
+        validate: validate_status,
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("scheduling.k8s.io", "podgroups")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Policy", Cell::Computed(policy_cell)).like("io.k8s.api.scheduling.v1alpha2.PodGroupSpec", "schedulingPolicy"),
+    Column::string("Workload", Cell::Text(&["spec", "podGroupTemplateRef", "workload", "workloadName"], "<none>")).about("Name of the referenced Workload object"),
+    Column::string("Status", Cell::Computed(pod_group_status)).about("Status of the PodGroup"),
+    AGE,
+];
+
+fn policy_cell(group: &Object) -> Value {
+    let gang = object::at(group, &["spec", "schedulingPolicy", "gang"]);
+    if gang.is_some_and(|gang| !gang.is_null()) { "Gang" } else { "Basic" }.into()
+}
+
 /// Drops disabled fields unless the stored object already has them.
-pub(crate) fn drop_new_disabled(new: &mut Object, old: &Object) {
+fn drop_new_disabled(new: &mut Object, old: &Object) {
     let spec = object::map_mut(new, "spec");
     for field in DISABLED.iter().filter(|field| object::at(old, &["spec", field]).is_none()) {
         spec.remove(field);
     }
 }
 
-pub(crate) fn validate_new(object: &Object) -> Errors {
+fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let reference = spec.child("podGroupTemplateRef");
@@ -38,7 +71,7 @@ pub(crate) fn validate_new(object: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
+fn validate_update(new: &Object, old: &Object) -> Errors {
     let fields = ["podGroupTemplateRef", "schedulingPolicy", "resourceClaims"];
     let mut errors: Errors =
         fields.iter().flat_map(|field| unchanged(&["spec", field], new, old)).collect();
@@ -50,14 +83,14 @@ pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn validate_status(new: &Object, _: &Object) -> Errors {
+fn validate_status(new: &Object, _: &Object) -> Errors {
     let mut errors = Errors::new();
     let status = FieldRef::of(new, "status");
     conditions::conditions(&status.child("conditions"), &mut errors);
     errors
 }
 
-pub(crate) fn pod_group_status(object: &Object) -> Value {
+fn pod_group_status(object: &Object) -> Value {
     if let Some(disruption) = condition(object, "DisruptionTarget") {
         return object::text(disruption, "reason").into();
     }

@@ -4,14 +4,33 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
+use crate::kind::{Create, Generation, Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation { starts_at_one: true, ..Generation::NONE },
+    defaults: |class| object::default(class, "preemptionPolicy", "PreemptLowerPriority"),
+    create: Create { validate: validate_new, ..Create::DEFAULT },
+    update: Update { validate: validate_update, ..Update::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("scheduling.k8s.io", "priorityclasses")
+};
 
 const MAX_PRIORITY: i64 = 1_000_000_000;
 const SYSTEM: &str = "system-";
 /// The built-in PriorityClasses and their values.
 const SYSTEM_CLASSES: [(&str, i64); 2] =
     [("system-node-critical", 2_000_001_000), ("system-cluster-critical", 2_000_000_000)];
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::integer("Value", Cell::Number(&["value"])).like("io.k8s.api.scheduling.v1.PriorityClass", "value"),
+    Column::boolean("Global-Default", Cell::Flag(&["globalDefault"], false)).like("io.k8s.api.scheduling.v1.PriorityClass", "globalDefault"),
+    AGE,
+    Column::string("PreemptionPolicy", Cell::Text(&["preemptionPolicy"], "")).like("io.k8s.api.scheduling.v1.PriorityClass", "preemptionPolicy"),
+];
 
 pub fn validate_new(class: &Object) -> Errors {
     let mut errors = Errors::new();

@@ -7,19 +7,33 @@ use mainstay_machinery::{go_format, names, object};
 
 use super::{drop_disabled, policy};
 use crate::immutable::unchanged;
+use crate::kind::{Create, Kind, Update};
+use crate::table::{AGE, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
-const MAX_TEMPLATES: usize = 8;
+pub(crate) static KIND: Kind = Kind {
+    create: Create { prepare: drop_from_templates, validate: validate_new, ..Create::DEFAULT },
+    update: Update {
+        prepare: |new, _| drop_from_templates(new),
+        validate: validate_update,
+        ..Update::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("scheduling.k8s.io", "workloads")
+};
 
-pub(crate) fn drop_from_templates(workload: &mut Object) {
+const MAX_TEMPLATES: usize = 8;
+const COLUMNS: &[Column] = &[NAME, AGE];
+
+fn drop_from_templates(workload: &mut Object) {
     let spec = object::map_mut(workload, "spec");
     if let Some(Value::Array(templates)) = spec.get_mut("podGroupTemplates") {
         templates.iter_mut().filter_map(Value::as_object_mut).for_each(drop_disabled);
     }
 }
 
-pub(crate) fn validate_new(object: &Object) -> Errors {
+fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let controller = spec.child("controllerRef");
@@ -50,7 +64,7 @@ pub(crate) fn validate_new(object: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn validate_update(new: &Object, old: &Object) -> Errors {
+fn validate_update(new: &Object, old: &Object) -> Errors {
     let fields = ["controllerRef", "podGroupTemplates"];
     fields.iter().flat_map(|field| unchanged(&["spec", field], new, old)).collect()
 }

@@ -7,12 +7,36 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::{feature, object};
 
 use crate::features::is_on;
+use crate::kind::{Delete, Generation, Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
-const TOKENS: &str = "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes";
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation { starts_at_one: false, ..Generation::OF_SPEC },
+    defaults,
+    validate,
+    warnings: |driver, old| token_warnings(&FieldRef::of(driver, "spec"), old),
+    update: Update { validate: validate_update, needs_version: true, ..Update::DEFAULT },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("storage.k8s.io", "csidrivers")
+};
 
-pub(crate) fn defaults(driver: &mut Object) {
+const TOKENS: &str = "spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes";
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::boolean("AttachRequired", Cell::Flag(&["spec", "attachRequired"], true)).like("io.k8s.api.storage.v1.CSIDriverSpec", "attachRequired"),
+    Column::boolean("PodInfoOnMount", Cell::Flag(&["spec", "podInfoOnMount"], false)).like("io.k8s.api.storage.v1.CSIDriverSpec", "podInfoOnMount"),
+    Column::boolean("StorageCapacity", Cell::Flag(&["spec", "storageCapacity"], false)).like("io.k8s.api.storage.v1.CSIDriverSpec", "storageCapacity"),
+    Column::string("TokenRequests", Cell::Each(&["spec", "tokenRequests"], "audience", "<unset>")).like("io.k8s.api.storage.v1.CSIDriverSpec", "tokenRequests"),
+    Column::boolean("RequiresRepublish", Cell::Flag(&["spec", "requiresRepublish"], false)).like("io.k8s.api.storage.v1.CSIDriverSpec", "requiresRepublish"),
+    Column::string("Modes", Cell::List(&["spec", "volumeLifecycleModes"], "<none>")).like("io.k8s.api.storage.v1.CSIDriverSpec", "volumeLifecycleModes"),
+    AGE,
+];
+
+fn defaults(driver: &mut Object) {
     let spec = object::map_mut(driver, "spec");
     object::default(spec, "attachRequired", true);
     object::default(spec, "fsGroupPolicy", "ReadWriteOnceWithFSType");
@@ -76,7 +100,7 @@ pub fn validate_update(new: &Object, old: &Object) -> Errors {
     errors
 }
 
-pub(crate) fn token_warnings(spec: &FieldRef<'_>, old: Option<&Object>) -> Vec<String> {
+fn token_warnings(spec: &FieldRef<'_>, old: Option<&Object>) -> Vec<String> {
     let requests = spec.child("tokenRequests");
     let is_same = old.is_some_and(|old| {
         object::same(object::at(old, &["spec", "tokenRequests"]), Some(requests.value()))

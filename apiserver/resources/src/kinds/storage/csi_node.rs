@@ -7,11 +7,27 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::{feature, names};
 
 use crate::features::is_on;
+use crate::kind::{Delete, Kind, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::claims::driver_name;
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
+pub(crate) static KIND: Kind = Kind {
+    validate,
+    update: Update { validate: validate_update, needs_version: true, ..Update::DEFAULT },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("storage.k8s.io", "csinodes")
+};
+
 const MAX_NODE_ID_BYTES: usize = 256;
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::integer("Drivers", Cell::Count(&["spec", "drivers"])).about("Drivers indicates the number of CSI drivers registered on the node"),
+    AGE,
+];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();

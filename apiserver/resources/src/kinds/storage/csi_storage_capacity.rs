@@ -3,8 +3,17 @@
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
+use crate::kind::{Kind, Update};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, selectors};
+use crate::warnings::templates;
+
+pub(crate) static KIND: Kind = Kind {
+    validate,
+    warnings: |capacity, _| templates::old_labels_selected(&FieldRef::of(capacity, "nodeTopology")),
+    update: Update { validate: validate_update, needs_version: true, ..Update::DEFAULT },
+    ..Kind::new("storage.k8s.io", "csistoragecapacities")
+};
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();

@@ -43,7 +43,7 @@ fn parameters(field: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// The name of a class, marked if it is the default.
-pub(crate) fn class_name(object: &Object, annotation: &str) -> Value {
+fn class_name(object: &Object, annotation: &str) -> Value {
     let is_marked = |annotation: &str| {
         object::text_at(object, &["metadata", "annotations", annotation]) == "true"
     };

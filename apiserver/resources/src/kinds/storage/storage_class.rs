@@ -2,12 +2,47 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
 
-use super::{parameters, provisioner};
+use super::{class_name, parameters, provisioner};
+use crate::immutable::Immutable;
+use crate::kind::{Delete, Kind, Update};
+use crate::table::{AGE, Cell, Column, Table};
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+use crate::warnings::templates;
+
+pub(crate) static KIND: Kind = Kind {
+    defaults: |class| {
+        object::default(class, "reclaimPolicy", "Delete");
+        object::default(class, "volumeBindingMode", "Immediate");
+    },
+    validate,
+    warnings: |class, _| templates::old_topologies(&FieldRef::of(class, "allowedTopologies")),
+    update: Update {
+        immutable: &[
+            Immutable::once_forbidden(&["parameters"]),
+            Immutable::once_forbidden(&["provisioner"]),
+            Immutable::once_forbidden(&["reclaimPolicy"]),
+            Immutable::at(&["volumeBindingMode"]),
+        ],
+        ..Update::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("storage.k8s.io", "storageclasses")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    Column::string("Name", Cell::Computed(|class| class_name(class, "storageclass.kubernetes.io/is-default-class"))).named().like_metadata("name"),
+    Column::string("Provisioner", Cell::Text(&["provisioner"], "")).like("io.k8s.api.storage.v1.StorageClass", "provisioner"),
+    Column::string("ReclaimPolicy", Cell::Text(&["reclaimPolicy"], "Delete")).like("io.k8s.api.storage.v1.StorageClass", "reclaimPolicy"),
+    Column::string("VolumeBindingMode", Cell::Text(&["volumeBindingMode"], "Immediate")).like("io.k8s.api.storage.v1.StorageClass", "volumeBindingMode"),
+    Column::string("AllowVolumeExpansion", Cell::Flag(&["allowVolumeExpansion"], false)).like("io.k8s.api.storage.v1.StorageClass", "allowVolumeExpansion"),
+    AGE,
+];
 
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
@@ -57,9 +92,22 @@ fn topology(term: &FieldRef<'_>, errors: &mut Errors) {
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;
+    use mainstay_machinery::object::into_object;
 
     use super::*;
+    use crate::compat::by_name;
     use crate::validation::testing::fields;
+
+    #[test]
+    fn immutable_fields_cannot_change() {
+        let class = |provisioner: &str| into_object(json!({"provisioner": provisioner}));
+        let group = "storage.k8s.io";
+        assert!(
+            by_name::check_immutable(group, "storageclasses", &class("a"), &class("a")).is_empty()
+        );
+        let errors = by_name::check_immutable(group, "storageclasses", &class("b"), &class("a"));
+        assert_eq!(errors[0].message(), "Invalid value: \"b\": field is immutable");
+    }
 
     #[test]
     fn classes_are_checked() {

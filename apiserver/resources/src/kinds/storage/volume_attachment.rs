@@ -1,14 +1,50 @@
 //! VolumeAttachments.
 
+use mainstay_json::Value;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
+use crate::kind::{Delete, Kind, Protected, Status, Update};
 use crate::kinds::core::persistent_volume::validation::inline_volume;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::claims::driver_name;
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
+use crate::volumes;
 
-pub(crate) fn validate_status(status: &FieldRef<'_>) -> Errors {
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    validate,
+    update: Update { validate: validate_update, needs_version: true, ..Update::DEFAULT },
+    status: Status {
+        validate: |new, _| validate_status(&FieldRef::of(new, "status")),
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("storage.k8s.io", "volumeattachments")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Attacher", Cell::Text(&["spec", "attacher"], "")).named().like("io.k8s.api.storage.v1.VolumeAttachmentSpec", "attacher"),
+    Column::string("PV", Cell::Text(&["spec", "source", "persistentVolumeName"], "")).like("io.k8s.api.storage.v1.VolumeAttachmentSource", "persistentVolumeName"),
+    Column::string("Node", Cell::Text(&["spec", "nodeName"], "")).like("io.k8s.api.storage.v1.VolumeAttachmentSpec", "nodeName"),
+    Column::boolean("Attached", Cell::Flag(&["status", "attached"], false)).like("io.k8s.api.storage.v1.VolumeAttachmentStatus", "attached"),
+    AGE,
+];
+
+fn defaults(attachment: &mut Object) {
+    let source = attachment.get_mut("spec").and_then(|spec| spec.get_mut("source"));
+    if let Some(Value::Object(spec)) = source.and_then(|source| source.get_mut("inlineVolumeSpec"))
+    {
+        volumes::default_source(spec);
+    }
+}
+
+fn validate_status(status: &FieldRef<'_>) -> Errors {
     let mut errors = Errors::new();
     for field in ["attachError", "detachError"] {
         common::within(&status.child(field).child("errorCode"), 0, i32::MAX.into(), &mut errors);

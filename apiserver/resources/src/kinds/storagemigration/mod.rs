@@ -1,3 +1,3 @@
 //! The group `storagemigration.k8s.io`.
 
-pub(crate) mod storage_version_migration;
+pub(super) mod storage_version_migration;

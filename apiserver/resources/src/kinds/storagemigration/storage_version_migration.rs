@@ -1,12 +1,55 @@
 //! StorageVersionMigrations (KEP-4192).
 
-use mainstay_machinery::names;
+use mainstay_json::Value;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::{names, object};
 
+use crate::immutable;
+use crate::kind::{Kind, Protected, Status, Update};
+use crate::table::{Cell, Column, Table, cells};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{common, conditions};
 
-pub(crate) fn validate(object: &Object) -> Errors {
+pub(crate) static KIND: Kind = Kind {
+    validate,
+    update: Update {
+        validate: |new, old| {
+            immutable::spec_is_fixed("storagemigration.StorageVersionMigrationSpec", new, old)
+        },
+        needs_version: true,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        validate: validate_status,
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("storagemigration.k8s.io", "storageversionmigrations")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    Column::string("Name", Cell::Name).like_metadata("name"),
+    Column::string("Resource", Cell::Computed(resource_cell)).about("GroupResource to migrate"),
+    Column::string("Status", Cell::Computed(status_cell)).about("Status of the migration"),
+];
+
+fn resource_cell(migration: &Object) -> Value {
+    let part = |name: &str| object::text_at(migration, &["spec", "resource", name]);
+    match (part("resource"), part("group")) {
+        (resource, "") => resource.into(),
+        (resource, group) => format!("{resource}.{group}").into(),
+    }
+}
+
+fn status_cell(migration: &Object) -> Value {
+    let states = ["Succeeded", "Failed", "Running"];
+    let state = states.iter().find(|kind| cells::holds(migration, kind).is_some());
+    (*state.unwrap_or(&"Unknown")).into()
+}
+
+fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let about = FieldRef::of(object, "spec").child("resource");
     let (group, resource) = (about.child("group"), about.child("resource"));
@@ -28,7 +71,7 @@ fn joined(field: &FieldRef<'_>, rule: names::NameRule, errors: &mut Errors) {
     }
 }
 
-pub(crate) fn validate_status(new: &Object, old: &Object) -> Errors {
+fn validate_status(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "status"));
     let version = now.child("resourceVersion");

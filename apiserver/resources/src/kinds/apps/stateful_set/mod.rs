@@ -4,14 +4,44 @@ pub(crate) mod validation;
 
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::{feature, object};
+use mainstay_machinery::{feature, names, object};
 
+use super::ready_of_desired;
 use crate::features::is_on;
+use crate::kind::{Create, Generation, Kind, Status, Update};
 use crate::pod_template::default_template;
+use crate::table::{AGE, Cell, Column, NAME, Table};
+use crate::validation::field_ref::FieldRef;
+use crate::validation::replicas;
 use crate::validation::replicas::Counts;
-use crate::volumes;
+use crate::warnings::workloads;
+use crate::{disabled, volumes, warnings};
 
-pub(crate) const COUNTS: Counts = Counts {
+pub(crate) static KIND: Kind = Kind {
+    name_rule: names::dns_label,
+    generation: Generation::OF_SPEC,
+    defaults,
+    warnings: spec_warnings,
+    create: Create {
+        prepare: disabled::drop_from_new_spec,
+        validate: validation::validate_new,
+        ..Create::DEFAULT
+    },
+    update: Update {
+        prepare: disabled::drop_from_updated_spec,
+        validate: validation::validate_update,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        validate: |new, old| replicas::status(new, old, &COUNTS),
+        skips_spec: true,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("apps", "statefulsets")
+};
+
+const COUNTS: Counts = Counts {
     fields: &[
         "replicas",
         "readyReplicas",
@@ -24,9 +54,17 @@ pub(crate) const COUNTS: Counts = Counts {
     parts: &["readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"],
     ready: "status.readyReplicas",
 };
-pub(crate) const HISTORY: &str = "spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended";
+const HISTORY: &str = "spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended";
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Ready", Cell::Computed(ready_of_desired)).about("Number of the pod with ready state"),
+    AGE,
+    Column::string("Containers", Cell::Each(&["spec", "template", "spec", "containers"], "name", "")).wide().about("Names of each container in the template."),
+    Column::string("Images", Cell::Each(&["spec", "template", "spec", "containers"], "image", "")).wide().about("Images referenced by each container in the template."),
+];
 
-pub(crate) fn defaults(object: &mut Object) {
+fn defaults(object: &mut Object) {
     let spec = object::map_mut(object, "spec");
     object::default(spec, "replicas", 1);
     object::default(spec, "revisionHistoryLimit", 10);
@@ -56,4 +94,18 @@ pub(crate) fn defaults(object: &mut Object) {
         }
     }
     default_template(spec);
+}
+
+fn spec_warnings(set: &Object, old: Option<&Object>) -> Vec<String> {
+    let mut warnings = workloads::of_template(set, old);
+    let spec = FieldRef::of(set, "spec");
+    for claim in spec.child("volumeClaimTemplates").items() {
+        let formatted = if old.is_some() { ".Spec" } else { "" };
+        let claim_spec = claim.child("spec").with_path(format!("{}{formatted}", claim.path()));
+        warnings.extend(warnings::volumes::claim_spec(&claim_spec));
+    }
+    if spec.child("revisionHistoryLimit").number_or_zero() < 0 {
+        warnings.push(HISTORY.to_owned());
+    }
+    warnings
 }

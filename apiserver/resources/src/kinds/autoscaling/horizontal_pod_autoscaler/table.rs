@@ -6,17 +6,28 @@ use mainstay_machinery::object::Object;
 
 use super::versions;
 use crate::table::cells::truncated_list;
+use crate::table::{AGE, Cell, Column, NAME};
 
 /// The most metrics listed. The rest are counted.
 const LISTED_METRICS: usize = 2;
+#[rustfmt::skip]
+pub(super) const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Reference", Cell::Computed(reference)).like("io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerSpec", "scaleTargetRef"),
+    Column::string("Targets", Cell::Computed(targets)).like("io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerSpec", "metrics"),
+    Column::string("MinPods", Cell::Text(&["spec", "minReplicas"], "<unset>")).like("io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerSpec", "minReplicas"),
+    Column::string("MaxPods", Cell::Number(&["spec", "maxReplicas"])).like("io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerSpec", "maxReplicas"),
+    Column::string("Replicas", Cell::Number(&["status", "currentReplicas"])).like("io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerStatus", "currentReplicas"),
+    AGE,
+];
 
-pub(crate) fn reference(object: &Object) -> Value {
+fn reference(object: &Object) -> Value {
     let part = |name: &str| object::text_at(object, &["spec", "scaleTargetRef", name]);
     format!("{}/{}", part("kind"), part("name")).into()
 }
 
 /// `current/target` of each metric. A `v1` object is converted first.
-pub(crate) fn targets(object: &Object) -> Value {
+fn targets(object: &Object) -> Value {
     if object::text(object, "apiVersion") == "autoscaling/v1" {
         let mut newer = object.clone();
         versions::to_v2(&mut newer);

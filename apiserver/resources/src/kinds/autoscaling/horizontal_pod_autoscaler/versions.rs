@@ -18,7 +18,7 @@ const CURRENT_PERCENTAGE: &str = "currentCPUUtilizationPercentage";
 const DEFAULT_PERCENTAGE: i64 = 80;
 
 /// Sets the defaults of either version.
-pub(crate) fn default(autoscaler: &mut Object) {
+pub(super) fn default(autoscaler: &mut Object) {
     object::default(object::map_mut(autoscaler, "spec"), "minReplicas", 1);
     if object::text(autoscaler, "apiVersion") == "autoscaling/v1" {
         let others = read_annotation(autoscaler, METRICS, "[]autoscaling.v1.MetricSpec");
@@ -52,17 +52,17 @@ pub(crate) fn default(autoscaler: &mut Object) {
 }
 
 /// Drops the part of the status that `v1` holds in annotations, which a new object cannot have.
-pub(crate) fn drop_status_annotations(new: &mut Object) {
+pub(super) fn drop_status_annotations(new: &mut Object) {
     keep_status_annotations(new, &Object::new());
 }
 
 /// Restores the part of the status that `v1` holds in annotations, which an update cannot change.
-pub(crate) fn keep_status_annotations(new: &mut Object, old: &Object) {
+pub(super) fn keep_status_annotations(new: &mut Object, old: &Object) {
     keep_annotations(new, old, [CURRENT_METRICS, CONDITIONS]);
 }
 
 /// Restores the part of the spec that `v1` holds in annotations, which a status write cannot change.
-pub(crate) fn keep_spec_annotations(new: &mut Object, old: &Object) {
+pub(super) fn keep_spec_annotations(new: &mut Object, old: &Object) {
     keep_annotations(new, old, [METRICS, BEHAVIOR]);
 }
 
@@ -101,7 +101,7 @@ fn percentage<'a>(metric: &'a Value, of: &str) -> Option<&'a Value> {
 }
 
 /// From `autoscaling/v2` to `autoscaling/v1`.
-pub(crate) fn to_v1(autoscaler: &mut Object) {
+pub(super) fn to_v1(autoscaler: &mut Object) {
     drop_round_trip_annotations(autoscaler);
     let spec = object::map_mut(autoscaler, "spec");
     let behavior = spec.remove("behavior").unwrap_or_default();

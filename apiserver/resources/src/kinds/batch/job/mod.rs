@@ -1,18 +1,50 @@
 //! Jobs.
 
 pub(crate) mod status;
-pub(crate) mod table;
+mod table;
 pub(crate) mod validation;
 
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
+use super::job_spec;
 use super::job_spec::default_failure_policy;
 use crate::defaulting::default_labels;
+use crate::kind::{Create, Delete, Generation, Kind, Status, Update};
 use crate::pod_template::default_pod_template;
+use crate::table::Table;
+use crate::validation::field_ref::FieldRef;
+use crate::warnings::workloads;
+use crate::{defaulting, disabled};
 
-pub(crate) fn defaults(job: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation::OF_SPEC,
+    defaults,
+    validate: validation::validate,
+    warnings: spec_warnings,
+    create: Create { prepare: prepare_create, ..Create::DEFAULT },
+    update: Update {
+        prepare: disabled::drop_from_updated_spec,
+        validate: validation::validate_update,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        prepare: |new, _| defaulting::default_labels(new),
+        validate: status::change,
+        ..Status::DEFAULT
+    },
+    delete: Delete { orphans: true, policy_warning: Some(ORPHANS), ..Delete::DEFAULT },
+    derived_fields: &[("status.successful", |job| {
+        object::integer_at(job, &["status", "succeeded"]).to_string()
+    })],
+    table: Table::of(table::COLUMNS),
+    ..Kind::new("batch", "jobs")
+};
+
+const ORPHANS: &str = "child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning";
+
+fn defaults(job: &mut Object) {
     let spec = object::map_mut(job, "spec");
     if object::same(spec.get("completions"), None) && object::same(spec.get("parallelism"), None) {
         spec.insert("completions", 1.into());
@@ -33,14 +65,14 @@ pub(crate) fn defaults(job: &mut Object) {
 
 /// Whether the Job's labels come from [`default_labels`], and are not merely equal to the template's.
 /// Only then do they include the generated ones, as in kube-apiserver.
-pub(crate) fn has_labels_of_template(job: &Object) -> bool {
+fn has_labels_of_template(job: &Object) -> bool {
     let of_template = object::at(job, &["spec", "template", "metadata", "labels"]);
     let own = object::at(job, &["metadata", "labels"]);
     own.zip(of_template).is_some_and(|(own, of_template)| own.is_identical(of_template))
 }
 
 /// Generates the selector and the pod labels from the Job's UID, unless `manualSelector` is set.
-pub(crate) fn generate_selector(job: &mut Object) {
+fn generate_selector(job: &mut Object) {
     let uid = object::uid(job).to_owned();
     let name = object::name(job).to_owned();
     let spec = object::map_mut(job, "spec");
@@ -60,6 +92,23 @@ pub(crate) fn generate_selector(job: &mut Object) {
     }
     let selector = object::map_mut(object::map_mut(spec, "selector"), "matchLabels");
     object::default(selector, "batch.kubernetes.io/controller-uid", uid);
+}
+
+fn prepare_create(job: &mut Object) {
+    let shares_labels = has_labels_of_template(job);
+    generate_selector(job);
+    if shares_labels {
+        object::metadata_mut(job).remove("labels");
+        defaulting::default_labels(job);
+    }
+    disabled::drop_from_new_spec(job);
+}
+
+fn spec_warnings(job: &Object, old: Option<&Object>) -> Vec<String> {
+    let mut warnings = workloads::of_name(job, old);
+    let of_spec = || job_spec::warnings(&FieldRef::of(job, "spec"));
+    warnings.extend(workloads::if_changed(job, old, of_spec));
+    warnings
 }
 
 #[cfg(test)]

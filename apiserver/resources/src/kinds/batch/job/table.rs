@@ -7,10 +7,22 @@ use mainstay_machinery::object::Object;
 
 use crate::changes;
 use crate::table::cells::condition;
-use crate::table::{RowCell, duration_text};
+use crate::table::{AGE, Cell, Column, NAME, RowCell, duration_text};
+
+#[rustfmt::skip]
+pub(super) const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Status", Cell::Computed(status)).about("Status of the job."),
+    Column::string("Completions", Cell::Computed(completions)).like("io.k8s.api.batch.v1.JobStatus", "succeeded"),
+    Column::string("Duration", Cell::Timed(duration)).about("Time required to complete the job."),
+    AGE,
+    Column::string("Containers", Cell::Each(&["spec", "template", "spec", "containers"], "name", "")).wide().about("Names of each container in the template."),
+    Column::string("Images", Cell::Each(&["spec", "template", "spec", "containers"], "image", "")).wide().about("Images referenced by each container in the template."),
+    Column::string("Selector", Cell::Selector(&["spec", "selector"], "<none>")).wide().like("io.k8s.api.batch.v1.JobSpec", "selector"),
+];
 
 /// The Job's status: the first of these states that applies.
-pub(crate) fn status(object: &Object) -> Value {
+fn status(object: &Object) -> Value {
     let holds = |kind: &str| {
         condition(object, kind).is_some_and(|one| object::text(one, "status") == "True")
     };
@@ -25,7 +37,7 @@ pub(crate) fn status(object: &Object) -> Value {
     states.iter().find(|(holds, _)| *holds).map_or("Running", |(_, status)| *status).into()
 }
 
-pub(crate) fn completions(object: &Object) -> Value {
+fn completions(object: &Object) -> Value {
     let succeeded = object::integer_at(object, &["status", "succeeded"]);
     let completions = object::at(object, &["spec", "completions"]).and_then(Value::as_i64);
     let parallelism = object::integer_at(object, &["spec", "parallelism"]);
@@ -38,7 +50,7 @@ pub(crate) fn completions(object: &Object) -> Value {
 }
 
 /// How long the job took, or has taken so far.
-pub(crate) fn duration(object: &Object) -> RowCell {
+fn duration(object: &Object) -> RowCell {
     let time = |name: &str| parse_time(object::text_at(object, &["status", name]));
     match (time("startTime"), time("completionTime")) {
         (Some(start), Some(end)) => RowCell::Fixed(duration_text(end - start).into()),

@@ -2,18 +2,56 @@
 
 pub(crate) mod validation;
 
+use std::sync::LazyLock;
+
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::patch::apply::FieldFilter;
 use mainstay_machinery::schema::Resource;
 use mainstay_machinery::status::FieldError;
 
+use crate::kind::{Create, Kind, Status, Subresource, Update};
 use crate::table::cells::condition;
-use crate::table::duration_text;
+use crate::table::{AGE, Cell, Column, NAME, Table, duration_text};
+
+pub(crate) static KIND: Kind = Kind {
+    // Only the rules of a path segment apply, which every name gets.
+    name_rule: |_| Vec::new(),
+    create: Create { validate: validation::validate_new, ..Create::DEFAULT },
+    update: Update {
+        // The spec, including its requester, is immutable.
+        prepare: |new, old| object::copy_field(old, new, "spec"),
+        ..Update::DEFAULT
+    },
+    status: Status {
+        stamp: |new, old, now| set_status(new, old, &now.seconds()),
+        validate: validation::validate_status,
+        ..Status::DEFAULT
+    },
+    subresources: &[Subresource {
+        name: "approval",
+        writes_status: true,
+        prepare: |new, old, now| approve(new, old, &now.seconds()),
+        validate: check_approval,
+    }],
+    field_filter,
+    table: Table::of(COLUMNS),
+    ..Kind::new("certificates.k8s.io", "certificatesigningrequests")
+};
 
 /// The conditions set through `/approval`.
 const APPROVAL_CONDITIONS: [&str; 2] = ["Approved", "Denied"];
 const CONDITIONS: [&str; 2] = ["status", "conditions"];
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    AGE,
+    Column::string("SignerName", Cell::Text(&["spec", "signerName"], "<none>")).about("Requested signer for the request. It is a qualified name in the form: `scope-hostname.io/name`. If empty, it will be defaulted:\n 1. If it's a kubelet client certificate, it is assigned\n    \"kubernetes.io/kube-apiserver-client-kubelet\".\n 2. If it's a kubelet serving certificate, it is assigned\n    \"kubernetes.io/kubelet-serving\".\n 3. Otherwise, it is assigned \"kubernetes.io/legacy-unknown\".\nDistribution of trust for signers happens out of band. You can select on this field using `spec.signerName`."),
+    Column::string("Requestor", Cell::Text(&["spec", "username"], "")).about("Base64-encoded PKCS#10 CSR data"),
+    Column::string("RequestedDuration", Cell::Computed(certificate_duration)).like("io.k8s.api.certificates.v1.CertificateSigningRequestSpec", "expirationSeconds"),
+    Column::string("Condition", Cell::Computed(certificate_condition)).about("Conditions applied to the request, such as approval or denial."),
+];
 
 /// Whether the resource is `certificatesigningrequests`.
 pub fn are_of(resource: &Resource) -> bool {
@@ -78,13 +116,23 @@ pub fn check_approval(new: &Object, old: &Object) -> Vec<FieldError> {
     validation::request_conditions(new, old)
 }
 
-pub(crate) fn certificate_duration(object: &Object) -> Value {
+/// The spec belongs to the server, the conditions to the approver, and the certificate to the signer.
+fn field_filter(subresource: &str) -> Option<&'static FieldFilter> {
+    static FILTERS: LazyLock<[FieldFilter; 3]> = LazyLock::new(|| {
+        [&["status"][..], &["status", "conditions"], &["status", "certificate"]]
+            .map(|other| FieldFilter::except_fields(&[&["spec"], other]))
+    });
+    let index = ["", "status", "approval"].iter().position(|name| *name == subresource)?;
+    Some(&FILTERS[index])
+}
+
+fn certificate_duration(object: &Object) -> Value {
     let seconds = object::at(object, &["spec", "expirationSeconds"]).and_then(Value::as_i64);
     seconds.map_or_else(|| "<none>".to_owned(), duration_text).into()
 }
 
 /// The state of a CertificateSigningRequest, such as `Approved,Issued`.
-pub(crate) fn certificate_condition(object: &Object) -> Value {
+fn certificate_condition(object: &Object) -> Value {
     let is = |kind: &str| condition(object, kind).is_some();
     let decision = match (is("Denied"), is("Approved")) {
         (true, _) => "Denied",

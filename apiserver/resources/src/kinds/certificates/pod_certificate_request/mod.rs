@@ -8,14 +8,54 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::{names, object};
 
+use crate::immutable;
+use crate::kind::{Create, Kind, Protected, Status, Update};
+use crate::table::{Cell, Column, NAME, Table, cells};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::signers::{lifetime_seconds, signer_name, user_annotations};
 use crate::validation::{common, conditions};
 
+pub(crate) static KIND: Kind = Kind {
+    defaults: |request| {
+        object::default(object::map_mut(request, "spec"), "maxExpirationSeconds", 86_400)
+    },
+    create: Create { validate: validate_new, ..Create::DEFAULT },
+    update: Update {
+        validate: |new, old| {
+            immutable::spec_is_fixed("certificates.PodCertificateRequestSpec", new, old)
+        },
+        needs_version: true,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        validate: validate_status,
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("certificates.k8s.io", "podcertificaterequests")
+};
+
 const MAX_ID_BYTES: usize = 128;
 const FINAL_CONDITIONS: [&str; 3] = ["Issued", "Denied", "Failed"];
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("PodName", Cell::Text(&["spec", "podName"], "")).like("io.k8s.api.certificates.v1beta1.PodCertificateRequestSpec", "podName"),
+    Column::string("ServiceAccountName", Cell::Text(&["spec", "serviceAccountName"], "")).like("io.k8s.api.certificates.v1beta1.PodCertificateRequestSpec", "serviceAccountName"),
+    Column::string("NodeName", Cell::Text(&["spec", "nodeName"], "")).like("io.k8s.api.certificates.v1beta1.PodCertificateRequestSpec", "nodeName"),
+    Column::string("SignerName", Cell::Text(&["spec", "signerName"], "")).like("io.k8s.api.certificates.v1beta1.PodCertificateRequestSpec", "signerName"),
+    Column::string("State", Cell::Computed(state_cell)).about("Is the request Pending, Issued, Denied, or Failed?"),
+    Column::string("UnverifiedUserAnnotations", Cell::Selector(&["spec", "unverifiedUserAnnotations"], "<none>")).like("io.k8s.api.certificates.v1beta1.PodCertificateRequestSpec", "unverifiedUserAnnotations"),
+];
 
-pub(crate) fn validate_new(object: &Object) -> Errors {
+fn state_cell(request: &Object) -> Value {
+    let ends = ["Issued", "Denied", "Failed"];
+    let end = ends.iter().find(|kind| cells::condition(request, kind).is_some());
+    (*end.unwrap_or(&"Pending")).into()
+}
+
+fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
     let signer = spec.child("signerName");
@@ -69,7 +109,7 @@ fn key(spec: &FieldRef<'_>, errors: &mut Errors) {
 }
 
 /// Validates the status. A request is issued, denied or failed exactly once.
-pub(crate) fn validate_status(new: &Object, old: &Object) -> Errors {
+fn validate_status(new: &Object, old: &Object) -> Errors {
     let mut errors = Errors::new();
     let [now, before] = [new, old].map(|object| FieldRef::of(object, "status"));
     let conditions = now.child("conditions");

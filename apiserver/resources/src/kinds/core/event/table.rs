@@ -4,7 +4,21 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use crate::table::RowCell;
+use crate::table::{Cell, Column, RowCell};
+
+#[rustfmt::skip]
+pub(super) const COLUMNS: &[Column] = &[
+    Column::string("Last Seen", Cell::Timed(last_seen)).like("io.k8s.api.core.v1.Event", "lastTimestamp"),
+    Column::string("Type", Cell::Text(&["type"], "")).like("io.k8s.api.core.v1.Event", "type"),
+    Column::string("Reason", Cell::Text(&["reason"], "")).like("io.k8s.api.core.v1.Event", "reason"),
+    Column::string("Object", Cell::Computed(about)).like("io.k8s.api.core.v1.Event", "involvedObject"),
+    Column::string("Subobject", Cell::Computed(part)).wide().like("io.k8s.api.core.v1.ObjectReference", "fieldPath"),
+    Column::string("Source", Cell::Computed(source)).wide().like("io.k8s.api.core.v1.Event", "source"),
+    Column::string("Message", Cell::Computed(message)).like("io.k8s.api.core.v1.Event", "message"),
+    Column::string("First Seen", Cell::Timed(first_seen)).wide().like("io.k8s.api.core.v1.Event", "firstTimestamp"),
+    Column::string("Count", Cell::Computed(count)).wide().like("io.k8s.api.core.v1.Event", "count"),
+    Column::string("Name", Cell::Name).wide().named().like_metadata("name"),
+];
 
 /// The first of these fields that is not empty.
 fn first<'a>(object: &'a Object, names: &[&str]) -> &'a str {
@@ -15,11 +29,11 @@ fn first_time(object: &Object) -> &str {
     first(object, &["firstTimestamp", "deprecatedFirstTimestamp", "eventTime"])
 }
 
-pub(crate) fn first_seen(object: &Object) -> RowCell {
+fn first_seen(object: &Object) -> RowCell {
     RowCell::age(first_time(object))
 }
 
-pub(crate) fn last_seen(object: &Object) -> RowCell {
+fn last_seen(object: &Object) -> RowCell {
     let time = match object::map(object, "series") {
         Some(series) => object::text(series, "lastObservedTime"),
         None => match first(object, &["lastTimestamp", "deprecatedLastTimestamp"]) {
@@ -35,7 +49,7 @@ fn involved(object: &Object) -> Option<&Object> {
 }
 
 /// The `kind/name` of the involved object.
-pub(crate) fn about(object: &Object) -> Value {
+fn about(object: &Object) -> Value {
     let Some(involved) = involved(object) else { return "".into() };
     let kind = object::text(involved, "kind").to_lowercase();
     match object::text(involved, "name") {
@@ -45,15 +59,15 @@ pub(crate) fn about(object: &Object) -> Value {
 }
 
 /// The field path within the involved object.
-pub(crate) fn part(object: &Object) -> Value {
+fn part(object: &Object) -> Value {
     involved(object).map_or("", |involved| object::text(involved, "fieldPath")).into()
 }
 
-pub(crate) fn message(object: &Object) -> Value {
+fn message(object: &Object) -> Value {
     first(object, &["message", "note"]).trim().into()
 }
 
-pub(crate) fn count(object: &Object) -> Value {
+fn count(object: &Object) -> Value {
     match object::map(object, "series") {
         Some(series) => object::integer_at(series, &["count"]).into(),
         None => object::integer_at(object, &["count"])
@@ -64,7 +78,7 @@ pub(crate) fn count(object: &Object) -> Value {
 }
 
 /// The reporting component and host.
-pub(crate) fn source(object: &Object) -> Value {
+fn source(object: &Object) -> Value {
     let part = |name: &str| {
         let core = object::text_at(object, &["source", name]);
         if core.is_empty() { object::text_at(object, &["deprecatedSource", name]) } else { core }

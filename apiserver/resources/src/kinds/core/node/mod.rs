@@ -1,18 +1,50 @@
 //! Nodes.
 
 mod legacy;
-pub(crate) mod table;
+mod table;
 pub(crate) mod validation;
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
+use crate::kind::{Create, Heartbeat, Kind, Status, Update};
+use crate::table::Table;
 use crate::validation::addresses;
 use crate::validation::field_ref::FieldRef;
-use crate::{disabled, quantities};
+use crate::{disabled, fields, quantities};
 
-pub(crate) fn defaults(object: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    validate: validation::validate,
+    warnings: |node, _| spec_warnings(&FieldRef::of(node, "spec")),
+    create: Create { prepare: prepare_create, keeps_status: true, ..Create::DEFAULT },
+    update: Update {
+        prepare: |new, old| disabled::drop_unused(new, old, &["configSource"]),
+        validate: validation::validate_update,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        prepare: |new, old| {
+            if !disabled::in_use(old, &["status", "config"]) {
+                disabled::drop_fields(new, "status", &["config"]);
+            }
+        },
+        validate: validation::validate_update,
+        ..Status::DEFAULT
+    },
+    heartbeat: Heartbeat {
+        conditions: &["lastHeartbeatTime", "lastTransitionTime"],
+        ..Heartbeat::DEFAULT
+    },
+    derived_fields: &[("spec.unschedulable", |node| {
+        fields::flag(node, &["spec", "unschedulable"])
+    })],
+    table: Table::of(table::COLUMNS),
+    ..Kind::new("", "nodes")
+};
+
+fn defaults(object: &mut Object) {
     if let Some(Value::Object(status)) = object.get_mut("status") {
         if let Some(capacity) = status.get("capacity").cloned() {
             object::default(status, "allocatable", capacity);
@@ -35,12 +67,12 @@ pub(crate) fn defaults(object: &mut Object) {
 }
 
 /// Drops the fields of dynamic kubelet configuration.
-pub(crate) fn prepare_create(object: &mut Object) {
+fn prepare_create(object: &mut Object) {
     disabled::drop_fields(object, "spec", &["configSource"]);
     disabled::drop_fields(object, "status", &["config"]);
 }
 
-pub(crate) fn spec_warnings(spec: &FieldRef<'_>) -> Vec<String> {
+fn spec_warnings(spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     if spec.child("configSource").is_set() {
         warnings.push("spec.configSource: the feature is removed".to_owned());

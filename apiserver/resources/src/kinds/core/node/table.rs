@@ -6,8 +6,23 @@ use mainstay_machinery::object::Object;
 
 use crate::changes;
 use crate::table::cells::condition;
+use crate::table::{AGE, Cell, Column, NAME};
 
-pub(crate) fn status(object: &Object) -> Value {
+#[rustfmt::skip]
+pub(super) const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Status", Cell::Computed(status)).about("The status of the node"),
+    Column::string("Roles", Cell::Computed(roles)).about("The roles of the node"),
+    AGE,
+    Column::string("Version", Cell::Text(&["status", "nodeInfo", "kubeletVersion"], "")).like("io.k8s.api.core.v1.NodeSystemInfo", "kubeletVersion"),
+    Column::string("Internal-IP", Cell::Computed(|node| address(node, "InternalIP"))).wide().like("io.k8s.api.core.v1.NodeStatus", "addresses"),
+    Column::string("External-IP", Cell::Computed(|node| address(node, "ExternalIP"))).wide().like("io.k8s.api.core.v1.NodeStatus", "addresses"),
+    Column::string("OS-Image", Cell::Text(&["status", "nodeInfo", "osImage"], "<unknown>")).wide().like("io.k8s.api.core.v1.NodeSystemInfo", "osImage"),
+    Column::string("Kernel-Version", Cell::Computed(kernel)).wide().like("io.k8s.api.core.v1.NodeSystemInfo", "kernelVersion"),
+    Column::string("Container-Runtime", Cell::Text(&["status", "nodeInfo", "containerRuntimeVersion"], "<unknown>")).wide().like("io.k8s.api.core.v1.NodeSystemInfo", "containerRuntimeVersion"),
+];
+
+fn status(object: &Object) -> Value {
     let status = condition(object, "Ready").map(|ready| object::text(ready, "status"));
     let mut text = match status {
         Some("True") => "Ready",
@@ -22,7 +37,7 @@ pub(crate) fn status(object: &Object) -> Value {
 }
 
 /// The roles from the labels `node-role.kubernetes.io/ROLE` and `kubernetes.io/role`.
-pub(crate) fn roles(object: &Object) -> Value {
+fn roles(object: &Object) -> Value {
     const PREFIX: &str = "node-role.kubernetes.io/";
     let mut roles: Vec<&str> = Vec::new();
     for (key, value) in object::labels(object).into_iter().flatten() {
@@ -38,7 +53,7 @@ pub(crate) fn roles(object: &Object) -> Value {
 }
 
 /// The node's first address of this type.
-pub(crate) fn address(object: &Object, kind: &str) -> Value {
+fn address(object: &Object, kind: &str) -> Value {
     let addresses = object::list_at(object, &["status", "addresses"]).iter();
     let mut addresses = addresses.filter_map(Value::as_object);
     let found = addresses.find(|one| object::text(one, "type") == kind);
@@ -46,7 +61,7 @@ pub(crate) fn address(object: &Object, kind: &str) -> Value {
 }
 
 /// The kernel's version, and the architecture if the node reports one.
-pub(crate) fn kernel(node: &Object) -> Value {
+fn kernel(node: &Object) -> Value {
     let info = |field| object::text_at(node, &["status", "nodeInfo", field]);
     let version = Some(info("kernelVersion")).filter(|version| !version.is_empty());
     match (version.unwrap_or("<unknown>"), info("architecture")) {

@@ -2,18 +2,65 @@
 
 pub(crate) mod validation;
 
-use mainstay_json::Value;
+use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::access_modes;
-use crate::disabled;
+use super::{access_modes, volume_class, volume_phase};
+use crate::kind::{Create, Delete, Kind, Status, Storage, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::FieldRef;
 use crate::warnings::volumes::{STORAGE_CLASS, USE_CLASS_NAME, claim_spec};
+use crate::{defaulting, disabled, quantities, volumes};
+
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    validate: validation::validate,
+    warnings: |claim, _| {
+        deprecations(&FieldRef::of(claim, "metadata"), &FieldRef::of(claim, "spec"))
+    },
+    create: Create {
+        prepare: |claim| {
+            normalize_data_sources(object::map_mut(claim, "spec"), &Object::new());
+            claim.insert("status", json!({"phase": "Pending"}));
+        },
+        ..Create::DEFAULT
+    },
+    update: Update {
+        prepare: |new, old| normalize_data_sources(object::map_mut(new, "spec"), old),
+        validate: validation::validate_update,
+        first_writes: true,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        validate: |new, _| validation::validate_status(&FieldRef::of(new, "status")),
+        ..Status::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    storage: Storage {
+        complete: |claim, _| sync_data_sources(object::map_mut(claim, "spec")),
+        ..Storage::DEFAULT
+    },
+    table: Table::of(COLUMNS),
+    ..Kind::new("", "persistentvolumeclaims")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Status", Cell::Computed(volume_phase)).like("io.k8s.api.core.v1.PersistentVolumeClaimStatus", "phase"),
+    Column::string("Volume", Cell::Text(&["spec", "volumeName"], "")).like("io.k8s.api.core.v1.PersistentVolumeClaimSpec", "volumeName"),
+    Column::string("Capacity", Cell::Computed(claim_capacity)).like("io.k8s.api.core.v1.PersistentVolumeClaimStatus", "capacity"),
+    Column::string("Access Modes", Cell::Computed(claim_access_modes)).like("io.k8s.api.core.v1.PersistentVolumeClaimStatus", "accessModes"),
+    Column::string("StorageClass", Cell::Computed(volume_class)).about("StorageClass of the pvc"),
+    Column::string("VolumeAttributesClass", Cell::Text(&["spec", "volumeAttributesClassName"], "<unset>")).about("VolumeAttributesClass of the pvc"),
+    AGE,
+    Column::string("VolumeMode", Cell::Text(&["spec", "volumeMode"], "<unset>")).wide().like("io.k8s.api.core.v1.PersistentVolumeClaimSpec", "volumeMode"),
+];
 
 /// Fills in `dataSource` and `dataSourceRef` from each other. `dataSource` alone may name only a
 /// claim or a snapshot.
-pub(crate) fn normalize_data_sources(spec: &mut Object, old: &Object) {
+fn normalize_data_sources(spec: &mut Object, old: &Object) {
     const KNOWN: [(&str, &str); 2] =
         [("", "PersistentVolumeClaim"), ("snapshot.storage.k8s.io", "VolumeSnapshot")];
     let in_use = |field: &str| disabled::in_use(old, &["spec", field]);
@@ -37,7 +84,7 @@ pub(crate) fn normalize_data_sources(spec: &mut Object, old: &Object) {
 }
 
 /// Fills in `dataSource` or `dataSourceRef` from the other one.
-pub(crate) fn sync_data_sources(spec: &mut Object) {
+fn sync_data_sources(spec: &mut Object) {
     const SHARED: [&str; 3] = ["apiGroup", "kind", "name"];
     let is_foreign = !object::text_at(spec, &["dataSourceRef", "namespace"]).is_empty();
     for (from, to) in [("dataSource", "dataSourceRef"), ("dataSourceRef", "dataSource")] {
@@ -50,7 +97,13 @@ pub(crate) fn sync_data_sources(spec: &mut Object) {
     }
 }
 
-pub(crate) fn deprecations(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
+fn defaults(claim: &mut Object) {
+    volumes::default_claim_spec(object::map_mut(claim, "spec"));
+    quantities::round_all(claim, "status", &["capacity", "allocatedResources"]);
+    defaulting::default_phase(claim, "Pending");
+}
+
+fn deprecations(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     if metadata.child("annotations").child(STORAGE_CLASS).is_set() {
         warnings.push(format!("metadata.annotations[{STORAGE_CLASS}]: {USE_CLASS_NAME}"));
@@ -64,7 +117,7 @@ fn is_bound(claim: &Object) -> bool {
 }
 
 /// The capacity of a bound claim.
-pub(crate) fn claim_capacity(object: &Object) -> Value {
+pub(super) fn claim_capacity(object: &Object) -> Value {
     match object::text_at(object, &["status", "capacity", "storage"]) {
         _ if !is_bound(object) => "".into(),
         "" => "0".into(),
@@ -72,6 +125,6 @@ pub(crate) fn claim_capacity(object: &Object) -> Value {
     }
 }
 
-pub(crate) fn claim_access_modes(object: &Object) -> Value {
+pub(super) fn claim_access_modes(object: &Object) -> Value {
     if is_bound(object) { access_modes(object, &["status"]) } else { "".into() }
 }

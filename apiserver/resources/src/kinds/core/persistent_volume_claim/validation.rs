@@ -18,7 +18,7 @@ const RESIZE_STATES: [&str; 5] = [
     "NodeResizePending",
 ];
 
-pub(crate) fn validate_status(status: &FieldRef<'_>) -> Errors {
+pub(super) fn validate_status(status: &FieldRef<'_>) -> Errors {
     let mut errors = Errors::new();
     let valid = |field: &FieldRef<'_>, errors: &mut Errors| {
         let is_negative = common::sign(field).is_lt();

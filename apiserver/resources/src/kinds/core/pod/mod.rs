@@ -3,7 +3,7 @@
 pub(crate) mod app_armor;
 mod match_label_keys;
 mod status;
-pub(crate) mod table;
+mod table;
 pub(crate) mod update;
 pub(crate) mod validation;
 
@@ -13,17 +13,76 @@ use mainstay_machinery::{feature, names, object};
 
 use crate::defaulting::each;
 use crate::features::is_on;
+use crate::kind::{
+    Create, Delete, Generation, Increment, Kind, Protected, Status, Subresource, Update,
+};
 use crate::pod_template::{DEFAULT_GRACE_SECONDS, default_pod_spec};
+use crate::table::Table;
+use crate::validation::addresses;
 use crate::validation::field_ref::FieldRef;
 use crate::warnings::templates;
-use crate::{disabled, quality_of_service, quantities};
+use crate::{disabled, fields, quality_of_service, quantities};
+
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation { increment: Increment::AfterAdmission, ..Generation::OF_SPEC },
+    defaults,
+    validate: validation::validate,
+    warnings: |pod, old| match old {
+        None => creation_warnings(&FieldRef::of(pod, "metadata"), &FieldRef::of(pod, "spec")),
+        Some(_) => Vec::new(),
+    },
+    create: Create {
+        prepare: prepare_create,
+        finish: |pod, _| app_armor::annotations_to_fields(pod),
+        validate: validation::validate_new,
+        ..Create::DEFAULT
+    },
+    update: Update {
+        prepare: |new, old| disabled::drop_from_updated(new, old, &[]),
+        validate: update::change,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        prepare: prepare_status_update,
+        validate: update::status,
+        warnings: status_warnings,
+        protected: Protected::Owners,
+        skips_spec: true,
+        ..Status::DEFAULT
+    },
+    subresources: &[
+        Subresource {
+            name: "ephemeralcontainers",
+            writes_status: false,
+            prepare: |new, old, _| prepare_subresource("ephemeralcontainers", new, old),
+            validate: update::ephemeral_change,
+        },
+        Subresource {
+            name: "resize",
+            writes_status: false,
+            prepare: |new, old, _| prepare_subresource("resize", new, old),
+            validate: update::resize,
+        },
+    ],
+    delete: Delete {
+        grace_seconds: |pod, requested| Some(grace_seconds(pod, requested)),
+        returns_object: true,
+        ..Delete::DEFAULT
+    },
+    derived_fields: &[
+        ("spec.hostNetwork", |pod| fields::flag(pod, &["spec", "hostNetwork"])),
+        ("status.podIPs", joined_addresses),
+    ],
+    table: Table { conditions: table::conditions, ..Table::of(table::COLUMNS) },
+    ..Kind::new("", "pods")
+};
 
 const CONTAINER_STATUSES: [&str; 3] =
     ["containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"];
 const HOSTNAME: &str = "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended";
 
 /// The deletion grace period. It is zero for a pod that is unscheduled or has terminated.
-pub(crate) fn grace_seconds(pod: &Object, requested: Option<i64>) -> i64 {
+fn grace_seconds(pod: &Object, requested: Option<i64>) -> i64 {
     let own = object::at(pod, &["spec", "terminationGracePeriodSeconds"]).and_then(Value::as_i64);
     let ended = matches!(object::text_at(pod, &["status", "phase"]), "Failed" | "Succeeded");
     if object::text_at(pod, &["spec", "nodeName"]).is_empty() || ended {
@@ -35,7 +94,7 @@ pub(crate) fn grace_seconds(pod: &Object, requested: Option<i64>) -> i64 {
     }
 }
 
-pub(crate) fn defaults(pod: &mut Object) {
+fn defaults(pod: &mut Object) {
     if let Some(Value::Object(status)) = pod.get_mut("status") {
         sync_pod_ip(status);
         for field in CONTAINER_STATUSES {
@@ -128,7 +187,7 @@ fn default_requests(container: &mut Object) {
     }
 }
 
-pub(crate) fn prepare_create(pod: &mut Object) {
+fn prepare_create(pod: &mut Object) {
     disabled::drop_from_template(pod, &[]);
     match_label_keys::merge_into_selectors(pod);
     let class = quality_of_service(pod);
@@ -144,7 +203,7 @@ pub(crate) fn prepare_create(pod: &mut Object) {
 }
 
 /// Keeps what a status writer may not change, and what older kubelets omit.
-pub(crate) fn prepare_status_update(new: &mut Object, old: &Object) {
+fn prepare_status_update(new: &mut Object, old: &Object) {
     let empty = Object::new();
     let old_metadata = object::metadata(old).unwrap_or(&empty);
     for field in ["deletionTimestamp", "ownerReferences"] {
@@ -218,7 +277,19 @@ fn resize_containers(sent: &Object, spec: &mut Object, field: &str) {
     }
 }
 
-pub(crate) fn creation_warnings(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
+fn status_warnings(pod: &Object) -> Vec<String> {
+    let status = FieldRef::of(pod, "status");
+    let items = ["podIPs", "hostIPs"].into_iter().flat_map(|list| status.child(list).items());
+    items.filter_map(|item| addresses::warning(&item.child("ip"))).collect()
+}
+
+fn joined_addresses(pod: &Object) -> String {
+    let addresses = object::list_at(pod, &["status", "podIPs"]);
+    let texts = addresses.iter().filter_map(|one| one.get("ip").and_then(Value::as_str));
+    texts.collect::<Vec<_>>().join(",")
+}
+
+fn creation_warnings(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     let problems = names::dns_label(metadata.child("name").text());
     if !problems.is_empty() {

@@ -4,21 +4,34 @@ use mainstay_json::{Value, json};
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use crate::table::RowCell;
+use crate::table::{AGE, Cell, Column, NAME, RowCell};
+
+#[rustfmt::skip]
+pub(super) const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Ready", Cell::Computed(ready)).about("The aggregate readiness state of this pod for accepting traffic."),
+    Column::string("Status", Cell::Computed(status)).about("The aggregate status of the containers in this pod."),
+    Column::string("Restarts", Cell::Timed(restarts)).about("The number of times the containers in this pod have been restarted and when the last container in this pod has restarted."),
+    AGE,
+    Column::string("IP", Cell::Computed(address)).wide().like("io.k8s.api.core.v1.PodStatus", "podIP"),
+    Column::string("Node", Cell::Text(&["spec", "nodeName"], "<none>")).wide().like("io.k8s.api.core.v1.PodSpec", "nodeName"),
+    Column::string("Nominated Node", Cell::Text(&["status", "nominatedNodeName"], "<none>")).wide().like("io.k8s.api.core.v1.PodStatus", "nominatedNodeName"),
+    Column::string("Readiness Gates", Cell::Computed(readiness_gates)).wide().like("io.k8s.api.core.v1.PodSpec", "readinessGates"),
+];
 
 /// `ready/total` containers.
-pub(crate) fn ready(pod: &Object) -> Value {
+fn ready(pod: &Object) -> Value {
     let summary = Summary::of(pod);
     format!("{}/{}", summary.ready, summary.total).into()
 }
 
 /// The pod's phase, or a more specific reason.
-pub(crate) fn status(pod: &Object) -> Value {
+fn status(pod: &Object) -> Value {
     Summary::of(pod).reason.into()
 }
 
 /// The restart count and the time since the last restart.
-pub(crate) fn restarts(pod: &Object) -> RowCell {
+fn restarts(pod: &Object) -> RowCell {
     let summary = Summary::of(pod);
     match summary.last_restart {
         Some(time) if summary.restarts != 0 => {
@@ -29,7 +42,7 @@ pub(crate) fn restarts(pod: &Object) -> RowCell {
 }
 
 /// The first of the pod's addresses.
-pub(crate) fn address(pod: &Object) -> Value {
+fn address(pod: &Object) -> Value {
     let first = object::list_at(pod, &["status", "podIPs"]).first();
     match first.and_then(|one| one.get("ip")).and_then(Value::as_str) {
         None | Some("") => "<none>".into(),
@@ -38,7 +51,7 @@ pub(crate) fn address(pod: &Object) -> Value {
 }
 
 /// The row condition of a terminated pod.
-pub(crate) fn conditions(pod: &Object) -> Vec<Value> {
+pub(super) fn conditions(pod: &Object) -> Vec<Value> {
     let (reason, message) = match object::text_at(pod, &["status", "phase"]) {
         "Succeeded" => ("Succeeded", "The pod has completed successfully."),
         "Failed" => ("Failed", "The pod failed."),
@@ -209,7 +222,7 @@ fn restartable_init_containers(pod: &Object) -> Vec<&str> {
 }
 
 /// `satisfied/total` readiness gates.
-pub(crate) fn readiness_gates(pod: &Object) -> Value {
+fn readiness_gates(pod: &Object) -> Value {
     let gates = object::list_at(pod, &["spec", "readinessGates"]);
     if gates.is_empty() {
         return "<none>".into();

@@ -1,6 +1,6 @@
 //! Secrets.
 
-pub(crate) mod key_pairs;
+pub(super) mod key_pairs;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -11,9 +11,28 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
 use super::{decoded_bytes, immutable_fields, validate_keys};
+use crate::kind::{Kind, Update};
 use crate::limits::DATA_BYTES;
+use crate::table::{AGE, Cell, Column, NAME, Table};
 
-pub(crate) fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    validate,
+    warnings: |secret, _| key_pairs::of_secret(secret).into_iter().collect(),
+    update: Update { validate: validate_update, errors_first: true, ..Update::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("", "secrets")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Type", Cell::Text(&["type"], "")).like("io.k8s.api.core.v1.Secret", "type"),
+    Column::string("Data", Cell::Count(&["data"])).like("io.k8s.api.core.v1.Secret", "data"),
+    AGE,
+];
+
+fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
     let mut errors = Vec::new();
     if !object::same(new.get("type"), old.get("type")) {
         let value = object::text(new, "type");
@@ -24,7 +43,7 @@ pub(crate) fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
 }
 
 /// Defaults the type and merges `stringData` into `data`.
-pub(crate) fn defaults(object: &mut Object) {
+fn defaults(object: &mut Object) {
     object::default_text(object, "type", "Opaque");
     if let Some(Value::Object(texts)) = object.remove("stringData") {
         let data = object::map_mut(object, "data");
@@ -37,7 +56,7 @@ pub(crate) fn defaults(object: &mut Object) {
 }
 
 /// A null in a map of bytes stands for no bytes.
-pub(crate) fn default_bytes(object: &mut Object, field: &str) {
+pub(super) fn default_bytes(object: &mut Object, field: &str) {
     if let Some(Value::Object(data)) = object.get_mut(field) {
         for value in data.values_mut().filter(|value| value.is_null()) {
             *value = "".into();
@@ -68,7 +87,7 @@ fn json_data(data: Option<&Object>, key: &str) -> Option<FieldError> {
     Some(FieldError::invalid(field, "<secret contents redacted>", detail))
 }
 
-pub(crate) fn validate(object: &Object) -> Vec<FieldError> {
+fn validate(object: &Object) -> Vec<FieldError> {
     let data = object::map(object, "data");
     let mut errors = validate_keys(data, "data");
     if decoded_bytes(data) > DATA_BYTES {

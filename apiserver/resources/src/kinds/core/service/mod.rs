@@ -1,8 +1,8 @@
 //! Services.
 
-pub(crate) mod table;
-pub(crate) mod validation;
-pub(crate) mod warnings;
+mod table;
+pub mod validation;
+mod warnings;
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,6 +13,42 @@ use mainstay_machinery::{feature, names, object};
 use crate::address_range::family_of;
 use crate::disabled;
 use crate::features::is_on;
+use crate::kind::{Create, Delete, Kind, Status, Storage, Update};
+use crate::table::Table;
+use crate::validation::addresses;
+use crate::validation::field_ref::FieldRef;
+
+pub(crate) static KIND: Kind = Kind {
+    name_rule,
+    defaults,
+    validate: validation::validate,
+    warnings: |service, _| {
+        warnings::of_spec(&FieldRef::of(service, "metadata"), &FieldRef::of(service, "spec"))
+    },
+    create: Create {
+        prepare: |service| drop_unused_traffic_policy(object::map_mut(service, "spec")),
+        ..Create::DEFAULT
+    },
+    update: Update {
+        prepare: prepare_update,
+        validate: validation::validate_update,
+        errors_first: true,
+        creates: true,
+        ..Update::DEFAULT
+    },
+    status: Status {
+        validate: |new, _| validation::validate_status(new),
+        warnings: addresses::load_balancer_warnings,
+        ..Status::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    storage: Storage {
+        complete: |service, family| add_ip_families(object::map_mut(service, "spec"), family),
+        ..Storage::DEFAULT
+    },
+    table: Table::of(table::COLUMNS),
+    ..Kind::new("", "services")
+};
 
 pub(crate) fn name_rule(name: &str) -> Vec<String> {
     match is_on(feature!(RelaxedServiceNameValidation)) {
@@ -21,7 +57,7 @@ pub(crate) fn name_rule(name: &str) -> Vec<String> {
     }
 }
 
-pub(crate) fn defaults(object: &mut Object) {
+fn defaults(object: &mut Object) {
     let spec = object::map_mut(object, "spec");
     object::default_text(spec, "sessionAffinity", "None");
     object::default_text(spec, "type", "ClusterIP");
@@ -97,14 +133,14 @@ fn ports_mut(spec: &mut Object) -> impl Iterator<Item = &mut Object> {
 }
 
 /// An invalid policy stays, for validation to refuse it.
-pub(crate) fn drop_unused_traffic_policy(spec: &mut Object) {
+fn drop_unused_traffic_policy(spec: &mut Object) {
     let is_valid = matches!(object::text(spec, "internalTrafficPolicy"), "Cluster" | "Local");
     if is_valid && !has_cluster_ip(spec) {
         spec.remove("internalTrafficPolicy");
     }
 }
 
-pub(crate) fn prepare_update(new: &mut Object, old: &Object) {
+fn prepare_update(new: &mut Object, old: &Object) {
     let empty = Object::new();
     let (spec, before) = (object::map_mut(new, "spec"), object::map(old, "spec").unwrap_or(&empty));
     keep_allocated_values(spec, before);
@@ -188,7 +224,7 @@ fn drop_type_dependent_fields(spec: &mut Object, before: &Object) {
 }
 
 /// Adds the dual-stack fields to a Service that predates them.
-pub(crate) fn add_ip_families(spec: &mut Object, primary_family: &'static str) {
+fn add_ip_families(spec: &mut Object, primary_family: &'static str) {
     if object::text(spec, "type") == "ExternalName" {
         spec.remove("internalTrafficPolicy");
         return;

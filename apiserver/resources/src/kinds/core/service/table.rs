@@ -5,8 +5,20 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use crate::table::cells::{joined, load_balancer_addresses, text};
+use crate::table::{AGE, Cell, Column, NAME};
 
-pub(crate) fn service_address(object: &Object) -> Value {
+#[rustfmt::skip]
+pub(super) const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Type", Cell::Text(&["spec", "type"], "")).like("io.k8s.api.core.v1.ServiceSpec", "type"),
+    Column::string("Cluster-IP", Cell::Computed(service_address)).like("io.k8s.api.core.v1.ServiceSpec", "clusterIP"),
+    Column::string("External-IP", Cell::Computed(service_external_address)).like("io.k8s.api.core.v1.ServiceSpec", "externalIPs"),
+    Column::string("Port(s)", Cell::Computed(service_ports)).like("io.k8s.api.core.v1.ServiceSpec", "ports"),
+    AGE,
+    Column::string("Selector", Cell::Selector(&["spec", "selector"], "<none>")).wide().like("io.k8s.api.core.v1.ServiceSpec", "selector"),
+];
+
+fn service_address(object: &Object) -> Value {
     let first = object::list_at(object, &["spec", "clusterIPs"]).first().and_then(Value::as_str);
     match first.unwrap_or_else(|| object::text_at(object, &["spec", "clusterIP"])) {
         "" => "<none>".into(),
@@ -14,7 +26,7 @@ pub(crate) fn service_address(object: &Object) -> Value {
     }
 }
 
-pub(crate) fn service_external_address(object: &Object) -> Value {
+fn service_external_address(object: &Object) -> Value {
     let own = object::list_at(object, &["spec", "externalIPs"]);
     match object::text_at(object, &["spec", "type"]) {
         "ExternalName" => object::text_at(object, &["spec", "externalName"]).into(),
@@ -29,7 +41,7 @@ pub(crate) fn service_external_address(object: &Object) -> Value {
     }
 }
 
-pub(crate) fn service_ports(object: &Object) -> Value {
+fn service_ports(object: &Object) -> Value {
     let texts = object::list_at(object, &["spec", "ports"]).iter().map(|port| {
         let number = |name: &str| port.get(name).and_then(Value::as_i64).unwrap_or(0);
         let protocol = text(port, "protocol");

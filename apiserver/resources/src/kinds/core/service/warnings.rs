@@ -4,7 +4,7 @@ use crate::changes;
 use crate::validation::addresses;
 use crate::validation::field_ref::FieldRef;
 
-pub(crate) fn of_spec(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
+pub(super) fn of_spec(metadata: &FieldRef<'_>, spec: &FieldRef<'_>) -> Vec<String> {
     let mut warnings = Vec::new();
     let mut warn = |text: &str| warnings.push(text.to_owned());
     let (kind, outside) = (spec.child("type").text(), spec.child("externalIPs"));

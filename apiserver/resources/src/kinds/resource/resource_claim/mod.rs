@@ -8,13 +8,43 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use super::default_devices;
 use super::validation::{claim_spec, spec_change};
+use super::{admin_access, default_devices, label_of_requests, v1beta1};
 use crate::changes;
 use crate::defaulting::each;
+use crate::kind::{Create, Delete, Kind, Protected, RequiredLabel, Status, Storage, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 
-pub(crate) fn defaults(claim: &mut Object) {
+pub(crate) static KIND: Kind = Kind {
+    defaults,
+    create: Create {
+        validate: validate_new,
+        namespace_label: |claim| label_of_requests(claim, &["spec"]),
+        ..Create::DEFAULT
+    },
+    update: Update { validate: validate_update, ..Update::DEFAULT },
+    status: Status {
+        prepare: drop_deallocated_devices,
+        validate: status::validate,
+        namespace_label: label_of_allocation,
+        protected: Protected::UserMetadata,
+        ..Status::DEFAULT
+    },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    storage: Storage { convert: v1beta1::convert, ..Storage::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("resource.k8s.io", "resourceclaims")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("State", Cell::Computed(resource_claim_state)).about("A summary of the current state (allocated, pending, reserved, etc.)."),
+    AGE,
+];
+
+fn defaults(claim: &mut Object) {
     default_devices(object::map_mut(claim, "spec"));
     let allocated =
         claim.get_mut("status").and_then(|status| status.pointer_mut("/allocation/devices"));
@@ -26,7 +56,7 @@ pub(crate) fn defaults(claim: &mut Object) {
 }
 
 /// Drops the status of each device that an update deallocates, so that a scheduler need not know about it.
-pub(crate) fn drop_deallocated_devices(new: &mut Object, old: &Object) {
+fn drop_deallocated_devices(new: &mut Object, old: &Object) {
     const RESULTS: [&str; 4] = ["status", "allocation", "devices", "results"];
     let id =
         |device: &Value| ["driver", "pool", "device", "shareID"].map(|field| device[field].clone());
@@ -41,6 +71,16 @@ pub(crate) fn drop_deallocated_devices(new: &mut Object, old: &Object) {
     {
         devices.retain(|device| !deallocated.contains(&id(device)));
     }
+}
+
+/// The label that a status write needs if it is the first to allocate admin access.
+fn label_of_allocation(new: &Object, old: &Object) -> Option<RequiredLabel> {
+    let granted = |claim: &Object| {
+        let results = object::list_at(claim, &["status", "allocation", "devices", "results"]);
+        results.iter().position(|result| result["adminAccess"] == Value::Bool(true))
+    };
+    let (Some(index), None) = (granted(new), granted(old)) else { return None };
+    Some(admin_access(format!("status.allocation.devices.results[{index}].adminAccess")))
 }
 
 pub fn validate_new(object: &Object) -> Errors {
@@ -59,7 +99,7 @@ pub fn validate_update(new: &Object, old: &Object) -> Errors {
 }
 
 /// The state of a ResourceClaim, such as `allocated,reserved`.
-pub(crate) fn resource_claim_state(object: &Object) -> Value {
+fn resource_claim_state(object: &Object) -> Value {
     let deleted = object::is_being_deleted(object);
     let allocated = object::at(object, &["status", "allocation"]).is_some_and(|one| !one.is_null());
     let reserved = !object::list_at(object, &["status", "reservedFor"]).is_empty();

@@ -9,11 +9,35 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
 
+use super::v1beta1;
 use crate::defaulting::each;
+use crate::kind::{Create, Delete, Generation, Increment, Kind, Storage, Update};
+use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::FieldRef;
 
+pub(crate) static KIND: Kind = Kind {
+    generation: Generation { increment: Increment::BeforePrepare, ..Generation::OF_SPEC },
+    defaults,
+    warnings: |slice, _| driver_warnings(&FieldRef::of(slice, "spec").child("driver")),
+    create: Create { validate: validation::validate_new, ..Create::DEFAULT },
+    update: Update { validate: validation::validate_update, ..Update::DEFAULT },
+    delete: Delete { returns_object: true, ..Delete::DEFAULT },
+    storage: Storage { convert: v1beta1::convert, ..Storage::DEFAULT },
+    table: Table::of(COLUMNS),
+    ..Kind::new("resource.k8s.io", "resourceslices")
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column] = &[
+    NAME,
+    Column::string("Node", Cell::Text(&["spec", "nodeName"], "")).like("io.k8s.api.resource.v1.ResourceSliceSpec", "nodeName"),
+    Column::string("Driver", Cell::Text(&["spec", "driver"], "")).like("io.k8s.api.resource.v1.ResourceSliceSpec", "driver"),
+    Column::string("Pool", Cell::Text(&["spec", "pool", "name"], "")).like("io.k8s.api.resource.v1.ResourcePool", "name"),
+    AGE,
+];
+
 /// A device taint without `timeAdded` gets the current time.
-pub(crate) fn defaults(slice: &mut Object) {
+fn defaults(slice: &mut Object) {
     let seconds =
         SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs() as i64);
     let now = Timestamp { seconds, nanos: 0 }.format(Precision::Seconds);
@@ -22,7 +46,7 @@ pub(crate) fn defaults(slice: &mut Object) {
     });
 }
 
-pub(crate) fn driver_warnings(name: &FieldRef<'_>) -> Vec<String> {
+fn driver_warnings(name: &FieldRef<'_>) -> Vec<String> {
     if !name.text().chars().any(char::is_uppercase) {
         return Vec::new();
     }

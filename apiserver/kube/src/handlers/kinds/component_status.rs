@@ -13,8 +13,7 @@ use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client::{Bounds, Route, TlsOptions};
 
-use super::ResourceRequest;
-use super::health;
+use crate::handlers::{ResourceRequest, health};
 use crate::reader::ObjectReader;
 use crate::reader::selection::Selection;
 use crate::response::shape::IncludeObject;
@@ -91,11 +90,6 @@ fn status(name: &str, health: &Health) -> Object {
 }
 
 impl ResourceRequest<'_> {
-    pub(super) fn is_components(&self) -> bool {
-        let row = &self.target.entry.resource;
-        row.group.is_empty() && row.plural == "componentstatuses"
-    }
-
     /// The status of one component, or of all that are selected.
     pub(super) async fn components(&self) -> Result<HttpResponse, ApiError> {
         let options = ListOptions::read(&self.call.query, false)?;

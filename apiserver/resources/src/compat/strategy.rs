@@ -1,4 +1,4 @@
-//! The hooks and flags in which resources differ.
+//! The released description of a kind, which is derived from its `Kind`.
 
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::names;
@@ -6,21 +6,15 @@ use mainstay_machinery::names::NameRule;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
-pub(crate) type Change = fn(&mut Object);
-
-/// Takes the new object and the stored one.
-pub(crate) type ChangeFrom = fn(&mut Object, &Object);
-
-/// Takes the subresource name, the new object and the stored one.
-pub(crate) type ChangePart = fn(&str, &mut Object, &Object);
-
-pub(crate) type Check = fn(&Object) -> Vec<FieldError>;
-
-/// Takes the new object and the stored one.
-pub(crate) type CheckChange = fn(&Object, &Object) -> Vec<FieldError>;
+use crate::Features;
+use crate::kind::{Change, ChangeFrom, Check, CheckChange, Increment, Kind};
+use crate::kinds::core::{namespace, pod};
 
 /// Takes the subresource name, the new object and the stored one.
-pub(crate) type CheckPart = fn(&str, &Object, &Object) -> Vec<FieldError>;
+type ChangePart = fn(&str, &mut Object, &Object);
+
+/// Takes the subresource name, the new object and the stored one.
+type CheckPart = fn(&str, &Object, &Object) -> Vec<FieldError>;
 
 /// How one resource differs from the generic create, update and delete logic.
 #[derive(Clone)]
@@ -85,9 +79,9 @@ pub struct Strategy {
     pub expires: bool,
 }
 
-impl Default for crate::Strategy {
-    fn default() -> crate::Strategy {
-        crate::Strategy {
+impl Default for Strategy {
+    fn default() -> Strategy {
+        Strategy {
             defaults: |_| {},
             prepare_create: |_| {},
             prepare_update: |_, _| {},
@@ -121,7 +115,7 @@ impl Default for crate::Strategy {
     }
 }
 
-impl crate::Strategy {
+impl Strategy {
     /// Whether writes to this subresource can take the heartbeat fast path.
     pub fn has_heartbeats(&self, subresource: &str) -> bool {
         match subresource {
@@ -130,4 +124,56 @@ impl crate::Strategy {
             _ => false,
         }
     }
+}
+
+impl From<&Kind> for Strategy {
+    fn from(kind: &Kind) -> Strategy {
+        let generation = kind.generation.with(&Features::of_caller().gates);
+        let counts = generation.increment != Increment::Never;
+        let mut strategy = Strategy {
+            defaults: kind.defaults,
+            prepare_create: kind.create.prepare,
+            prepare_update: kind.update.prepare,
+            prepare_status_update: kind.status.prepare,
+            create_on_update: kind.update.creates,
+            unconditional_update: !kind.update.needs_version,
+            generation: counts || generation.starts_at_one,
+            generation_begins_unset: counts && !generation.starts_at_one,
+            generation_is_fixed: !counts && generation.starts_at_one,
+            generation_counts: kind.generation.metadata,
+            returns_deleted: kind.delete.returns_object,
+            orphans_by_default: kind.delete.orphans,
+            first_update_writes: kind.update.first_writes,
+            keeps_status_on_create: kind.create.keeps_status,
+            grace_seconds: kind.delete.grace_seconds,
+            renewed: kind.heartbeat.renewed,
+            renewed_conditions: kind.heartbeat.conditions,
+            repeated: kind.heartbeat.repeated,
+            expires: kind.storage.expires,
+            ..Strategy::default()
+        };
+        if (kind.group, kind.plural) == ("", "pods") {
+            strategy.prepare_subresource = pod::prepare_subresource;
+        }
+        set_validators(kind, &mut strategy);
+        strategy
+    }
+}
+
+pub(super) fn set_validators(kind: &Kind, strategy: &mut Strategy) {
+    strategy.name_rule = kind.name_rule;
+    strategy.metadata_rules = kind.metadata_rules;
+    strategy.validate = kind.validate;
+    strategy.validate_new = kind.create.validate;
+    strategy.validate_update = kind.update.validate;
+    strategy.validate_status_update = kind.status.validate;
+    strategy.checks_change_last = !kind.update.errors_first;
+    strategy.validate_subresource = match (kind.group, kind.plural) {
+        ("", "pods") => |name, new, old| {
+            let own = pod::KIND.subresource(name);
+            own.map_or_else(Vec::new, |own| (own.validate)(new, old))
+        },
+        ("", "namespaces") => |_, new, _| namespace::validate_finalize(new),
+        _ => strategy.validate_subresource,
+    };
 }
