@@ -37,6 +37,8 @@ pub(crate) const DEVICE_SHORT_CIRCUITS: Change = Change::since(35);
 pub(crate) const POD_LEVEL_RESIZE: Change = Change::since(35);
 /// Tolerations know the operators `Lt` and `Gt`, at least to refuse them.
 pub(crate) const TOLERATION_COMPARISONS: Change = Change::since(35);
+/// A write to a ServiceCIDR's status does not own what it cannot change.
+pub(crate) const CIDR_STATUS_OWNERSHIP: Change = Change::since(35);
 /// Tables show a node's architecture, and that a Job has met its success criteria.
 pub(crate) const TABLE_DETAILS: Change = Change::since(35);
 

@@ -59,6 +59,8 @@ pub struct Kind {
     pub storage: Storage,
     /// The field selectors whose value is not simply the text at their path.
     pub derived_fields: &'static [(&'static str, Derive)],
+    /// The error for a field that is not one of its own field selectors, given the API version.
+    pub unknown_field: fn(&str, &str) -> String,
     pub table: Table,
     /// Annotations that kube-apiserver converts to internal fields, so that partial metadata omits them.
     pub internal_annotations: &'static [&'static str],
@@ -232,6 +234,7 @@ impl Kind {
             heartbeat: Heartbeat::DEFAULT,
             storage: Storage::DEFAULT,
             derived_fields: &[],
+            unknown_field: |field, _| format!("field label not supported: {field}"),
             table: Table::DEFAULT,
             internal_annotations: &[],
             deprecation: None,

@@ -14,6 +14,8 @@ pub mod fields;
 #[doc(hidden)]
 pub mod finalizers;
 pub mod flow_control_defaults;
+#[cfg(test)]
+mod generic_code_tests;
 mod images;
 pub mod immutable;
 #[doc(hidden)]

@@ -29,12 +29,11 @@ fn with_request<T>(
     work: impl FnOnce(&Request<'_>) -> T,
 ) -> T {
     let entry = &target.entry;
-    let filter = (entry.kind.field_filter)(&target.subresource).unwrap_or_else(|| {
-        match target.subresource.as_str() {
-            "status" => crate::metadata::status::field_filter(entry),
-            "" if entry.has_subresource("status") => &NO_STATUS,
-            _ => &EVERYTHING,
-        }
+    let of_kind = entry.features.apply_to(|| (entry.kind.field_filter)(&target.subresource));
+    let filter = of_kind.unwrap_or_else(|| match target.subresource.as_str() {
+        "status" => crate::metadata::status::field_filter(entry),
+        "" if entry.has_subresource("status") => &NO_STATUS,
+        _ => &EVERYTHING,
     });
     let now = context.now.seconds();
     work(&Request {

@@ -5,7 +5,6 @@ use std::sync::LazyLock;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
-use mainstay_machinery::release::Release;
 use mainstay_resources::kind::Protected;
 
 use crate::catalog::Entry;
@@ -41,11 +40,6 @@ pub(crate) fn field_filter(entry: &Entry) -> &'static FieldFilter {
         ]
     });
     let [no_spec, nor_labels, nor_owners, nor_metadata] = &*FILTERS;
-    // Before 1.35, a write to a ServiceCIDR's status also owns what it cannot change.
-    if entry.features.gates.release() < Release::new(35) && entry.resource.kind == "ServiceCIDR" {
-        static EVERYTHING: FieldFilter = FieldFilter::All;
-        return &EVERYTHING;
-    }
     match entry.kind.status.protected {
         Protected::Nothing => no_spec,
         Protected::Labels => nor_labels,

@@ -48,19 +48,12 @@ impl Selection {
             if everywhere || known.contains(field) {
                 continue;
             }
-            let text = match (row.group.as_str(), known.is_empty()) {
-                (_, true) if !is_custom => format!(
+            let text = match known.is_empty() && !is_custom {
+                true => format!(
                     "{} is not a known field selector: only \"metadata.name\", \"metadata.namespace\"",
                     quoted(field)
                 ),
-                ("batch", _) => {
-                    format!("field label {} not supported for {}", quoted(field), row.kind)
-                }
-                ("resource.k8s.io", _) => format!(
-                    "field label not supported for {}, Kind={}: {field}",
-                    target.entry.api_version, row.kind
-                ),
-                _ => format!("field label not supported: {field}"),
+                false => (target.entry.kind.unknown_field)(field, &target.entry.api_version),
             };
             return Err(ApiError::bad_request(text));
         }

@@ -1,9 +1,11 @@
 //! ServiceCIDRs.
 
 use mainstay_machinery::object::Object;
+use mainstay_machinery::patch::apply::FieldFilter;
 use mainstay_machinery::status::FieldError;
 
 use super::family;
+use crate::changes;
 use crate::kind::{Create, Kind, Protected, Status, Update};
 use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
@@ -13,6 +15,7 @@ pub(crate) static KIND: Kind = Kind {
     create: Create { validate: validate_new, ..Create::DEFAULT },
     update: Update { validate: validate_update, ..Update::DEFAULT },
     status: Status { protected: Protected::UserMetadata, ..Status::DEFAULT },
+    field_filter,
     table: Table::of(COLUMNS),
     ..Kind::new("networking.k8s.io", "servicecidrs")
 };
@@ -23,6 +26,11 @@ const COLUMNS: &[Column] = &[
     Column::string("CIDRs", Cell::List(&["spec", "cidrs"], "")).like("io.k8s.api.networking.v1.ServiceCIDRSpec", "cidrs"),
     AGE,
 ];
+
+fn field_filter(subresource: &str) -> Option<&'static FieldFilter> {
+    static EVERYTHING: FieldFilter = FieldFilter::All;
+    (subresource == "status" && !changes::CIDR_STATUS_OWNERSHIP.applies()).then_some(&EVERYTHING)
+}
 
 pub fn validate_new(object: &Object) -> Errors {
     let mut errors = Errors::new();

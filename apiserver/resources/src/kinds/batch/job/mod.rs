@@ -7,6 +7,7 @@ pub(crate) mod validation;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::status::quoted;
 
 use super::job_spec;
 use super::job_spec::default_failure_policy;
@@ -38,6 +39,7 @@ pub(crate) static KIND: Kind = Kind {
     derived_fields: &[("status.successful", |job| {
         object::integer_at(job, &["status", "succeeded"]).to_string()
     })],
+    unknown_field: |field, _| format!("field label {} not supported for Job", quoted(field)),
     table: Table::of(table::COLUMNS),
     ..Kind::new("batch", "jobs")
 };

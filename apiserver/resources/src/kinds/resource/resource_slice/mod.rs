@@ -23,6 +23,9 @@ pub(crate) static KIND: Kind = Kind {
     update: Update { validate: validation::validate_update, ..Update::DEFAULT },
     delete: Delete { returns_object: true, ..Delete::DEFAULT },
     storage: Storage { convert: v1beta1::convert, ..Storage::DEFAULT },
+    unknown_field: |field, api_version| {
+        format!("field label not supported for {api_version}, Kind=ResourceSlice: {field}")
+    },
     table: Table::of(COLUMNS),
     ..Kind::new("resource.k8s.io", "resourceslices")
 };
