@@ -33,9 +33,13 @@ impl UnixSocket {
     /// A bound socket that is not listening yet looks stale. So Mainstay processes lock the
     /// directory, and other programs get a grace period.
     pub fn bind(path: &Path, mode: u32) -> io::Result<UnixSocket> {
+        UnixSocket::bind_after(path, mode, || thread::sleep(BIND_GRACE))
+    }
+
+    fn bind_after(path: &Path, mode: u32, grace: impl FnOnce()) -> io::Result<UnixSocket> {
         let _lock = lock_folder(path)?;
         if check_free(path)? == Found::Stale {
-            thread::sleep(BIND_GRACE);
+            grace();
             if check_free(path)? == Found::Stale {
                 fs::remove_file(path)?;
             }
@@ -150,14 +154,9 @@ mod tests {
         let others = Socket::new(Domain::UNIX, Type::STREAM, None).expect("a socket");
         others.bind(&SockAddr::unix(&path).expect("an address")).expect("it is free");
         assert_eq!(check_free(&path).expect("as if it were left"), Found::Stale);
-        let listening = thread::spawn(move || {
-            thread::sleep(BIND_GRACE / 5);
-            others.listen(BACKLOG).expect("bound");
-            others
-        });
-        let refused = UnixSocket::bind(&path, 0o600).expect_err("it is another's");
+        let listen = || others.listen(BACKLOG).expect("bound");
+        let refused = UnixSocket::bind_after(&path, 0o600, listen).expect_err("it is another's");
         assert_eq!(refused.kind(), io::ErrorKind::AddrInUse);
-        drop(listening.join());
         fs::remove_file(&path).expect("it was left alone");
 
         // Another Mainstay process that is creating a socket in the same directory.
