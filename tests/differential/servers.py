@@ -1,5 +1,6 @@
 """Starts the two servers on loopback and sends requests to them."""
 
+import atexit
 import collections
 import contextlib
 import json
@@ -133,9 +134,12 @@ class Server(Client):
 
 
 def free_port():
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return listener.getsockname()[1]
+    """A port that stays reserved: the kernel gives it to nobody else, while a server can still listen on it."""
+    reservation = socket.socket()
+    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    reservation.bind(("127.0.0.1", 0))
+    atexit.register(reservation.close)
+    return reservation.getsockname()[1]
 
 
 def spawn(stack, directory, name, command):

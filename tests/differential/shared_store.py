@@ -71,7 +71,7 @@ def start(stack, directory, mainstay, kube_apiserver):
 
 def retry(attempt):
     """Repeats until `attempt` reports no problem, because caches and controllers take a moment."""
-    deadline = time.monotonic() + 5
+    deadline = time.monotonic() + 30
     while (problem := attempt()) and time.monotonic() < deadline:
         time.sleep(0.1)
     return problem

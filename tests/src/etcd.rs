@@ -1,12 +1,13 @@
 //! A real `etcd` process for a test, when this machine has one.
 
 use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use crate::cluster::free_port;
 use crate::tls::{Authority, Identity};
 
 /// How long a start may take on a busy machine.
@@ -135,10 +136,4 @@ fn is_healthy(address: &str) -> bool {
         Ok(response)
     };
     request().is_ok_and(|response| response.contains(r#""health":"true""#))
-}
-
-/// A port that nobody listened on a moment ago.
-fn free_port() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-    listener.local_addr().expect("bound").port()
 }

@@ -2,6 +2,8 @@
 
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
@@ -170,9 +172,15 @@ impl TestServer {
         &self.admin
     }
 
-    /// Grants `rules` to a user in a namespace, or cluster-wide if that is empty.
+    /// Grants `rules` to a user in a namespace, or cluster-wide if that is empty. Returns when the
+    /// authorizer has seen the grant.
     #[track_caller]
-    pub fn allow(&self, user: &str, namespace: &str, rules: Value) {
+    pub fn allow(&self, user: &str, namespace: &str, mut rules: Value) {
+        // A right that only this role has, to a resource that does not exist.
+        static GRANTS: AtomicUsize = AtomicUsize::new(0);
+        let marker = format!("grant{}", GRANTS.fetch_add(1, Ordering::Relaxed));
+        let rule = json!({"verbs": ["get"], "apiGroups": ["test"], "resources": [marker]});
+        rules.as_array_mut().expect("a list of rules").push(rule);
         let group = "/apis/rbac.authorization.k8s.io/v1";
         let (base, prefix) = match namespace {
             "" => (group.to_owned(), "Cluster"),
@@ -196,8 +204,15 @@ impl TestServer {
             &format!("{base}/{bindings}"),
             json!({"metadata": metadata, "roleRef": reference, "subjects": [subject]}),
         );
-        // Each core's informer updates asynchronously.
-        std::thread::sleep(std::time::Duration::from_millis(300));
+        let attributes =
+            json!({"namespace": namespace, "verb": "get", "group": "test", "resource": marker});
+        let review = json!({"spec": {"user": user, "resourceAttributes": attributes}});
+        let reviews = "/apis/authorization.k8s.io/v1/subjectaccessreviews";
+        let deadline = Instant::now() + Duration::from_secs(60);
+        while self.create(reviews, review.clone())["status"]["allowed"] != true {
+            assert!(Instant::now() < deadline, "the role of {user} has no effect");
+            std::thread::sleep(Duration::from_millis(10));
+        }
     }
 }
 

@@ -1,18 +1,23 @@
 //! A real `mainstay` process for a test: built once, started on a free port with a data directory
 //! of its own, killed at the end.
 
-use std::io::{BufRead, BufReader, Read};
+use std::fs::File;
+use std::io::{BufRead, BufReader};
+use std::os::unix::fs::FileExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, mpsc};
+use std::sync::{OnceLock, mpsc};
 use std::time::{Duration, Instant};
 
 /// How long a start may take on a busy machine.
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout of a stop: the server's grace period and a margin.
 const STOP_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// How long a line may take to reach the log on a busy machine.
+const LOG_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The line that announces readiness.
 const READY: &str = "ready to serve client requests";
@@ -140,7 +145,8 @@ pub struct Mainstay {
     pub etcd: String,
     /// Its standard output until it was ready.
     pub banner: String,
-    stderr: Arc<Mutex<String>>,
+    /// A file without a name. Unlike a pipe with a reader thread, it never lags behind the server.
+    stderr: File,
 }
 
 impl Mainstay {
@@ -178,22 +184,17 @@ impl Mainstay {
     /// Starts any server command line and waits until it is ready.
     pub fn spawn(mut command: Command) -> Mainstay {
         add_runtime_flags(&mut command);
+        let directory = Directory::new();
+        let stderr =
+            File::options().read(true).append(true).create(true).open(directory.0.join("log"));
+        let stderr = stderr.expect("a temporary file can be made");
+        drop(directory);
         let mut child = command
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
-            .stderr(Stdio::piped())
+            .stderr(stderr.try_clone().expect("a descriptor"))
             .spawn()
             .expect("the binary starts");
-        let stderr = Arc::new(Mutex::new(String::new()));
-        let collected = stderr.clone();
-        let mut errors = child.stderr.take().expect("piped");
-        std::thread::spawn(move || {
-            let mut buffer = [0; 4096];
-            while let Ok(length @ 1..) = errors.read(&mut buffer) {
-                let text = String::from_utf8_lossy(&buffer[..length]);
-                collected.lock().expect("no panic while held").push_str(&text);
-            }
-        });
         let (lines, received) = mpsc::channel();
         let output = BufReader::new(child.stdout.take().expect("piped"));
         std::thread::spawn(move || {
@@ -220,9 +221,23 @@ impl Mainstay {
         server
     }
 
-    /// Its standard error so far.
+    /// Its standard error so far, which has everything from before the banner. Later lines are
+    /// written by a thread of their own, so use [`wait_for_log`](Self::wait_for_log) for them.
     pub fn stderr(&self) -> String {
-        self.stderr.lock().expect("no panic while held").clone()
+        let mut bytes = vec![0; self.stderr.metadata().expect("an open file").len() as usize];
+        self.stderr.read_exact_at(&mut bytes, 0).expect("it only grows");
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
+    /// Waits until its standard error contains `text`.
+    #[doc(hidden)]
+    #[track_caller]
+    pub fn wait_for_log(&self, text: &str) {
+        let deadline = Instant::now() + LOG_TIMEOUT;
+        while !self.stderr().contains(text) {
+            assert!(Instant::now() < deadline, "{text:?} is not logged");
+            std::thread::sleep(Duration::from_millis(10));
+        }
     }
 
     /// Its process id.

@@ -221,7 +221,7 @@ mod tests {
         let dialed = std::net::TcpStream::connect(&proxy.addresses()[1]).expect("it listens");
         let (accepted, _) = listener.accept().expect("joined");
         for stream in [&dialed, &accepted] {
-            stream.set_read_timeout(Some(Duration::from_millis(200))).expect("a socket");
+            stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a socket");
         }
         [dialed, accepted]
     }
@@ -240,7 +240,9 @@ mod tests {
         assert!(arrives(&mut zero, &mut one) && arrives(&mut one, &mut zero));
 
         proxy.change(|links| links.cut(0, 1));
+        one.set_read_timeout(Some(Duration::from_millis(200))).expect("a socket");
         assert!(!arrives(&mut zero, &mut one), "cut");
+        one.set_read_timeout(Some(Duration::from_secs(20))).expect("a socket");
         assert!(arrives(&mut one, &mut zero), "the other way is whole");
         proxy.change(Links::heal);
         one.read_exact(&mut [0]).expect("late, but it arrives");

@@ -2,7 +2,7 @@
 
 use std::fs::OpenOptions;
 use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{SocketAddr, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -220,7 +220,11 @@ pub fn free_port() -> u16 {
     for _ in 0..COUNT {
         let offset = NEXT.fetch_add(1, Ordering::Relaxed);
         let port = FIRST + start.wrapping_add(offset) % COUNT;
-        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
+        // The probe does not listen. A child that another test is just starting holds a copy of it
+        // until it calls exec, and a listener would keep the port taken for that long.
+        let probe = tokio::net::TcpSocket::new_v4().expect("a socket");
+        probe.set_reuseaddr(true).expect("a socket");
+        if probe.bind(SocketAddr::from(([127, 0, 0, 1], port))).is_ok() {
             return port;
         }
     }

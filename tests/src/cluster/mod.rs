@@ -32,6 +32,8 @@ const HEALTH_TIMEOUT: Duration = Duration::from_secs(60);
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// The timeout of one call to one member.
 const CALL_TIMEOUT: Duration = Duration::from_secs(3);
+/// The timeout of a call that must get a response.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The timeout for replicas to converge.
 const EQUAL_TIMEOUT: Duration = Duration::from_secs(30);
 /// The polling interval.
@@ -263,11 +265,21 @@ impl Cluster {
         path: &str,
         request: &Q,
     ) -> Option<Result<A, Failure>> {
+        self.ask_within(CALL_TIMEOUT, member, path, request)
+    }
+
+    fn ask_within<Q: Message, A: Message + Default>(
+        &self,
+        timeout: Duration,
+        member: usize,
+        path: &str,
+        request: &Q,
+    ) -> Option<Result<A, Failure>> {
         let response = async {
             let client = Client::try_connect(self.client(member)).await?;
             client.try_unary(path, request).await
         };
-        block_on(async { tokio::time::timeout(CALL_TIMEOUT, response).await.ok()? })
+        block_on(async { tokio::time::timeout(timeout, response).await.ok()? })
     }
 
     pub fn status(&self, member: usize) -> Option<StatusResponse> {
@@ -342,20 +354,32 @@ impl Cluster {
         self.add(via, true, Some(format!("127.0.0.1:{}", free_port())))
     }
 
+    /// Adds a member that does not run until [`join_member`](Self::join_member).
+    #[doc(hidden)]
+    pub fn add_stopped_member(&mut self, via: usize) -> usize {
+        self.register(via, false)
+    }
+
     fn add(&mut self, via: usize, is_learner: bool, kubernetes: Option<String>) -> usize {
+        let number = self.register(via, is_learner);
+        self.members[number].kubernetes = kubernetes;
+        self.join_member(number);
+        number
+    }
+
+    fn register(&mut self, via: usize, is_learner: bool) -> usize {
         let number = self.size();
         assert!(number < MEMBERS_MAX);
         let addresses = self.network.grow(number);
         let peer = format!("http://{}", addresses.peer_advertised);
         let request = MemberAddRequest { peer_urls: vec![peer], is_learner };
         let path = "/etcdserverpb.Cluster/MemberAdd";
-        let added: Option<Result<MemberAddResponse, Failure>> = self.ask(via, path, &request);
+        let added: Option<Result<MemberAddResponse, Failure>> =
+            self.ask_within(RESPONSE_TIMEOUT, via, path, &request);
         added.expect("a response").expect("a member is added");
         let data = self.directory.path().join(format!("m{number}"));
         let log = self.directory.path().join(format!("m{number}.log"));
         self.members.push(Member::new(number, addresses, data, log));
-        self.members[number].kubernetes = kubernetes;
-        self.launch(number, "existing");
         number
     }
 
@@ -377,7 +401,7 @@ impl Cluster {
                 let request = HashKvRequest { revision };
                 let path = "/etcdserverpb.Maintenance/HashKV";
                 let response: Option<Result<HashKvResponse, Failure>> =
-                    self.ask(member, path, &request);
+                    self.ask_within(RESPONSE_TIMEOUT, member, path, &request);
                 response.expect("a response").expect("a hash")
             })
             .collect();
