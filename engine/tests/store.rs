@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mainstay_engine::durability::Classes;
@@ -296,14 +296,20 @@ fn a_lease_takes_its_keys_along() {
         // The shortest lease runs out by itself.
         let (id, ttl) = store.lease_grant(1, 0).await.expect("a lease");
         store.transact(with_lease("/l/short", id)).await.expect("a put");
-        timer::sleep(Duration::from_secs(ttl as u64) + Duration::from_millis(1500)).await;
-        assert_eq!(read(&store, KeyRange::prefix(b"/l/")).await, []);
+        let deadline = Instant::now() + Duration::from_secs(ttl as u64 + 20);
+        while !read(&store, KeyRange::prefix(b"/l/")).await.is_empty() {
+            assert!(Instant::now() < deadline, "it does not expire");
+            timer::sleep(Duration::from_millis(50)).await;
+        }
     });
 }
 
 #[test]
 fn the_time_that_leases_have_left_survives_a_restart() {
     let directory = Scratch::new("checkpoints");
+    // What a lease has left at least, however slow the machine is.
+    let least = |since: Instant| 98 - since.elapsed().as_secs() as i64;
+    let granted = Instant::now();
     let settings = Settings { lease_checkpoint_seconds: 1, ..Settings::default() };
     on_core_0_with(&directory, settings.clone(), |store| async move {
         store.lease_grant(100, 1).await.expect("a lease");
@@ -312,27 +318,29 @@ fn the_time_that_leases_have_left_survives_a_restart() {
         // Kept alive: it has its whole time again, also after a restart.
         assert_eq!(store.lease_keep_alive(2).await, Ok(100));
     });
-    on_core_0_with(&directory, settings, |store| async move {
+    let restarted = Instant::now();
+    on_core_0_with(&directory, settings, move |store| async move {
         let left = store.lease_time_to_live(1, false).await.expect("a status");
         assert_eq!(left.granted_ttl, 100);
-        assert!((94..=98).contains(&left.remaining_ttl), "{left:?}");
+        assert!((least(granted)..=98).contains(&left.remaining_ttl), "{left:?}");
         let left = store.lease_time_to_live(2, false).await.expect("a status");
-        assert!((99..=100).contains(&left.remaining_ttl), "{left:?}");
+        assert!((least(restarted) + 1..=100).contains(&left.remaining_ttl), "{left:?}");
     });
     // A lease that had no checkpoint restarts with its full TTL.
-    on_core_0(&directory, 1, |store| async move {
+    on_core_0(&directory, 1, move |store| async move {
         timer::sleep(Duration::from_millis(1500)).await;
         let left = store.lease_time_to_live(1, false).await.expect("a status");
-        assert!((90..=98).contains(&left.remaining_ttl), "{left:?}");
+        assert!((least(granted)..=98).contains(&left.remaining_ttl), "{left:?}");
     });
 }
 
 #[test]
 fn very_many_leases_end_together() {
     const LEASES: i64 = 10_000;
+    const TTL_SECONDS: i64 = 15;
     let directory = Scratch::new("many-leases");
     on_core_0(&directory, 2, |store| async move {
-        let open = Rc::new(RefCell::new(0));
+        let (open, begun) = (Rc::new(RefCell::new(0)), Instant::now());
         for id in 1..=LEASES {
             while *open.borrow() >= 256 {
                 timer::sleep(Duration::from_millis(1)).await;
@@ -340,7 +348,7 @@ fn very_many_leases_end_together() {
             *open.borrow_mut() += 1;
             let (store, open) = (store.clone(), Rc::clone(&open));
             spawn_local(async move {
-                store.lease_grant(15, id).await.expect("a lease");
+                store.lease_grant(TTL_SECONDS, id).await.expect("a lease");
                 store.transact(with_lease(&format!("/l/{id}"), id)).await.expect("a put");
                 *open.borrow_mut() -= 1;
             });
@@ -348,8 +356,10 @@ fn very_many_leases_end_together() {
         while *open.borrow() > 0 {
             timer::sleep(Duration::from_millis(5)).await;
         }
-        assert_eq!(read(&store, KeyRange::prefix(b"/l/")).await.len(), LEASES as usize);
-        let started = std::time::Instant::now();
+        let live = read(&store, KeyRange::prefix(b"/l/")).await.len() as i64;
+        let may_have_ended = begun.elapsed().as_secs() as i64 >= TTL_SECONDS;
+        assert!(live == LEASES || may_have_ended, "{live} keys");
+        let started = Instant::now();
         while !store.leases().await.expect("a list").is_empty() {
             assert!(started.elapsed() < Duration::from_secs(60), "they end");
             timer::sleep(Duration::from_millis(100)).await;

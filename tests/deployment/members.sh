@@ -21,5 +21,7 @@ show admin get nodes
 show admin --server https://10.200.0.3:6443 --tls-server-name kubernetes.example.com get --raw /readyz
 # The first bed is also the switch, so only its address goes away.
 show on one ip address flush dev node0
-retry 60 admin create configmap survived --request-timeout=5s
+# A write that timed out may have been committed, so only one that can be repeated will do.
+survive() { admin create configmap survived --dry-run=client -o yaml | admin apply --request-timeout=5s -f -; }
+retry 60 survive
 show admin --server https://10.200.0.3:6443 get configmap survived

@@ -9,6 +9,7 @@ import os
 import queue
 import sys
 import threading
+import time
 import urllib.request
 
 from kubernetes import client, config, dynamic, watch
@@ -185,7 +186,12 @@ def custom_resources(api):
             break
     else:
         raise AssertionError("the definition was not established")
+    # Discovery follows the definition's status a moment later.
+    deadline = time.monotonic() + TIMEOUT_SECONDS
     cluster.resources.invalidate_cache()
+    while not cluster.resources.search(api_version="example.com/v1", kind="Snake"):
+        assert time.monotonic() < deadline, "the definition is not in discovery"
+        time.sleep(0.05)
     snakes = cluster.resources.get(api_version="example.com/v1", kind="Snake")
     monty = {
         "apiVersion": "example.com/v1", "kind": "Snake",

@@ -13,6 +13,15 @@ fn signal(server: &Server, name: &str) {
     assert!(Command::new("kill").args([name, &process]).status().unwrap().success());
 }
 
+fn has_served_puts(server: &Server) -> bool {
+    let mut stream = std::net::TcpStream::connect(server.endpoint().authority()).unwrap();
+    std::io::Write::write_all(&mut stream, b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
+    let page = std::io::read_to_string(stream).unwrap();
+    page.lines().any(|line| {
+        line.contains("mvcc_put_total ") && !line.starts_with('#') && !line.ends_with(" 0")
+    })
+}
+
 #[test]
 fn every_workload_runs_without_errors() {
     let Some(server) = etcd("test-workloads") else { return };
@@ -83,20 +92,22 @@ fn a_stall_of_the_server_is_charged_to_all_requests_that_were_due() {
     let json = files.path().join("figures.json");
     // Two clients only: without the correction just two requests would see the stall.
     let arguments = format!(
-        "etcd --endpoints {endpoint} --clients 2 --rate 200 --duration 2s --allow-errors --json {}",
+        "etcd --endpoints {endpoint} --clients 2 --rate 200 --duration 5s --allow-errors --json {}",
         json.display()
     );
     let output = std::thread::scope(|scope| {
         let running = scope.spawn(|| bench(&arguments));
-        std::thread::sleep(Duration::from_millis(700));
+        while !has_served_puts(&server) && !running.is_finished() {
+            std::thread::sleep(Duration::from_millis(10));
+        }
         signal(&server, "-STOP");
-        std::thread::sleep(Duration::from_millis(600));
+        std::thread::sleep(Duration::from_millis(1200));
         signal(&server, "-CONT");
         running.join().unwrap()
     });
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
     let figures = read_json(&json);
-    // 600 ms of 2 s were stalled: the requests due in its first half waited for over 300 ms.
+    // 1.2 s of 5 s were stalled: the requests due in its first 0.9 s waited for over 300 ms.
     let curve = figures["curve"].as_array().unwrap();
     let slow =
         curve.iter().find(|point| point["latency_us"].as_f64().unwrap() > 300_000.0).unwrap();
@@ -114,7 +125,7 @@ fn a_comparison_writes_its_report_and_leaves_nothing_behind() {
     let (report, json) = (files.path().join("report.html"), files.path().join("report.json"));
     let output = bench(&format!(
         "compare --peer one=etcd:etcd --peer two=etcd:etcd --clients 1,8 --workloads put \
-         --duration 300ms --warmup 100ms --idle 100ms --rounds 1 --dir {} --output {} --json {} \
+         --duration 1s --warmup 100ms --idle 100ms --rounds 1 --dir {} --output {} --json {} \
          -- --key-space 100",
         data.display(),
         report.display(),
@@ -145,7 +156,7 @@ fn clusters_are_compared_by_the_sum_of_their_members() {
     let data = files.path().join("data");
     let (report, json) = (files.path().join("report.html"), files.path().join("report.json"));
     let output = bench(&format!(
-        "compare --peer one=etcd:etcd --members 3 --clients 6 --workloads put --duration 500ms \
+        "compare --peer one=etcd:etcd --members 3 --clients 6 --workloads put --duration 2s \
          --warmup 200ms --idle 100ms --rounds 1 --dir {} --output {} --json {} -- --key-space 100",
         data.display(),
         report.display(),

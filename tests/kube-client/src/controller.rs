@@ -43,6 +43,8 @@ pub async fn reconciles(client: Client) {
 
     let greetings: Api<Greeting> = Api::default_namespaced(client.clone());
     let maps: Api<ConfigMap> = Api::default_namespaced(client.clone());
+    // Each of the server's cores learns of the definition on its own.
+    until("it is served", async || greetings.list(&Default::default()).await.is_ok()).await;
     let running = Controller::new(greetings.clone(), watcher::Config::default())
         .owns(maps.clone(), watcher::Config::default())
         .run(reconcile, |_, _, _| Action::requeue(std::time::Duration::from_secs(1)), client.into())

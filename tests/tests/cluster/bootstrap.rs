@@ -117,7 +117,7 @@ fn member_from_an_older_copy_catches_up_and_votes_again() {
     cluster.assert_replicas_equal(put(cluster.client(leader), "a", "new"));
     if cluster.leader() == leader {
         // A new leader has no record of what the member had acknowledged.
-        assert!(cluster.log(member).contains("older copy"), "{}", cluster.log(member));
+        wait_for("it is logged", || cluster.log(member).contains("older copy"));
     }
     wait_for_voters(&cluster, 0..3, 3);
     cluster.kill(leader);

@@ -58,7 +58,7 @@ fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
     assert_eq!(http::get(cluster.client(0), "/livez").status, 200);
     assert!(kubernetes.get("/readyz").text().contains("[-]etcd failed"));
     assert_eq!(kubernetes.get("/livez/ping").status, 200);
-    assert!(cluster.log(0).contains("slow disk"), "{}", cluster.log(0));
+    wait_for("it is logged", || cluster.log(0).contains("slow disk"));
     let revision = put(cluster.client(2), "a", "during");
 
     drop(frozen);

@@ -46,6 +46,7 @@ fn learner_joins_is_promoted_leads_and_is_removed() {
     );
     wait_for("the promotion", || ctl.run_with(&["member", "promote", &own], "").success);
     fails(&ctl, &["member", "promote", &own], "can only promote a learner member");
+    support::wait_for_voters(&cluster, 0..4, 4);
     there.ok(&["put", "a", "2"]);
 
     let leader = cluster.leader();
@@ -57,8 +58,7 @@ fn learner_joins_is_promoted_leads_and_is_removed() {
     ctl.ok(&["member", "remove", &own]);
     wait_for("it stops", || !cluster.is_running(new));
     wait_for("another one leads", || {
-        let led = |status: mainstay_proto::maintenance::StatusResponse| status.leader != 0;
-        cluster.status(0).is_some_and(led)
+        cluster.status(0).is_some_and(|it| it.leader != 0 && format!("{:x}", it.leader) != own)
     });
     let list = ctl.ok(&["member", "list"]);
     assert!(list.lines().count() == 3 && !list.contains(&own), "{list}");
@@ -93,8 +93,9 @@ fn invalid_membership_changes_are_refused() {
 
 #[test]
 fn leaderless_member_reports_no_leader() {
-    let Some(mut cluster) = start("no leader") else { return };
-    Etcdctl::new(cluster.client(0)).ok(&["put", "a", "1"]);
+    let mut cluster = support::start(3);
+    // The follower that is left must have applied it.
+    cluster.assert_replicas_equal(support::put(cluster.client(0), "a", "1"));
     let (leader, followers) = cluster.roles();
     let left = followers[0];
     let address = cluster.client(left).to_owned();
@@ -178,10 +179,8 @@ fn single_member_grows_by_voters_and_shrinks_again() {
     }
     let mut cluster = support::start(1);
     support::put(cluster.client(0), "a", "1");
-    let second = cluster.add_member(0);
-    cluster.kill(second);
+    let second = cluster.add_stopped_member(0);
     wait_for("the quorum is lost", || cluster.status(0).is_some_and(|status| status.leader == 0));
-    let _absent = std::fs::remove_dir_all(cluster.data(second));
     cluster.join_member(second);
     support::wait_for_voters(&cluster, 0..2, 2);
     let third = cluster.add_member(second);

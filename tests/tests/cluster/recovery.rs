@@ -130,8 +130,7 @@ fn damaged_record_is_repaired_from_peers() {
                 found.is_ok_and(|found| found.kvs[0].value == marked(10).as_bytes())
             })
         });
-        let output = cluster.log(member);
-        assert!(output.contains("damaged"), "the operator is told: {output}");
+        wait_for("the operator is told", || cluster.log(member).contains("damaged"));
     }
     // The repair is durable: it survives a restart without an undamaged peer.
     cluster.assert_replicas_equal(revision);

@@ -167,7 +167,7 @@ fn a_quota_refuses_growth_and_nothing_else() {
         }
         assert_eq!(status(&client).await.errors, [""; 0]);
     });
-    assert!(server.stderr().contains("writes are accepted again"), "{}", server.stderr());
+    server.wait_for_log("writes are accepted again");
 }
 
 /// Locks and elections write keys, so the same restrictions apply.

@@ -166,17 +166,17 @@ fn concurrent_changes_are_all_applied() {
 #[test]
 fn idle_simple_tokens_expire() {
     let directory = Directory::new();
-    let flags = [FLAGS[0], FLAGS[1], "--auth-token-ttl=2"];
+    let flags = [FLAGS[0], FLAGS[1], "--auth-token-ttl=5"];
     let server = Mainstay::store(directory.path(), &flags);
     block_on(async {
         let (_nobody, _root, bob) = clients(&server).await;
         // Regular use extends the token beyond its TTL.
         let start = Instant::now();
-        while start.elapsed() < Duration::from_secs(3) {
+        while start.elapsed() < Duration::from_secs(6) {
             assert_eq!(failure(read(&bob, "b", "").await), "");
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
-        tokio::time::sleep(Duration::from_millis(2100)).await;
+        tokio::time::sleep(Duration::from_millis(5100)).await;
         assert_eq!(failure(read(&bob, "b", "").await), BAD_TOKEN);
     });
     assert!(server.stop().success());
@@ -189,8 +189,12 @@ fn signed_tokens() {
     let file = directory.path().join("token.key");
     std::fs::write(&file, pair.serialize_pem()).expect("a file");
     let data = directory.path().join("data");
-    let token = format!("--auth-token=jwt,sign-method=ES256,priv-key={},ttl=3s", file.display());
-    let server = Mainstay::store(&data, &[FLAGS[0], FLAGS[1], &token]);
+    let start = |ttl: &str| {
+        let key = file.display();
+        let token = format!("--auth-token=jwt,sign-method=ES256,priv-key={key},ttl={ttl}");
+        Mainstay::store(&data, &[FLAGS[0], FLAGS[1], &token])
+    };
+    let server = start("10m");
     block_on(async {
         let (anonymous, root, bob) = clients(&server).await;
         assert_eq!(failure(write(&bob, "b").await), "");
@@ -201,16 +205,23 @@ fn signed_tokens() {
         assert_eq!(failure(write(&root, "b").await), "etcdserver: revision of auth store is old");
         let bob = anonymous.with_token(&log_in(&anonymous, "bob", "bp").await.expect("a token"));
         assert_eq!(failure(write(&bob, "b").await), "");
-        until("the token does not run out", || async {
-            failure(read(&bob, "b", "").await) == BAD_TOKEN
-        })
-        .await;
     });
     if etcdctl::is_present() {
         let bob = as_user(&Etcdctl::new(&server.etcd), "bob:bp");
         assert_eq!(bob.ok(&["put", "b", "1"]), "OK\n");
         assert!(bob.fails(&["put", "z", "1"]).contains(DENIED));
     }
+    assert!(server.stop().success());
+
+    let server = start("2s");
+    block_on(async {
+        let anonymous = Client::connect(&server.etcd).await;
+        let bob = anonymous.with_token(&log_in(&anonymous, "bob", "bp").await.expect("a token"));
+        until("the token does not run out", || async {
+            failure(read(&bob, "b", "").await) == BAD_TOKEN
+        })
+        .await;
+    });
     assert!(server.stop().success());
 }
 

@@ -95,7 +95,7 @@ fn certificates_are_replaced_without_a_restart() {
     eventually("the new pair is served", || served_certificate(&other.pem).is_ok());
     assert_ne!(served_certificate(&other.pem).expect("served"), first);
     assert!(served_certificate(&setup.authority.pem).is_err());
-    assert!(server.stderr().contains("new certificates taken"));
+    server.wait_for_log("new certificates taken");
     assert!(server.stop().success());
 }
 

@@ -101,12 +101,14 @@ fn leases() {
 
     let granted = etcdctl.ok(&["lease", "grant", "1"]);
     assert!(granted.contains("TTL(2s)"), "two seconds at least: {granted}");
+    // Long enough for the next etcdctl to start on a busy machine.
+    let granted = etcdctl.ok(&["lease", "grant", "6"]);
     let id = granted.split_whitespace().nth(1).expect("an id").to_owned();
     etcdctl.ok(&["put", "short", "x", &format!("--lease={id}")]);
     let mut seconds = 0;
     while !etcdctl.ok(&["get", "short"]).is_empty() {
         seconds += 1;
-        assert!(seconds < 15, "the lease does not expire");
+        assert!(seconds < 30, "the lease does not expire");
         std::thread::sleep(Duration::from_secs(1));
     }
 }

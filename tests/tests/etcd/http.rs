@@ -6,12 +6,14 @@ use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use mainstay_tests::cluster::free_port;
 use mainstay_tests::process::{Directory, Mainstay, binary};
 
-/// Sends raw bytes and reads until the server closes the connection or goes quiet.
+/// Sends raw bytes and reads until the server closes the connection. It leaves a silent one open.
 fn exchange(server: &Mainstay, sent: &[u8]) -> String {
     let mut stream = TcpStream::connect(&server.etcd).expect("the server listens");
-    stream.set_read_timeout(Some(Duration::from_millis(1500))).expect("a socket");
+    let timeout = Duration::from_secs(if sent.is_empty() { 1 } else { 20 });
+    stream.set_read_timeout(Some(timeout)).expect("a socket");
     stream.write_all(sent).expect("sent");
     let mut received = Vec::new();
     let mut buffer = [0; 4096];
@@ -93,11 +95,12 @@ fn version_startup_errors_and_shutdown() {
     assert!(version.contains("\netcd Version: 3.6."), "{version}");
 
     let directory = Directory::new();
-    let server = Mainstay::store(directory.path(), &["--cores=2", "--name=me"]);
+    let taken = format!("http://127.0.0.1:{}", free_port());
+    let listen = format!("--listen-client-urls={taken}");
+    let server = Mainstay::store(directory.path(), &["--cores=2", "--name=me", &listen]);
     let data = directory.path().display().to_string();
     assert!(server.banner.contains(&data), "{}", server.banner);
 
-    let taken = format!("http://{}", server.etcd);
     let other = Directory::new();
     let other_path = other.path().display().to_string();
     let file = other.path().join("a-file");
@@ -134,17 +137,15 @@ fn version_startup_errors_and_shutdown() {
     assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
 
     // The port can be bound again while that connection is in TIME_WAIT.
-    let again = Mainstay::store(directory.path(), &[&format!("--listen-client-urls={taken}")]);
+    let again = Mainstay::store(directory.path(), &[&listen]);
     assert_eq!(format!("http://{}", again.etcd), taken);
 }
 
 #[test]
 fn clients_that_keep_trying_do_not_keep_a_server_from_starting() {
     let directory = Directory::new();
-    let first = Mainstay::store(directory.path(), &[]);
-    let address = first.etcd.clone();
+    let address = format!("127.0.0.1:{}", free_port());
     let flag = format!("--listen-client-urls=http://{address}");
-    assert!(first.stop().success());
     let trying = AtomicBool::new(true);
     std::thread::scope(|scope| {
         scope.spawn(|| {

@@ -20,19 +20,24 @@ fn history_is_compacted_by_time() {
         let begun = Instant::now();
         let request = |revision| RangeRequest { key: "k".into(), revision, ..Default::default() };
         let compacted = failure(11, "etcdserver: mvcc: required revision has been compacted");
+        let mut writes = Vec::new();
         loop {
-            let now = put(&client, "k", 1).await.expect("a put").header.expect("a header").revision;
+            let sent = Instant::now();
+            let header = put(&client, "k", 1).await.expect("a put").header.expect("a header");
+            writes.push((header.revision, sent));
             let old: Result<RangeResponse, _> = client.unary(RANGE, &request(2)).await;
             if old == Err(compacted.clone()) {
                 // Revisions younger than one second are retained.
-                let young: Result<RangeResponse, _> = client.unary(RANGE, &request(now - 2)).await;
-                assert!(young.is_ok(), "{young:?}");
+                for (revision, sent) in writes {
+                    let read = client.unary::<_, RangeResponse>(RANGE, &request(revision)).await;
+                    let age = sent.elapsed();
+                    assert!(read.is_ok() || age > Duration::from_millis(900), "{age:?}: {read:?}");
+                }
                 break;
             }
             assert!(begun.elapsed() < Duration::from_secs(15), "nothing is compacted: {old:?}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
-        assert!(begun.elapsed() > Duration::from_millis(900), "{:?}", begun.elapsed());
     });
 }
 

@@ -86,11 +86,7 @@ fn health_check_metrics_appear_after_the_first_check() {
 
 #[test]
 fn metrics_have_a_port_of_their_own() {
-    let port = {
-        let socket = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
-        socket.local_addr().expect("bound").port()
-    };
-    let address = format!("127.0.0.1:{port}");
+    let address = format!("127.0.0.1:{}", mainstay_tests::cluster::free_port());
     let directory = Directory::new();
     let flag = format!("--listen-metrics-urls=http://{address}");
     let _server = Mainstay::store(directory.path(), &["--cores=2", &flag]);

@@ -397,6 +397,7 @@ fn stalled_watcher_does_not_block_others() {
         let lazy = Client::connect(&server.etcd).await;
         let mut unread: WatchStream = lazy.stream(WATCH).await;
         send_create(&mut unread, prefix("big/", "big0"));
+        assert!(unread.next().await.expect("created").created);
         let client = Client::connect(&server.etcd).await;
         let mut stream: WatchStream = client.stream(WATCH).await;
         send_create(&mut stream, prefix("big/", "big0"));
@@ -407,7 +408,6 @@ fn stalled_watcher_does_not_block_others() {
             assert_eq!(stream.next().await.expect("an event").events.len(), 1);
         }
         // The stalled client receives everything once it reads.
-        assert!(unread.next().await.expect("created").created);
         let mut events = 0;
         while events < 100 {
             events += unread.next().await.expect("events").events.len();

@@ -114,18 +114,19 @@ fn early_pings_are_answered_as_grpc_servers_do() {
 #[test]
 fn client_that_ignores_pings_is_disconnected() {
     let directory = Directory::new();
-    let flags = ["--grpc-keepalive-interval=1s", "--grpc-keepalive-timeout=1s"];
+    let flags = ["--grpc-keepalive-interval=1s", "--grpc-keepalive-timeout=4s"];
     let server = start(&directory, &flags);
     let mut silent = Raw::connect(&server.etcd, &[]);
     let mut lively = Raw::connect(&server.etcd, &[]);
     let begun = Instant::now();
-    while begun.elapsed() < Duration::from_secs(5) {
+    while begun.elapsed() < Duration::from_secs(7) {
         let ping = lively.find(TIMEOUT, |frame| frame.kind == kind::PING).expect("open");
         let pong = raw::frame(kind::PING, flag::ACK, 0, &ping.payload);
         lively.send(&pong).expect("open");
     }
     assert!(silent.find(TIMEOUT, |_| false).is_none(), "it ends");
-    assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
+    // Sooner than with the default timeout.
+    assert!(begun.elapsed() < limits::KEEP_ALIVE_TIMEOUT, "{:?}", begun.elapsed());
     assert!(server.stop().success());
 }
 
@@ -161,8 +162,13 @@ fn excess_connections_get_an_error() {
         std::thread::sleep(Duration::from_millis(20));
     }
     // Each listener has its own limit. Excess TLS connections are closed without a response.
-    let connections: Vec<Raw> = (0..4).map(|_| Raw::plain(encrypted)).collect();
-    std::thread::sleep(Duration::from_millis(200));
+    let trusted = std::fs::read_to_string(directory.path().join("pki/ca.crt")).expect("a CA");
+    let connections = [(); 4].map(|()| {
+        let stream = mainstay_tests::tls::connect(encrypted, &trusted, None, rustls::ALL_VERSIONS);
+        let mut stream = stream.expect("it listens");
+        stream.conn.complete_io(&mut stream.sock).expect("served");
+        stream
+    });
     assert_eq!(ask(encrypted), "");
     drop((held, connections));
     let begun = Instant::now();

@@ -66,9 +66,12 @@ fn kills_during_snapshots_lose_nothing() {
         snapshots += usize::from(found != newest);
         newest = found;
     }
+    let left = files(directory.path(), "snap", "tmp");
     let server = Mainstay::store(directory.path(), &[]);
     old_reads += block_on(check(&server.etcd, &acknowledged.lock().expect("no panic"), KILLS));
-    assert!(files(directory.path(), "snap", "tmp").is_empty(), "what was interrupted is removed");
+    // The new server may be writing a snapshot of its own.
+    let written = files(directory.path(), "snap", "tmp");
+    assert!(!left.iter().any(|name| written.contains(name)), "what was interrupted is removed");
     let first = files(directory.path(), "wal", "log").remove(0);
     println!(
         "{KILLS} kills, {} acknowledged writes, {old_reads} reads of old revisions; {snapshots} \

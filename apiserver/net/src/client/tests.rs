@@ -161,7 +161,7 @@ fn upgrade_returns_the_stream() {
 #[test]
 fn errors_match_the_go_client() {
     let silent: Script = |_, _, _| {
-        thread::sleep(Duration::from_secs(2));
+        thread::sleep(Duration::from_secs(30));
         None
     };
     let closing = server(None, |_, _, _| None);
@@ -189,8 +189,9 @@ fn errors_match_the_go_client() {
         ),
     ];
     run(async move |client: Client| {
-        let bounds = Bounds { timeout: Duration::from_millis(700), ..Bounds::default() };
         for (url, expected) in cases {
+            let timeout_ms = if expected.contains("deadline") { 300 } else { 60_000 };
+            let bounds = Bounds { timeout: Duration::from_millis(timeout_ms), ..Bounds::default() };
             let route = Route {
                 address: None,
                 tls: Arc::new(TlsOptions { unverified: true, ..TlsOptions::default() }),

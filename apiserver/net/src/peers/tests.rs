@@ -124,7 +124,10 @@ fn talk(options: [PeerTlsOptions; 2], tls: bool, wait_ms: u64) -> bool {
             }
         }
         members[0].0.send(2, PeerMessage::Request { number: 77, request: Request::Leases });
-        timer::sleep(Duration::from_millis(200)).await;
+        let sent_ms = timer::monotonic_ms();
+        while members[1].1.0.borrow().is_empty() && timer::monotonic_ms() < sent_ms + wait_ms {
+            timer::sleep(Duration::from_millis(10)).await;
+        }
         members.iter().for_each(|(peers, _)| peers.stop());
         *members[1].1.0.borrow() == [77]
     };

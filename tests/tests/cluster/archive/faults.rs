@@ -105,7 +105,7 @@ fn an_unreachable_archive_catches_up_after_a_compaction_and_a_restart() {
     let failures = metric(&server.etcd, "failures_total");
     wait_for("failures are counted", || metric(&server.etcd, "failures_total") >= failures + 3);
     assert!(metric(&server.etcd, "revision") < early && has_first_segment(&site.data));
-    assert!(server.stderr().contains("archiving the WAL to"), "{}", server.stderr());
+    server.wait_for_log("archiving the WAL to");
     server.kill();
 
     fs::rename(&aside, &site.backups).unwrap();
@@ -175,7 +175,8 @@ fn writes_do_not_wait_for_a_stalled_or_full_archive() {
     let write = || (0..50).map(|_| put(&server.etcd, "key", &"x".repeat(10_000))).max().unwrap();
     let frozen = disk.freeze();
     let now = || std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() as i64;
-    let (frozen_at, first) = (now(), write());
+    // An idle archive succeeds without touching its disk, so the time is taken after a write.
+    let (first, frozen_at) = (write(), now());
     wait_for("the archive is seconds behind", || write() > 0 && now() > frozen_at + 2);
     assert!(metric(&server.etcd, "revision") < first);
     assert!(metric(&server.etcd, "last_success_timestamp_seconds") <= frozen_at);

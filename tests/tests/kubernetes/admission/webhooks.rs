@@ -97,7 +97,9 @@ impl World {
         while in_a_row < 10 {
             let before = self.webhook.asked().len();
             self.create(&format!("{PROBE}?dryRun=All"));
-            let was_called = self.webhook.asked().len() > before;
+            // A call to another path comes from the previous configuration.
+            let was_called =
+                self.webhook.asked()[before..].iter().any(|(url, _)| url.starts_with(path));
             in_a_row = if was_called { in_a_row + 1 } else { 0 };
         }
         self.webhook.forget();

@@ -146,11 +146,10 @@ fn jwt_authenticator_follows_its_configuration() {
     assert!(requested <= 4, "each core asks for the keys once: {requested}");
     // A changed file takes effect, and an invalid one is ignored.
     tls::replace(&file, "{");
-    std::thread::sleep(Duration::from_secs(2));
+    kube_api.server.wait_for_log("keeping the previous one");
     assert_eq!(kube_api.get(&alice, "/apis").code, 200);
     write(&directory, "authentication.yaml", &configuration(json!([])));
     wait_for_reload("nobody is believed any more", || kube_api.get(&alice, "/apis").code == 401);
-    assert!(kube_api.server.stderr().contains("keeping the previous one"));
 }
 
 #[test]

@@ -7,6 +7,8 @@ use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::{Value, json};
 
+use crate::support::until;
+
 /// Group, resource or path, and verb.
 type Rights = BTreeSet<(String, String, String)>;
 
@@ -87,9 +89,9 @@ fn default_roles_allow_what_they_should() {
         });
         let path = format!("/apis/{group}/v1/namespaces/{NAMESPACE}/rolebindings");
         administrator.create(&path, &binding);
+        let pods = format!("/api/v1/namespaces/{NAMESPACE}/pods");
+        until("the binding applies", || api.connect_as(role, &[]).get(&pods).status == 200);
     }
-    // Each core learns about the bindings independently.
-    std::thread::sleep(std::time::Duration::from_millis(300));
     let account = format!("system:serviceaccount:{NAMESPACE}:default");
     let of_accounts = format!("system:serviceaccounts:{NAMESPACE}");
     let review = json!({"spec": {"namespace": NAMESPACE}});

@@ -66,8 +66,17 @@ fn every_verb_succeeds(servers: &[ApiServer]) {
     assert_eq!(codes, [vec![200], vec![409; CLIENTS - 1]].concat(), "conditional updates");
 
     let quotas = format!("{DEFAULT}/resourcequotas");
-    let hard = json!({"count/secrets": (CLIENTS - 3).to_string()});
+    let hard = json!({"count/secrets": (CLIENTS - 3).to_string(), "count/limitranges": "0"});
     client.create(&quotas, &json!({"metadata": {"name": "q"}, "spec": {"hard": hard}}));
+    // Admission reads each server's cache, which a write through another server reaches later.
+    let probe = json!({"metadata": {"name": "probe"}, "spec": {"limits": []}});
+    for server in servers {
+        until("the server knows the quota", || {
+            let response =
+                server.connect().post(&format!("{DEFAULT}/limitranges?dryRun=All"), &probe);
+            response.text().contains("exceeded quota")
+        });
+    }
     let secret = |n: usize| json!({"metadata": {"name": format!("s{n}")}});
     let codes = at_once(servers, |one, n| one.post(&format!("{DEFAULT}/secrets"), &secret(n)));
     assert_eq!(codes, [vec![201; CLIENTS - 3], vec![403; 3]].concat(), "creates under a quota");

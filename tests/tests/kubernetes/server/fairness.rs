@@ -87,7 +87,8 @@ fn leases_are_renewed_while_lists_storm() {
 #[test]
 fn a_level_without_seats_refuses_in_the_end() {
     let directory = Directory::new();
-    let server = Mainstay::serve(directory.path(), &["--cores=2", "--request-timeout=2s"]);
+    // A request waits in a queue for a quarter of its timeout.
+    let server = Mainstay::serve(directory.path(), &["--cores=2", "--request-timeout=8s"]);
     let kube_api = ApiServer::of(&server, directory.path());
     let mut administrator = kube_api.connect();
     let level = json!({"metadata": {"name": "jail"}, "spec": {"type": "Limited", "limited": {

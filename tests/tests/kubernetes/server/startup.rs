@@ -13,7 +13,9 @@ use crate::support::Server;
 
 #[test]
 fn custom_resources_are_never_missing_after_a_restart() {
-    let server = Server::start(&["--cores=1"]);
+    let port = format!("--secure-port={}", mainstay_tests::cluster::free_port());
+    let flags = ["--cores=1", &port];
+    let server = Server::start(&flags);
     let api = Api::new(server.directory.path());
     // More than one page of the informer's list.
     const COUNT: usize = 510;
@@ -44,10 +46,7 @@ fn custom_resources_are_never_missing_after_a_restart() {
             }
             address.connect().get(&last).status
         });
-        let _server = Server::start_in(
-            directory,
-            &["--cores=1", &format!("--secure-port={}", listening.port())],
-        );
+        let _server = Server::start_in(directory, &flags);
         assert_ne!(first.join().unwrap(), 404);
     });
 }

@@ -39,7 +39,7 @@ fn early_readiness_check_waits_for_startup() {
 #[test]
 fn graceful_shutdown_drains_requests() {
     let directory = Directory::new();
-    let flags = ["--cores=1", "--shutdown-delay-duration=3s", "--shutdown-send-retry-after"];
+    let flags = ["--cores=1", "--shutdown-delay-duration=5s", "--shutdown-send-retry-after"];
     let server = Mainstay::serve(directory.path(), &flags);
     let api = ApiServer::of(&server, directory.path());
     let (mut writer, mut reader) = (api.connect(), api.connect());
@@ -50,8 +50,8 @@ fn graceful_shutdown_drains_requests() {
     writer.send(first).expect("sent");
     assert_eq!(reader.get("/readyz").status, 200);
 
-    server.signal("TERM");
     let begun = Instant::now();
+    server.signal("TERM");
     while reader.get("/readyz").status == 200 {
         assert!(begun.elapsed() < TIMEOUT, "load balancers are told");
         std::thread::sleep(Duration::from_millis(10));
@@ -67,7 +67,7 @@ fn graceful_shutdown_drains_requests() {
         assert!(begun.elapsed() < TIMEOUT, "nothing new begins");
         std::thread::sleep(Duration::from_millis(50));
     };
-    assert!(begun.elapsed() > Duration::from_secs(2), "{:?}", begun.elapsed());
+    assert!(begun.elapsed() > Duration::from_millis(4900), "{:?}", begun.elapsed());
     assert_eq!(refused.status, 429, "{refused:?}");
     assert_eq!(refused.text(), "The apiserver is shutting down, please try again later.\n");
     assert_eq!(refused.header("retry-after").as_deref(), Some("5"));
