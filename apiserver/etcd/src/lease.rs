@@ -75,7 +75,7 @@ pub(super) async fn leases(
     server: Rc<EtcdServer>,
     _request: LeaseLeasesRequest,
 ) -> Result<LeaseLeasesResponse, Status> {
-    let ids = server.store.leases().await.map_err(from_store)?;
+    let ids = server.store.leases_by_expiry().await.map_err(from_store)?;
     Ok(LeaseLeasesResponse {
         header: Some(server.header(server.store.revision())),
         leases: ids.into_iter().map(|id| LeaseStatus { id }).collect(),

@@ -18,6 +18,8 @@ pub struct LeaseTable {
     checkpoint_cursor: LeaseId,
     /// Seconds between two checkpoints of a lease.
     checkpoint_seconds: i64,
+    /// Grants and renewals so far.
+    starts: u64,
 }
 
 impl Default for LeaseTable {
@@ -31,6 +33,8 @@ struct Lease {
     /// Seconds granted.
     ttl: i64,
     expires_ms: u64,
+    /// The number of the last grant or renewal, which orders the deadlines of one millisecond.
+    start: u64,
     /// The deadline of this lease's valid heap entry, if any.
     queued_ms: Option<u64>,
     /// Seconds remaining at the last committed checkpoint, or the full TTL. A restart continues with it.
@@ -76,6 +80,7 @@ impl LeaseTable {
             expiry: Expiry::default(),
             checkpoint_cursor: LeaseId::MIN,
             checkpoint_seconds,
+            starts: 0,
         }
     }
 
@@ -132,7 +137,9 @@ impl LeaseTable {
         match control {
             Control::LeaseGrant { id, ttl } => {
                 let lease = Lease::new(*ttl, after(now_ms, *ttl), State::Granted);
-                self.leases.insert(*id, Lease { checkpoint_ms: now_ms, ..lease });
+                self.starts += 1;
+                let lease = Lease { checkpoint_ms: now_ms, start: self.starts, ..lease };
+                self.leases.insert(*id, lease);
                 self.enqueue(*id);
             }
             Control::LeaseRevoke { id } => {
@@ -192,6 +199,8 @@ impl LeaseTable {
             .get_mut(&id)
             .filter(|lease| lease.state == State::Granted && lease.expires_ms > now_ms)
             .ok_or(StoreError::LeaseNotFound(id))?;
+        self.starts += 1;
+        lease.start = self.starts;
         lease.expires_ms = after(now_ms, lease.ttl);
         lease.checkpoint_ms = now_ms;
         // An earlier keep-alive's reset counts only once it is committed.
@@ -275,6 +284,15 @@ impl LeaseTable {
         self.entries().map(|(id, ..)| id)
     }
 
+    /// The ids of all leases, from the first to expire to the last.
+    pub(crate) fn ids_by_expiry(&self) -> Vec<LeaseId> {
+        let granted = self.leases.iter().filter(|(_, lease)| lease.state != State::Granting);
+        let mut order: Vec<_> =
+            granted.map(|(&id, lease)| (lease.expires_ms, lease.start, id)).collect();
+        order.sort_unstable();
+        order.into_iter().map(|(.., id)| id).collect()
+    }
+
     /// Each lease's id, TTL and committed remaining seconds, in id order, for snapshots. Applying a
     /// grant and a checkpoint restores one.
     pub fn entries(&self) -> impl Iterator<Item = (LeaseId, i64, i64)> {
@@ -334,6 +352,7 @@ impl Lease {
         Lease {
             ttl,
             expires_ms,
+            start: 0,
             queued_ms: None,
             committed: ttl,
             pending_checkpoints: 0,

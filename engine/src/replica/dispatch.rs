@@ -189,7 +189,7 @@ impl Member {
             Request::LeaseTimeToLive { id, .. } => {
                 self.lease_status(id, now_ms, Vec::new()).map(Response::LeaseStatus)
             }
-            Request::Leases => Ok(Response::Leases(self.leases.ids().collect())),
+            Request::Leases => Ok(Response::Leases(self.leases.ids_by_expiry())),
             Request::PutDocument { name, expected: Some(expected), .. }
                 if self.ordered_document(&name) != expected.as_ref() =>
             {

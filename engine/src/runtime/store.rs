@@ -220,6 +220,14 @@ impl Store {
 
     /// All leases, in order of id.
     pub async fn leases(&self) -> Result<Vec<LeaseId>, StoreError> {
+        let mut ids = self.leases_by_expiry().await?;
+        ids.sort_unstable();
+        Ok(ids)
+    }
+
+    /// All leases, from the first to expire to the last.
+    #[doc(hidden)]
+    pub async fn leases_by_expiry(&self) -> Result<Vec<LeaseId>, StoreError> {
         expect_response!(self.core().submit(Request::Leases).await, Response::Leases(leases) => leases)
     }
 
