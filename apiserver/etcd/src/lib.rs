@@ -250,6 +250,7 @@ impl EtcdServer {
             },
             Err(response) => return ready_response(*response),
         };
+        self.metrics.client_versions.count(method.kind(), request.headers());
         let (head, body) = request.into_parts();
         let limit = limits::message_bytes(self.options.request_bytes);
         self.call(method, caller, timeout, grpc::decompressed(&head.headers, body, limit))

@@ -103,3 +103,27 @@ fn metrics_have_a_port_of_their_own() {
         assert!(response.body.contains(text), "{path}: {}", response.body);
     }
 }
+
+#[test]
+fn calls_are_counted_by_the_version_of_their_client() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        for version in ["3.6", "3.6", "3.6\"} 7", "9"] {
+            let headers = [("content-type", "application/grpc"), ("client-api-version", version)];
+            let empty = bytes::Bytes::from_static(&[0; 5]);
+            client.raw("/etcdserverpb.Maintenance/Status", &headers, empty).await;
+        }
+        status(&client).await;
+    });
+    let page = get(&server.etcd, "/metrics").body;
+    let counted: Vec<_> = page
+        .lines()
+        .filter_map(|line| line.strip_prefix("etcd_server_client_requests_total"))
+        .collect();
+    let expected = [("unknown", 1), ("other", 2), ("3.6", 2)].map(|(version, calls)| {
+        format!("{{client_api_version=\"{version}\",type=\"unary\"}} {calls}")
+    });
+    assert_eq!(counted, expected);
+}

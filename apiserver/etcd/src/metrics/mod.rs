@@ -4,6 +4,7 @@
 //! and renders the text, with etcd's names where the meaning is the same.
 
 mod archive;
+mod client_versions;
 mod page;
 mod peers;
 mod registry;

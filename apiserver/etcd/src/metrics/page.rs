@@ -7,9 +7,9 @@ use mainstay_net::grpc::Code;
 use mainstay_net::metrics::MetricType::{Counter, Gauge, Histogram};
 use mainstay_net::metrics::{Buckets, Encoder, process};
 
-use super::peers;
 use super::registry::{CoreMetrics, handling, sum};
 use super::server::{CHECKS, server};
+use super::{client_versions, peers};
 use crate::{ETCD_MINOR_VERSION, ETCD_VERSION, Method};
 
 /// A metric's name, help text and per-core value.
@@ -85,6 +85,7 @@ pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
     cluster(&mut page, status);
     peers::write(&mut page, status.member_id, &server().peer_counts());
     calls(&mut page);
+    client_versions::render(&mut page);
     call_times(&mut page);
     process::encode(&mut page);
     page.finish()

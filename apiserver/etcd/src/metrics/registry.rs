@@ -9,6 +9,7 @@ use mainstay_engine::runtime::timer::monotonic_us;
 use mainstay_net::grpc::Code;
 use mainstay_net::usage::{self, Cost};
 
+use super::client_versions::ClientVersions;
 use crate::{Kind, Method};
 
 const METHODS: usize = Method::ALL.len();
@@ -71,6 +72,7 @@ pub struct CoreMetrics {
     pub health_failures: Counter,
     pub(super) received_bytes: Counter,
     pub(super) sent_bytes: Counter,
+    pub(crate) client_versions: ClientVersions,
     pub(super) calls: [CallMetrics; METHODS],
 }
 
@@ -101,6 +103,7 @@ impl CoreMetrics {
             health_failures: Counter::new(),
             received_bytes: Counter::new(),
             sent_bytes: Counter::new(),
+            client_versions: ClientVersions::new(),
             calls: [const {
                 CallMetrics {
                     started: Counter::new(),
