@@ -14,6 +14,7 @@ pub mod definition;
 mod embedded;
 pub mod formats;
 pub mod json_path;
+pub(crate) mod metadata_repair;
 pub mod names;
 pub mod prune;
 pub mod rules;

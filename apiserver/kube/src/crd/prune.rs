@@ -3,7 +3,7 @@
 use mainstay_json::{Map, Value};
 
 use super::walk::{Path, property};
-use super::{embedded, flag};
+use super::{embedded, flag, metadata_repair};
 
 /// The schema of a value that has none: it specifies no field.
 static UNSPECIFIED: Value = Value::Null;
@@ -17,7 +17,7 @@ pub fn prune(
     is_object: bool,
     unknown: &mut Vec<String>,
 ) {
-    let mut pruner = Pruner { path: Path::new(path), unknown };
+    let mut pruner = Pruner { path: Path::new(path), unknown, repairs: false };
     match value {
         Value::Object(members) if is_object => pruner.resource(members, schema, false),
         value => pruner.value(value, schema, false),
@@ -26,12 +26,20 @@ pub fn prune(
 
 /// Prunes a custom object, except for its metadata, which the caller has decoded.
 pub(super) fn prune_root(object: &mut Map, schema: &Value, unknown: &mut Vec<String>) {
-    Pruner { path: Path::default(), unknown }.members(object, schema, false, true);
+    Pruner { path: Path::default(), unknown, repairs: false }.members(object, schema, false, true);
+}
+
+/// Like [`prune_root`], and also drops the malformed metadata of embedded resources.
+pub(super) fn prune_stored(object: &mut Map, schema: &Value) {
+    let mut pruner = Pruner { path: Path::default(), unknown: &mut Vec::new(), repairs: true };
+    pruner.members(object, schema, false, true);
 }
 
 struct Pruner<'a> {
     path: Path,
     unknown: &'a mut Vec<String>,
+    /// Malformed metadata is dropped. Otherwise it stays, for `embedded` to report.
+    repairs: bool,
 }
 
 impl Pruner<'_> {
@@ -58,8 +66,9 @@ impl Pruner<'_> {
     }
 
     fn resource(&mut self, members: &mut Map, schema: &Value, preserves: bool) {
-        // Malformed metadata stays as it is, for `embedded` to report.
-        if let Some(metadata) = members.get_mut("metadata")
+        if self.repairs {
+            metadata_repair::repair(members);
+        } else if let Some(metadata) = members.get_mut("metadata")
             && let Ok(unknown) =
                 embedded::decode_metadata(metadata, &self.path.with_field("metadata"))
         {

@@ -60,7 +60,7 @@ impl CustomType {
 
     fn prune(&self, object: &mut Object, schema: &Value) {
         if !self.schema.preserves_unknown_fields() {
-            prune::prune_root(object, schema, &mut Vec::new());
+            prune::prune_stored(object, schema);
             defaults::drop_null_fields(object, schema);
         }
     }

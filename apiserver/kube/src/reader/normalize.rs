@@ -11,6 +11,7 @@ use mainstay_machinery::schema::Schema;
 use mainstay_machinery::value;
 
 use crate::catalog::{Catalog, Entry};
+use crate::crd::metadata_repair;
 use crate::encoding::decode_stored_protobuf;
 use crate::storage::{Normalize, keys};
 
@@ -38,7 +39,10 @@ pub(crate) fn normalizer(catalog: &Catalog, family: &'static str) -> Normalize {
         // `kind` first it might be sent without that.
         let mut object = decode(key, bytes)?;
         object::metadata_mut(&mut object).remove("resourceVersion");
-        Ok(bytes.starts_with(b"{\"kind\":").then(|| Value::Object(object).to_string().into_bytes()))
+        let found = object.clone();
+        metadata_repair::repair_root(&mut object);
+        let is_rewritten = bytes.starts_with(b"{\"kind\":") || object != found;
+        Ok(is_rewritten.then(|| Value::Object(object).to_string().into_bytes()))
     })
 }
 

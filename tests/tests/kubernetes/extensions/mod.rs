@@ -5,3 +5,4 @@ mod aggregation;
 mod conversion;
 pub(crate) mod custom_resources;
 pub(crate) mod definitions;
+mod stored_metadata;
