@@ -14,12 +14,13 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::{object, value};
 
 use super::bearer::{Authenticated, TokenResult, secret_text};
-use super::{Authentication, User};
+use super::{Authentication, User, token_use};
 use crate::catalog::{Entry, Target};
 use crate::client::Client;
 use crate::limits::TOKEN_QUORUM_WAIT;
 use crate::lister::{Lister, Read};
 use crate::storage::Stored;
+use crate::write_context::Warnings;
 
 /// The label that marks a Secret-based token as invalid.
 const INVALID_SINCE: &str = "kubernetes.io/legacy-token-invalid-since";
@@ -45,6 +46,8 @@ struct BoundObject {
     revision: i64,
     uid: String,
     deleted_at: Option<i64>,
+    /// It is an account that lists the token's Secret.
+    lists_secret: bool,
 }
 
 /// Authenticates a token that is valid for one of `audiences`.
@@ -54,6 +57,7 @@ pub(super) async fn user_of_token(
     token: &str,
     audiences: &[String],
     now: Now,
+    notes: &Warnings,
 ) -> TokenResult {
     let known = authentication.verified.borrow_mut().get(token);
     let verified = match known {
@@ -76,8 +80,11 @@ pub(super) async fn user_of_token(
         ));
     }
     match verified.claims.is_legacy {
-        true => verified.check_secret(cluster, token, now).await?,
-        false => verified.check_bound(cluster.lister(), now).await?,
+        true => verified.check_secret(cluster, token, now, notes).await?,
+        false => {
+            verified.check_bound(cluster.lister(), now).await?;
+            token_use::note_bound(&verified.claims.content, now.unix_seconds(), notes);
+        }
     }
     Ok(Some(Authenticated { user: verified.user.clone(), audiences: fitting }))
 }
@@ -159,7 +166,9 @@ impl Verified {
                 return Some(known);
             }
             let object = lister.object(entry, stored).ok()?;
+            let secret = &self.claims.content["kubernetes.io/serviceaccount/secret.name"];
             let state = BoundObject {
+                lists_secret: object::list(&object, "secrets").iter().any(|one| one["name"] == *secret),
                 revision: stored.revision,
                 uid: object::uid(&object).to_owned(),
                 deleted_at: parse_time(object::meta_text(&object, "deletionTimestamp")),
@@ -176,6 +185,7 @@ impl Verified {
         cluster: &dyn Client,
         token: &str,
         now: Now,
+        notes: &Warnings,
     ) -> Result<(), String> {
         let claim = |name: &str| {
             let value = self.claims.content.get(format!("kubernetes.io/serviceaccount/{name}"));
@@ -234,10 +244,12 @@ impl Verified {
         Box::pin(record_use(cluster, &target, &secret, &stored, now)).await;
         let labels = object::labels(&secret);
         if labels.is_some_and(|labels| !object::text(labels, INVALID_SINCE).is_empty()) {
+            token_use::note_invalidated(&secret, notes);
             return Err(format!(
                 "the token in secret {namespace}/{secret_name} for service account {namespace}/{name} has been marked invalid. Use tokens from the TokenRequest API or manually created secret-based tokens, or remove the '{INVALID_SINCE}' label from the secret to temporarily allow use of this token"
             ));
         }
+        token_use::note_secret(self.text("/sub"), secret_name, account.lists_secret, notes);
         Ok(())
     }
 }

@@ -17,6 +17,7 @@ use mainstay_net::client::Client;
 use super::accounts::Verified;
 use super::{Authentication, User, accounts};
 use crate::lister::Lister;
+use crate::write_context::Warnings;
 
 /// Browsers cannot set headers on a WebSocket, so they send the token as a subprotocol.
 const PROTOCOL_PREFIX: &str = "base64url.bearer.authorization.k8s.io.";
@@ -87,13 +88,24 @@ impl Authentication {
         audiences: &[String],
         now: Now,
     ) -> Result<Authenticated, Vec<String>> {
+        self.authenticate_token(cluster, token, audiences, now, &Warnings::default()).await
+    }
+
+    pub(super) async fn authenticate_token(
+        &self,
+        cluster: &dyn crate::client::Client,
+        token: &str,
+        audiences: &[String],
+        now: Now,
+        notes: &Warnings,
+    ) -> Result<Authenticated, Vec<String>> {
         let mut reasons = Vec::new();
         if let Some(user) = self.settings.token_file.user(token)
             && let Some(known) = self.with_own_audiences(user.clone(), audiences)
         {
             return Ok(known);
         }
-        match accounts::user_of_token(self, cluster, token, audiences, now).await {
+        match accounts::user_of_token(self, cluster, token, audiences, now, notes).await {
             Ok(Some(known)) => return Ok(known),
             Ok(None) => {}
             Err(reason) => reasons.push(reason),

@@ -10,6 +10,7 @@ mod oidc;
 pub mod settings;
 pub mod token_request;
 pub mod token_review;
+mod token_use;
 pub mod webhook;
 
 use std::cell::RefCell;
@@ -27,6 +28,7 @@ use mainstay_net::tls::has_rejected_certificate;
 use crate::client::Client;
 use crate::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
 use crate::webhook::ReviewCache;
+use crate::write_context::Warnings;
 
 pub use mainstay_gate::User;
 pub use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
@@ -82,6 +84,18 @@ impl Authentication {
         headers: &HeaderMap,
         path: &str,
     ) -> Result<Rc<User>, ApiError> {
+        self.authenticate(cluster, connection, headers, path, &Warnings::default()).await
+    }
+
+    /// Like [`user`](Self::user). `notes` receives what the request's credential calls for.
+    pub(crate) async fn authenticate(
+        &self,
+        cluster: &dyn Client,
+        connection: &ConnectionInfo,
+        headers: &HeaderMap,
+        path: &str,
+        notes: &Warnings,
+    ) -> Result<Rc<User>, ApiError> {
         let now = Now::new(timer::wall_clock());
         let proxy = self.settings.front_proxy.as_ref();
         // A client with an unusable certificate may present a token, but is never anonymous.
@@ -93,7 +107,7 @@ impl Authentication {
         if let Some(token) = bearer::token(headers).map_err(|()| ApiError::unauthorized())? {
             let audiences = self.settings.issuer.audiences();
             // Boxed, so that requests without a token keep a small future.
-            let known = Box::pin(self.user_of_token(cluster, &token, audiences, now)).await;
+            let known = Box::pin(self.authenticate_token(cluster, &token, audiences, now, notes)).await;
             return known.map(|known| Rc::new(known.user)).map_err(|_| ApiError::unauthorized());
         }
         let is_unusable = is_unusable || has_rejected_certificate(connection);

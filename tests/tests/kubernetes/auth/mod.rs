@@ -6,3 +6,4 @@ mod audit;
 mod claim_status;
 mod node_restriction;
 mod rules;
+mod token_use;
