@@ -67,4 +67,6 @@ pub struct ApiOptions {
     pub runtime_config: RuntimeConfig,
     /// Serve `/debug/pprof`: `--profiling`.
     pub profiling: bool,
+    /// The size limit of an object in the embedded store: `--max-request-bytes`.
+    pub object_bytes: Option<usize>,
 }

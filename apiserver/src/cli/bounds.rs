@@ -23,7 +23,7 @@ pub struct BoundFlags {
     /// streams. 0 for a quarter of --max-memory-bytes
     #[arg(long, value_name = "BYTES", default_value_t = 0)]
     pub max_held_bytes: usize,
-    /// Maximum size of an etcd write request, in bytes
+    /// Maximum size of an etcd write request and of a Kubernetes object, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = mainstay_engine::limits::REQUEST_BYTES,
           value_parser = parse_request_bytes)]
     pub max_request_bytes: usize,

@@ -30,8 +30,9 @@ pub(super) fn api_options(flags: &ServeConfig) -> Result<(ApiOptions, Vec<Notice
     let features = Features { gates, allow_privileged: flags.api.allow_privileged };
     let runtime_config =
         RuntimeConfig::parse(&flags.api.runtime_config).map_err(ServeError::RuntimeConfig)?;
+    let object_bytes = Some(flags.store.bounds.max_request_bytes);
     let (features, profiling) = (features.unless_chosen(), flags.api.profiling);
-    Ok((ApiOptions { features, runtime_config, profiling }, notices))
+    Ok((ApiOptions { features, runtime_config, profiling, object_bytes }, notices))
 }
 
 /// Checks the feature gates and `--runtime-config`, and starts loading the schema.

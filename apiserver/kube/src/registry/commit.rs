@@ -5,7 +5,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::usage::{self, Cost};
 
-use super::GenericRegistry;
+use super::{GenericRegistry, size};
 use crate::admission::quota::{Charge, QuotaUpdate};
 use crate::catalog::Entry;
 use crate::lister::Read;
@@ -31,10 +31,26 @@ pub(super) enum Committed {
 }
 
 impl GenericRegistry {
-    /// Stores `new`, or deletes the object without one. `new` receives its allocations.
+    /// Stores `new`, or deletes the object without one. `new` receives its allocations, and loses its
+    /// managed fields if it is too large with them.
     pub(super) async fn commit(
         &self,
         commit: Commit<'_>,
+        mut new: Option<&mut Object>,
+    ) -> Result<Committed, ApiError> {
+        let outcome = self.commit_as_it_is(&commit, new.as_deref_mut()).await;
+        if outcome.as_ref().is_err_and(size::is_too_large)
+            && let Some((new, charge)) = new.zip(commit.charge)
+            && size::drop_managed_fields(new, &charge.context.field_manager)
+        {
+            return Box::pin(self.commit_as_it_is(&commit, Some(new))).await;
+        }
+        outcome
+    }
+
+    async fn commit_as_it_is(
+        &self,
+        commit: &Commit<'_>,
         new: Option<&mut Object>,
     ) -> Result<Committed, ApiError> {
         let allocates = self.allocator.changes_allocations(
@@ -45,7 +61,7 @@ impl GenericRegistry {
         if allocates || commit.charge.is_some_and(|charge| !charge.quotas.is_empty()) {
             return Box::pin(self.commit_with_side_writes(commit, new, allocates)).await;
         }
-        let write = self.write_of(&commit, new.as_deref()).await?;
+        let write = self.write_of(commit, new.as_deref()).await?;
         let value = write.value.clone();
         let written = self.storage.write(write).await.map_err(storage_error)?;
         Ok(commit.result(value, written))
@@ -54,7 +70,7 @@ impl GenericRegistry {
     /// Retries while only the allocations or the quotas conflict.
     async fn commit_with_side_writes(
         &self,
-        commit: Commit<'_>,
+        commit: &Commit<'_>,
         new: Option<&mut Object>,
         allocates: bool,
     ) -> Result<Committed, ApiError> {
@@ -78,7 +94,7 @@ impl GenericRegistry {
                     .extend(self.allocator.allocate(old, allocated.as_mut(), false, read).await?);
             }
             read = Read::Quorum;
-            let write = self.write_of(&commit, allocated.as_ref()).await?;
+            let write = self.write_of(commit, allocated.as_ref()).await?;
             let (value, expected) = (write.value.clone(), write.expected_revision);
             let written = self.storage.transact(write, side_writes).await.map_err(storage_error)?;
             if let Written::Lost(found) = &written
@@ -153,7 +169,11 @@ impl GenericRegistry {
 
     async fn write_of(&self, commit: &Commit<'_>, new: Option<&Object>) -> Result<Write, ApiError> {
         let value = match new {
-            Some(new) => Some(self.reader.encode(commit.entry, new).await?),
+            Some(new) => {
+                let value = self.reader.encode(commit.entry, new).await?;
+                self.check_size(commit.entry, commit.old.map(|(old, _)| old), new, &value).await?;
+                Some(value)
+            }
             None => None,
         };
         Ok(Write {
@@ -166,14 +186,14 @@ impl GenericRegistry {
 }
 
 impl Commit<'_> {
-    fn result(self, value: Option<Bytes>, written: Written) -> Committed {
+    fn result(&self, value: Option<Bytes>, written: Written) -> Committed {
         if let (Written::Done(_), Some(value)) = (&written, &value) {
             usage::add(Cost::WrittenBytes, self.key.len() + value.len());
         }
         match written {
             Written::Lost(found) => Committed::Conflict(found),
             Written::Done(revision) => Committed::Done(Stored {
-                key: self.key,
+                key: self.key.clone(),
                 value: value.unwrap_or_default(),
                 revision,
                 stale: false,

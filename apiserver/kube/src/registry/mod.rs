@@ -19,6 +19,7 @@ mod patched;
 mod read_back;
 #[cfg(test)]
 pub(crate) mod round_trip_tests;
+mod size;
 pub mod subresources;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -54,6 +55,8 @@ pub(crate) struct GenericRegistry {
     pub(crate) validated: ValidatedRevisions,
     /// The TTL of Events.
     event_seconds: i64,
+    /// The size limit of an object, unless the store has its own.
+    object_bytes: Option<usize>,
 }
 
 /// The settings and the per-core state of the registry and of the parts that it calls.
@@ -100,7 +103,12 @@ impl GenericRegistry {
             allocator: Rc::new(allocator),
             validated,
             event_seconds: options.event_seconds,
+            object_bytes: None,
         }
+    }
+
+    pub(crate) fn with_size_limit(self, object_bytes: Option<usize>) -> GenericRegistry {
+        GenericRegistry { object_bytes: object_bytes.filter(|_| self.storage.is_embedded()), ..self }
     }
 
     /// The TTL of this resource's objects in seconds, or 0 for none.

@@ -10,5 +10,6 @@ mod releases;
 mod requests;
 mod resource_rules;
 mod service_ranges;
+mod sizes;
 mod subresources;
 mod versions;

@@ -1,0 +1,59 @@
+//! The size limit of a stored object, which is etcd's limit for a request.
+//!
+//! An external etcd applies its own. For the embedded store it is applied here, so that a cluster
+//! can always move back to etcd.
+
+use bytes::Bytes;
+use mainstay_machinery::object::{self, Object};
+use mainstay_machinery::status::ApiError;
+
+use super::GenericRegistry;
+use crate::catalog::Entry;
+use crate::encoding::smaller_as_protobuf;
+
+const TOO_LARGE: &str = "etcdserver: request is too large";
+/// What gRPC says of a message that etcd did not even read.
+const TOO_LARGE_FOR_GRPC: &str = "message larger than max";
+
+impl GenericRegistry {
+    /// Refuses `new`, encoded as `value`, if it is above the limit. An object that is above it
+    /// already may be changed as long as it does not grow.
+    pub(super) async fn check_size(
+        &self,
+        entry: &Entry,
+        old: Option<&Object>,
+        new: &Object,
+        value: &Bytes,
+    ) -> Result<(), ApiError> {
+        let Some(limit) = self.object_bytes.filter(|limit| value.len() > *limit) else {
+            return Ok(());
+        };
+        // kube-apiserver stores built-in kinds as protobuf.
+        let bytes = smaller_as_protobuf(entry, new, value.clone()).len();
+        if bytes <= limit {
+            return Ok(());
+        }
+        if let Some(old) = old
+            && Box::pin(self.reader.encode(entry, old)).await?.len() >= value.len()
+        {
+            return Ok(());
+        }
+        Err(ApiError::internal(format!(
+            "{TOO_LARGE}: the object has {bytes} bytes, and --max-request-bytes allows {limit}"
+        )))
+    }
+}
+
+pub(super) fn is_too_large(error: &ApiError) -> bool {
+    let message = &error.status().message;
+    error.code().is_server_error()
+        && (message.contains(TOO_LARGE) || message.contains(TOO_LARGE_FOR_GRPC))
+}
+
+/// Removes `managedFields` to make an object smaller, unless `manager` applies it: an apply depends
+/// on them. Returns whether there were any to remove.
+pub(super) fn drop_managed_fields(object: &mut Object, manager: &str) -> bool {
+    let mut entries = object::list_at(object, &["metadata", "managedFields"]).iter();
+    !entries.any(|entry| entry["operation"] == "Apply" && entry["manager"] == manager)
+        && object::metadata_mut(object).remove("managedFields").is_some()
+}

@@ -1,0 +1,65 @@
+//! The size limit of stored objects.
+
+use mainstay_tests::api::ApiServer;
+use mainstay_tests::process::{Directory, Mainstay};
+use serde_json::{Map, Value, json};
+
+use crate::support::{APPLY, MERGE, Server, patch};
+
+const MAPS: &str = "/api/v1/namespaces/default/configmaps";
+const LIMIT: &str = "--max-request-bytes=100000";
+
+fn map(name: &str, data: Value) -> Value {
+    json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data})
+}
+
+/// 60 kB, and as much again in `managedFields`.
+fn many_keys() -> Value {
+    (0..300).map(|number| (format!("{number:0200}"), json!(""))).collect::<Map<_, _>>().into()
+}
+
+#[test]
+fn an_object_that_etcd_would_refuse_is_refused() {
+    let earlier = Server::start(&["--cores=1"]);
+    earlier.api.connect().create(MAPS, &map("old", json!({"a": "x".repeat(200_000)})));
+    let Server { process, directory, .. } = earlier;
+    drop(process);
+
+    let server = Server::start_in(directory, &["--cores=1", LIMIT]);
+    let mut client = server.api.connect();
+    let refused = client.post(MAPS, &map("large", json!({"a": "x".repeat(100_000)})));
+    assert_eq!(refused.status, 500);
+    assert!(refused.text().contains("--max-request-bytes allows 100000"), "{}", refused.text());
+    // Escapes do not count, because etcd would get protobuf.
+    client.create(MAPS, &map("quotes", json!({"a": "\"".repeat(90_000)})));
+
+    let old = format!("{MAPS}/old");
+    for (bytes, status) in [(300_000, 500), (150_000, 200)] {
+        let change = json!({"data": {"a": "x".repeat(bytes)}});
+        assert_eq!(patch(&mut client, &old, MERGE, &change).status, status, "{bytes}");
+    }
+    assert_eq!(client.ask("DELETE", &old, "", None).status, 200);
+}
+
+#[test]
+fn managed_fields_give_way_except_in_an_apply() {
+    let directory = Directory::new();
+    let store = Mainstay::store(directory.path(), &["--cores=1", LIMIT]);
+    let own = Directory::new();
+    let frontend = Mainstay::apiserver(own.path(), &format!("http://{}", store.etcd), &[]);
+    let embedded = Server::start(&["--cores=1", LIMIT]);
+    for api in [&embedded.api, &ApiServer::of(&frontend, own.path())] {
+        let mut client = api.connect();
+        let created = client.create(MAPS, &map("created", many_keys()));
+        assert_eq!(created["metadata"]["managedFields"], Value::Null);
+
+        client.create(MAPS, &map("updated", json!({"a": "b"})));
+        let updated = client.put(&format!("{MAPS}/updated"), &map("updated", many_keys()));
+        assert_eq!(updated.status, 200, "{}", updated.text());
+        assert_eq!(updated.json()["metadata"]["managedFields"], Value::Null);
+
+        let path = format!("{MAPS}/applied?fieldManager=m");
+        let refused = patch(&mut client, &path, APPLY, &map("applied", many_keys()));
+        assert!(refused.text().contains("request is too large"), "{}", refused.status);
+    }
+}
