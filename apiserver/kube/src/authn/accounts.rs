@@ -168,7 +168,9 @@ impl Verified {
             let object = lister.object(entry, stored).ok()?;
             let secret = &self.claims.content["kubernetes.io/serviceaccount/secret.name"];
             let state = BoundObject {
-                lists_secret: object::list(&object, "secrets").iter().any(|one| one["name"] == *secret),
+                lists_secret: object::list(&object, "secrets")
+                    .iter()
+                    .any(|one| one["name"] == *secret),
                 revision: stored.revision,
                 uid: object::uid(&object).to_owned(),
                 deleted_at: parse_time(object::meta_text(&object, "deletionTimestamp")),

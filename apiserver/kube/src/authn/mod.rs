@@ -107,7 +107,8 @@ impl Authentication {
         if let Some(token) = bearer::token(headers).map_err(|()| ApiError::unauthorized())? {
             let audiences = self.settings.issuer.audiences();
             // Boxed, so that requests without a token keep a small future.
-            let known = Box::pin(self.authenticate_token(cluster, &token, audiences, now, notes)).await;
+            let known =
+                Box::pin(self.authenticate_token(cluster, &token, audiences, now, notes)).await;
             return known.map(|known| Rc::new(known.user)).map_err(|_| ApiError::unauthorized());
         }
         let is_unusable = is_unusable || has_rejected_certificate(connection);

@@ -160,7 +160,10 @@ where
     let deadline_ms = timer::monotonic_ms().saturating_add(limit.as_millis() as u64);
     let authorization = &kube.authorization;
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
-    let user = kube.authentication.authenticate(kube.client(), connection, headers, path, &call.warnings).await;
+    let user = kube
+        .authentication
+        .authenticate(kube.client(), connection, headers, path, &call.warnings)
+        .await;
     let mut user = user.inspect_err(|_| charge(call, UNAUTHENTICATED))?;
     let auditor = kube.options.audit.as_ref();
     if let Err(rejection) = call.trail.begin(auditor, call, audit_id, &user, connection).await {

@@ -108,7 +108,10 @@ impl GenericRegistry {
     }
 
     pub(crate) fn with_size_limit(self, object_bytes: Option<usize>) -> GenericRegistry {
-        GenericRegistry { object_bytes: object_bytes.filter(|_| self.storage.is_embedded()), ..self }
+        GenericRegistry {
+            object_bytes: object_bytes.filter(|_| self.storage.is_embedded()),
+            ..self
+        }
     }
 
     /// The TTL of this resource's objects in seconds, or 0 for none.

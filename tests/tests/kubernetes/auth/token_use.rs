@@ -71,7 +71,8 @@ fn secret_based_and_stale_tokens_are_marked() {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs();
     let bound = |warn_after: u64| {
         let account = json!({"name": "robot", "uid": uid});
-        let own = json!({"namespace": "default", "serviceaccount": account, "warnafter": warn_after});
+        let own =
+            json!({"namespace": "default", "serviceaccount": account, "warnafter": warn_after});
         sign(json!({
             "iss": ISSUER, "aud": [ISSUER], "sub": SUBJECT, "exp": now + 9000, "kubernetes.io": own,
         }))
