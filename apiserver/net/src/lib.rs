@@ -37,6 +37,8 @@ mod request_line;
 mod rt;
 pub mod tls;
 #[doc(hidden)]
+pub mod trace;
+#[doc(hidden)]
 pub mod usage;
 pub mod wake_flag;
 pub mod websocket;

@@ -284,6 +284,30 @@ pub(crate) const CHAIN_SIGNATURES: usize = 32;
 /// The head of a proxy's response to CONNECT: a few headers.
 pub(crate) const PROXY_HEAD_BYTES: usize = 16 << 10;
 
+/// A packet from a Konnectivity proxy: gRPC's default limit, far above what its agents send.
+pub(crate) const TUNNEL_PACKET_BYTES: usize = 4 << 20;
+
+/// Finished spans that wait for the collector. Further ones are dropped.
+pub(crate) const SPAN_QUEUE: usize = 4096;
+
+/// Spans in one export. With their limited texts, they stay below a collector's 4 MiB.
+pub(crate) const SPAN_BATCH: usize = 512;
+
+/// A name or attribute of a span. Longer ones are cut.
+pub(crate) const SPAN_TEXT_BYTES: usize = 1024;
+
+/// A `tracestate` header that is passed on: what the W3C asks every system to allow.
+pub(crate) const TRACE_STATE_BYTES: usize = 512;
+
+/// How often the queue of spans is emptied, which allows 16,000 spans a second.
+pub(crate) const SPAN_EXPORT_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The timeout of one export, as in OpenTelemetry's SDKs.
+pub(crate) const SPAN_EXPORT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long the last spans may delay a shutdown.
+pub(crate) const SPAN_FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+
 /// The unread body of an HTTP/1.1 request that is discarded to keep the connection, as in Go.
 pub(crate) const DISCARDED_BODY_BYTES: u64 = 256 << 10;
 

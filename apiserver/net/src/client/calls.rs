@@ -14,10 +14,11 @@ use hyper::client::conn::http2::SendRequest;
 use mainstay_runtime::timer;
 use prost::Message;
 
-use super::connect::{Connector, Destination};
+use super::connect::{Connector, Destination, Pings};
 use super::{Failure, Route};
-use super::{TlsFiles, TlsOptions};
+use super::{TlsFiles, TlsOptions, Tunnel};
 use crate::grpc::{Code, Replies, Status};
+use crate::trace::{Collector, Span};
 use crate::{BoxedBody, grpc};
 
 /// A pending or established connection, with the index of its server.
@@ -32,9 +33,33 @@ struct Inner {
     servers: Vec<Destination>,
     /// Where the client certificate and the CAs are read again for each new connection.
     files: Option<Rc<TlsFiles>>,
+    pings: Pings,
     /// The server to try first.
     first: Cell<usize>,
     connection: RefCell<Option<Connection>>,
+}
+
+impl Inner {
+    fn new(servers: Vec<Destination>, tunnel: Option<Arc<Tunnel>>) -> Inner {
+        Inner {
+            connector: Connector::new(tunnel),
+            servers,
+            files: None,
+            pings: Pings::On,
+            first: Cell::new(0),
+            connection: RefCell::default(),
+        }
+    }
+
+    /// The same settings, for another connection.
+    fn unconnected(&self) -> Inner {
+        let (files, pings, first) = (self.files.clone(), self.pings, self.first.clone());
+        Inner { files, pings, first, ..Inner::new(self.servers.clone(), self.connector.tunnel()) }
+    }
+
+    fn into_calls(self) -> Calls {
+        Calls(Rc::new(self), None)
+    }
 }
 
 impl std::fmt::Debug for Calls {
@@ -56,21 +81,27 @@ impl Calls {
         if servers.is_empty() {
             return Err(Failure::Url("no server is named".to_owned()));
         }
-        Ok(Calls::to(servers, first, None))
+        let first = first % servers.len();
+        Ok(Inner { first: Cell::new(first), ..Inner::new(servers, None) }.into_calls())
     }
 
-    fn to(servers: Vec<Destination>, first: usize, files: Option<Rc<TlsFiles>>) -> Calls {
-        let first = Cell::new(first % servers.len());
-        let connection = RefCell::default();
-        Calls(
-            Rc::new(Inner { connector: Connector::new(), first, servers, files, connection }),
-            None,
-        )
+    pub(crate) fn to_collector(collector: &Collector, tunnel: Option<Arc<Tunnel>>) -> Calls {
+        let server = match collector {
+            Collector::Tcp { host, port } => Destination::tcp(host, *port),
+            Collector::Unix(path) => Destination::unix(path),
+        };
+        Inner { pings: Pings::Off, ..Inner::new(vec![server], tunnel) }.into_calls()
     }
 
     /// Calls to the same servers whose connections use the current contents of `files`.
     pub fn with_tls_files(&self, files: TlsFiles) -> Calls {
-        Calls::to(self.0.servers.clone(), self.0.first.get(), Some(Rc::new(files)))
+        Inner { files: Some(Rc::new(files)), ..self.0.unconnected() }.into_calls()
+    }
+
+    /// Calls to the same servers whose connections go through `tunnel`, if there is one.
+    #[doc(hidden)]
+    pub fn through(&self, tunnel: Option<Arc<Tunnel>>) -> Calls {
+        Inner { connector: Connector::new(tunnel), ..self.0.unconnected() }.into_calls()
     }
 
     /// Calls on the same connection that carry one metadata entry.
@@ -80,9 +111,14 @@ impl Calls {
 
     /// One `Calls` per server, each with a connection of its own, starting with the preferred server.
     pub fn per_server(&self) -> Vec<Calls> {
-        let Inner { servers, first, files, .. } = &*self.0;
+        let Inner { servers, first, .. } = &*self.0;
         let in_order = servers.iter().cycle().skip(first.get()).take(servers.len());
-        in_order.map(|server| Calls::to(vec![server.clone()], 0, files.clone())).collect()
+        let alone = |server: &Destination| Inner {
+            servers: vec![server.clone()],
+            first: Cell::new(0),
+            ..self.0.unconnected()
+        };
+        in_order.map(|server| alone(server).into_calls()).collect()
     }
 
     /// The URL of the preferred server.
@@ -102,15 +138,20 @@ impl Calls {
         timeout: Duration,
     ) -> Result<A, Status> {
         let body = BoxedBody::full(grpc::encode(request));
+        let span = Span::grpc_client(path);
         let call = Box::pin(async {
-            let mut replies = self.stream(path, body).await?;
+            let mut replies = self.start(path, body, span.as_ref()).await?;
             let response = replies.next().await?;
             let response = response.ok_or_else(|| unreadable("there is no response message"))?;
             A::decode(response).map_err(|error| unreadable(&error.to_string()))
         });
-        timer::timeout(timeout, call).await.unwrap_or_else(|| {
+        let result = timer::timeout(timeout, call).await.unwrap_or_else(|| {
             Err(Status::new(Code::DeadlineExceeded, "context deadline exceeded"))
-        })
+        });
+        if let Some(span) = &span {
+            span.set_grpc_status(result.as_ref().err());
+        }
+        result
     }
 
     /// Starts a bidirectional streaming call.
@@ -118,14 +159,22 @@ impl Calls {
     /// # Errors
     /// As for [`unary`](Calls::unary), without a timeout.
     pub async fn stream(&self, path: &'static str, body: BoxedBody) -> Result<Replies, Status> {
+        self.start(path, body, None).await
+    }
+
+    async fn start(
+        &self,
+        path: &'static str,
+        body: BoxedBody,
+        span: Option<&Span>,
+    ) -> Result<Replies, Status> {
         let (server, mut sender) =
             self.connected().await.map_err(|failure| unreachable(&failure))?;
         let url = format!("{}{path}", self.0.servers[server].url());
-        let mut request = Request::post(url)
-            .header(header::CONTENT_TYPE, "application/grpc")
-            .header(header::TE, "trailers")
-            .body(body)
-            .map_err(|error| unreadable(&error.to_string()))?;
+        let mut request = request(&url, body).map_err(|error| unreadable(&error.to_string()))?;
+        if let Some(span) = span {
+            span.propagate(request.headers_mut());
+        }
         request.headers_mut().extend(self.1.clone());
         let response = sender.send_request(request).await.map_err(|error| {
             self.fail_over(server);
@@ -165,6 +214,14 @@ impl Calls {
     }
 }
 
+/// The request of a gRPC call.
+pub(super) fn request(url: &str, body: BoxedBody) -> http::Result<Request<BoxedBody>> {
+    Request::post(url)
+        .header(header::CONTENT_TYPE, "application/grpc")
+        .header(header::TE, "trailers")
+        .body(body)
+}
+
 /// Connects to the first reachable server.
 async fn connect(inner: Rc<Inner>) -> Result<(usize, SendRequest<BoxedBody>), Failure> {
     let mut failure = None;
@@ -175,7 +232,7 @@ async fn connect(inner: Rc<Inner>) -> Result<(usize, SendRequest<BoxedBody>), Fa
             let TlsOptions { authorities, certificate, key, .. } = (*files.options()).clone();
             *tls = Arc::new(TlsOptions { authorities, certificate, key, ..(**tls).clone() });
         }
-        match inner.connector.connect_http2(&destination).await {
+        match inner.connector.connect_http2(&destination, inner.pings).await {
             Ok(sender) => {
                 inner.first.set(server);
                 return Ok((server, sender));

@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -14,8 +14,9 @@ use mainstay_runtime::net::{Stream, look_up};
 use mainstay_runtime::{spawn_local, timer};
 use rustls::pki_types::ServerName;
 
-use super::proxy::{FROM_ENVIRONMENT, Proxy};
+use super::proxy::{self, FROM_ENVIRONMENT, Proxy};
 use super::tls::{Configurations, TlsOptions};
+use super::tunnel::{Dialer, Tunnel};
 use super::{Connection, Failure, Route};
 use crate::raw::RawStream;
 use crate::request_line::RequestLines;
@@ -35,6 +36,18 @@ pub(super) struct Destination {
 }
 
 impl Destination {
+    /// A server without TLS.
+    pub(super) fn tcp(host: &str, port: u16) -> Destination {
+        Destination { host: host.to_owned(), port, address: None, socket: None, tls: None }
+    }
+
+    /// A Unix socket without TLS. As in Go, a leading `@` names an abstract one.
+    pub(super) fn unix(path: &Path) -> Destination {
+        let name = path.to_str().and_then(|path| path.strip_prefix('@'));
+        let socket = name.map_or_else(|| path.to_owned(), |name| format!("\0{name}").into());
+        Destination { socket: Some(socket), ..Destination::tcp("localhost", 0) }
+    }
+
     pub(super) fn of(url: &Uri, route: &Route) -> Result<Destination, Failure> {
         let (default_port, tls) = match url.scheme_str() {
             Some("http") => (80, None),
@@ -103,27 +116,41 @@ pub(super) struct NewConnection {
     pub(super) connection: Connection,
 }
 
+/// Whether an HTTP/2 connection is kept alive by pings. gRPC servers close it for those, unless they
+/// are configured as etcd is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Pings {
+    On,
+    Off,
+}
+
 /// Opens connections on one core.
 pub(super) struct Connector {
     timer: CoreTimer,
     buffer: ReadBuffer,
     configurations: RefCell<Configurations>,
+    tunnel: Option<Dialer>,
 }
 
 impl Connector {
-    pub(super) fn new() -> Connector {
+    pub(super) fn new(tunnel: Option<Arc<Tunnel>>) -> Connector {
         Connector {
             timer: CoreTimer::default(),
             buffer: read_buffer(),
             configurations: RefCell::default(),
+            tunnel: tunnel.map(Dialer::new),
         }
+    }
+
+    pub(super) fn tunnel(&self) -> Option<Arc<Tunnel>> {
+        self.tunnel.as_ref().map(|dialer| dialer.tunnel.clone())
     }
 
     pub(super) async fn connect(
         &self,
         destination: &Destination,
     ) -> Result<NewConnection, Failure> {
-        let stream = self.stream(destination, destination.proxy()?).await?;
+        let stream = self.for_hyper(self.stream(destination, destination.proxy()?).await?);
         let mut builder = http1::Builder::new();
         builder.max_buf_size(limits::HTTP1_HEADER_BYTES);
         let (sender, connection) =
@@ -135,12 +162,21 @@ impl Connector {
     pub(super) async fn connect_http2(
         &self,
         destination: &Destination,
+        pings: Pings,
     ) -> Result<http2::SendRequest<BoxedBody>, Failure> {
-        let stream = self.stream(destination, None).await?;
+        self.handshake_http2(self.stream(destination, None).await?, pings).await
+    }
+
+    pub(super) async fn handshake_http2(
+        &self,
+        stream: RawStream,
+        pings: Pings,
+    ) -> Result<http2::SendRequest<BoxedBody>, Failure> {
+        let stream = self.for_hyper(stream);
         let mut builder = http2::Builder::new(OnThisCore);
         builder
             .timer(self.timer.clone())
-            .keep_alive_interval(limits::CLIENT_PING_INTERVAL)
+            .keep_alive_interval((pings == Pings::On).then_some(limits::CLIENT_PING_INTERVAL))
             .keep_alive_timeout(limits::CLIENT_PING_TIMEOUT)
             .keep_alive_while_idle(true)
             .initial_stream_window_size(limits::CLIENT_STREAM_BYTES)
@@ -158,44 +194,47 @@ impl Connector {
         &self,
         destination: &Destination,
         proxy: Option<&Proxy>,
-    ) -> Result<HyperStream<RawStream>, Failure> {
-        let stream: RawStream = match proxy {
-            None => Box::new(dial(destination).await?),
+    ) -> Result<RawStream, Failure> {
+        let stream = match proxy {
+            None => self.dial(destination).await?,
             Some(proxy) => Box::pin(self.through(proxy, destination)).await?,
         };
-        let stream = match &destination.tls {
-            None => stream,
-            Some(options) => self.encrypt(stream, options, &destination.host).await?,
-        };
+        match &destination.tls {
+            None => Ok(stream),
+            Some(options) => self.encrypt(stream, options, &destination.host).await,
+        }
+    }
+
+    fn for_hyper(&self, stream: RawStream) -> HyperStream<RawStream> {
         let (buffer, timer) = (self.buffer.clone(), self.timer.clone());
-        Ok(HyperStream::new(stream, Bytes::new(), buffer, timer, RequestLines::default()))
+        HyperStream::new(stream, Bytes::new(), buffer, timer, RequestLines::default())
+    }
+
+    /// A Unix socket is on this machine, so no tunnel leads to it.
+    async fn dial(&self, to: &Destination) -> Result<RawStream, Failure> {
+        match self.tunnel.as_ref().filter(|_| to.socket.is_none()) {
+            Some(tunnel) => Box::pin(tunnel.dial(self, &to.authority())).await,
+            None => Ok(Box::new(dial(to).await?)),
+        }
     }
 
     async fn through(&self, proxy: &Proxy, to: &Destination) -> Result<RawStream, Failure> {
-        let first = Destination {
-            host: proxy.host.clone(),
-            port: proxy.port,
-            address: None,
-            socket: None,
-            tls: None,
-        };
-        let stream = dial(&first).await;
-        let stream =
-            stream.map_err(|error| Failure::Broken(format!("proxyconnect tcp: {error}")))?;
-        let mut stream: RawStream = Box::new(stream);
+        let broken = |reason: String| Failure::Broken(format!("proxyconnect tcp: {reason}"));
+        let stream = self.dial(&Destination::tcp(&proxy.host, proxy.port)).await;
+        let mut stream = stream.map_err(|error| broken(error.to_string()))?;
         if proxy.tls {
             stream = self.encrypt(stream, &Arc::default(), &proxy.host).await?;
         }
         if to.tls.is_some() {
             let authority = to.authority();
-            let tunnel =
-                timer::timeout(limits::DIAL_TIMEOUT, proxy.tunnel(&mut stream, &authority));
-            tunnel.await.ok_or(Failure::Deadline)??;
+            let connecting = proxy::connect(&mut stream, &authority, proxy.authorization.as_ref());
+            let connected = timer::timeout(limits::DIAL_TIMEOUT, connecting).await;
+            connected.ok_or(Failure::Deadline)?.map_err(broken)?;
         }
         Ok(stream)
     }
 
-    async fn encrypt(
+    pub(super) async fn encrypt(
         &self,
         stream: RawStream,
         options: &Arc<TlsOptions>,
@@ -226,7 +265,7 @@ impl<F: Future + 'static> hyper::rt::Executor<F> for OnThisCore {
 }
 
 /// Connects to the first address that accepts; otherwise returns the first error.
-async fn dial(destination: &Destination) -> Result<Stream, Failure> {
+pub(super) async fn dial(destination: &Destination) -> Result<Stream, Failure> {
     let Destination { host, port, address, socket, .. } = destination;
     if let Some(path) = socket {
         let failed = |error| Failure::Broken(format!("dial unix {}: {error}", path.display()));

@@ -10,6 +10,7 @@ mod calls;
 mod connect;
 mod error;
 mod files;
+mod konnectivity;
 mod pool;
 mod proxy;
 mod redirect;
@@ -17,6 +18,7 @@ mod response_body;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls;
+mod tunnel;
 
 use std::fmt;
 use std::future::poll_fn;
@@ -38,9 +40,12 @@ use mainstay_runtime::{spawn_local, timer};
 use pool::Pool;
 pub use response_body::ResponseBody;
 pub use tls::TlsOptions;
+#[doc(hidden)]
+pub use tunnel::Tunnel;
 
 use super::metrics::{Counter, REGISTRY};
 use super::raw::RawStream;
+use super::trace::Span;
 use super::{BoxedBody, limits};
 
 static REQUESTS: Counter<3> = Counter::new(
@@ -107,7 +112,13 @@ impl Default for Client {
 impl Client {
     /// Creates a client with an empty pool.
     pub fn new() -> Client {
-        Client(Rc::new(Inner { connector: Connector::new(), pool: Rc::default() }))
+        Client::through(None)
+    }
+
+    /// Creates a client that makes all its connections through `tunnel`, if there is one.
+    #[doc(hidden)]
+    pub fn through(tunnel: Option<Arc<Tunnel>>) -> Client {
+        Client(Rc::new(Inner { connector: Connector::new(tunnel), pool: Rc::default() }))
     }
 
     /// Sends a request and reads the whole response.
@@ -139,9 +150,15 @@ impl Client {
         loop {
             let to_error = ClientError::about(request.method(), request.uri());
             let (head, body) = request.into_parts();
-            let sent = Request::from_parts(head.clone(), BoxedBody::full(body.clone()));
+            let mut sent = Request::from_parts(head.clone(), BoxedBody::full(body.clone()));
+            let span = Span::http_client(&head.method, &head.uri, sent.headers_mut());
             let result = self.round_trip(sent, &route).await;
             let status = result.as_ref().map(Response::status);
+            match (&span, status) {
+                (Some(span), Ok(status)) => span.set_http_status(status),
+                (Some(span), Err(error)) => span.fail(&error.failure),
+                (None, _) => {}
+            }
             let host = head.uri.authority().and_then(|all| all.as_str().rsplit('@').next());
             let code = status.as_ref().map_or("<error>", StatusCode::as_str);
             REQUESTS.add([code, host.unwrap_or_default(), head.method.as_str()], 1);

@@ -159,38 +159,35 @@ impl Proxy {
             authorization,
         })
     }
+}
 
-    /// Turns a connection to this proxy into a tunnel to `authority`.
-    pub(super) async fn tunnel(
-        &self,
-        stream: &mut RawStream,
-        authority: &str,
-    ) -> Result<(), Failure> {
-        let broken = |error| Failure::Broken(format!("proxyconnect tcp: {error}"));
-        let mut request = format!("CONNECT {authority} HTTP/1.1\r\nHost: {authority}\r\n");
-        if let Some(value) = self.authorization.as_ref().and_then(|value| value.to_str().ok()) {
-            request += &format!("Proxy-Authorization: {value}\r\n");
+/// Turns a connection to an HTTP proxy into a tunnel to `authority`.
+pub(super) async fn connect(
+    stream: &mut RawStream,
+    authority: &str,
+    authorization: Option<&HeaderValue>,
+) -> Result<(), String> {
+    let broken = |error: std::io::Error| error.to_string();
+    let mut request = format!("CONNECT {authority} HTTP/1.1\r\nHost: {authority}\r\n");
+    if let Some(value) = authorization.and_then(|value| value.to_str().ok()) {
+        request += &format!("Proxy-Authorization: {value}\r\n");
+    }
+    request += "\r\n";
+    stream.write_all(request.as_bytes()).await.map_err(broken)?;
+    stream.flush().await.map_err(broken)?;
+    // A gRPC server speaks first, so nothing beyond the head may be read.
+    let (mut head, mut byte) = (Vec::new(), [0]);
+    while !head.ends_with(b"\r\n\r\n") && !head.ends_with(b"\n\n") {
+        if stream.read(&mut byte).await.map_err(broken)? == 0 || head.len() > PROXY_HEAD_BYTES {
+            return Err("no valid response".to_owned());
         }
-        request += "\r\n";
-        stream.write_all(request.as_bytes()).await.map_err(broken)?;
-        stream.flush().await.map_err(broken)?;
-        // The server speaks only after the TLS client, so nothing can follow the head.
-        let (mut head, mut buffer) = (Vec::new(), [0; 512]);
-        while !head.windows(4).any(|end| end == b"\r\n\r\n") && !head.ends_with(b"\n\n") {
-            let length = stream.read(&mut buffer).await.map_err(broken)?;
-            if length == 0 || head.len() > PROXY_HEAD_BYTES {
-                return Err(Failure::Broken("proxyconnect tcp: no valid response".to_owned()));
-            }
-            head.extend_from_slice(&buffer[..length]);
-        }
-        let head = String::from_utf8_lossy(&head);
-        let status = head.lines().next().and_then(|line| line.split_once(' '));
-        match status.map_or("", |(_, status)| status) {
-            status if status.starts_with("200") => Ok(()),
-            status => {
-                Err(Failure::Broken(format!("proxyconnect tcp: the proxy responded {status}")))
-            }
-        }
+        head.push(byte[0]);
+    }
+    let head = String::from_utf8_lossy(&head);
+    let status = head.lines().next().and_then(|line| line.split_once(' '));
+    match status.map_or("", |(_, status)| status) {
+        status if status.starts_with("200") => Ok(()),
+        status => Err(format!("the proxy responded {status}")),
     }
 }
 

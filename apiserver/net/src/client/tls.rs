@@ -50,7 +50,7 @@ impl Configurations {
     }
 }
 
-fn configuration(options: &TlsOptions) -> Result<ClientConfig, String> {
+pub(super) fn configuration(options: &TlsOptions) -> Result<ClientConfig, String> {
     let provider = Arc::new(TlsPolicy::default().provider());
     let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()

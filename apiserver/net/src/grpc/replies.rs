@@ -15,8 +15,12 @@ pub struct Replies {
 impl Replies {
     /// Reads `response`. Its messages are limited only by the four-byte length field.
     pub fn new(response: Response<BoxedBody>) -> Replies {
+        Replies::with_limit(response, u32::MAX as usize)
+    }
+
+    pub(crate) fn with_limit(response: Response<BoxedBody>, message_bytes: usize) -> Replies {
         let (head, body) = response.into_parts();
-        Replies { head: head.headers, messages: Messages::new(body, u32::MAX as usize) }
+        Replies { head: head.headers, messages: Messages::new(body, message_bytes) }
     }
 
     /// The next message. At the end, returns `None` if the call succeeded and its status if it

@@ -91,7 +91,7 @@ impl Status {
     }
 
     /// Parses what [`write_to`](Status::write_to) writes.
-    pub(super) fn read_from(headers: &HeaderMap) -> Option<Status> {
+    pub(crate) fn read_from(headers: &HeaderMap) -> Option<Status> {
         let number: usize = headers.get("grpc-status")?.to_str().ok()?.parse().ok()?;
         let message = headers.get("grpc-message").map_or(&[][..], |value| value.as_bytes());
         Some(Status::new(*Code::ALL.get(number)?, percent_decode(message)))

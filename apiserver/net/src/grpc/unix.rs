@@ -1,7 +1,8 @@
 //! A blocking client for unary gRPC calls over a Unix socket, with one connection per call.
 
 use std::io::{Read, Write};
-use std::os::unix::net::UnixStream;
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -31,7 +32,12 @@ pub fn call_unix(
         _ => format!("unix://{path_text}: {error}"),
     };
     let deadline = Instant::now() + timeout;
-    let mut stream = UnixStream::connect(path).map_err(failed)?;
+    // As in Go, a leading `@` names an abstract socket.
+    let address = match path.to_str().and_then(|path| path.strip_prefix('@')) {
+        Some(name) => SocketAddr::from_abstract_name(name),
+        None => SocketAddr::from_pathname(path),
+    };
+    let mut stream = address.and_then(|it| UnixStream::connect_addr(&it)).map_err(failed)?;
     stream.set_write_timeout(Some(timeout)).map_err(failed)?;
     let mut call = client::Call::new(RESPONSE_BYTES);
     let mut output = BytesMut::new();
