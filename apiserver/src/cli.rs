@@ -28,10 +28,13 @@ mod serving;
 pub(crate) mod sources;
 mod storage;
 mod tls;
+pub(crate) mod tracing;
 pub(crate) mod without_effect;
 
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 pub use address_range::AddressRange;
 pub use aggregation::AggregationFlags;
@@ -179,6 +182,8 @@ pub(crate) struct StoreConfig {
     #[command(flatten)]
     pub(crate) corruption: CorruptionFlags,
     #[command(flatten)]
+    pub(crate) tracing: self::tracing::TracingFlags,
+    #[command(flatten)]
     pub(crate) ignored: WithoutEffect<OfEtcd>,
     /// Warnings about the configuration, which are logged at startup.
     #[arg(skip)]
@@ -225,6 +230,17 @@ pub(crate) struct ServeConfig {
     pub(crate) controllers: Vec<String>,
     #[command(flatten)]
     pub(crate) ignored: WithoutEffect<OfKubernetes>,
+    /// The values of all flags, without secrets, for `/flagz`.
+    #[arg(skip)]
+    pub(crate) values: Arc<BTreeMap<String, String>>,
+}
+
+impl ServeConfig {
+    /// Whether no flag names what signs service account tokens.
+    pub(crate) fn signs_with_generated_key(&self) -> bool {
+        self.authentication.service_account_signing_key_file.is_none()
+            && self.api.service_account_signing_endpoint.is_none()
+    }
 }
 
 #[cfg(test)]

@@ -17,6 +17,7 @@ mod ports;
 mod preflight;
 mod remote;
 mod requests;
+mod telemetry;
 
 use std::net::SocketAddr;
 use std::panic::resume_unwind;
@@ -154,6 +155,7 @@ fn run(
     let flags = &flags;
     flags.cluster.check().map_err(ServeError::Cluster)?;
     let retention = flags.storage.retention().map_err(ServeError::Retention)?;
+    let tracer = flags.tracing.tracer().map_err(ServeError::Flag)?;
     let backups = flags.backup.schedule(&flags.data_dir);
     if flags.archive.backup_archive && backups.is_none() {
         return Err(ServeError::Flag("--backup-archive needs --backup-dir".to_owned()));
@@ -225,6 +227,7 @@ fn run(
         banner: Arc::new(Banner::new(on_ready)),
         retention,
         backups,
+        tracer,
         corruption: corruption::Checks::new(flags.corruption.checks(&flags.feature_gates)),
         etcd_bounds: flags.bounds.of_etcd(),
         kubernetes_bounds: flags.bounds.of_kubernetes(),

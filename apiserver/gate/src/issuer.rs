@@ -16,7 +16,8 @@ pub struct Issuer {
     names: Vec<String>,
     /// The audiences of tokens that name none.
     audiences: Vec<String>,
-    signer: Signer,
+    /// `None` if an external service signs.
+    signer: Option<Signer>,
     keys: Vec<PublicKey>,
 }
 
@@ -39,9 +40,7 @@ impl Issuer {
         signing_key: &[u8],
         verification_keys: &[Vec<u8>],
     ) -> Result<Issuer, String> {
-        if names.is_empty() {
-            return Err("a service account issuer is needed".to_owned());
-        }
+        let unsigned = Issuer::verifying(names, audiences, Vec::new())?;
         let signer = Signer::from_pem(signing_key)?;
         let mut keys = vec![signer.public_key().clone()];
         for pem in verification_keys {
@@ -51,8 +50,21 @@ impl Issuer {
                 }
             }
         }
+        Ok(Issuer { signer: Some(signer), keys, ..unsigned })
+    }
+
+    /// An issuer that has no private key, and so signs nothing.
+    #[doc(hidden)]
+    pub fn verifying(
+        names: &[String],
+        audiences: &[String],
+        keys: Vec<PublicKey>,
+    ) -> Result<Issuer, String> {
+        if names.is_empty() {
+            return Err("a service account issuer is needed".to_owned());
+        }
         let audiences = if audiences.is_empty() { names } else { audiences };
-        Ok(Issuer { names: names.to_vec(), audiences: audiences.to_vec(), signer, keys })
+        Ok(Issuer { names: names.to_vec(), audiences: audiences.to_vec(), signer: None, keys })
     }
 
     /// The issuer of new tokens.
@@ -74,9 +86,9 @@ impl Issuer {
         &self.keys
     }
 
-    /// Signs `claims`. Returns `None` if the system's random source fails.
+    /// Signs `claims`. Returns `None` without a private key, or if the system's random source fails.
     pub fn sign(&self, claims: &Value) -> Option<String> {
-        jwt::sign(&self.signer, claims)
+        jwt::sign(self.signer.as_ref()?, claims)
     }
 
     /// Verifies a token. Returns `None` for a token of another issuer, and an error for a bad

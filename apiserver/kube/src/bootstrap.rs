@@ -54,18 +54,20 @@ const RBAC_CONCURRENCY: usize = 32;
 
 /// Creates the missing objects, retrying until it succeeds or the server shuts down.
 pub async fn run(client: &dyn Client, options: &KubeOptions, shutdown: &Shutdown) {
-    create_until_done(client, options, None, shutdown).await;
+    create_until_done(client, options, None, true, shutdown).await;
 }
 
 /// Like [`run`]. While `keys` fails, this server's CAs are not the cluster's, and are not published.
+/// With `announces`, the server adds itself to the endpoints of the `kubernetes` Service.
 pub(crate) async fn create_until_done(
     client: &dyn Client,
     options: &KubeOptions,
     keys: Option<&Condition>,
+    announces: bool,
     shutdown: &Shutdown,
 ) {
     loop {
-        match create_all(client, options, keys).await {
+        match create_all(client, options, keys, announces).await {
             Ok(()) => {
                 options.bootstrapped.store(true, Ordering::Release);
                 return;
@@ -116,6 +118,7 @@ async fn create_all(
     client: &dyn Client,
     options: &KubeOptions,
     keys: Option<&Condition>,
+    announces: bool,
 ) -> Result<(), ApiError> {
     // Namespaces come first, because namespaced objects need them.
     create_namespaces(client).await?;
@@ -133,6 +136,9 @@ async fn create_all(
     let publish = if client.is_embedded() { Publish::Replace } else { Publish::Add };
     let service = async {
         create_service(client, options).await?;
+        if !announces {
+            return Ok(());
+        }
         let mut observer = endpoint_reconciler::LeaseObserver::default();
         endpoint_reconciler::announce(client, options.advertise_address, &mut observer).await
     };

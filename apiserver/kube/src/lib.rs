@@ -21,6 +21,8 @@ pub mod controllers;
 pub mod crd;
 pub mod detached;
 pub mod discovery;
+#[doc(hidden)]
+pub mod egress;
 pub mod encoding;
 mod endpoint_reconciler;
 pub mod fairness;

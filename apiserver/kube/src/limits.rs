@@ -380,5 +380,15 @@ pub(crate) const CACHE_FILL_WAIT: Duration = Duration::from_secs(20);
 pub(crate) const CACHE_UNDO_BYTES: usize = 4 << 20;
 pub(crate) const CACHE_UNDO_SHARE: usize = 16;
 
+/// The timeout of a call to the external token signer, and the pause after a failed refresh of its keys.
+pub(crate) const SIGNER_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const SIGNER_RETRY: Duration = Duration::from_secs(2);
+
+/// How long a starting server waits for that signer. A supervisor then restarts it.
+pub(crate) const SIGNER_STARTUP_WAIT: Duration = Duration::from_secs(10);
+
+/// The least time between two fetches of its keys, which a token with an unknown key ID causes.
+pub(crate) const SIGNER_FETCH_INTERVAL_MS: u64 = 100;
+
 /// The latest pages of a cached resource that remember how many objects follow them.
 pub(crate) const CACHE_OPEN_LISTS: usize = 256;

@@ -1,5 +1,6 @@
 //! The Kubernetes API server of one core: its options and parts.
 
+mod deployment;
 pub(crate) mod drain;
 mod leaderless;
 pub(crate) mod startup;
@@ -31,6 +32,7 @@ use crate::controllers::ControllerOptions;
 use crate::controllers::leader_election::Lead;
 use crate::discovery::Discovery;
 use crate::discovery::openapi::CustomOpenApi;
+use crate::egress::Clients;
 use crate::fairness::Fairness;
 use crate::kubelets::{KubeletOptions, Kubelets};
 use crate::options::{ApiOptions, RegistryOptions, ServingOptions};
@@ -49,6 +51,8 @@ use crate::storage::{Codec, Storage, encryption};
 use crate::watch::Feeds;
 use crate::{admission, authz, fairness, remotes};
 
+#[doc(hidden)]
+pub use self::deployment::DeploymentOptions;
 #[doc(hidden)]
 pub use self::drain::DrainOptions;
 
@@ -111,6 +115,7 @@ pub struct Kube {
     remotes: RefCell<(u64, Remotes)>,
     pub options: KubeOptions,
     pub(crate) api: ApiOptions,
+    pub(crate) deployment: DeploymentOptions,
     /// The embedded store, or `None` with an external etcd.
     pub store: Option<Store>,
     /// Leader election among the servers that share an external etcd.
@@ -157,10 +162,10 @@ impl Kube {
         shutdown: Shutdown,
         options: KubeOptions,
     ) -> Rc<Kube> {
-        Kube::with_api(storage, store, shutdown, options, ApiOptions::default())
+        Kube::with_api(storage, store, shutdown, options, Default::default(), Default::default())
     }
 
-    /// Like [`on`](Kube::on), with other resources and features than the default ones.
+    /// Like [`on`](Kube::on), with the settings that [`KubeOptions`] lacks.
     #[doc(hidden)]
     pub fn with_api(
         storage: Rc<dyn Storage>,
@@ -168,6 +173,7 @@ impl Kube {
         shutdown: Shutdown,
         options: KubeOptions,
         api: ApiOptions,
+        deployment: DeploymentOptions,
     ) -> Rc<Kube> {
         let schema = Schema::builtin();
         let SharedCaches { forms, versions, feeds, indexes } =
@@ -180,7 +186,7 @@ impl Kube {
                 catalog,
                 random: Random::default(),
                 service_addresses: options.service_addresses,
-                http: Default::default(),
+                http: Clients::new(&deployment.egress),
                 routes_to_endpoints: options.aggregation.to_endpoints,
                 cache: ObjectCache::sharing(forms),
                 indexes: Some(Indexes::sharing(indexes, move || own.upgrade(), shutdown.clone())),
@@ -215,11 +221,14 @@ impl Kube {
             authentication: Authentication::with_http(
                 options.authentication.clone(),
                 reader.http.clone(),
+                &deployment.issuer_selections,
+                deployment.signer.clone(),
             ),
             reader,
             remotes: RefCell::default(),
             options,
             api,
+            deployment,
             store,
             lead: Lead::default(),
             deregistration: RefCell::default(),

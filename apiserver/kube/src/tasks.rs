@@ -44,7 +44,8 @@ impl Kube {
         });
         let kube = self.clone();
         spawn_local(async move {
-            authn::configuration::reload(&kube.authentication, &kube.shutdown, first).await;
+            let (own, egress) = (&kube.authentication, &kube.deployment.egress);
+            authn::configuration::reload_with_egress(own, egress, &kube.shutdown, first).await;
         });
         let kube = self.clone();
         kube.admission.extensions.expect();
@@ -97,12 +98,12 @@ impl Kube {
         spawn_local(async move {
             let webhook = kube.options.audit.as_ref().and_then(|audit| audit.webhook.clone());
             if let Some(webhook) = webhook {
-                webhook.run(&kube.reader.http).await;
+                webhook.run(&kube.reader.http.control_plane).await;
             }
         });
     }
 
-    /// Deregisters the server and flushes audit events after serving has stopped. Call it on the
+    /// Deregisters the server and flushes audit events and spans after serving has stopped. Call it on the
     /// core that ran [`start_background`](Self::start_background).
     pub async fn finish(&self) {
         if let Some(deregistration) = self.deregistration.take() {
@@ -112,8 +113,11 @@ impl Kube {
         }
         let webhook = self.options.audit.as_ref().and_then(|audit| audit.webhook.as_ref());
         if let Some(webhook) = webhook {
-            let sending = webhook.finish(&self.reader.http);
+            let sending = webhook.finish(&self.reader.http.control_plane);
             let _taken = timer::timeout(AUDIT_FLUSH_TIMEOUT, sending).await;
+        }
+        if let Some(tracer) = &self.deployment.tracer {
+            tracer.flush().await;
         }
     }
 
@@ -126,6 +130,13 @@ impl Kube {
     /// [`start_background`](Self::start_background) without the built-in controllers.
     pub fn start_system_tasks(self: &Rc<Self>) {
         self.start_key_reload_and_audit();
+        if let Some(signer) = self.deployment.signer.clone() {
+            let shutdown = self.shutdown.clone();
+            spawn_local(async move { signer.refresh_keys(&shutdown).await });
+        }
+        if let Some(tracer) = self.deployment.tracer.clone() {
+            spawn_local(tracer.run());
+        }
         if self.store.is_none() {
             self.lead.campaign(
                 self.generic_registry.clone(),
@@ -136,7 +147,9 @@ impl Kube {
         let kube = self.clone();
         spawn_local(async move {
             let keys = kube.keys.get().map(|keys| &**keys);
-            bootstrap::create_until_done(kube.client(), &kube.options, keys, &kube.shutdown).await;
+            let (client, announces) = (kube.client(), !kube.deployment.leaves_endpoints);
+            bootstrap::create_until_done(client, &kube.options, keys, announces, &kube.shutdown)
+                .await;
             join(
                 bootstrap::keep(kube.client(), &kube.options, keys, &kube.shutdown),
                 fairness::bootstrap::keep(kube.client(), &kube.shutdown),
@@ -159,7 +172,9 @@ impl Kube {
         let kube = self.clone();
         let (announcing, deregistration) = detached::detach(async move {
             let address = kube.options.advertise_address;
-            endpoint_reconciler::run(kube.client(), address, kube.shutdown.draining()).await;
+            if !kube.deployment.leaves_endpoints {
+                endpoint_reconciler::run(kube.client(), address, kube.shutdown.draining()).await;
+            }
         });
         spawn_local(announcing);
         self.deregistration.replace(Some(Box::pin(deregistration)));

@@ -14,8 +14,8 @@ pub struct AggregationFlags {
     /// PEM private key for --proxy-client-cert-file
     #[arg(long, value_name = "FILE", requires = "proxy_client_cert_file")]
     pub proxy_client_key_file: Option<PathBuf>,
-    /// EgressSelectorConfiguration file. Only proxyProtocol Direct, the default behavior, is
-    /// supported
+    /// EgressSelectorConfiguration file. It names the tunnels (HTTPConnect or GRPC) that lead
+    /// to the cluster, the control plane and etcd
     #[arg(long, value_name = "FILE")]
     pub egress_selector_config_file: Option<PathBuf>,
     /// Connect to a Service's endpoints instead of its cluster IP

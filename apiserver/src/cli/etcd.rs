@@ -134,11 +134,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("log-rotation-config-json", Value, NO_ROTATION),
     ("warning-apply-duration", Value, "slow requests are counted, not logged"),
     ("warning-unary-request-duration", Value, "slow requests are counted, not logged"),
-    ("enable-distributed-tracing", Switch, "there is no tracing"),
-    ("distributed-tracing-address", Value, "there is no tracing"),
-    ("distributed-tracing-service-name", Value, "there is no tracing"),
-    ("distributed-tracing-instance-id", Value, "there is no tracing"),
-    ("distributed-tracing-sampling-rate", Value, "there is no tracing"),
 ];
 
 /// Flags that older etcd versions prefix with `--experimental-`.
@@ -158,11 +153,6 @@ const WAS_EXPERIMENTAL: &[&str] = &[
     "enable-lease-checkpoint",
     "enable-lease-checkpoint-persist",
     "downgrade-check-time",
-    "enable-distributed-tracing",
-    "distributed-tracing-address",
-    "distributed-tracing-service-name",
-    "distributed-tracing-instance-id",
-    "distributed-tracing-sampling-rate",
 ];
 
 /// The table of etcd flags that are accepted without effect.

@@ -81,7 +81,18 @@ const TOPICS: [(&str, &[&str]); 14] = [
         "Limits and timeouts",
         &["enable-priority", "goaway", "grpc-", "max-", "min-request", "request-", "shutdown-"],
     ),
-    ("Logging", &["log-", "logging-", "v"]),
+    (
+        "Logging",
+        &[
+            "disabled-metrics",
+            "distributed-",
+            "enable-distributed",
+            "log-",
+            "logging-",
+            "tracing-",
+            "v",
+        ],
+    ),
 ];
 
 const STORE_SUMMARY: &str = "\

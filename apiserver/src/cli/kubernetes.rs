@@ -1,5 +1,6 @@
 //! Flags of the Kubernetes API, and those accepted only so that a kube-apiserver command line works.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{ArgAction, Args};
@@ -54,12 +55,31 @@ pub(crate) struct KubernetesApiFlags {
     /// Prefix of all keys in an external etcd
     #[arg(long, value_name = "PREFIX", default_value = "/registry")]
     pub(crate) etcd_prefix: String,
+    /// How the endpoints of the `kubernetes` Service are maintained: `lease` lists the live servers,
+    /// and `none` leaves them to others
+    #[arg(long, value_name = "TYPE", default_value = "lease")]
+    pub(crate) endpoint_reconciler_type: String,
+    /// With false, the built-in garbage collector does not run, and deletions ignore their
+    /// propagation policy
+    #[arg(long, value_name = "BOOL", default_value_t = true, action = ArgAction::Set,
+          num_args = 0..=1, default_missing_value = "true", require_equals = true)]
+    pub(crate) enable_garbage_collector: bool,
+    /// Unix socket of an external service that signs service account tokens and has their keys
+    #[arg(long, value_name = "SOCKET",
+          conflicts_with_all = ["service_account_signing_key_file", "service_account_key_file"])]
+    pub(crate) service_account_signing_endpoint: Option<PathBuf>,
+    /// TracingConfiguration file, for exporting OpenTelemetry spans of the Kubernetes API
+    #[arg(long, value_name = "FILE")]
+    pub(crate) tracing_config_file: Option<PathBuf>,
+    /// Comma-separated metrics to leave out of the Kubernetes API's /metrics
+    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
+    pub(crate) disabled_metrics: Vec<String>,
 }
 
 /// Reasons why a flag has no effect.
 const NO_GO: &str = "there is no Go runtime to profile";
 const UNBUFFERED: &str = "every line is written at once to --log-outputs";
-const ALL_METRICS: &str = "all metrics are always served";
+const ALL_METRICS: &str = "metrics are served whole, except those of --disabled-metrics";
 const ONE_VERSION: &str = "the API is that of --emulated-version alone";
 const STORE_IS_CACHE: &str = "watches and lists are served directly from the store";
 const NO_ELECTIONS: &str = "coordinated leader election is not supported";
@@ -85,11 +105,8 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("debug-socket-path", Value, NO_GO),
     ("default-watch-cache-size", Value, STORE_IS_CACHE),
     ("delete-collection-workers", Value, "objects are deleted as fast as the store takes it"),
-    ("disabled-metrics", Value, ALL_METRICS),
     ("emulation-forward-compatible", Switch, ONE_VERSION),
-    ("enable-garbage-collector", Switch, "use --controllers"),
     ("enable-logs-handler", Switch, "there is no directory of logs"),
-    ("endpoint-reconciler-type", Value, "each server keeps itself in the list, as with `lease`"),
     ("etcd-count-metric-poll-period", Value, "objects are counted when metrics are asked for"),
     ("etcd-db-metric-poll-interval", Value, "sizes are taken when metrics are asked for"),
     ("etcd-healthcheck-timeout", Value, "health checks use the ordinary request timeout"),
@@ -116,7 +133,6 @@ const WITHOUT_EFFECT: &[Flag] = &[
     ("storage-backend", Value, "there is only one storage backend"),
     ("storage-initialization-timeout", Value, "it listens once the store is there"),
     ("storage-media-type", Value, "objects are written as JSON, and read in either form"),
-    ("tracing-config-file", Value, "there is no tracing"),
     ("vmodule", Value, "one level applies to all modules; see --log-level"),
     ("watch-cache", Switch, STORE_IS_CACHE),
     ("watch-cache-sizes", Value, STORE_IS_CACHE),

@@ -16,6 +16,9 @@ pub(crate) struct ServingFlags {
     /// [default: --bind-address or, if that is a wildcard, the address of the default route]
     #[arg(long, value_name = "IP")]
     pub(crate) advertise_address: Option<IpAddr>,
+    /// Port advertised with --advertise-address, as in k3s; 0 for --secure-port
+    #[arg(long, value_name = "PORT", default_value_t = 0)]
+    pub(crate) advertise_port: u16,
     /// Port to listen on for Kubernetes clients
     #[arg(long, value_name = "PORT", default_value_t = 6443)]
     pub(crate) secure_port: u16,

@@ -16,6 +16,7 @@ use mainstay_kube::authn::webhook::TokenWebhook;
 use mainstay_kube::authz::authorizers::{Authorizer, Verdict};
 use mainstay_kube::authz::configuration;
 use mainstay_kube::authz::webhook::Webhook;
+use mainstay_kube::egress::{Egress, IssuerSelections};
 use mainstay_kube::external::Reviewer;
 use mainstay_kube::{authn, authz};
 use mainstay_net::pki::{PROXY_CLIENT, Pki};
@@ -48,7 +49,8 @@ pub(super) fn authentication(
     flags: &ServeConfig,
     pki: Option<&Pki>,
     address: &str,
-) -> Result<Settings, ServeError> {
+    egress: &Egress,
+) -> Result<(Settings, IssuerSelections), ServeError> {
     let own = &flags.authentication;
     let token_file = own
         .token_auth_file
@@ -57,11 +59,11 @@ pub(super) fn authentication(
     for warning in token_file.iter().flatten().flat_map(TokenFile::warnings) {
         tracing::warn!("--token-auth-file: {warning}");
     }
-    let (providers, anonymous) = providers(own)?;
+    let (providers, anonymous, selections) = providers(own, egress)?;
     let keys_url = format!("https://{address}{KEYS_PATH}");
     let longest = own.service_account_max_token_expiration.as_secs();
-    Ok(Settings {
-        issuer: issuer(own, pki)?,
+    let settings = Settings {
+        issuer: issuer(own, pki, flags.api.service_account_signing_endpoint.is_some())?,
         token_seconds_max: i64::try_from(longest).unwrap_or(i64::MAX),
         extends_tokens: own.service_account_extend_token_expiration,
         keys_url: own.service_account_jwks_uri.clone().unwrap_or(keys_url),
@@ -72,23 +74,25 @@ pub(super) fn authentication(
         configuration: own.providers.authentication_config.clone(),
         webhook: webhook(&own.providers)?,
         anonymous,
-    })
+    };
+    Ok((settings, selections))
 }
 
 /// The JWT authenticators and anonymous access settings, from a file or from flags.
 fn providers(
     flags: &AuthenticationFlags,
-) -> Result<(Vec<Arc<Authenticator>>, Anonymous), ServeError> {
+    egress: &Egress,
+) -> Result<(Vec<Arc<Authenticator>>, Anonymous, IssuerSelections), ServeError> {
     let own = &flags.providers;
     let enabled = flags.anonymous_auth.unwrap_or(true);
     let mut anonymous = Anonymous { enabled, paths: Default::default() };
     let Some(path) = &own.authentication_config else {
         let provider = provider(own)?.map(Arc::new);
-        return Ok((provider.into_iter().collect(), anonymous));
+        return Ok((provider.into_iter().collect(), anonymous, IssuerSelections::new()));
     };
     let issuers = &flags.service_account_issuer;
-    let configuration = read("authentication-config", path, |content| {
-        authn::configuration::read(content, issuers)
+    let (configuration, selections) = read("authentication-config", path, |content| {
+        authn::configuration::read_with_egress(content, issuers, egress)
     })?;
     if let Some((enabled, paths)) = configuration.anonymous {
         if flags.anonymous_auth.is_some() {
@@ -97,7 +101,7 @@ fn providers(
         }
         anonymous = Anonymous { enabled, paths: paths.into_iter().collect() };
     }
-    Ok((configuration.authenticators.into_iter().map(Arc::new).collect(), anonymous))
+    Ok((configuration.authenticators.into_iter().map(Arc::new).collect(), anonymous, selections))
 }
 
 /// The OIDC authenticator described by the `--oidc-*` flags.
@@ -153,7 +157,32 @@ fn reviewer(flag: &str, path: &Path) -> Result<Reviewer, ServeError> {
         .map_err(|reason| ServeError::Access(format!("--{flag}: {reason}")))
 }
 
-fn issuer(flags: &AuthenticationFlags, pki: Option<&Pki>) -> Result<Issuer, ServeError> {
+/// Connects to the signer of `--service-account-signing-endpoint`, which limits the tokens' lifetime.
+pub(super) fn external_signer(
+    flags: &ServeConfig,
+    settings: &mut Settings,
+) -> Result<Option<Arc<authn::ExternalSigner>>, ServeError> {
+    let Some(socket) = &flags.api.service_account_signing_endpoint else { return Ok(None) };
+    let signer = authn::ExternalSigner::connect(socket, &settings.issuer).map_err(|reason| {
+        ServeError::Access(format!("--service-account-signing-endpoint: {reason}"))
+    })?;
+    let longest = signer.token_seconds_max;
+    if settings.token_seconds_max > longest {
+        return Err(ServeError::Access(format!(
+            "--service-account-max-token-expiration: the external signer allows at most {longest}s"
+        )));
+    }
+    if settings.token_seconds_max == 0 {
+        settings.token_seconds_max = longest;
+    }
+    Ok(Some(Arc::new(signer)))
+}
+
+fn issuer(
+    flags: &AuthenticationFlags,
+    pki: Option<&Pki>,
+    is_external: bool,
+) -> Result<Issuer, ServeError> {
     let names = &flags.service_account_issuer;
     for (at, name) in names.iter().enumerate() {
         let reason = if name.is_empty() {
@@ -164,6 +193,10 @@ fn issuer(flags: &AuthenticationFlags, pki: Option<&Pki>) -> Result<Issuer, Serv
             continue;
         };
         return Err(ServeError::Access(reason));
+    }
+    if is_external {
+        return Issuer::verifying(names, &flags.api_audiences, Vec::new())
+            .map_err(ServeError::Access);
     }
     let signing_key = match &flags.service_account_signing_key_file {
         Some(path) => {

@@ -46,7 +46,7 @@ pub(super) fn complete(flags: &ServeConfig) -> Result<ServeConfig, ServeError> {
         }
     }
     let own = flags.certificates.clone();
-    if !own.generate_ca && flags.authentication.service_account_signing_key_file.is_none() {
+    if !own.generate_ca && flags.signs_with_generated_key() {
         let message =
             "--service-account-signing-key-file and --service-account-issuer are required flags";
         return Err(ServeError::Flag(message.to_owned()));

@@ -7,6 +7,7 @@ use std::thread;
 use mainstay_kube::controllers::names::{Controller, Selected};
 use mainstay_kube::controllers::{ControllerOptions, names};
 use mainstay_kube::options::{ApiOptions, RegistryOptions};
+use mainstay_kube::server::DeploymentOptions;
 use mainstay_kube::{KubeOptions, admission, authn};
 use mainstay_machinery::gates::{Gates, Notice};
 use mainstay_machinery::schema::{RuntimeConfig, Schema};
@@ -17,7 +18,7 @@ use mainstay_resources::address_range::ServiceRanges;
 
 use super::banner::reachable;
 use super::ports::{self, KubePort};
-use super::{ServeError, access, credentials, outbound, requests};
+use super::{ServeError, access, credentials, outbound, requests, telemetry};
 use crate::cli::ServeConfig;
 use crate::cli::corruption::is_store_gate;
 
@@ -53,21 +54,35 @@ pub(super) fn choose_api(flags: &ServeConfig) -> Result<(), ServeError> {
 
 pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePort, ServeError> {
     let address = SocketAddr::new(flags.serving.bind_address, flags.serving.secure_port);
-    let advertise_address = match flags.serving.advertise_address {
+    let mut advertise_address = match flags.serving.advertise_address {
         Some(advertised) => SocketAddr::new(advertised, address.port()),
         None => reachable(address),
     };
+    if flags.serving.advertise_port != 0 {
+        advertise_address.set_port(flags.serving.advertise_port);
+    }
     for (name, reason) in flags.ignored.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
     }
-    outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref())?;
+    let egress = outbound::egress(&flags.aggregation)?;
     let external_address = match &flags.serving.external_hostname {
         Some(name) if credentials::without_port(name) != name => name.clone(),
         Some(name) if name.contains(':') => format!("[{name}]:{}", address.port()),
         Some(name) => format!("{name}:{}", address.port()),
         None => advertise_address.to_string(),
     };
-    let authentication = access::authentication(flags, pki, &external_address)?;
+    let (mut authentication, issuer_selections) =
+        access::authentication(flags, pki, &external_address, &egress)?;
+    let deployment = DeploymentOptions {
+        tracer: telemetry::kubernetes(flags.api.tracing_config_file.as_deref(), &egress)?,
+        egress,
+        signer: access::external_signer(flags, &mut authentication)?,
+        issuer_selections,
+        leaves_endpoints: leaves_endpoints(&flags.api.endpoint_reconciler_type),
+        ignores_propagation: !flags.api.enable_garbage_collector,
+        disabled_metrics: flags.api.disabled_metrics.clone(),
+        flags: flags.values.clone(),
+    };
     let authentication = Arc::new(authentication);
     let ranges = flags.api.service_cluster_ip_range.iter();
     let ranges: Vec<String> = ranges.map(ToString::to_string).collect();
@@ -96,7 +111,24 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
     };
     let gate = ConnectionLimiter::new(flags.store.bounds.max_connections);
     let stop = requests::GracefulStop::of(flags);
-    Ok(KubePort { address, gate, tls: ports::kubernetes_tls(flags, pki)?, options, api, stop })
+    Ok(KubePort {
+        address,
+        gate,
+        tls: ports::kubernetes_tls(flags, pki)?,
+        options,
+        api,
+        deployment,
+        stop,
+    })
+}
+
+fn leaves_endpoints(reconciler_type: &str) -> bool {
+    if !matches!(reconciler_type, "lease" | "none") {
+        tracing::warn!(
+            "--endpoint-reconciler-type={reconciler_type} is taken as `lease`; the other type is `none`"
+        );
+    }
+    reconciler_type == "none"
 }
 
 fn admission(flags: &ServeConfig, gates: &Gates) -> Result<admission::Settings, ServeError> {
@@ -111,7 +143,15 @@ fn controllers(
     pki: Option<&Pki>,
     authentication: &Arc<authn::Settings>,
 ) -> Result<ControllerOptions, ServeError> {
-    let selected = Selected::read(&flags.controllers)
+    let mut wanted = flags.controllers.clone();
+    if !flags.api.enable_garbage_collector {
+        wanted.insert(0, "-garbage-collector-controller".to_owned());
+    }
+    // An external signer issues no tokens that never expire.
+    if flags.api.service_account_signing_endpoint.is_some() {
+        wanted.insert(0, "-serviceaccount-token-controller".to_owned());
+    }
+    let selected = Selected::read(&wanted)
         .map_err(|reason| ServeError::Controllers(format!("--controllers: {reason}")))?;
     for name in names::unavailable(&flags.controllers) {
         tracing::warn!("--controllers: {name} is not part of this server");

@@ -16,12 +16,13 @@ use mainstay_kube::Kube;
 use mainstay_kube::storage::embedded::Embedded;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::tls::Acceptor;
-use mainstay_net::{Bounds, Server, listener};
+use mainstay_net::trace::Tracer;
+use mainstay_net::{Bounds, Server, grpc, listener};
 
 use super::banner::Banner;
 use super::plan::Plan;
 use super::ports::{Endpoint, Serves};
-use super::{closed_listener, cluster, corruption, credentials, memory};
+use super::{closed_listener, cluster, corruption, credentials, memory, telemetry};
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
@@ -29,6 +30,8 @@ pub(super) struct CoreConfig {
     pub(super) plan: Arc<Plan>,
     pub(super) retention: Option<Retention>,
     pub(super) backups: Option<Schedule>,
+    /// Of the etcd API.
+    pub(super) tracer: Option<Arc<Tracer>>,
     pub(super) corruption: corruption::Checks,
     pub(super) etcd_bounds: Bounds,
     pub(super) kubernetes_bounds: Bounds,
@@ -64,6 +67,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         if let Some(condition) = &config.plan.keys_condition {
             etcd.require_for_readiness(condition.clone());
         }
+        let tracer = config.tracer.clone();
         let serve = listener::serve(
             Server::new(core.shutdown.clone(), config.etcd_bounds),
             listener,
@@ -71,13 +75,17 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             port.tls.map(Acceptor::new),
             move |request, connection| {
                 let (etcd, refused) = (etcd.clone(), port.serves.refuse(&request));
+                let tracer = tracer.as_ref().filter(|_| grpc::is_grpc(request.headers())).cloned();
                 async move {
-                    match refused {
-                        Some(response) => response,
-                        None if port.serves == Serves::Monitoring => {
+                    match (refused, tracer) {
+                        (Some(response), _) => response,
+                        _ if port.serves == Serves::Monitoring => {
                             Box::pin(etcd.monitor(request)).await
                         }
-                        None => etcd.handle(request, connection).await,
+                        (None, Some(tracer)) => {
+                            Box::pin(telemetry::etcd_call(tracer, etcd, request, connection)).await
+                        }
+                        (None, None) => etcd.handle(request, connection).await,
                     }
                 }
             },
@@ -89,8 +97,14 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         let Some(listener) = listen(&core.shutdown, &config.banner, &position) else { return };
         let (storage, store) =
             (std::rc::Rc::new(Embedded::new(core.store.clone())), core.store.clone());
-        let kube =
-            Kube::with_api(storage, Some(store), core.shutdown.clone(), port.options, port.api);
+        let kube = Kube::with_api(
+            storage,
+            Some(store),
+            core.shutdown.clone(),
+            port.options,
+            port.api,
+            port.deployment,
+        );
         mainstay_kube::metrics::set_store_page(metrics::render);
         if let Some(election_timeout) = config.options.election {
             kube.require_leader(election_timeout);
@@ -135,6 +149,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     if let Some(kube) = kube {
         kube.finish().await;
     }
+    if let Some(tracer) = config.tracer.as_ref().filter(|_| core.number == 0) {
+        tracer.flush().await;
+    }
     if let Some(archiver) = archiver {
         archiver.finish().await;
     }
@@ -172,6 +189,9 @@ fn start_etcd_background(core: &Core, config: &CoreConfig) {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
         let alarms = config.options.alarms.clone();
         runtime::spawn_local(async move { alarms.sync(&store, &shutdown).await });
+    }
+    if let Some(tracer) = config.tracer.clone() {
+        runtime::spawn_local(tracer.run());
     }
     if let Some(retention) = config.retention {
         let (store, shutdown) = (core.store.clone(), core.shutdown.clone());

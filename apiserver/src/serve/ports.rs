@@ -9,6 +9,7 @@ use mainstay_engine::runtime::net::{self, Listener, UnixSocket};
 use mainstay_etcd::access::{AccessPolicy, Exposure, host_of};
 use mainstay_kube::KubeOptions;
 use mainstay_kube::options::ApiOptions;
+use mainstay_kube::server::DeploymentOptions;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::{ConnectionLimiter, PortError};
@@ -27,6 +28,7 @@ pub(super) struct KubePort {
     pub(super) tls: Acceptor,
     pub(super) options: KubeOptions,
     pub(super) api: ApiOptions,
+    pub(super) deployment: DeploymentOptions,
     pub(super) stop: super::requests::GracefulStop,
 }
 

@@ -79,7 +79,8 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
     let results = [
         flags.store.cluster.check().map_err(ServeError::Cluster),
         flags.store.storage.retention().map(drop).map_err(ServeError::Retention),
-        outbound::check_egress(flags.aggregation.egress_selector_config_file.as_deref()),
+        outbound::egress(&flags.aggregation).map(drop),
+        flags.store.tracing.tracer().map(drop).map_err(ServeError::Flag),
         admission::Settings::read(&flags.admission).map(drop).map_err(ServeError::Admission),
         access::authorization(&flags.authorization).map(drop),
         requests::audit(&flags.audit).map(drop),

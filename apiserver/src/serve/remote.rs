@@ -9,6 +9,7 @@ use std::sync::Arc;
 use futures_util::future::join;
 use mainstay_engine::runtime;
 use mainstay_engine::runtime::StorelessCore;
+use mainstay_kube::egress::Selection;
 use mainstay_kube::storage::cache::{Cached, Resources};
 use mainstay_kube::storage::prefix_router::PrefixRouter;
 use mainstay_kube::storage::prefixed::Prefixed;
@@ -170,6 +171,7 @@ async fn storage(
             return None;
         }
     };
+    let calls = calls.through(config.port.deployment.egress.tunnel(Selection::Etcd));
     let calls = calls.with_tls_files(TlsFiles::new(config.tls_paths.clone()));
     let root = config.root.as_deref().unwrap_or(keys::ROOT);
     let storage = Rc::new(Remote::with_root(calls, root, watches.clone()));
@@ -216,8 +218,14 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     if post.number == 0 {
         startup::check_remote(&*storage, &config.keys).await;
     }
-    let kube =
-        Kube::with_api(storage, None, shutdown.clone(), config.port.options, config.port.api);
+    let kube = Kube::with_api(
+        storage,
+        None,
+        shutdown.clone(),
+        config.port.options,
+        config.port.api,
+        config.port.deployment,
+    );
     kube.start_informers(post.number == 0);
     if post.number == 0 {
         kube.start_background();

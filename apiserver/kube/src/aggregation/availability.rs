@@ -112,7 +112,7 @@ async fn probe(kube: &Kube, remote: &Remote) -> Result<(), String> {
     let request = request(&url)?;
     let route = Route { address: Some(address), tls: remote.tls.clone() };
     let bounds = Bounds { timeout: TIMEOUT, ..Bounds::default() };
-    let response = reader.http.fetch(request, &route, bounds).await.map_err(|error| {
+    let response = reader.http.cluster.fetch(request, &route, bounds).await.map_err(|error| {
         let more = match error.failure {
             Failure::Deadline => " (Client.Timeout exceeded while awaiting headers)",
             _ => "",

@@ -43,7 +43,7 @@ async fn get(kube: &Kube, remote: &Remote, path: &str) -> Result<Value, String> 
     let request = availability::request(&format!("https://{address}{path}"))?;
     let route = Route { address: Some(address), tls: remote.tls.clone() };
     let bounds = Bounds { timeout: TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 0 };
-    let response = reader.http.fetch(request, &route, bounds).await;
+    let response = reader.http.cluster.fetch(request, &route, bounds).await;
     let response = response.map_err(|error| error.to_string())?;
     match response.status().as_u16() {
         200 => serde_json::from_slice(response.body()).map_err(|error| format!("{path}: {error}")),

@@ -59,13 +59,18 @@ pub(super) async fn user_of_token(
     now: Now,
     notes: &Warnings,
 ) -> TokenResult {
+    authentication.follow_signer();
     let known = authentication.verified.borrow_mut().get(token);
     let verified = match known {
         Some(known) => known,
-        None => match authentication.settings.issuer.read(token)? {
-            None => return Ok(None),
-            Some(claims) => authentication.remember(token, Verified::new(claims)),
-        },
+        None => {
+            let claims = match &authentication.signer {
+                Some(signer) => Box::pin(signer.read(token)).await?,
+                None => authentication.settings.issuer.read(token)?,
+            };
+            let Some(claims) = claims else { return Ok(None) };
+            authentication.remember(token, Verified::new(claims))
+        }
     };
     let own = &verified.claims.audiences;
     let fitting: Vec<String> = own.iter().filter(|own| audiences.contains(own)).cloned().collect();

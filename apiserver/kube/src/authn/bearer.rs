@@ -12,7 +12,6 @@ use mainstay_gate::bootstrap_token;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_net::client::Client;
 
 use super::accounts::Verified;
 use super::{Authentication, User, accounts};
@@ -116,7 +115,7 @@ impl Authentication {
         {
             return Ok(known);
         }
-        match Box::pin(self.authenticate_remotely(&self.http, token, audiences)).await {
+        match Box::pin(self.authenticate_remotely(token, audiences)).await {
             Ok(Some(known)) => return Ok(known),
             Ok(None) => {}
             Err(reason) => reasons.push(reason),
@@ -139,18 +138,13 @@ impl Authentication {
     }
 
     /// Runs the OIDC and webhook authenticators, unless their result is cached.
-    async fn authenticate_remotely(
-        &self,
-        client: &Client,
-        token: &str,
-        audiences: &[String],
-    ) -> TokenResult {
+    async fn authenticate_remotely(&self, token: &str, audiences: &[String]) -> TokenResult {
         let key = format!("{token} {audiences:?}");
         let known = self.reviewed.borrow_mut().get(&key);
         if let Some(cached) = known.filter(|cached| timer::monotonic_ms() < cached.until_ms) {
             return Ok(cached.known);
         }
-        let (known, ttl) = self.authenticate_uncached(client, token, audiences).await?;
+        let (known, ttl) = self.authenticate_uncached(token, audiences).await?;
         let milliseconds = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX);
         if milliseconds > 0 {
             let until_ms = timer::monotonic_ms().saturating_add(milliseconds);
@@ -163,7 +157,6 @@ impl Authentication {
     /// The result and how long to cache it. Errors are not cached.
     async fn authenticate_uncached(
         &self,
-        client: &Client,
         token: &str,
         audiences: &[String],
     ) -> Result<(Option<Authenticated>, Duration), String> {
@@ -171,7 +164,7 @@ impl Authentication {
         let mut refused = None;
         let providers = self.providers.borrow().clone();
         for provider in providers.iter() {
-            match provider.user(client, token, now).await {
+            match provider.user(token, now).await {
                 Ok(Some(user)) => {
                     let known = self.with_own_audiences(user, audiences);
                     return Ok((known, PROVIDER_CACHE_TTL));
@@ -184,7 +177,7 @@ impl Authentication {
             return refused.map_or(Ok((None, Duration::ZERO)), Err);
         };
         let own = self.settings.issuer.audiences();
-        let known = webhook.ask(client, token, audiences, own).await?;
+        let known = webhook.ask(&self.http.control_plane, token, audiences, own).await?;
         Ok((known, webhook.kept_for))
     }
 }

@@ -9,6 +9,7 @@ use mainstay_gate::configuration::authentication::Configuration;
 use super::Authentication;
 use crate::config_file;
 use crate::config_file::{Shape, file_reload};
+use crate::egress::{Egress, IssuerSelections, Selection};
 
 /// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts.
 pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String> {
@@ -16,14 +17,52 @@ pub fn read(content: &[u8], issuers: &[String]) -> Result<Configuration, String>
     authentication::read(&document, issuers)
 }
 
+/// Like [`read`], and allows each issuer an `egressSelectorType` that `egress` has.
+#[doc(hidden)]
+pub fn read_with_egress(
+    content: &[u8],
+    issuers: &[String],
+    egress: &Egress,
+) -> Result<(Configuration, IssuerSelections), String> {
+    const FIELD: &str = "egressSelectorType";
+    let mut document = config_file::parse(content, Shape::Any)?;
+    let mut selections = IssuerSelections::new();
+    for index in 0..document["jwt"].as_array().map_or(0, |entries| entries.len()) {
+        let issuer = &document["jwt"][index]["issuer"];
+        let Some(name) = issuer[FIELD].as_str().filter(|name| !name.is_empty()) else { continue };
+        let invalid = |reason: &str| format!("jwt[{index}].issuer.{FIELD}: {name:?} {reason}");
+        let selection = match name {
+            "cluster" => Selection::Cluster,
+            "controlplane" => Selection::ControlPlane,
+            _ => return Err(invalid("is neither controlplane nor cluster")),
+        };
+        if !egress.has(selection) {
+            return Err(invalid("is not a selection of --egress-selector-config-file"));
+        }
+        selections.insert(issuer["url"].as_str().unwrap_or_default().to_owned(), selection);
+        // The reader of the rest refuses it, because an `Authenticator` has no place for it.
+        document["jwt"][index]["issuer"][FIELD] = "".into();
+    }
+    Ok((authentication::read(&document, issuers)?, selections))
+}
+
 /// Reloads the JWT authenticators when the file changes. Anonymous access is fixed at startup.
 pub async fn reload(authentication: &Authentication, shutdown: &Shutdown, logs_changes: bool) {
+    reload_with_egress(authentication, &Egress::default(), shutdown, logs_changes).await;
+}
+
+pub(crate) async fn reload_with_egress(
+    authentication: &Authentication,
+    egress: &Egress,
+    shutdown: &Shutdown,
+    logs_changes: bool,
+) {
     let settings = &authentication.settings;
     let Some(path) = &settings.configuration else { return };
     file_reload::run(path, shutdown, logs_changes, |content| {
-        let read = read(content, settings.issuer.names())?;
+        let (read, selections) = read_with_egress(content, settings.issuer.names(), egress)?;
         let providers: Vec<_> = read.authenticators.into_iter().map(Arc::new).collect();
-        authentication.set_providers(&providers);
+        authentication.set_providers_with_egress(&providers, &selections);
         Ok(())
     })
     .await;

@@ -5,6 +5,7 @@ pub mod accounts;
 pub mod bearer;
 mod certificate;
 pub mod configuration;
+mod external_signer;
 mod impersonated;
 mod oidc;
 pub mod settings;
@@ -13,7 +14,7 @@ pub mod token_review;
 mod token_use;
 pub mod webhook;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -26,6 +27,7 @@ use mainstay_net::ConnectionInfo;
 use mainstay_net::tls::has_rejected_certificate;
 
 use crate::client::Client;
+use crate::egress::{Clients, IssuerSelections};
 use crate::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
 use crate::webhook::ReviewCache;
 use crate::write_context::Warnings;
@@ -34,6 +36,8 @@ pub use mainstay_gate::User;
 pub use mainstay_gate::names::{MASTERS_GROUP, SERVICE_ACCOUNT_PREFIX};
 
 pub use self::certificate::Authorities;
+#[doc(hidden)]
+pub use self::external_signer::ExternalSigner;
 pub use self::impersonated::impersonated;
 pub use self::settings::Settings;
 
@@ -43,37 +47,65 @@ pub struct Authentication {
     /// Service account tokens with verified signatures. Verification is expensive and its result
     /// never changes; everything else is checked for each request.
     verified: RefCell<ReviewCache<Rc<accounts::Verified>>>,
+    /// Takes the place of the keys of the settings' issuer.
+    pub(crate) signer: Option<Arc<ExternalSigner>>,
+    /// The generation of its keys with which `verified` was filled.
+    verified_with: Cell<u64>,
     /// The results of the OIDC and webhook authenticators.
     reviewed: RefCell<ReviewCache<bearer::CachedResult>>,
     providers: RefCell<Rc<[oidc::Provider]>>,
     /// For the OIDC and webhook authenticators.
-    http: mainstay_net::client::Client,
+    http: Clients,
 }
 
 impl Authentication {
     pub fn new(settings: Arc<Settings>) -> Authentication {
-        Authentication::with_http(settings, Default::default())
+        Authentication::with_http(settings, Clients::default(), &IssuerSelections::new(), None)
     }
 
     pub(crate) fn with_http(
         settings: Arc<Settings>,
-        http: mainstay_net::client::Client,
+        http: Clients,
+        selections: &IssuerSelections,
+        signer: Option<Arc<ExternalSigner>>,
     ) -> Authentication {
         let authentication = Authentication {
             http,
+            signer,
+            verified_with: Cell::new(0),
             verified: RefCell::new(ReviewCache::new(VERIFIED_TOKENS)),
             reviewed: RefCell::new(ReviewCache::new(REVIEWED_TOKENS)),
             providers: RefCell::new(Rc::from([])),
             settings,
         };
-        authentication.set_providers(&authentication.settings.providers);
+        authentication.set_providers_with_egress(&authentication.settings.providers, selections);
         authentication
     }
 
     /// Replaces the OIDC providers.
     pub fn set_providers(&self, providers: &[Arc<Authenticator>]) {
-        self.providers.replace(providers.iter().map(oidc::Provider::new).collect());
+        self.set_providers_with_egress(providers, &IssuerSelections::new());
+    }
+
+    fn set_providers_with_egress(
+        &self,
+        providers: &[Arc<Authenticator>],
+        selections: &IssuerSelections,
+    ) {
+        let provider = |one: &Arc<Authenticator>| {
+            oidc::Provider::new(one, self.http.of(selections.get(&one.issuer).copied()))
+        };
+        self.providers.replace(providers.iter().map(provider).collect());
         self.reviewed.replace(ReviewCache::new(REVIEWED_TOKENS));
+    }
+
+    /// Forgets the verified tokens if the external signer's keys have changed.
+    fn follow_signer(&self) {
+        if let Some(generation) = self.signer.as_ref().map(|signer| signer.keys().generation)
+            && self.verified_with.replace(generation) != generation
+        {
+            self.verified.replace(ReviewCache::new(VERIFIED_TOKENS));
+        }
     }
 
     /// Authenticates a request.

@@ -31,6 +31,7 @@ const OTHER_ISSUERS: usize = 16;
 /// One core's state for a provider.
 pub(super) struct Provider {
     authenticator: Arc<Authenticator>,
+    client: Client,
     route: Route,
     keys: RefCell<Rc<[PublicKey]>>,
     /// Serializes fetches; waiters use the fetched keys.
@@ -42,11 +43,12 @@ pub(super) struct Provider {
 }
 
 impl Provider {
-    pub(super) fn new(authenticator: &Arc<Authenticator>) -> Provider {
+    pub(super) fn new(authenticator: &Arc<Authenticator>, client: &Client) -> Provider {
         let authorities = authenticator.authorities.as_ref().map(|pem| pem.as_bytes().to_vec());
         let tls = TlsOptions { authorities, ..TlsOptions::default() };
         Provider {
             authenticator: authenticator.clone(),
+            client: client.clone(),
             route: Route { address: None, tls: Arc::new(tls) },
             keys: RefCell::new(Rc::from([])),
             fetching: Mutex::new(()),
@@ -56,21 +58,16 @@ impl Provider {
     }
 
     /// Authenticates a token; `None` if it is from another issuer.
-    pub(super) async fn user(
-        &self,
-        client: &Client,
-        token: &str,
-        now: Now,
-    ) -> Result<Option<User>, String> {
+    pub(super) async fn user(&self, token: &str, now: Now) -> Result<Option<User>, String> {
         let Some(token) = Unverified::read(token) else { return Ok(None) };
         if !self.authenticator.is_for(&token) {
             return Ok(None);
         }
-        let mut claims = self.claims(client, &token, now).await?;
+        let mut claims = self.claims(&token, now).await?;
         if let Some(name) = self.authenticator.groups_claim()
             && let Some(source) = distributed::claim_source(&claims, name)?
         {
-            let found = Box::pin(self.find_claim(client, name, &source, now)).await;
+            let found = Box::pin(self.find_claim(name, &source, now)).await;
             claims[name] = found
                 .map_err(|reason| format!("oidc: could not expand distributed claims: {reason}"))?;
         }
@@ -78,19 +75,14 @@ impl Provider {
     }
 
     /// Verifies a token and returns its claims.
-    async fn claims(
-        &self,
-        client: &Client,
-        token: &Unverified<'_>,
-        now: Now,
-    ) -> Result<Value, String> {
+    async fn claims(&self, token: &Unverified<'_>, now: Now) -> Result<Value, String> {
         let verify =
             |keys: &[PublicKey]| self.authenticator.verify(token, keys, now.unix_seconds());
         let known = self.keys.borrow().clone();
         match verify(&known) {
             // A new key may have the old one's ID, or none.
             Err(reason) if reason.contains("failed to verify signature") => {
-                verify(&self.refreshed_keys(client).await?).cloned()
+                verify(&self.refreshed_keys().await?).cloned()
             }
             verified => verified.cloned(),
         }
@@ -99,20 +91,19 @@ impl Provider {
     /// Resolves a distributed claim, which arrives in a token of this or another issuer.
     async fn find_claim(
         &self,
-        client: &Client,
         name: &str,
         source: &ClaimSource,
         now: Now,
     ) -> Result<Value, String> {
-        let response = self.get(client, &source.url, &source.access_token).await;
+        let response = self.get(&source.url, &source.access_token).await;
         let response = response
             .map_err(|reason| format!("while getting distributed claim {name:?}: {reason}"))?;
         let text = std::str::from_utf8(&response).unwrap_or("").trim();
         let token =
             Unverified::read(text).ok_or_else(|| format!("{} did not return a JWT", source.url))?;
         let claims = match self.authenticator.is_for(&token) {
-            true => self.claims(client, &token, now).await?,
-            false => self.other(token.claimed_issuer()).claims(client, &token, now).await?,
+            true => self.claims(&token, now).await?,
+            false => self.other(token.claimed_issuer()).claims(&token, now).await?,
         };
         claims.get(name).cloned().ok_or_else(|| {
             format!(
@@ -127,25 +118,27 @@ impl Provider {
         if others.len() >= OTHER_ISSUERS && !others.contains_key(issuer) {
             others.clear();
         }
-        let make = || Rc::new(Provider::new(&Arc::new(self.authenticator.of_issuer(issuer))));
+        let make = || {
+            Rc::new(Provider::new(&Arc::new(self.authenticator.of_issuer(issuer)), &self.client))
+        };
         others.entry(issuer.to_owned()).or_insert_with(make).clone()
     }
 
-    async fn refreshed_keys(&self, client: &Client) -> Result<Rc<[PublicKey]>, String> {
+    async fn refreshed_keys(&self) -> Result<Rc<[PublicKey]>, String> {
         let _turn = self.fetching.lock().await;
         let now_ms = timer::monotonic_ms();
         let is_early = |at: u64| now_ms.saturating_sub(at) < FETCH_INTERVAL_MS;
         if !self.fetched_at_ms.get().is_some_and(is_early) {
             self.fetched_at_ms.set(Some(now_ms));
-            let keys = self.fetch(client).await?;
+            let keys = self.fetch().await?;
             self.keys.replace(keys.into());
         }
         Ok(self.keys.borrow().clone())
     }
 
-    async fn fetch(&self, client: &Client) -> Result<Vec<PublicKey>, String> {
+    async fn fetch(&self) -> Result<Vec<PublicKey>, String> {
         let issuer = &self.authenticator.issuer;
-        let configuration = self.read(client, &self.authenticator.configuration_url()).await?;
+        let configuration = self.read(&self.authenticator.configuration_url()).await?;
         let discovered = configuration["issuer"].as_str().unwrap_or("");
         if discovered != issuer {
             return Err(format!(
@@ -153,7 +146,7 @@ impl Provider {
             ));
         }
         let url = configuration["jwks_uri"].as_str().unwrap_or("");
-        let keys = from_jwks(&self.read(client, url).await?);
+        let keys = from_jwks(&self.read(url).await?);
         match keys.is_empty() {
             true => Err(format!("oidc: {url} has no key that can be used")),
             false => Ok(keys),
@@ -161,13 +154,13 @@ impl Provider {
     }
 
     /// Fetches a JSON document from the provider.
-    async fn read(&self, client: &Client, url: &str) -> Result<Value, String> {
+    async fn read(&self, url: &str) -> Result<Value, String> {
         let refuse = |reason: String| format!("oidc: authenticator not initialized: {reason}");
-        let document = self.get(client, url, "").await.map_err(refuse)?;
+        let document = self.get(url, "").await.map_err(refuse)?;
         serde_json::from_slice(&document).map_err(|error| refuse(format!("{url}: {error}")))
     }
 
-    async fn get(&self, client: &Client, url: &str, token: &str) -> Result<Bytes, String> {
+    async fn get(&self, url: &str, token: &str) -> Result<Bytes, String> {
         if !url.starts_with("https://") {
             return Err(format!("{url:?} is not an https:// URL"));
         }
@@ -177,7 +170,7 @@ impl Provider {
         }
         let request = request.body(Bytes::new()).map_err(|error| error.to_string())?;
         let bounds = Bounds { timeout: FETCH_TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 5 };
-        let response = client.fetch(request, &self.route, bounds).await;
+        let response = self.client.fetch(request, &self.route, bounds).await;
         let response = response.map_err(|error| error.to_string())?;
         match response.status().is_success() {
             true => Ok(response.into_body()),

@@ -7,8 +7,8 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 
-use super::Settings;
 use super::accounts::{self, KINDS};
+use super::{ExternalSigner, Settings};
 use crate::catalog::Target;
 use crate::lister::Lister;
 use crate::metadata::managed;
@@ -34,7 +34,7 @@ pub(crate) async fn issue(
     lister: &dyn Lister,
     random: &Random,
     slices: &Slices,
-    settings: &Settings,
+    (settings, signer): (&Settings, Option<&ExternalSigner>),
     account: &Target,
     mut request: Object,
     context: &WriteContext,
@@ -83,14 +83,21 @@ pub(crate) async fn issue(
             private[field] = json!({"name": object::name(&object)});
         }
     }
-    let end = now + if is_extended { EXTENDED_SECONDS } else { seconds };
+    let extended = signer.map_or(EXTENDED_SECONDS, |it| it.token_seconds_max.min(EXTENDED_SECONDS));
+    let end = now + if is_extended { extended } else { seconds };
     let id = random.uuid();
     let claims = json!({
         "aud": request["spec"]["audiences"], "exp": end, "iat": now, "nbf": now,
         "iss": issuer.name(), "jti": id, "kubernetes.io": private,
         "sub": format!("{SERVICE_ACCOUNT_PREFIX}{}:{}", account.namespace, account.name),
     });
-    let token = issuer.sign(&claims).ok_or_else(|| ApiError::internal("no random bytes"))?;
+    let token = match signer {
+        Some(signer) => {
+            let signed = Box::pin(signer.sign(&claims)).await;
+            signed.map_err(|reason| ApiError::internal(format!("the external signer: {reason}")))?
+        }
+        None => issuer.sign(&claims).ok_or_else(|| ApiError::internal("no random bytes"))?,
+    };
     // Links the audit events of the token's use to that of its issue.
     context
         .warnings

@@ -108,7 +108,7 @@ pub async fn request_token(
         registry.lister(),
         &registry.random,
         &registry.slices,
-        settings,
+        (settings, None),
         account,
         request,
         context,

@@ -18,11 +18,12 @@ use mainstay_machinery::request::negotiation::Offer;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
+use mainstay_net::trace::Scope;
 use mainstay_net::usage::{self, Cost, UNAUTHENTICATED};
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo, GoAway, in_a_box};
 
 use super::usage::charge;
-use super::{deadline, shutdown};
+use super::{deadline, shutdown, trace};
 use crate::limits::{BODY_BYTES, DRAINED_BYTES, WRITES_IN_FLIGHT};
 use crate::metrics::{Labels, Running};
 use crate::options::cors::CorsRequest;
@@ -77,10 +78,13 @@ where
     let terms = &kube.options.terms;
     let (attributes, cors_headers) =
         terms.browsers.response_headers(&call.head.method, &call.head.headers);
+    let mut scope = Scope::new(kube.deployment.tracer.is_some());
     let result = match attributes {
         CorsRequest::Beforehand => Ok(response::nothing()),
         CorsRequest::Really => {
-            respond_within_deadline(&kube, &call, &audit_id, &connection, body).await
+            scope
+                .run(pin!(respond_within_deadline(&kube, &call, &audit_id, &connection, body)))
+                .await
         }
     };
     let mut response =
@@ -103,6 +107,10 @@ where
         auditor => {
             Box::pin(call.trail.finish(auditor, &call, &audit_id, &connection, response)).await
         }
+    };
+    let response = match scope.into_span() {
+        None => response,
+        Some(span) => trace::finish(span, response),
     };
     match work {
         None => response,
@@ -157,7 +165,8 @@ where
     B: Body<Data = Bytes> + 'static,
     B::Error: Into<BoxError>,
 {
-    let deadline_ms = timer::monotonic_ms().saturating_add(limit.as_millis() as u64);
+    let begun_us = timer::monotonic_us();
+    let deadline_ms = (begun_us / 1000).saturating_add(limit.as_millis() as u64);
     let authorization = &kube.authorization;
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
     let user = kube
@@ -165,6 +174,9 @@ where
         .authenticate(kube.client(), connection, headers, path, &call.warnings)
         .await;
     let mut user = user.inspect_err(|_| charge(call, UNAUTHENTICATED))?;
+    if let Some(tracer) = &kube.deployment.tracer {
+        trace::begin(tracer, call, audit_id, connection, &user, begun_us);
+    }
     let auditor = kube.options.audit.as_ref();
     if let Err(rejection) = call.trail.begin(auditor, call, audit_id, &user, connection).await {
         charge(call, &user.name);

@@ -5,6 +5,7 @@ pub mod chain;
 pub mod deadline;
 mod memory;
 mod shutdown;
+mod trace;
 mod usage;
 
 pub use crate::options::cors;

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use http::StatusCode;
-use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
+use mainstay_machinery::request::options::{DeleteOptions, ListOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
@@ -63,6 +63,18 @@ impl ResourceRequest<'_> {
 
     /// The options, and `orphanDependents` as it was sent.
     async fn delete_options(
+        &self,
+        body: &Bytes,
+    ) -> Result<(DeleteOptions, Option<bool>), ApiError> {
+        let (mut options, orphan_dependents) = self.read_delete_options(body).await?;
+        if self.kube.deployment.ignores_propagation {
+            // The one policy that has no finalizer.
+            options.propagation = Some(Propagation::Background);
+        }
+        Ok((options, orphan_dependents))
+    }
+
+    async fn read_delete_options(
         &self,
         body: &Bytes,
     ) -> Result<(DeleteOptions, Option<bool>), ApiError> {

@@ -15,6 +15,7 @@ mod reply;
 mod target;
 mod update;
 mod watch;
+mod zpages;
 
 use std::future::poll_fn;
 use std::ops::Deref;
@@ -29,6 +30,7 @@ use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::trace::Scope;
 use mainstay_net::usage::Payer;
 
 use self::target::find_target;
@@ -92,6 +94,7 @@ pub(crate) async fn begin_write<G: 'static>(
         }
     }
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
+    let mut trace = Scope::inherited();
     let payer = Payer::current();
     let (working, waiting) = detached::detach(async move {
         payer.resume();
@@ -103,7 +106,8 @@ pub(crate) async fn begin_write<G: 'static>(
                 None => route(request, body).await,
             }
         };
-        let mut writing = pin!(writing);
+        let writing = pin!(writing);
+        let mut writing = pin!(trace.run(writing));
         let describe = || Activity {
             route: format!("{} {}", call.head.method, call.info.path),
             user: writer.name.clone(),

@@ -8,6 +8,7 @@ use http::header::{
 use http::{HeaderValue, Method, StatusCode};
 use mainstay_gate::discovery;
 use mainstay_json::{Value, json};
+use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::{Encoding, Offer};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::metrics::endpoint;
@@ -26,6 +27,7 @@ use crate::{fairness, metrics, response};
 pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpResponse, ApiError> {
     let path = call.info.path.as_str();
     let first = path.trim_start_matches('/').split('/').next().unwrap_or("");
+    let gates = kube.reader.catalog.gates;
     match first {
         "healthz" | "livez" | "readyz" => return Ok(health_report(kube, call).await),
         "metrics" if path == "/metrics" => {
@@ -33,6 +35,12 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
         }
         "metrics" if path == "/metrics/slis" => {
             return Ok(endpoint::metrics(&call.head.headers, metrics::health::page()));
+        }
+        "statusz" if path == "/statusz" && gates.has(feature!(ComponentStatusz)) => {
+            return super::zpages::status(kube, call);
+        }
+        "flagz" if path == "/flagz" && gates.has(feature!(ComponentFlagz)) => {
+            return super::zpages::flags(kube, call);
         }
         ".well-known" | "openid" => return Ok(issuer(kube, call)),
         "openapi" if path.trim_matches('/') == "openapi/v2" => return swagger(kube, call).await,
@@ -69,15 +77,14 @@ pub async fn serve(kube: &Rc<Kube>, call: &RequestContext) -> Result<HttpRespons
 fn issuer(kube: &Kube, call: &RequestContext) -> HttpResponse {
     let settings = &kube.authentication.settings;
     let issuer = &settings.issuer;
+    let external = kube.authentication.signer.as_ref().map(|signer| signer.keys());
+    let keys = external.as_ref().map_or(issuer.keys(), |keys| &keys.published);
     let (document, content_type) = match call.info.path.trim_end_matches('/') {
         discovery::CONFIGURATION_PATH => {
-            let configuration =
-                discovery::configuration(issuer.name(), &settings.keys_url, issuer.keys());
+            let configuration = discovery::configuration(issuer.name(), &settings.keys_url, keys);
             (configuration, JSON)
         }
-        discovery::KEYS_PATH => {
-            (Some(discovery::key_set(issuer.keys())), "application/jwk-set+json")
-        }
+        discovery::KEYS_PATH => (Some(discovery::key_set(keys)), "application/jwk-set+json"),
         _ => (None, JSON),
     };
     let Some(document) = document else { return response::page_not_found() };
@@ -88,7 +95,9 @@ fn issuer(kube: &Kube, call: &RequestContext) -> HttpResponse {
     let mut response = response::encoded(StatusCode::OK, text.into(), Encoding::Json);
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
-    headers.insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=3600"));
+    // An external signer's keys change without a restart.
+    let lifetime = if external.is_some() { "public, max-age=0" } else { "public, max-age=3600" };
+    headers.insert(CACHE_CONTROL, HeaderValue::from_static(lifetime));
     response
 }
 
@@ -289,6 +298,9 @@ fn root(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
         "/version",
     ];
     let mut paths: Vec<String> = OTHERS.iter().map(|path| (*path).to_owned()).collect();
+    let gates = kube.reader.catalog.gates;
+    paths.extend(gates.has(feature!(ComponentFlagz)).then(|| "/flagz".to_owned()));
+    paths.extend(gates.has(feature!(ComponentStatusz)).then(|| "/statusz".to_owned()));
     for entry in kube.reader.catalog.all() {
         let row = &entry.resource;
         if row.group.is_empty() {

@@ -19,12 +19,15 @@ pub fn render(kubernetes_version: &str) -> String {
     requests::initialize();
     REGISTRY.encode(&mut page);
     requests::encode(&mut page);
+    // clusterloader2 selects its latency metric by the major and minor version.
+    let mut numbers = kubernetes_version.trim_start_matches('v').split('.');
+    let [major, minor] = [(); 2].map(|()| numbers.next().unwrap_or_default());
     page.family(
         "kubernetes_build_info",
         MetricType::Gauge,
         "The Kubernetes version that is served.",
     )
-    .sample(&[("git_version", kubernetes_version)], 1);
+    .sample(&[("git_version", kubernetes_version), ("major", major), ("minor", minor)], 1);
     page.finish()
 }
 

@@ -265,7 +265,9 @@ mod tests {
         ] {
             assert!(page.contains(&line), "{line} is missing in:\n{page}");
         }
-        assert!(page.contains("kubernetes_build_info{git_version=\"v1.36.2\"} 1\n"));
+        assert!(page.contains(
+            "kubernetes_build_info{git_version=\"v1.36.2\",major=\"1\",minor=\"36\"} 1\n"
+        ));
     }
 
     #[test]

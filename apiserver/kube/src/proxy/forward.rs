@@ -6,6 +6,7 @@ use std::time::Duration;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, header};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::client::{ClientError, ResponseBody, Route, Upgrade};
+use mainstay_net::trace::Span;
 use mainstay_net::{BoxedBody, ConnectionInfo, raw};
 
 use super::headers::{add_forwarded_for, remove_credentials, remove_hop_by_hop, wants_upgrade};
@@ -82,6 +83,11 @@ pub async fn forward(
         request.headers_mut().extend(identity.clone());
         request.headers_mut().remove(header::HOST);
     }
+    // An aggregated API server continues the trace. A pod gets the client's own headers.
+    let _span = upstream.identity.as_ref().and_then(|_| {
+        let (method, url) = (request.method().clone(), request.uri().clone());
+        Span::http_client(&method, &url, request.headers_mut())
+    });
     if wants_upgrade(request.headers()) {
         return upgrade(kube, connection, &upstream, request).await;
     }
@@ -101,7 +107,7 @@ pub async fn forward(
     if let Some(links) = &links {
         links.set_forwarded_uri(&upstream.path, request.headers_mut());
     }
-    let response = kube.reader.http.send(request, &upstream.route, upstream.patience).await;
+    let response = kube.reader.http.cluster.send(request, &upstream.route, upstream.patience).await;
     let response = response.map_err(|error| {
         unavailable(format!("error trying to reach service: {}", error.failure))
     })?;
@@ -146,7 +152,8 @@ async fn upgrade(
     upstream: &Upstream,
     request: Request<BoxedBody>,
 ) -> Result<HttpResponse, ApiError> {
-    let upgraded = kube.reader.http.upgrade(request, &upstream.route, upstream.patience).await;
+    let upgraded =
+        kube.reader.http.cluster.upgrade(request, &upstream.route, upstream.patience).await;
     match upgraded.map_err(dial_error)? {
         Upgrade::Switched(response, backend) => {
             connection.takeover.set(move |client| raw::pass_on(client, backend));

@@ -41,7 +41,7 @@ pub(super) async fn serve(proxied: &ProxyRequest<'_>) -> Result<HttpResponse, Ap
     if query.boolean("insecureSkipTLSVerifyBackend").unwrap_or(false) {
         route = without_check(&route);
     }
-    let response = reader.http.send(request, &route, RESPONSE_TIMEOUT).await;
+    let response = reader.http.cluster.send(request, &route, RESPONSE_TIMEOUT).await;
     let response = response.map_err(|error| ApiError::internal(error.to_string()))?;
     if !(200..=206).contains(&response.status().as_u16()) {
         let code = response.status();

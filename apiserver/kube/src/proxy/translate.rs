@@ -68,7 +68,7 @@ pub(super) async fn serve(
         .header("x-stream-protocol-version", version)
         .body(BoxedBody::empty())
         .map_err(|error| ApiError::internal(error.to_string()))?;
-    let client = &request.kube.reader.http;
+    let client = &request.kube.reader.http.cluster;
     let upgraded = client.upgrade(upgrade, &upstream.route, upstream.patience).await;
     let kubelet = match upgraded.map_err(dial_error)? {
         Upgrade::Switched(_, kubelet) => kubelet,

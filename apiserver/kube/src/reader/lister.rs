@@ -153,7 +153,7 @@ impl Records for ObjectReader {
 }
 
 impl Network for ObjectReader {
-    fn http(&self) -> &mainstay_net::client::Client {
+    fn http(&self) -> &crate::egress::Clients {
         &self.http
     }
 

@@ -41,7 +41,7 @@ pub struct ObjectReader {
     /// The ranges of Service cluster IPs, which give old Services their IP family.
     pub(crate) service_addresses: ServiceRanges,
     /// For webhooks, kubelets and aggregated API servers.
-    pub(crate) http: mainstay_net::client::Client,
+    pub(crate) http: crate::egress::Clients,
     /// `--enable-aggregator-routing`.
     pub(crate) routes_to_endpoints: bool,
     pub(crate) cache: ObjectCache,

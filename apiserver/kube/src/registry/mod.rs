@@ -80,7 +80,7 @@ impl GenericRegistry {
             authorizers,
             policy,
             lister: reader.clone(),
-            http: reader.http.clone(),
+            http: reader.http.control_plane.clone(),
         };
         let admission = Admission {
             settings,

@@ -10,6 +10,7 @@ use mainstay_engine::request::{
 };
 use mainstay_engine::runtime::timer;
 use mainstay_engine::{Record, Store, StoreError, Watcher};
+use mainstay_net::trace::Span;
 
 use super::leases::{SharedLease, granted_seconds};
 use super::{
@@ -141,12 +142,15 @@ impl Storage for Embedded {
         write: Write,
         side_writes: Vec<SideWrite>,
     ) -> LocalFuture<'_, Result<Written, StorageError>> {
+        let span = Span::child(|| "Commit".to_owned());
         if effective_ttl_seconds(&write) != 0 {
             return Box::pin(async move {
+                let _span = span;
                 self.write_leased(write, &side_writes).await.map_err(to_storage_error)
             });
         }
         let writing = self.store.transact(with_sides(write, 0, &side_writes));
+        let writing = writing.inspect(|_| drop(span));
         Box::pin(writing.map(|outcome| outcome.map(written).map_err(to_storage_error)))
     }
 

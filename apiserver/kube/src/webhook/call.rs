@@ -63,7 +63,11 @@ impl Callee {
         let route = Route { address, tls: self.tls.clone() };
         let bounds =
             Bounds { timeout, answer_bytes: WEBHOOK_RESPONSE_BYTES, redirects: WEBHOOK_REDIRECTS };
-        let response = network.http().fetch(request, &route, bounds).await;
+        let client = match self.location {
+            CalleeLocation::Url { .. } => &network.http().control_plane,
+            CalleeLocation::Service { .. } => &network.http().cluster,
+        };
+        let response = client.fetch(request, &route, bounds).await;
         let response = response.map_err(|error| failed(&error.failure.to_string()))?;
         response::read(&response)
     }

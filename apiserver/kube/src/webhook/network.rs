@@ -2,8 +2,7 @@
 
 use std::net::SocketAddr;
 
-use mainstay_net::client::Client;
-
+use crate::egress::Clients;
 use crate::random::Random;
 use crate::storage::LocalFuture;
 
@@ -18,7 +17,7 @@ pub enum ServiceAddress {
 
 /// Reaches the Services of the cluster.
 pub(crate) trait Network {
-    fn http(&self) -> &Client;
+    fn http(&self) -> &Clients;
 
     /// For the UIDs of reviews.
     fn random(&self) -> &Random;

@@ -135,9 +135,6 @@ fn embedded_etcd(settings: &mut Settings) -> Result<(), String> {
             "--etcd-prefix={prefix} requires an external etcd: use `mainstay apiserver`"
         ));
     }
-    if settings.has("etcd-servers-overrides") {
-        return Err("--etcd-servers-overrides requires `mainstay apiserver`".to_owned());
-    }
     let servers = settings.elements("etcd-servers");
     let mut listening = settings.elements("listen-client-urls");
     if listening.is_empty() {
@@ -155,6 +152,16 @@ fn embedded_etcd(settings: &mut Settings) -> Result<(), String> {
              an external etcd",
             servers.join(",")
         ));
+    }
+    for entry in settings.elements("etcd-servers-overrides") {
+        let (resource, servers) = entry.split_once('#').unwrap_or((&entry, ""));
+        if !servers.split(';').any(|server| is_own(&server.to_owned())) {
+            return Err(format!(
+                "--etcd-servers-overrides keeps {resource} in another etcd, which requires `mainstay \
+                 apiserver`. Remove the flag to keep them in this store, which will not have the \
+                 objects of that etcd"
+            ));
+        }
     }
     for name in ETCD_CLIENT {
         if settings.has(name) {

@@ -8,6 +8,7 @@ mod adapt;
 mod config_file;
 mod defaults;
 mod environment;
+mod flagz;
 mod go_flags;
 mod settings;
 #[cfg(test)]
@@ -101,7 +102,8 @@ pub(crate) fn parse(
     let mut settings = scanned.settings;
     resolve(&mut settings, &command, environment, program, role)
         .map_err(|message| command.error(ErrorKind::ValueValidation, message))?;
-    let matches = command.no_binary_name(true).try_get_matches_from(settings.to_arguments())?;
+    let mut command = command.no_binary_name(true);
+    let matches = command.try_get_matches_from_mut(settings.to_arguments())?;
     let notices = settings.notices;
     let command = match role {
         Role::Store => {
@@ -112,11 +114,13 @@ pub(crate) fn parse(
         Role::Serve => {
             let mut flags = Box::new(ServeConfig::from_arg_matches(&matches)?);
             flags.store.notices = notices;
+            flags.values = flagz::values(&command, &matches, role).into();
             Invocation::Serve(flags)
         }
         Role::Apiserver => {
             let mut flags = Box::new(ApiserverConfig::from_arg_matches(&matches)?);
             flags.serve.store.notices = notices;
+            flags.serve.values = flagz::values(&command, &matches, role).into();
             Invocation::Apiserver(flags)
         }
     };

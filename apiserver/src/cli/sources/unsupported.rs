@@ -16,11 +16,10 @@ const OF_ETCD: [(&str, &str, &str); 5] = [
     ("proxy", "off", "the v2 proxy is not supported"),
 ];
 
-const OF_KUBE_APISERVER: [(&str, &str, &str); 1] = [(
-    "service-account-signing-endpoint",
-    "",
-    "external signers are not supported; use --service-account-signing-key-file",
-)];
+const CLOUD: &str = "current releases of kube-apiserver have no cloud providers; remove the flag";
+
+const OF_KUBE_APISERVER: [(&str, &str, &str); 2] =
+    [("cloud-config", "", CLOUD), ("cloud-provider", "", CLOUD)];
 
 pub(super) fn flags(role: Role) -> impl Iterator<Item = Arg> {
     let kubernetes = OF_KUBE_APISERVER.into_iter().filter(move |_| role != Role::Store);

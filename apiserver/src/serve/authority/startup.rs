@@ -29,7 +29,7 @@ pub(in crate::serve) fn keys_in_use(
     key_is_new: bool,
 ) -> KeysInUse {
     let published = options.told_to_others.iter().filter(|(name, _)| *name == "client-ca-file");
-    let signs_with_own = flags.authentication.service_account_signing_key_file.is_none();
+    let signs_with_own = flags.signs_with_generated_key();
     KeysInUse {
         root: of_certificates(options.controllers.root_certificate.as_bytes()),
         clients: published.flat_map(|(_, pem)| of_certificates(pem.as_bytes())).collect(),

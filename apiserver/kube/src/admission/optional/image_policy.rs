@@ -136,7 +136,7 @@ pub(in super::super) async fn check(
                 "apiVersion": "imagepolicy.k8s.io/v1alpha1", "kind": "ImageReview",
                 "metadata": {}, "spec": spec, "status": {"allowed": false},
             });
-            match policy.server.review(attempt.admission.network.http(), &review).await {
+            match policy.server.review(&attempt.admission.network.http().direct, &review).await {
                 Ok(response) => {
                     policy.remember(&key, &response["status"]);
                     response["status"].clone()

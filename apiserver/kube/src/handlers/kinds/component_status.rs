@@ -57,7 +57,7 @@ async fn probe(reader: &ObjectReader, url: &str) -> Health {
     let route = Route { address: None, tls: Arc::new(tls) };
     let bounds =
         Bounds { timeout: PROBE_TIMEOUT, answer_bytes: PROBE_RESPONSE_BYTES, redirects: 0 };
-    let (works, message) = match reader.http.fetch(request, &route, bounds).await {
+    let (works, message) = match reader.http.direct.fetch(request, &route, bounds).await {
         Ok(response) => {
             let text = String::from_utf8_lossy(response.body()).into_owned();
             (response.status() == StatusCode::OK, text)

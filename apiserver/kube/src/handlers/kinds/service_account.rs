@@ -20,7 +20,7 @@ impl ResourceRequest<'_> {
             reader,
             &reader.random,
             &reader.slices,
-            settings,
+            (settings, self.kube.authentication.signer.as_deref()),
             &self.target,
             request,
             &context,

@@ -46,5 +46,21 @@ async fn page(kube: &Kube) -> String {
     if kube.options.fairness.settings.priorities {
         page += &fairness::metrics::render(&kube.fairness.reports().await);
     }
-    page + &aggregation::metrics(&kube.remotes())
+    without(page + &aggregation::metrics(&kube.remotes()), &kube.deployment.disabled_metrics)
+}
+
+/// Leaves out the families that are named in `disabled`. Each begins with its help line.
+fn without(page: String, disabled: &[String]) -> String {
+    if disabled.is_empty() {
+        return page;
+    }
+    let mut is_shown = true;
+    let lines = page.split_inclusive('\n').filter(|line| {
+        if let Some(name) = line.strip_prefix("# HELP ").and_then(|it| it.split_whitespace().next())
+        {
+            is_shown = !disabled.iter().any(|one| one == name);
+        }
+        is_shown
+    });
+    lines.collect()
 }

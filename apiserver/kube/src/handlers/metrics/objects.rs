@@ -1,4 +1,4 @@
-//! The number of stored objects of each resource.
+//! The number and size of stored objects of each resource.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -16,8 +16,14 @@ const INTERVAL_MS: u64 = 60_000;
 /// A scrape must succeed when the storage does not respond.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// When the last count began, and the counts by resource.
-type Counts = (Option<u64>, BTreeMap<String, usize>);
+/// The objects of a resource from which its mean size is estimated.
+const SAMPLE: usize = 8;
+
+/// By resource and group: the number of objects, and their mean size in bytes.
+type Sizes = BTreeMap<(String, String), (usize, usize)>;
+
+/// When the last count began, and its result.
+type Counts = (Option<u64>, Sizes);
 
 fn counts() -> MutexGuard<'static, Counts> {
     static COUNTS: Mutex<Counts> = Mutex::new((None, BTreeMap::new()));
@@ -34,26 +40,37 @@ pub(super) async fn encode(reader: &ObjectReader, page: &mut Encoder) {
         }
     }
     page.family("apiserver_storage_objects", MetricType::Gauge, "Stored objects by resource.");
-    for (resource, count) in &counts().1 {
-        page.sample(&[("resource", resource)], count);
+    let sizes = &counts().1;
+    for ((resource, group), (count, _)) in sizes {
+        page.sample(&[("resource", format!("{resource}.{group}").trim_end_matches('.'))], count);
+    }
+    page.family("apiserver_resource_objects", MetricType::Gauge, "Stored objects by resource.");
+    for ((resource, group), (count, _)) in sizes {
+        page.sample(&[("group", group), ("resource", resource)], count);
+    }
+    let help = "Estimated bytes of all stored objects of a resource.";
+    page.family("apiserver_resource_size_estimate_bytes", MetricType::Gauge, help);
+    for ((resource, group), (count, mean_bytes)) in sizes {
+        page.sample(&[("group", group), ("resource", resource)], count * mean_bytes);
     }
 }
 
-async fn count(reader: &ObjectReader) -> BTreeMap<String, usize> {
-    let mut counts = BTreeMap::new();
+async fn count(reader: &ObjectReader) -> Sizes {
+    let mut sizes = Sizes::new();
     for entry in reader.catalog.all().iter().filter(|entry| entry.resource.stored) {
-        let name = format!("{}.{}", entry.resource.plural, entry.resource.group);
-        let name = name.trim_end_matches('.').to_owned();
+        let name = (entry.resource.plural.to_string(), entry.resource.group.to_string());
         // Events are served in two groups, and some resources in several versions.
-        if name == "events.events.k8s.io" || counts.contains_key(&name) {
+        if name.1 == "events.k8s.io" || sizes.contains_key(&name) {
             continue;
         }
         let directory = entry.directory("");
-        let page = reader.storage.range(directory.as_bytes(), directory.as_bytes(), 1, 0).await;
+        let directory = directory.as_bytes();
         // A resource that cannot be read, for want of its encryption key perhaps, is left out.
-        if let Ok(page) = page {
-            counts.insert(name, page.items.len() + page.remaining);
+        if let Ok(page) = reader.storage.range(directory, directory, SAMPLE, 0).await {
+            let bytes: usize = page.items.iter().map(|item| item.value.len()).sum();
+            sizes
+                .insert(name, (page.items.len() + page.remaining, bytes / page.items.len().max(1)));
         }
     }
-    counts
+    sizes
 }

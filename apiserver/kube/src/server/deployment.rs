@@ -1,0 +1,28 @@
+//! The settings that connect a server with the services around it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use mainstay_net::trace::Tracer;
+
+use crate::authn::ExternalSigner;
+use crate::egress::{Egress, IssuerSelections};
+
+/// How a server fits into the network and the monitoring around it.
+#[doc(hidden)]
+#[derive(Debug, Clone, Default)]
+pub struct DeploymentOptions {
+    pub egress: Egress,
+    /// The selections of the OIDC issuers that the server starts with.
+    pub issuer_selections: IssuerSelections,
+    pub signer: Option<Arc<ExternalSigner>>,
+    pub tracer: Option<Arc<Tracer>>,
+    /// Others maintain the endpoints of the `kubernetes` Service: `--endpoint-reconciler-type=none`.
+    pub leaves_endpoints: bool,
+    /// Deletions wait for no garbage collector: `--enable-garbage-collector=false`.
+    pub ignores_propagation: bool,
+    /// The metrics that are not served: `--disabled-metrics`.
+    pub disabled_metrics: Vec<String>,
+    /// What `/flagz` shows.
+    pub flags: Arc<BTreeMap<String, String>>,
+}
