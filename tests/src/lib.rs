@@ -2,6 +2,7 @@
 
 pub mod api;
 pub mod cluster;
+pub mod collector;
 mod compat;
 #[doc(hidden)]
 pub mod cpu_time;
@@ -18,12 +19,15 @@ pub mod kubectl;
 pub mod kubelet;
 pub mod kubernetes;
 pub mod migration;
+mod mock;
 pub mod process;
 pub mod proxy;
 pub mod python;
 pub mod raw;
+pub mod signer;
 pub mod tls;
 pub mod transcript;
+pub mod tunnel;
 pub mod users;
 pub mod webhook;
 

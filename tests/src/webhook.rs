@@ -77,8 +77,8 @@ impl Webhook {
         Webhook { port, authority: authority.pem, asked, stopped }
     }
 
-    /// All requests so far, each with its path. A review has the request's `authorization` header as a
-    /// field, if there was one.
+    /// All requests so far, each with its path. A review has the request's `authorization` and
+    /// `traceparent` headers as fields, if there were any.
     pub fn asked(&self) -> Vec<(String, Value)> {
         self.asked.lock().expect("no panic while held").clone()
     }
@@ -107,15 +107,15 @@ fn serve(
     let mut first = String::new();
     stream.read_line(&mut first)?;
     let path = first.split(' ').nth(1).unwrap_or_default().to_owned();
-    let (mut length, mut authorization) = (0, None);
+    let (mut length, mut headers) = (0, Vec::new());
     loop {
         let mut line = String::new();
         stream.read_line(&mut line)?;
         if line.trim().is_empty() {
             break;
         }
-        if let Some(value) = line.strip_prefix("authorization:") {
-            authorization = Some(value.trim().to_owned());
+        if let Some((name @ ("authorization" | "traceparent"), value)) = line.split_once(':') {
+            headers.push((name.to_owned(), value.trim().to_owned()));
         }
         if let Some(value) = line.to_ascii_lowercase().strip_prefix("content-length:") {
             length = value.trim().parse().unwrap_or(0);
@@ -124,8 +124,8 @@ fn serve(
     let mut body = vec![0; length];
     stream.read_exact(&mut body)?;
     let mut review: Value = serde_json::from_slice(&body).unwrap_or(Value::Null);
-    if let Some(authorization) = authorization {
-        review["authorization"] = authorization.into();
+    for (name, value) in headers {
+        review[name] = value.into();
     }
     requested.lock().expect("no panic while held").push((path.clone(), review.clone()));
     let stream = stream.get_mut();

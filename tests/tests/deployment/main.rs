@@ -6,8 +6,11 @@
 mod certificates;
 mod closed_listener;
 mod configuration;
+mod distributions;
 mod drop_in;
+mod egress;
 mod external_etcd;
+mod external_signer;
 mod packages;
 mod preflight;
 mod release;

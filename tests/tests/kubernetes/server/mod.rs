@@ -3,6 +3,7 @@
 mod configuration_files;
 mod fairness;
 mod in_process;
+mod introspection;
 mod load;
 mod load_generators;
 mod monitoring;
