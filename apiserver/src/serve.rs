@@ -7,6 +7,7 @@ mod closed_listener;
 mod cluster;
 mod corruption;
 mod credentials;
+mod hold;
 mod kubernetes;
 mod memory;
 mod notify;

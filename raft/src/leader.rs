@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::error::{ProposeError, TransferError};
-use crate::messages::{Body, NO_RESPONSE_ROUND};
+use crate::messages::{Body, Message, NO_RESPONSE_ROUND};
 use crate::node::Node;
 use crate::progress::{Departure, Progress, State};
 use crate::quorum;
@@ -173,6 +173,25 @@ impl Node {
         let peers: Vec<(u64, u64)> = self.leading.peers.iter().map(known).collect();
         for (peer, matched) in peers {
             self.send(peer, Body::Heartbeat { round, tick, commit: commit.min(matched) });
+        }
+    }
+
+    /// Messages that only show that this member lives: a leader's keep its followers from
+    /// campaigning, and a follower's counts for check-quorum. They confirm no read, extend no lease
+    /// and commit nothing. Like any message, they may be delivered late and many times.
+    #[doc(hidden)]
+    pub fn signs_of_life(&self) -> Vec<Message> {
+        let (from, term, incarnation) = (self.id, self.hard_state.term, self.incarnation);
+        let message = |to, body| Message { from, to, term, incarnation, body };
+        let (round, tick, verified) = (NO_RESPONSE_ROUND, 0, self.verified);
+        let heartbeat = |to: &u64| message(*to, Body::Heartbeat { round, tick, commit: 0 });
+        match self.role {
+            _ if !self.hard_state_is_durable() || self.has_lost_entries() => Vec::new(),
+            Role::Leader => self.leading.peers.keys().map(heartbeat).collect(),
+            Role::Follower if self.leader != 0 => {
+                vec![message(self.leader, Body::HeartbeatResponse { round, tick, verified })]
+            }
+            _ => Vec::new(),
         }
     }
 

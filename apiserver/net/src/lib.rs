@@ -26,6 +26,7 @@ mod pace;
 pub mod peers;
 mod percent;
 pub mod pki;
+mod probes;
 #[doc(hidden)]
 pub mod profile;
 pub mod raw;

@@ -1,13 +1,14 @@
 //! Accepts connections on this core and serves them until shutdown.
 
 use std::cell::Cell;
-use std::future::Future;
+use std::future::{Future, poll_fn};
 use std::io;
 use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::task::Poll;
 use std::time::Duration;
 
 use futures_util::FutureExt;
@@ -20,6 +21,7 @@ use super::body::{BoxedBody, RequestBody};
 use super::held::{Account, Name};
 use super::http::{ConnectionInfo, Server};
 use super::limits;
+use super::probes::{Begun, Port, Probe};
 pub use super::refuse::ConnectionLimiter;
 use super::refuse::refuse;
 use super::tls::{Acceptor, Piecewise};
@@ -97,6 +99,11 @@ pub async fn serve<H, F>(
 {
     let open = Rc::new(Cell::new(0));
     let shutdown = server.shutdown().clone();
+    let id = Arc::as_ptr(&limiter).addr();
+    let handler = move |request, info: Rc<ConnectionInfo>| match Probe::of(id, &request, &info) {
+        None => Either::Left(handler(request, info)),
+        Some(probe) => Either::Right(probe.respond(Box::pin(handler(request, info))).boxed_local()),
+    };
     accept(server, listener, limiter, acceptor, handler, &open).await;
     shutdown.requested().await;
     drain(&open).await;
@@ -115,16 +122,17 @@ async fn accept<H, F>(
     F: Future<Output = Response<BoxedBody>> + 'static,
 {
     let refusing = Rc::new(Cell::new(0));
+    let port = Port::new(&listener, Arc::as_ptr(&limiter).addr(), acceptor.clone());
     loop {
         let accepted = {
-            let accept = pin!(listener.accept());
+            let accept = pin!(next_connection(&listener, port.as_deref()));
             match select(accept, pin!(server.closing.requested())).await {
                 Either::Left((accepted, _)) => accepted,
                 Either::Right(_) => return,
             }
         };
         match accepted {
-            Ok(stream) => {
+            Ok((stream, begun)) => {
                 let ip = stream.peer_address().map(|peer| peer.ip());
                 let listener = Arc::as_ptr(&limiter).addr();
                 let account = Account::new(Name::Address { listener, ip });
@@ -139,7 +147,7 @@ async fn accept<H, F>(
                 spawn_local(async move {
                     // A panic in a streamed response closes only its own connection.
                     let connection =
-                        AssertUnwindSafe(connection(server, stream, acceptor, handler));
+                        AssertUnwindSafe(connection(server, stream, begun, acceptor, handler));
                     account.serve(pin!(connection.catch_unwind())).await;
                     drop(guard);
                 });
@@ -152,8 +160,26 @@ async fn accept<H, F>(
     }
 }
 
-async fn connection<H, F>(server: Server, stream: Stream, acceptor: Option<Acceptor>, handler: H)
-where
+/// A new connection, or one that was accepted for this core while it was held.
+async fn next_connection(
+    listener: &Listener,
+    port: Option<&Port>,
+) -> io::Result<(Stream, Option<Begun>)> {
+    let returned =
+        poll_fn(|context| port.map_or(Poll::Pending, |port| port.poll_returned(context)));
+    match select(returned, pin!(listener.accept())).await {
+        Either::Left(((stream, begun), _)) => Ok((stream.claim()?, begun)),
+        Either::Right((stream, _)) => Ok((stream?, None)),
+    }
+}
+
+async fn connection<H, F>(
+    server: Server,
+    stream: Stream,
+    begun: Option<Begun>,
+    acceptor: Option<Acceptor>,
+    handler: H,
+) where
     H: Fn(Request<RequestBody>, Rc<ConnectionInfo>) -> F + 'static,
     F: Future<Output = Response<BoxedBody>> + 'static,
 {
@@ -165,10 +191,14 @@ where
     let (peer_address, batching) = (stream.peer_address(), stream.batching());
     let mut info = ConnectionInfo { peer_address, batching, ..ConnectionInfo::default() };
     let peer = || peer_address.map_or_else(|| "unix".to_owned(), |peer| peer.to_string());
+    let (session, input) = begun.map(|begun| (begun.session, begun.input)).unzip();
     let ended = match acceptor {
         None => server.serve_connection(stream, Rc::new(info), handler).await,
-        Some(acceptor) => match Box::pin(acceptor.accept(stream, &mut info)).await {
-            Ok(stream) => server.serve_connection(Piecewise(stream), Rc::new(info), handler).await,
+        Some(acceptor) => match Box::pin(acceptor.resume(stream, session, &mut info)).await {
+            Ok(stream) => {
+                let stream = Piecewise(stream, input.unwrap_or_default().into());
+                server.serve_connection(stream, Rc::new(info), handler).await
+            }
             // A probe that only opens and closes the connection is no failure.
             Err(error) if is_disconnect(&error) => Err(error.into()),
             Err(error) => return tracing::warn!(peer = peer(), %error, "TLS handshake failed"),

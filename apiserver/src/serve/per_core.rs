@@ -22,7 +22,7 @@ use mainstay_net::{Bounds, Server, grpc, listener};
 use super::banner::Banner;
 use super::plan::Plan;
 use super::ports::{Endpoint, Serves};
-use super::{closed_listener, cluster, corruption, credentials, memory, telemetry};
+use super::{closed_listener, cluster, corruption, credentials, hold, memory, telemetry};
 
 /// What every core needs to start its listeners.
 #[derive(Clone)]
@@ -74,6 +74,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             port.gate,
             port.tls.map(Acceptor::new),
             move |request, connection| {
+                hold::if_requested(&request);
                 let (etcd, refused) = (etcd.clone(), port.serves.refuse(&request));
                 let tracer = tracer.as_ref().filter(|_| grpc::is_grpc(request.headers())).cloned();
                 async move {

@@ -34,13 +34,18 @@ pub fn pin(cpu: usize) -> io::Result<()> {
     Ok(sched_setaffinity(None, &only)?)
 }
 
-/// Resets the calling thread's affinity to the process's mask and lowers its priority. Best effort:
-/// a failure only affects performance.
-pub fn unpin_and_lower_priority() {
+/// Resets the calling thread's affinity to the process's mask. Best effort: a failure only affects
+/// performance.
+pub(crate) fn unpin() {
     if let Ok(set) = process_mask() {
         // SAFETY: the size is that of the set, which outlives the call; 0 means the calling thread.
         unsafe { libc::sched_setaffinity(0, mem::size_of_val(&set), &raw const set) };
     }
+}
+
+/// Resets the calling thread's affinity to the process's mask and lowers its priority.
+pub fn unpin_and_lower_priority() {
+    unpin();
     const NICE: i32 = 10;
     // SAFETY: the arguments are plain integers; on Linux, 0 means only the calling thread.
     unsafe { libc::setpriority(libc::PRIO_PROCESS, 0, NICE) };

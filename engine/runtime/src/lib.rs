@@ -32,6 +32,8 @@ pub mod scheduler;
 pub mod signal;
 #[doc(hidden)]
 pub mod simulated;
+#[doc(hidden)]
+pub mod standby;
 mod tasks;
 #[doc(hidden)]
 pub mod thread;

@@ -15,7 +15,7 @@ use std::{io, ptr};
 
 use rustix::event::{EventfdFlags, eventfd};
 
-use super::{meter, scheduler, simulated, watchdog};
+use super::{meter, scheduler, simulated, standby, watchdog};
 
 thread_local! {
     static INBOX: OnceCell<Arc<Inbox>> = const { OnceCell::new() };
@@ -166,6 +166,7 @@ pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
     // Weak, so that the scheduler can drop a task that has no wakers left.
     let mut known = Weak::new();
     let mut own_meter = None;
+    let is_serving = standby::is_serving();
     poll_fn(move |context| {
         if is_stopped() {
             return Poll::Pending;
@@ -176,6 +177,7 @@ pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
             relay
         });
         let poll = || future.as_mut().poll(&mut Context::from_waker(&relay.into()));
+        let _owner = standby::enter(is_serving);
         watchdog::watch(|| meter::poll_task(&mut own_meter, poll))
     })
 }

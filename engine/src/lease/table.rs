@@ -184,6 +184,13 @@ impl LeaseTable {
         }
     }
 
+    /// Adds time during which no renewal was served to all leases.
+    pub(crate) fn extend(&mut self, extra_ms: u64) {
+        for lease in self.leases.values_mut() {
+            lease.expires_ms = lease.expires_ms.saturating_add(extra_ms);
+        }
+    }
+
     /// Whether the lease is in force.
     pub fn exists(&self, id: LeaseId) -> bool {
         self.leases.get(&id).is_some_and(|lease| lease.state == State::Granted)

@@ -123,14 +123,29 @@ pub struct Session {
     reader: Reader,
     state: State,
     output: Vec<u8>,
+    /// The other end's Hello has the standby flag.
+    is_flagged: bool,
 }
 
 impl Session {
     /// The end that dialed member `to`, and can itself be dialed at `peer_urls`.
     pub fn dial(own: Identity, peer_urls: Vec<String>, to: u64) -> Session {
         let mut session = Session::new(own, Side::Dialer(to));
-        session.send_hello(to, peer_urls);
+        session.send_hello(to, peer_urls, false);
         session
+    }
+
+    /// The dialing end of a standby connection, which does not replace the member's own.
+    pub(crate) fn standby(own: Identity, to: u64) -> Session {
+        let mut session = Session::new(own, Side::Dialer(to));
+        session.send_hello(to, Vec::new(), true);
+        session
+    }
+
+    /// For an acceptor, whether this is a standby connection. For a dialer, whether the acceptor
+    /// knows such connections.
+    pub(crate) fn peer_has_standby_flag(&self) -> bool {
+        self.is_flagged
     }
 
     /// The dialing end of a join request.
@@ -146,14 +161,14 @@ impl Session {
 
     fn new(own: Identity, side: Side) -> Session {
         let (reader, state, output) = (Reader::default(), State::Greeting, Vec::new());
-        Session { own, side, reader, state, output }
+        Session { own, side, reader, state, output, is_flagged: false }
     }
 
-    fn send_hello(&mut self, to: u64, peer_urls: Vec<String>) {
+    fn send_hello(&mut self, to: u64, peer_urls: Vec<String>, is_standby: bool) {
         let (least_version, newest_version) = (LEAST_VERSION, NEWEST_VERSION);
         let identity = self.own.clone();
         let hello = Hello { identity, to, least_version, newest_version, peer_urls };
-        self.output.extend(wire::hello(&hello));
+        self.output.extend(wire::flagged_hello(&hello, is_standby));
     }
 
     /// The buffer for received bytes; see [`Reader::space`].
@@ -237,8 +252,9 @@ impl Session {
         let hello = wire::decode_hello(received)?;
         let version = self.check(&hello, roster).map_err(SessionError::Refusing)?;
         if self.side == Side::Acceptor {
-            self.send_hello(hello.identity.member_id, Vec::new());
+            self.send_hello(hello.identity.member_id, Vec::new(), true);
         }
+        self.is_flagged = wire::has_standby_flag(received);
         self.reader.agree(version);
         let Hello { identity, peer_urls, .. } = hello;
         let peer = PeerFacts { identity, version, peer_urls };

@@ -4,6 +4,8 @@ use std::future::Future;
 use std::path::PathBuf;
 use std::sync::mpsc;
 
+use mainstay_runtime::standby;
+
 use super::cluster_config::ClusterConfig;
 use super::cpus::CpuPlan;
 use super::disk::{self, DataDirectory, Durability, LogOptions};
@@ -204,7 +206,8 @@ impl Recovered {
             let (server, shutdown) = (server.clone(), shutdown.clone());
             async move {
                 let store = start::start_core(setup, &shutdown).await?;
-                server(Core { number, cores, store: store.clone(), shutdown }).await;
+                standby::serve(server(Core { number, cores, store: store.clone(), shutdown }))
+                    .await;
                 stop::stop_core(store).await
             }
         });
@@ -239,7 +242,7 @@ where
             if number == 0 {
                 signal::handle_signals(&shutdown);
             }
-            server(StorelessCore { number, cores, shutdown }).await;
+            standby::serve(server(StorelessCore { number, cores, shutdown })).await;
             Ok(())
         }
     })

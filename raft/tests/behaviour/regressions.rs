@@ -342,3 +342,31 @@ fn a_snapshot_that_was_received_before_a_restart_is_installed() {
     cluster.ready(3);
     assert_eq!(cluster.node(3).commit(), 9);
 }
+
+/// A held member is not ticked, and only its signs of life leave it.
+#[test]
+fn signs_of_life_keep_the_leader_and_confirm_nothing() {
+    let mut cluster = Cluster::new(&[1, 2], &[], Options::default());
+    cluster.node(1).campaign();
+    cluster.settle();
+    tick_and_settle(&mut cluster, 2);
+    let (term, commit) = (cluster.node(1).term(), cluster.node(1).commit());
+    for (held, other) in [(1, 2), (2, 1)] {
+        let signs = cluster.node(held).signs_of_life();
+        if other == 1 {
+            propose(&mut cluster, 1);
+            cluster.node(1).read_index(7).expect("leads");
+        }
+        for _ in 0..100 {
+            cluster.tick(other, 1);
+            cluster.ready(other);
+            cluster.messages.clear();
+            for sign in &signs {
+                cluster.node(other).step(held, sign.clone()).expect("well-formed");
+            }
+            assert_eq!((cluster.node(other).leader(), cluster.node(other).term()), (1, term));
+        }
+    }
+    assert_eq!(cluster.node(1).commit(), commit);
+    assert!(!cluster.transcript.contains("reads 7"), "{}", cluster.transcript);
+}

@@ -10,6 +10,7 @@ mod damage;
 mod disks;
 mod faults;
 mod group_commit;
+mod held;
 mod keys;
 mod members;
 mod moving;

@@ -15,6 +15,7 @@ mod frame;
 mod hpack;
 mod output;
 mod pings;
+pub(crate) mod probe;
 mod request;
 mod settings;
 mod stream;

@@ -39,8 +39,8 @@ pub use named::Named;
 pub(crate) use piecewise::Piecewise;
 pub use policy::{CipherName, Curve, TlsPolicy, Version};
 pub use reload::{Files, Make, NamedFiles, Reloading};
-use rustls::ServerConfig;
 use rustls::pki_types::UnixTime;
+use rustls::{ServerConfig, ServerConnection};
 pub(crate) use server_verifier::ServerVerifier;
 pub(crate) use signature::certified_key;
 
@@ -76,7 +76,10 @@ pub(super) async fn handshake<S>(config: Arc<ServerConfig>, stream: S) -> io::Re
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    let stream = TlsAcceptor::from(config).accept(stream).await?;
+    unless_expired(TlsAcceptor::from(config).accept(stream).await?)
+}
+
+fn unless_expired<S>(stream: TlsStream<S>) -> io::Result<TlsStream<S>> {
     let now = time::OffsetDateTime::from(timer::wall_clock()).unix_timestamp();
     tickets::check_resumed(stream.get_ref().1, now)?;
     Ok(stream)
@@ -121,20 +124,48 @@ impl Acceptor {
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let handshake = async {
-            Ok::<_, io::Error>(match &self.0 {
-                Source::Strict(source) => (handshake(source.current(), stream).await?, None),
-                Source::Deferred(source) => {
-                    let current = source.current();
-                    let acceptor = TlsAcceptor::from(current.config.clone());
-                    (acceptor.accept(stream).await?, current.verifier.clone())
-                }
-            })
+        self.resume(stream, None, info).await
+    }
+
+    /// The configuration, and the verifier of client certificates if it runs after the handshake.
+    fn current(&self) -> (Arc<ServerConfig>, Option<Arc<ClientVerifier>>) {
+        match &self.0 {
+            Source::Strict(source) => (source.current(), None),
+            Source::Deferred(source) => {
+                let current = source.current();
+                (current.config.clone(), current.verifier.clone())
+            }
+        }
+    }
+
+    /// A session for another thread to begin.
+    pub(crate) fn begin(&self) -> Result<ServerConnection, rustls::Error> {
+        ServerConnection::new(self.current().0)
+    }
+
+    /// Like [`accept`](Self::accept), for a session that may have [begun](Self::begin).
+    pub(crate) async fn resume<S>(
+        &self,
+        stream: S,
+        begun: Option<Box<ServerConnection>>,
+        info: &mut ConnectionInfo,
+    ) -> io::Result<Box<TlsStream<S>>>
+    where
+        S: AsyncRead + AsyncWrite + Unpin,
+    {
+        let (config, deferred) = self.current();
+        let handshake = TlsAcceptor::from(config).accept_with(stream, |session| {
+            if let Some(begun) = begun {
+                *session = *begun;
+            }
+        });
+        let stream = timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake)
+            .await
+            .ok_or_else(|| io::Error::new(io::ErrorKind::TimedOut, "TLS handshake timed out"))??;
+        let stream = match self.0 {
+            Source::Strict(_) => unless_expired(stream)?,
+            Source::Deferred(_) => stream,
         };
-        let (stream, deferred) =
-            timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake).await.ok_or_else(|| {
-                io::Error::new(io::ErrorKind::TimedOut, "TLS handshake timed out")
-            })??;
         let (_, session) = stream.get_ref();
         info.tls = true;
         info.protocol = match session.alpn_protocol() {

@@ -5,6 +5,7 @@ use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
+use bytes::Bytes;
 use futures_util::io::{AsyncRead, AsyncWrite};
 use mainstay_json::copy;
 
@@ -12,8 +13,8 @@ use mainstay_json::copy;
 /// the large ones.
 const SLICES: usize = 2 * (64 << 10) / copy::PIECE_BYTES;
 
-/// A TLS stream.
-pub(crate) struct Piecewise<S>(pub(crate) S);
+/// A TLS stream, and plaintext that was read from it and is still to be consumed.
+pub(crate) struct Piecewise<S>(pub(crate) S, pub(crate) Bytes);
 
 impl<S: AsyncRead + Unpin> AsyncRead for Piecewise<S> {
     fn poll_read(
@@ -21,7 +22,12 @@ impl<S: AsyncRead + Unpin> AsyncRead for Piecewise<S> {
         context: &mut Context<'_>,
         buffer: &mut [u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_read(context, buffer)
+        if self.1.is_empty() {
+            return Pin::new(&mut self.0).poll_read(context, buffer);
+        }
+        let length = self.1.len().min(buffer.len());
+        buffer[..length].copy_from_slice(&self.1.split_to(length));
+        Poll::Ready(Ok(length))
     }
 }
 
@@ -77,7 +83,7 @@ mod tests {
             let numbered = |length| (0..length).map(|index| (index % 251) as u8).collect();
             let buffers: Vec<Vec<u8>> = lengths.into_iter().map(numbered).collect();
             let mut slices: Vec<_> = buffers.iter().map(|buffer| IoSlice::new(buffer)).collect();
-            let (mut stream, mut rest) = (Piecewise(Vec::new()), &mut slices[..]);
+            let (mut stream, mut rest) = (Piecewise(Vec::new(), Bytes::new()), &mut slices[..]);
             while rest.iter().any(|slice| !slice.is_empty()) {
                 let written = stream.write_vectored(rest).now_or_never().unwrap().unwrap();
                 prop_assert!(written > 0);

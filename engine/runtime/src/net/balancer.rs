@@ -29,8 +29,8 @@ struct Core<T> {
 
 /// One core's access to a [`Balancer`]. Once it is dropped, the core gets no more connections.
 pub(super) struct Share<T> {
-    balancer: Arc<Balancer<T>>,
-    core: usize,
+    pub(super) balancer: Arc<Balancer<T>>,
+    pub(super) core: usize,
 }
 
 impl<T> Balancer<T> {
@@ -47,6 +47,16 @@ impl<T> Balancer<T> {
     pub(super) fn join(self: &Arc<Self>, core: usize) -> Share<T> {
         self.lock()[core].is_closed = false;
         Share { balancer: Arc::clone(self), core }
+    }
+
+    /// Takes a connection that was handed to `core`.
+    pub(super) fn pop(&self, core: usize) -> Option<(T, Counted)> {
+        self.lock()[core].queue.pop_front()
+    }
+
+    /// Counts one more connection for `core`.
+    pub(super) fn count(&self, core: usize) -> Counted {
+        Counted(Arc::clone(&self.lock()[core].connections.0))
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Core<T>>> {

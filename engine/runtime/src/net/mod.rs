@@ -2,7 +2,7 @@
 //!
 //! `ports` checks whether a TCP port is in use, `unix` manages socket files, `balancer` spreads
 //! connections over the cores, `readiness` tracks which sockets are ready, and `batches` transfers
-//! on many at once through a `ring`.
+//! on many at once through a `ring`. `spare` accepts for a core that is held.
 
 mod balancer;
 mod batches;
@@ -11,6 +11,7 @@ mod ports;
 pub(super) mod readiness;
 mod resolver;
 pub(super) mod ring;
+mod spare;
 #[cfg(test)]
 mod tests;
 mod unix;
@@ -31,6 +32,8 @@ pub use ports::check_free;
 use readiness::{Direction, Watched};
 pub use resolver::{look_up, look_up_name};
 use socket2::{Domain, Protocol, Socket, Type};
+#[doc(hidden)]
+pub use spare::{SpareListener, Unclaimed};
 pub use unix::{UnixSocket, check_free as check_path_free};
 
 use super::{scheduler, timer};

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use super::net::readiness::Sockets;
 use super::net::ring::Ring;
+use super::standby::Monitor;
 use super::tasks::{self, Inbox, yield_now};
 use super::timer::monotonic_us;
 use super::{busy_time, timer_queue};
@@ -37,6 +38,7 @@ pub(crate) struct Poller {
     polled_us: Cell<u64>,
     /// The index under which the busy time is reported.
     core: Option<usize>,
+    monitor: Monitor,
 }
 
 impl Poller {
@@ -46,7 +48,9 @@ impl Poller {
         let sockets = Rc::new(Sockets::new(ring)?);
         sockets.wake_on(std::os::fd::AsFd::as_fd(&inbox.wake_fd))?;
         let (check_ring, polled_us) = Default::default();
-        let poller = Rc::new(Poller { sockets, inbox, check_ring, polled_us, core });
+        let monitor = Monitor::current();
+        monitor.begin_round(monotonic_us());
+        let poller = Rc::new(Poller { sockets, inbox, check_ring, polled_us, core, monitor });
         CURRENT.set(Rc::downgrade(&poller));
         Ok(poller)
     }
@@ -81,6 +85,7 @@ impl Poller {
 
     /// Handles the events that need no system call.
     fn wake_ready_tasks(&self, now_us: u64) {
+        self.monitor.begin_round(now_us);
         self.check_ring.borrow().iter().for_each(|check| check());
         self.inbox.deliver();
         timer_queue::wake_due(now_us);

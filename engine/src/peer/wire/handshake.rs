@@ -10,6 +10,12 @@ use crate::peer::{LEAST_VERSION, limits};
 /// Distinguishes a member from anything else that connects to the port.
 const MAGIC: [u8; 8] = *b"MSTYPEER";
 
+/// Where a Hello has its flags.
+const FLAGS_OFFSET: usize = 12;
+
+/// From a dialer: this is a standby connection. From an acceptor: it knows such connections.
+const STANDBY: u32 = 1;
+
 const REASONS: [RefusalReason; 6] = [
     RefusalReason::Version,
     RefusalReason::OtherCluster,
@@ -36,11 +42,21 @@ impl RefusalReason {
 
 /// Encodes a Hello frame.
 pub fn hello(hello: &Hello) -> Vec<u8> {
+    flagged_hello(hello, false)
+}
+
+/// Whether a Hello has the standby flag.
+pub(crate) fn has_standby_flag(hello: &Received) -> bool {
+    let flags = hello.payload.get(FLAGS_OFFSET..).and_then(<[u8]>::first_chunk);
+    flags.is_some_and(|flags| u32::from_le_bytes(*flags) & STANDBY != 0)
+}
+
+pub(crate) fn flagged_hello(hello: &Hello, is_standby: bool) -> Vec<u8> {
     let identity = &hello.identity;
     let mut bytes = MAGIC.to_vec();
     bytes.extend(hello.least_version.to_le_bytes());
     bytes.extend(hello.newest_version.to_le_bytes());
-    bytes.extend([0; 4]);
+    bytes.extend(if is_standby { STANDBY } else { 0 }.to_le_bytes());
     for number in [identity.cluster_id, identity.member_id, hello.to, identity.incarnation] {
         bytes.extend(number.to_le_bytes());
     }
@@ -61,7 +77,7 @@ pub fn decode_hello(received: &Received) -> Result<Hello, WireError> {
         }
         let least_version = u16::from_le_bytes(take(&mut bytes)?);
         let newest_version = u16::from_le_bytes(take(&mut bytes)?);
-        let _reserved: [u8; 4] = take(&mut bytes)?;
+        let _flags: [u8; 4] = take(&mut bytes)?;
         let mut number = || take(&mut bytes).map(u64::from_le_bytes);
         let (cluster_id, member_id, to) = (number()?, number()?, number()?);
         let incarnation = number()?;

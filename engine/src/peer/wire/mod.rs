@@ -24,6 +24,7 @@ mod transaction;
 use bytes::Bytes;
 use contents::{ContentReader, Contents};
 pub use handshake::{decode_hello, decode_ping, decode_refusal, hello, ping, refusal};
+pub(crate) use handshake::{flagged_hello, has_standby_flag};
 pub use join::{decode_join_request, decode_join_response, join_request, join_response};
 use rkyv::rancor::Error;
 use rkyv::util::AlignedVec;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::CoreState;
 use crate::replica::{Output, Replica};
+use crate::runtime::cluster_config::Connected;
 use crate::runtime::pipeline::{DEPTH, PACED_DEPTH};
 use crate::runtime::timer::{monotonic_ms, sleep};
 use crate::runtime::wal::WalHandle;
@@ -72,7 +73,8 @@ impl CoreState {
         }
     }
 
-    /// Ticks Raft for all elapsed time, including time when the process was not scheduled.
+    /// Ticks Raft for all elapsed time, including time when the process was not scheduled. Time for
+    /// which a server's task held the core does not count: the peers' messages are still unread.
     pub(super) async fn tick_raft(self: Rc<Self>) {
         const TICKS_MAX: u64 = 100;
         let interval_ms = (self.heartbeat.get().as_millis() as u64).max(1);
@@ -83,10 +85,26 @@ impl CoreState {
             let ticks = (now_ms - ticked_ms) / interval_ms;
             ticked_ms += ticks * interval_ms;
             if self.shared.is_clustered() {
-                for _ in 0..ticks.min(TICKS_MAX) {
+                let peers = self.connected.borrow().as_ref().map(Connected::transport);
+                let was_held = peers.as_ref().is_some_and(|peers| peers.take_stood_in());
+                if was_held {
+                    self.drive(|replica, _| replica.was_held(ticks * interval_ms));
+                }
+                for _ in 0..ticks.min(if was_held { 1 } else { TICKS_MAX }) {
                     self.drive(|replica, out| replica.raft_tick(now_ms, out));
                 }
+                if let Some(peers) = peers {
+                    peers.prepare_standby(self.signs_of_life(), self.heartbeat.get());
+                }
             }
+        }
+    }
+
+    /// A member whose disk is stalled gets no help in keeping its role.
+    fn signs_of_life(&self) -> Vec<mainstay_raft::Message> {
+        match self.shared.disk_is_stalled() {
+            true => Vec::new(),
+            false => self.with_member(|member| member.sequencer().node().signs_of_life()),
         }
     }
 

@@ -224,6 +224,7 @@ impl CoreState {
     /// Runs one step of the replica and applies its output.
     pub(super) fn drive<R>(self: &Rc<Self>, act: impl FnOnce(&mut Replica, &mut Output) -> R) -> R {
         let _guard = AbortOnPanic;
+        let _store = mainstay_runtime::standby::enter_store();
         let mut out = self.spare_output.take().unwrap_or_default();
         let mut replica = self.replica.borrow_mut();
         let result = act(&mut replica, &mut out);

@@ -88,6 +88,9 @@ impl Inner {
         if peer.identity.member_id == 0 {
             return self.serve_join(stream, session).await;
         }
+        if session.peer_has_standby_flag() {
+            return self.serve_standby(peer.identity.member_id, stream, session).await;
+        }
         drop(pending);
         let link = self.link_of(peer.identity.member_id, &peer.peer_urls).ok_or(Ended::Over)?;
         let (number, lost) = link.incoming_opened();

@@ -48,3 +48,12 @@ pub(super) const KNOWN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Delay between rounds of join requests.
 pub(super) const JOIN_PAUSE: Duration = Duration::from_millis(500);
+
+/// How long the standby thread speaks for a core that is held. Forwarded requests time out then, and
+/// an election still ends within the ten seconds that Kubernetes' leader election allows.
+pub(super) const STANDBY_HOLD: Duration = Duration::from_secs(7);
+
+/// How long a standby connection stays open for another hold.
+pub(super) const STANDBY_IDLE: Duration = Duration::from_secs(1);
+
+const _: () = assert!(STANDBY_HOLD.as_millis() + 2 * PING_INTERVAL.as_millis() < IDLE_MS as u128);

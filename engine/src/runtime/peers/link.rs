@@ -37,6 +37,10 @@ pub(super) struct Link {
     /// The number of incoming connections so far, and whether the last is open.
     incoming_opened: Cell<(u64, bool)>,
     counters: Arc<PeerCounters>,
+    /// Where the peer was last reached, if it knows standby connections.
+    standby_url: RefCell<Option<PeerUrl>>,
+    /// When its standby thread last sent a message.
+    standby_ms: Cell<u64>,
 }
 
 impl Link {
@@ -50,7 +54,18 @@ impl Link {
             is_ended: Cell::new(false),
             incoming_opened: Cell::default(),
             counters,
+            standby_url: RefCell::default(),
+            standby_ms: Cell::new(0),
         })
+    }
+
+    pub(super) fn standby_url(&self) -> Option<PeerUrl> {
+        self.standby_url.borrow().clone()
+    }
+
+    /// Records that the peer is held, which is why it sends no pongs.
+    pub(super) fn note_standby(&self) {
+        self.standby_ms.set(monotonic_ms());
     }
 
     pub(super) fn id(&self) -> u64 {
@@ -217,6 +232,7 @@ impl Inner {
             return Err(Ended::Over);
         }
         link.outbox.borrow_mut().connect(peer.version);
+        link.standby_url.replace(session.peer_has_standby_flag().then(|| url.clone()));
         link.counters.connected();
         Ok((stream, session))
     }
@@ -302,9 +318,15 @@ async fn listen(
 
 /// Sends pings and detects a dead connection.
 async fn watch(link: &Link, progress: &Progress) -> Ended {
+    let mut pinged_ms = monotonic_ms();
     loop {
         let now_ms = monotonic_ms();
-        if now_ms.saturating_sub(progress.last_pong_ms.get()) > SILENCE_MS {
+        if now_ms - std::mem::replace(&mut pinged_ms, now_ms) > SILENCE_MS / 2 {
+            // This core was held and sent no pings, so the peer has missed none.
+            progress.last_pong_ms.set(now_ms);
+        }
+        let heard_ms = progress.last_pong_ms.get().max(link.standby_ms.get());
+        if now_ms.saturating_sub(heard_ms) > SILENCE_MS {
             return Ended::TooSlow("it has stopped responding");
         }
         let since = progress.writing_ms.get();

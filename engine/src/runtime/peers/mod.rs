@@ -2,7 +2,7 @@
 //!
 //! `link` is the outgoing connection to each peer and `incoming` serves theirs. `join` queries a
 //! cluster before start-up. `network` is the transport trait, through which the server crate adds
-//! TLS.
+//! TLS. `standby` speaks for this member while core 0 is held.
 
 mod backoff;
 mod connection;
@@ -11,6 +11,7 @@ mod join;
 mod limits;
 mod link;
 mod metrics;
+mod standby;
 #[cfg(test)]
 mod tests;
 pub(super) mod transport;
@@ -75,6 +76,7 @@ struct Inner {
     /// The number of connections that have not completed the handshake.
     pending_handshakes: Cell<usize>,
     is_stopped: Cell<bool>,
+    standby: Arc<standby::Standby>,
 }
 
 impl Peers {
@@ -102,6 +104,7 @@ impl Peers {
             is_bouncing: Cell::new(false),
             pending_handshakes: Cell::new(0),
             is_stopped: Cell::new(false),
+            standby: Arc::default(),
         });
         for listener in listeners {
             spawn_local(Rc::clone(&inner).accept(listener));
@@ -164,6 +167,7 @@ impl Peers {
     /// Closes all connections.
     pub fn stop(&self) {
         self.0.is_stopped.set(true);
+        self.0.standby.stop();
         for link in std::mem::take(&mut *self.0.links.borrow_mut()).into_values() {
             link.end(None);
         }

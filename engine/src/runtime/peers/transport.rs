@@ -1,5 +1,7 @@
 //! What a member needs from its peer connections, which are real or simulated.
 
+use std::time::Duration;
+
 use super::Peers;
 use crate::cluster::MemberInfo;
 use crate::peer::PeerMessage;
@@ -15,6 +17,14 @@ pub trait Transport {
     /// The protocol version that is agreed with this member, while it is connected.
     fn version_of(&self, _id: u64) -> Option<u16> {
         None
+    }
+    /// Sets the messages that are repeated every `heartbeat` while a server's task holds this core.
+    #[doc(hidden)]
+    fn prepare_standby(&self, _messages: Vec<mainstay_raft::Message>, _heartbeat: Duration) {}
+    /// Whether that has happened since the last call.
+    #[doc(hidden)]
+    fn take_stood_in(&self) -> bool {
+        false
     }
 }
 
@@ -34,5 +44,13 @@ impl Transport for Peers {
 
     fn version_of(&self, id: u64) -> Option<u16> {
         self.0.link(id)?.version()
+    }
+
+    fn prepare_standby(&self, messages: Vec<mainstay_raft::Message>, heartbeat: Duration) {
+        Peers::prepare_standby(self, messages, heartbeat);
+    }
+
+    fn take_stood_in(&self) -> bool {
+        self.0.standby.take_stood_in()
     }
 }

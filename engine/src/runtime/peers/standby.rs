@@ -1,0 +1,166 @@
+//! Keeps a member alive in its peers' eyes while a server's task holds core 0.
+//!
+//! At each tick, Raft leaves [signs of life](mainstay_raft::Node::signs_of_life) here. A thread
+//! repeats them on connections of its own while the core is held, for at most [`STANDBY_HOLD`]. To
+//! Raft they are delayed duplicates, so they commit nothing and confirm no read.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::rc::{Rc, Weak};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures_util::io::AsyncWriteExt;
+use mainstay_raft::{Body, Message};
+use mainstay_runtime::io_backend::IoBackend;
+use mainstay_runtime::standby::{self, Monitor};
+
+use super::connection::{Ended, handshake, receive};
+use super::limits::{DIAL_TIMEOUT, HANDSHAKE_TIMEOUT, STANDBY_HOLD, STANDBY_IDLE};
+use super::{BoxedStream, Inner, PeerNetwork, Peers};
+use crate::peer::{Event, Identity, Outbox, PeerMessage, PeerUrl, Roster, Session};
+use crate::runtime::local::Flag;
+use crate::runtime::timer::{sleep, timeout};
+use crate::runtime::{scheduler, spawn_local};
+
+/// What core 0 shares with the thread.
+#[derive(Default)]
+pub(super) struct Standby {
+    /// Each message with the URL of its receiver.
+    messages: Mutex<Vec<(PeerUrl, Message)>>,
+    has_stood_in: AtomicBool,
+    is_started: AtomicBool,
+    is_stopped: AtomicBool,
+}
+
+/// The next message for one peer.
+#[derive(Default)]
+struct Slot {
+    message: Cell<Option<Message>>,
+    is_filled: Flag,
+}
+
+impl Peers {
+    /// Sets what the thread repeats every `heartbeat` if this core is held from now on.
+    pub(super) fn prepare_standby(&self, messages: Vec<Message>, heartbeat: Duration) {
+        let Inner { standby, own, network, .. } = &*self.0;
+        if !messages.is_empty() && !standby.is_started.swap(true, Ordering::Relaxed) {
+            let (standby, own, network) = (standby.clone(), own.clone(), network.clone());
+            let core = Monitor::current();
+            let run = move || standby.run(core, own, network, heartbeat);
+            let failed =
+                |error| tracing::warn!("cannot start the standby thread for Raft: {error}");
+            let thread =
+                move || scheduler::run(IoBackend::Threads, None, run).unwrap_or_else(failed);
+            standby::spawn("standby-raft", thread).unwrap_or_else(failed);
+        }
+        let address = |message: Message| Some((self.0.link(message.to)?.standby_url()?, message));
+        *standby.messages() = messages.into_iter().filter_map(address).collect();
+    }
+}
+
+impl Standby {
+    fn messages(&self) -> MutexGuard<'_, Vec<(PeerUrl, Message)>> {
+        self.messages.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether the core was held since the last call.
+    pub(super) fn take_stood_in(&self) -> bool {
+        self.has_stood_in.swap(false, Ordering::Relaxed)
+    }
+
+    pub(super) fn stop(&self) {
+        self.is_stopped.store(true, Ordering::Relaxed);
+    }
+
+    async fn run(
+        self: Arc<Self>,
+        core: Monitor,
+        own: Identity,
+        network: Arc<dyn PeerNetwork>,
+        heartbeat: Duration,
+    ) {
+        let mut slots: BTreeMap<u64, Weak<Slot>> = BTreeMap::new();
+        while !self.is_stopped.load(Ordering::Relaxed) {
+            if core.held_for().is_some_and(|held| (heartbeat..STANDBY_HOLD).contains(&held)) {
+                self.has_stood_in.store(true, Ordering::Relaxed);
+                let messages = self.messages().clone();
+                for (url, message) in messages {
+                    let (to, known) = (message.to, slots.get(&message.to).and_then(Weak::upgrade));
+                    let slot = known.clone().unwrap_or_default();
+                    slot.message.set(Some(message));
+                    slot.is_filled.raise();
+                    if known.is_none() {
+                        slots.insert(to, Rc::downgrade(&slot));
+                        let (session, network) =
+                            (Session::standby(own.clone(), to), network.clone());
+                        spawn_local(async move {
+                            if let Err(ended) = send(&*network, &url, session, &slot).await {
+                                tracing::debug!("standby connection to member {to:x}: {ended}");
+                            }
+                        });
+                    }
+                }
+            }
+            slots.retain(|_, slot| slot.strong_count() > 0);
+            sleep(heartbeat).await;
+        }
+    }
+}
+
+/// Connects to a peer and sends the slot's messages until none has come for a while.
+async fn send(
+    network: &dyn PeerNetwork,
+    url: &PeerUrl,
+    mut session: Session,
+    slot: &Slot,
+) -> Result<(), Ended> {
+    let dialed = timeout(DIAL_TIMEOUT, network.dial(url)).await;
+    let mut stream = dialed.ok_or(Ended::TooSlow("it does not respond"))??;
+    let peer = handshake(&mut stream, &mut session, &Roster::default).await?;
+    let (mut outbox, mut bytes) = (Outbox::default(), Vec::new());
+    outbox.connect(peer.version);
+    while timeout(STANDBY_IDLE, slot.is_filled.lowered()).await.is_some() {
+        let Some(message) = slot.message.take() else { continue };
+        let _queued = outbox.push(&PeerMessage::Raft(message));
+        bytes.clear();
+        outbox.fill(&mut bytes);
+        let write = async {
+            stream.write_all(&bytes).await?;
+            stream.flush().await
+        };
+        timeout(STANDBY_IDLE, write).await.ok_or(Ended::TooSlow("write timed out"))??;
+    }
+    Ok(timeout(STANDBY_IDLE, stream.close()).await.unwrap_or(Ok(()))?)
+}
+
+impl Inner {
+    /// Receives from a peer's standby thread. The peer's own connection stays open.
+    pub(super) async fn serve_standby(
+        &self,
+        from: u64,
+        mut stream: BoxedStream,
+        mut session: Session,
+    ) -> Result<(), Ended> {
+        while !self.is_stopped.get() {
+            let event = session.next_event(&self.roster.borrow())?;
+            match (event, self.link(from)) {
+                (_, None) => break,
+                (Some(Event::Message(PeerMessage::Raft(message))), Some(link)) => {
+                    link.note_standby();
+                    if matches!(message.body, Body::Heartbeat { .. }) {
+                        standby::note_held_leader(STANDBY_IDLE);
+                    }
+                    self.handler.messages(from, vec![PeerMessage::Raft(message)]);
+                }
+                (Some(_), _) => {}
+                (None, _) => {
+                    let received = timeout(HANDSHAKE_TIMEOUT, receive(&mut stream, &mut session));
+                    received.await.ok_or(Ended::Over)??;
+                }
+            }
+        }
+        Ok(())
+    }
+}
