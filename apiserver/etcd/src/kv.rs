@@ -14,7 +14,9 @@ use mainstay_proto::kv::{
 use super::convert::KeysOnly;
 use super::errors::from_store;
 use super::{EtcdServer, alarm, convert, validate};
+use crate::limits::INLINE_ITEMS;
 use crate::metrics;
+use crate::offload::offload_if;
 
 pub(super) async fn range(
     server: Rc<EtcdServer>,
@@ -29,7 +31,9 @@ pub(super) async fn range(
         }
         from_store(error)
     })?;
-    Ok(convert::range_response(server.header(response.revision), &response, keys_only))
+    let (header, is_large) =
+        (server.header(response.revision), response.records.len() > INLINE_ITEMS);
+    Ok(offload_if(is_large, move || convert::range_response(header, &response, keys_only)).await)
 }
 
 pub(super) async fn put(
@@ -61,7 +65,9 @@ pub(super) async fn delete_range(
     let OperationResponse::DeleteRange { deleted, previous } = response else {
         return Err(mismatch());
     };
-    Ok(convert::delete_range_response(server.header(revision), deleted, &previous))
+    let (header, is_large) = (server.header(revision), previous.len() > INLINE_ITEMS);
+    Ok(offload_if(is_large, move || convert::delete_range_response(header, deleted, &previous))
+        .await)
 }
 
 /// Commits one operation, and returns the store's revision and the operation's response.
@@ -85,18 +91,43 @@ pub(super) async fn transaction(
     server: Rc<EtcdServer>,
     request: TxnRequest,
 ) -> Result<TxnResponse, Status> {
-    validate::transaction(&request, server.options.transaction_operations)?;
+    let (allowed, is_large) =
+        (server.options.transaction_operations, operations(&request) > INLINE_ITEMS);
+    let check = move || validate::transaction(&request, allowed).map(|()| request);
+    let request = offload_if(is_large, check).await?;
     server.metrics.transaction_total.add(1);
     if !is_read_only(&request) {
         server.check_write(alarm::transaction_cost(&request)).await?;
     }
     let bytes = [&request.failure, &request.success].map(|branch| put_bytes(branch));
-    let transaction = convert::transaction(request)?;
+    let transaction = offload_if(is_large, move || convert::transaction(request)).await?;
     let keys_only = KeysOnly::of(&transaction);
     let response = server.store.transact(transaction).await.map_err(from_store)?;
     usage::add(Cost::WrittenBytes, bytes[usize::from(response.succeeded)]);
     let header = server.header(response.revision);
-    Ok(convert::transaction_response(header, response, keys_only.as_ref()))
+    let is_large = items(&response) > INLINE_ITEMS;
+    let convert = move || convert::transaction_response(header, response, keys_only.as_ref());
+    Ok(offload_if(is_large, convert).await)
+}
+
+/// The comparisons and operations of a transaction, including nested ones.
+fn operations(request: &TxnRequest) -> usize {
+    let count = |operation: &RequestOp| match &operation.request {
+        Some(Request::Txn(nested)) => 1 + operations(nested),
+        _ => 1,
+    };
+    request.compare.len() + request.success.iter().chain(&request.failure).map(count).sum::<usize>()
+}
+
+/// The responses and keys in the response to a transaction.
+fn items(response: &TransactionResponse) -> usize {
+    let count = |response: &OperationResponse| match response {
+        OperationResponse::Range(range) => 1 + range.records.len(),
+        OperationResponse::Put { .. } => 1,
+        OperationResponse::DeleteRange { previous, .. } => 1 + previous.len(),
+        OperationResponse::Transaction(nested) => 1 + items(nested),
+    };
+    response.responses.iter().map(count).sum()
 }
 
 /// The keys and values that a branch puts. A nested transaction counts as successful.

@@ -32,6 +32,7 @@ mod maintenance;
 pub mod membership;
 mod methods;
 pub mod metrics;
+mod offload;
 mod range_stream;
 mod snapshot;
 mod snapshot_file;
@@ -47,7 +48,10 @@ use std::time::Duration;
 
 pub use auth::AuthOptions;
 use auth::{Auth, Caller, Guarded, service as users};
+use bytes::Bytes;
 use futures_util::future::LocalBoxFuture;
+#[doc(hidden)]
+pub use gateway::gateway_paths;
 pub use gateway::{json_of_response, request_of_json};
 use http::{Request, Response};
 use leadership::Leaderless;
@@ -65,6 +69,7 @@ use prost::Message;
 use self::access::{AccessPolicy, Verdict};
 use self::alarm::Alarms;
 use self::errors::EtcdError;
+use self::offload::{offload, offload_if};
 use crate::metrics::{CallGuard, CoreMetrics};
 
 /// The etcd version reported to clients. kube-apiserver requires 3.5.13 or newer to request watch
@@ -388,8 +393,8 @@ struct Unary {
 impl Unary {
     fn run<Q, A, F>(self, handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static) -> ResponseFuture
     where
-        Q: Message + Default + Guarded + 'static,
-        A: Message + 'static,
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
         F: Future<Output = Result<A, Status>> + 'static,
     {
         in_a_box(|| self.run_checked(handle, usize::MAX))
@@ -401,8 +406,8 @@ impl Unary {
         handle: impl FnOnce(Rc<EtcdServer>, Rc<Caller>, Q) -> F + 'static,
     ) -> ResponseFuture
     where
-        Q: Message + Default + Guarded + 'static,
-        A: Message + 'static,
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
         F: Future<Output = Result<A, Status>> + 'static,
     {
         let caller = self.caller.clone();
@@ -415,8 +420,8 @@ impl Unary {
         handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
     ) -> ResponseFuture
     where
-        Q: Message + Default + Guarded + 'static,
-        A: Message + 'static,
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
         F: Future<Output = Result<A, Status>> + 'static,
     {
         let limit = self.server.options.request_bytes;
@@ -429,14 +434,17 @@ impl Unary {
         limit: usize,
     ) -> Response<BoxedBody>
     where
-        Q: Message + Default + Guarded,
-        A: Message,
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
         F: Future<Output = Result<A, Status>>,
     {
         let Unary { server, caller, timeout, body, call } = self;
         let received = &call;
         let request_bytes = server.options.request_bytes;
-        let response = async move |request: Q, size: usize| {
+        let response = async move |bytes: Bytes| {
+            let size = bytes.len();
+            let is_large = Q::HAS_OPERATIONS && size > limits::INLINE_REQUEST_BYTES;
+            let request: Q = offload_if(is_large, move || grpc::decode(bytes)).await?;
             let service = || received.method().service().as_bytes();
             server.auth.charge(&caller, request.first_key().map_or_else(service, key_prefix));
             received.received(size);
@@ -455,13 +463,18 @@ impl Unary {
             Ok(response)
         };
         let most = limits::message_bytes(request_bytes);
-        let result = grpc::unary(body, timeout, most, response).await;
-        match &result {
-            Ok(message) => call.sent(message.encoded_len()),
-            Err(_) => call.sent(0),
-        }
+        let result = grpc::unary_undecoded(body, timeout, most, response).await;
+        let bytes = result.as_ref().map_or(0, Message::encoded_len);
+        call.sent(bytes);
         call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
-        if Q::READS { grpc::read_response(result) } else { grpc::write_response(result) }
+        match result {
+            Ok(message) if bytes > limits::INLINE_RESPONSE_BYTES => {
+                let encoded = offload(move || grpc::encode(&message));
+                Box::pin(grpc::large_response(bytes, Q::READS, encoded)).await
+            }
+            result if Q::READS => grpc::read_response(result),
+            result => grpc::write_response(result),
+        }
     }
 }
 

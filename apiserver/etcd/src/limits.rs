@@ -25,6 +25,13 @@ pub(super) const fn gateway_bytes(request_bytes: usize) -> usize {
     2 * message_bytes(request_bytes)
 }
 
+/// What is converted on the executor, in a few milliseconds: the bytes of a transaction and of a
+/// response, the operations or keys in either, and the bytes of a message from or to the gateway.
+pub(super) const INLINE_REQUEST_BYTES: usize = 64 << 10;
+pub(super) const INLINE_RESPONSE_BYTES: usize = 4 << 20;
+pub(super) const INLINE_ITEMS: usize = 8192;
+pub(super) const INLINE_GATEWAY_BYTES: usize = 128 << 10;
+
 /// The maximum nesting of a response converted to JSON: prost's limit for requests.
 pub(super) const GATEWAY_DEPTH: usize = 100;
 

@@ -147,7 +147,7 @@ pub fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes
             let type_id = protobuf_type(document);
             return Bytes::from(codec::cbor::encode(Schema::builtin(), type_id, document));
         }
-        (Encoding::Json, _) if pretty => {
+        (Encoding::Json, _) if pretty && codec::yaml_text::can_indent(document) => {
             serde_json::to_writer_pretty(&mut out, document)
                 .expect("a tree of JSON with text keys can be written");
         }

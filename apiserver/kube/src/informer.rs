@@ -46,12 +46,17 @@ impl dyn Lister + '_ {
 
     /// Lists all objects of a small resource.
     pub(crate) async fn read_all(&self, entry: &Entry) -> Result<Vec<Object>, ApiError> {
-        let mut objects = Vec::new();
+        let mut records = Vec::new();
         self.scan(&entry.directory(""), &mut |stored| {
-            objects.push(self.decode(entry, &stored)?);
+            records.push(stored);
             Ok(())
         })
         .await?;
+        let (mut objects, mut pace) = (Vec::new(), self.slices().pace());
+        for stored in records {
+            pace.step(stored.value.len()).await;
+            objects.push(self.decode(entry, &stored)?);
+        }
         Ok(objects)
     }
 }

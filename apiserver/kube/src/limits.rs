@@ -69,6 +69,10 @@ pub(crate) const DISRUPTED_PODS: usize = 2000;
 pub(crate) const INLINE_VALUES: usize = 8192;
 /// The same for a body that is not yet parsed. A value takes at least two bytes, and usually 20.
 pub(crate) const INLINE_BODY_BYTES: usize = 128 * 1024;
+/// A stored object of up to this size is decoded and encoded on the executor without counting its values.
+pub(crate) const INLINE_STORED_BYTES: usize = 32 * 1024;
+/// The message of an error that is encoded on the executor. Its causes are as long again.
+pub(crate) const INLINE_ERROR_BYTES: usize = 64 * 1024;
 /// The compressed size up to which a CRD schema is compiled on the executor.
 pub(crate) const INLINE_SCHEMA_BYTES: usize = 2048;
 /// The CEL cost that the rules of one object may use on the executor: about two milliseconds.
@@ -111,6 +115,11 @@ pub(crate) const LIST_CHUNK_RECORDS: usize = 500;
 
 /// List items decoded before the core runs other tasks: a few milliseconds.
 pub(crate) const LIST_DECODED_AT_ONCE: usize = 100;
+
+/// How long a loop over objects works before other long work has its turn, and the bytes after which it
+/// looks at the clock. An object counts as at least an eighth of them, for the sake of long selectors.
+pub(crate) const PACE_US: u64 = 2000;
+pub(crate) const PACE_BYTES: usize = 64 * 1024;
 
 /// List bytes buffered per socket write. With frame and record headers, this is what TLS and the
 /// kernel accept at once.

@@ -10,6 +10,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use crate::catalog::{Catalog, Entry, Target};
+use crate::slices::Slices;
 use crate::storage::informer::Informer;
 use crate::storage::{LocalFuture, Page, Stored};
 
@@ -27,6 +28,9 @@ pub(crate) type Listed<'a, T> = LocalFuture<'a, Result<T, ApiError>>;
 /// Records are in the version of the entry that they are read with.
 pub(crate) trait Lister {
     fn catalog(&self) -> &Catalog;
+
+    /// This core's time slicing for long work.
+    fn slices(&self) -> &Slices;
 
     /// The record at a key of `entry`.
     fn record<'a>(

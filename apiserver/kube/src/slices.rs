@@ -8,6 +8,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::Arc;
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use mainstay_engine::runtime::{blocking, timer};
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
-use crate::limits::INLINE_VALUES;
+use crate::limits::{INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US};
 
 /// Work after which the core polls its sockets: too short for a client to notice.
 const POLL_EVERY_US: u64 = 5000;
@@ -34,7 +35,7 @@ pub struct Slices {
     /// False in tests and benchmarks that run outside an executor and cannot sleep.
     is_of_a_core: bool,
     /// Held during an offloaded job, so that requests leave pool threads for the store.
-    offloaded: Mutex<()>,
+    offloaded: Arc<Mutex<()>>,
 }
 
 /// A position in the queue. Dropping it wakes the next task.
@@ -49,7 +50,41 @@ pub struct Slice<'a> {
     begun_us: u64,
 }
 
+/// Takes turns for a loop, by the time that its steps have taken. A short loop needs none.
+pub(crate) struct Pace<'a> {
+    slices: &'a Slices,
+    slice: Option<Slice<'a>>,
+    /// Since the clock was last read.
+    bytes: usize,
+}
+
+impl Pace<'_> {
+    /// Call it before each object, with its size.
+    #[inline]
+    pub(crate) async fn step(&mut self, bytes: usize) {
+        self.bytes += bytes.max(PACE_BYTES / 8);
+        if self.bytes < PACE_BYTES {
+            return;
+        }
+        self.bytes = 0;
+        if self.slice.as_ref().is_none_or(|slice| timer::monotonic_us() - slice.begun_us >= PACE_US)
+        {
+            self.pause();
+            self.slice = Some(self.slices.turn().await);
+        }
+    }
+
+    /// Gives up the turn, as the loop must before it waits for anything else.
+    pub(crate) fn pause(&mut self) {
+        self.slice = None;
+    }
+}
+
 impl Slices {
+    pub(crate) fn pace(&self) -> Pace<'_> {
+        Pace { slices: self, slice: None, bytes: 0 }
+    }
+
     /// For a core that also serves connections.
     pub fn of_a_core() -> Slices {
         Slices { is_of_a_core: true, ..Slices::default() }
@@ -68,7 +103,12 @@ impl Slices {
         if !self.is_of_a_core {
             return work();
         }
-        let _turn = self.offloaded.lock().await;
+        // The job has the turn, because it goes on if its request is canceled.
+        let turn = self.offloaded.clone().lock_owned().await;
+        let work = move || {
+            let _turn = turn;
+            work()
+        };
         // A panic belongs to the request, and must not end the pool thread.
         let result = blocking(move || catch_unwind(AssertUnwindSafe(work))).await;
         result.unwrap_or_else(|panic| resume_unwind(panic))
@@ -132,6 +172,14 @@ impl Drop for Ticket<'_> {
 /// Whether an object exceeds [`INLINE_VALUES`]. Looks at no more than that many values.
 pub(crate) fn is_large(object: &Object) -> bool {
     object.extent(INLINE_VALUES).is_none()
+}
+
+/// The same for an object's stored text, by its punctuation. Long strings cost little.
+#[inline]
+pub(crate) fn is_wide(stored: &[u8]) -> bool {
+    let count = |mark| memchr::memchr_iter(mark, stored).count();
+    stored.len() > INLINE_STORED_BYTES
+        && (!stored.starts_with(b"{") || b",[{".map(count).iter().sum::<usize>() > INLINE_VALUES)
 }
 
 pub(crate) fn is_large_value(value: &Value) -> bool {

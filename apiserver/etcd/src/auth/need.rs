@@ -22,6 +22,9 @@ pub(crate) trait Guarded {
     /// The method blocks on other clients, so permissions are rechecked while it waits.
     const WAITS: bool = false;
 
+    /// The request may hold very many nested messages, so decoding a large one is slow.
+    const HAS_OPERATIONS: bool = false;
+
     /// Whether a learner serves the request, which is true if it reads only local state.
     fn is_served_by_learners(&self) -> bool {
         false

@@ -57,6 +57,8 @@ impl Guarded for DeleteRangeRequest {
 }
 
 impl Guarded for TxnRequest {
+    const HAS_OPERATIONS: bool = true;
+
     fn first_key(&self) -> Option<&[u8]> {
         let of_operation = || match self.success.first()?.request.as_ref()? {
             Request::Range(request) => request.first_key(),

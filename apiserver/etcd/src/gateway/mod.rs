@@ -34,6 +34,7 @@ use self::routes::Route;
 use self::scan::{Extent, Scanner};
 use self::shape::Shape;
 pub(super) use self::websocket::adopt_token;
+use super::offload::offload_if;
 use super::{Caller, EtcdServer, Kind, limits};
 
 /// etcd's error for a client certificate with a common name, which the gateway does not
@@ -99,6 +100,11 @@ async fn call(
     }
 }
 
+/// All paths of the gateway below `/v3`.
+pub fn gateway_paths() -> &'static [&'static str] {
+    routes::PATHS
+}
+
 /// Converts a JSON request for `path` to protobuf; `None` for an unknown path. A fuzzing entry
 /// point.
 pub fn request_of_json(path: &str, text: &[u8]) -> Option<Result<Vec<u8>, String>> {
@@ -126,14 +132,18 @@ fn timeout(headers: &HeaderMap) -> Result<Option<Duration>, Status> {
 
 /// Reads a single request message. Only the body's first value counts, and an empty body is an
 /// empty message.
-async fn whole(body: RequestBody, limit: usize, shape: &Shape) -> Result<Bytes, Status> {
+async fn whole(body: RequestBody, limit: usize, shape: &'static Shape) -> Result<Bytes, Status> {
     let text = collect(body, limit).await.map_err(|error| match error {
         CollectError::TooLarge { limit } => too_large(limit),
         CollectError::Busy => grpc::too_busy(),
         slow @ CollectError::Slow => Status::new(Code::DeadlineExceeded, slow.to_string()),
         broken @ CollectError::Broken(_) => Status::new(Code::Canceled, broken.to_string()),
     })?;
-    let value = match Scanner::default().extent(&text) {
+    offload_if(text.len() > limits::INLINE_GATEWAY_BYTES, move || first_value(&text, shape)).await
+}
+
+fn first_value(text: &[u8], shape: &Shape) -> Result<Bytes, Status> {
+    let value = match Scanner::default().extent(text) {
         Extent::Nothing => return Ok(grpc::frame(&[])),
         Extent::Unfinished => text.trim_ascii_start(),
         Extent::Whole { start, end } => &text[start..end],
@@ -144,9 +154,13 @@ async fn whole(body: RequestBody, limit: usize, shape: &Shape) -> Result<Bytes, 
 async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     match replies.next().await {
         Ok(Some(message)) => {
-            let mut text = String::new();
-            match encode::message(&message, route.response, &mut text) {
-                Ok(()) => respond(StatusCode::OK, BoxedBody::full(text)),
+            let is_large = message.len() > limits::INLINE_GATEWAY_BYTES;
+            let encoding = offload_if(is_large, move || {
+                let mut text = String::new();
+                encode::message(&message, route.response, &mut text).map(|()| text)
+            });
+            match encoding.await {
+                Ok(text) => respond(StatusCode::OK, BoxedBody::full(text)),
                 Err(error) => refuse(&Status::new(Code::Internal, error.to_string())),
             }
         }
@@ -158,7 +172,7 @@ async fn unary(route: Route, mut replies: Replies) -> Response<BoxedBody> {
 /// Streams one message per line. An error before the first message sets the HTTP status.
 async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     let first = match replies.next().await {
-        Ok(Some(message)) => line(&message, route.response),
+        Ok(Some(message)) => line(message, route.response).await,
         Ok(None) => return respond(StatusCode::OK, BoxedBody::empty()),
         Err(status) => return refuse(&status),
     };
@@ -168,7 +182,9 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
             return Some((Ok(line), Some((None, replies))));
         }
         match replies.next().await {
-            Ok(Some(message)) => Some((Ok(line(&message, route.response)), Some((None, replies)))),
+            Ok(Some(message)) => {
+                Some((Ok(line(message, route.response).await), Some((None, replies))))
+            }
             Ok(None) => None,
             Err(status) => {
                 let text = format!("{}\n", json!({ "error": error_json(&status) }));
@@ -179,7 +195,11 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     respond(StatusCode::OK, BoxedBody::stream(lines))
 }
 
-fn line(message: &[u8], shape: &Shape) -> Bytes {
+async fn line(message: Bytes, shape: &'static Shape) -> Bytes {
+    offload_if(message.len() > limits::INLINE_GATEWAY_BYTES, move || line_of(&message, shape)).await
+}
+
+fn line_of(message: &[u8], shape: &Shape) -> Bytes {
     let mut text = String::from("{\"result\":");
     match encode::message(message, shape, &mut text) {
         Ok(()) => text.push_str("}\n"),

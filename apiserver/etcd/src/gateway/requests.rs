@@ -4,6 +4,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::{Bytes, BytesMut};
+use futures_util::future::LocalBoxFuture;
 use http_body::{Body, Frame};
 use mainstay_net::grpc::{Code, Status, frame};
 use mainstay_net::{BoxError, RequestBody};
@@ -12,6 +13,7 @@ use super::scan::{Extent, Scanner};
 use super::shape::Shape;
 use super::{decode, decode_error, too_large};
 use crate::limits;
+use crate::offload::offload;
 
 /// Converts each value as soon as it is complete, and buffers at most one.
 pub(super) struct Requests {
@@ -20,15 +22,17 @@ pub(super) struct Requests {
     received: BytesMut,
     scanner: Scanner,
     ended: bool,
+    /// The conversion of a large value, on another thread.
+    converting: Option<LocalBoxFuture<'static, Result<Bytes, Status>>>,
 }
 
 impl Requests {
     pub(super) fn new(body: RequestBody, shape: &'static Shape) -> Requests {
         let (received, scanner) = (BytesMut::new(), Scanner::default());
-        Requests { body, shape, received, scanner, ended: false }
+        Requests { body, shape, received, scanner, ended: false, converting: None }
     }
 
-    /// The next buffered message, if complete.
+    /// The next buffered message, if complete. The conversion of a large one only begins.
     fn take(&mut self) -> Result<Option<Bytes>, Status> {
         let whole = match self.scanner.extent(&self.received) {
             Extent::Nothing => return Ok(None),
@@ -41,10 +45,15 @@ impl Requests {
             Extent::Whole { start, end } => start..end,
         };
         self.scanner = Scanner::default();
-        let end = whole.end;
-        let decoded = decode::message(&self.received[whole], self.shape);
-        let _taken = self.received.split_to(end);
-        Ok(Some(frame(&decoded.map_err(decode_error)?)))
+        let (text, shape) = (self.received.split_to(whole.end), self.shape);
+        let is_large = whole.len() > limits::INLINE_GATEWAY_BYTES;
+        let convert =
+            move || Ok(frame(&decode::message(&text[whole], shape).map_err(decode_error)?));
+        if !is_large {
+            return convert().map(Some);
+        }
+        self.converting = Some(Box::pin(offload(convert)));
+        Ok(None)
     }
 }
 
@@ -58,8 +67,14 @@ impl Body for Requests {
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
         let this = self.get_mut();
         loop {
+            if let Some(converting) = &mut this.converting {
+                let message = ready!(converting.as_mut().poll(context));
+                this.converting = None;
+                return Poll::Ready(Some(message.map(Frame::data).map_err(Into::into)));
+            }
             match this.take() {
                 Ok(Some(message)) => return Poll::Ready(Some(Ok(Frame::data(message)))),
+                Ok(None) if this.converting.is_some() => continue,
                 Ok(None) if this.ended => return Poll::Ready(None),
                 Ok(None) => {}
                 Err(status) => return Poll::Ready(Some(Err(status.into()))),

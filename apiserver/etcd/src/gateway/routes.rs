@@ -26,7 +26,6 @@ macro_rules! routes {
             })
         }
 
-        #[cfg(test)]
         pub(super) const PATHS: &[&str] = &[$($($path,)+)*];
     };
 }

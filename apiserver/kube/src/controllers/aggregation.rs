@@ -30,13 +30,26 @@ pub(super) async fn work(manager: &Manager) -> Result<Next, ApiError> {
     let client = &*manager.client;
     let all = write::target(client, GROUP, "clusterroles", "")?;
     let roles = client.lister().read_all(&all.entry).await?;
-    for role in roles.iter().filter(|role| object::map(role, "aggregationRule").is_some()) {
-        let rules = gathered(role, &roles);
-        if rules != object::list(role, "rules") {
-            save(client, &all, object::name(role), rules).await?;
-        }
+    for (name, role) in client.lister().slices().offload(move || outdated(&roles)).await {
+        save(client, &all, &name, &role).await?;
     }
     Ok(Next::Done)
+}
+
+/// The name of each role whose rules have to change, and what to apply to it.
+fn outdated(roles: &[Object]) -> Vec<(String, String)> {
+    let change = |role: &Object| {
+        let (name, rules) = (object::name(role), gathered(role, roles));
+        (rules != object::list(role, "rules")).then(|| {
+            let applied = json!({
+                "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+                "metadata": {"name": name}, "rules": rules,
+            });
+            (name.to_owned(), applied.to_string())
+        })
+    };
+    let aggregated = roles.iter().filter(|role| object::map(role, "aggregationRule").is_some());
+    aggregated.filter_map(change).collect()
 }
 
 /// The rules of the roles that a role selects, each once.
@@ -59,20 +72,11 @@ fn gathered(role: &Object, roles: &[Object]) -> Vec<Value> {
     rules
 }
 
-async fn save(
-    client: &dyn Client,
-    all: &Target,
-    name: &str,
-    rules: Vec<Value>,
-) -> Result<(), ApiError> {
-    let role = json!({
-        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
-        "metadata": {"name": name}, "rules": rules,
-    });
+async fn save(client: &dyn Client, all: &Target, name: &str, role: &str) -> Result<(), ApiError> {
     let mut context = write::context(MANAGER);
     context.options = WriteOptions { force: true, ..WriteOptions::default() };
     let target = Target { name: name.into(), ..all.clone() };
-    match client.apply(&target, role.to_string().as_bytes(), &context).await {
+    match client.apply(&target, role.as_bytes(), &context).await {
         // The role was deleted meanwhile.
         Err(error) if error.code() == http::StatusCode::NOT_FOUND => Ok(()),
         result => result,

@@ -87,8 +87,13 @@ where
                 .await
         }
     };
-    let mut response =
-        result.unwrap_or_else(|error| response::error(&error, call.error_representation()));
+    let mut response = match result {
+        Ok(response) => response,
+        Err(error) => {
+            let (slices, representation) = (&kube.reader.slices, call.error_representation());
+            Box::pin(response::offload::error(slices, error, representation)).await
+        }
+    };
     drop(running);
     let labels = Labels::of(&call, &kube.reader.catalog);
     let took_us = timer::monotonic_us().saturating_sub(begun_us);

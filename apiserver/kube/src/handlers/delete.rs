@@ -31,10 +31,10 @@ impl ResourceRequest<'_> {
             }
             // Only the deprecated way to ask for a cascade tells that the deletion is pending.
             Deleted::Marked(object) if orphan_dependents == Some(false) => {
-                self.response(StatusCode::ACCEPTED, object)
+                self.response(StatusCode::ACCEPTED, object).await
             }
             Deleted::Gone(object) | Deleted::Marked(object) => {
-                self.response(StatusCode::OK, object)
+                self.response(StatusCode::OK, object).await
             }
         }
     }

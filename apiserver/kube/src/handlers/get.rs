@@ -16,7 +16,7 @@ impl ResourceRequest<'_> {
         }
         let version = read_resource_version(self.call.query.text("resourceVersion"))?;
         let stored = self.kube.reader.get_stored(&self.target, version).await?;
-        self.stored(&stored, representation)
+        self.stored(&stored, representation).await
     }
 
     pub(super) async fn get_scale(&self) -> Result<HttpResponse, ApiError> {

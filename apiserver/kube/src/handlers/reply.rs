@@ -8,12 +8,14 @@ use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
+use crate::catalog::Entry;
 use crate::encoding::encode_value;
+use crate::reader::ObjectReader;
 use crate::registry::update::Saved;
 use crate::response;
 use crate::response::shape::IncludeObject;
-use crate::response::{HttpResponse, lists};
-use crate::slices::is_large;
+use crate::response::{HttpResponse, lists, offload};
+use crate::slices::{is_large, is_wide};
 use crate::storage::Stored;
 use crate::write_context::WriteContext;
 
@@ -26,14 +28,31 @@ impl ResourceRequest<'_> {
         }
     }
 
-    pub(super) fn response(
+    pub(super) async fn response(
         &self,
         code: StatusCode,
         object: object::Object,
     ) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
-        Ok(lists::one(&self.target.entry, code, object, representation, include, self.now()))
+        let (is_slow, now) = (is_large(&object), self.now());
+        self.respond(is_slow, move |_, entry| {
+            Ok(lists::one(entry, code, object, representation, include, now))
+        })
+        .await
+    }
+
+    /// Calls `respond`, on another thread if it `is_slow`.
+    async fn respond(
+        &self,
+        is_slow: bool,
+        respond: impl FnOnce(&ObjectReader, &Entry) -> Result<HttpResponse, ApiError> + Send + 'static,
+    ) -> Result<HttpResponse, ApiError> {
+        let (reader, entry) = (&self.kube.reader, &self.target.entry);
+        match is_slow {
+            true => Box::pin(offload::elsewhere(reader, entry, respond)).await,
+            false => respond(reader, entry),
+        }
     }
 
     /// Responds with an object that has no table: a review, a token or a `Status`.
@@ -110,7 +129,7 @@ impl ResourceRequest<'_> {
     ) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
-        let (reader, entry) = (&self.kube.reader, &self.target.entry);
+        let entry = &self.target.entry;
         if entry.is_converted_to_store() {
             saved = Box::pin(self.kube.generic_registry.read_back(
                 entry,
@@ -119,17 +138,25 @@ impl ResourceRequest<'_> {
             ))
             .await?;
         }
-        Ok(lists::saved(reader, entry, saved, representation, include, self.now()))
+        let is_slow = match &saved.stored {
+            Some(stored) => is_wide(&stored.value),
+            None => is_large(&saved.object),
+        };
+        let now = self.now();
+        self.respond(is_slow, move |reader, entry| {
+            Ok(lists::saved(reader, entry, saved, representation, include, now))
+        })
+        .await
     }
 
     /// Responds with a stored object.
-    pub(super) fn stored(
+    pub(super) async fn stored(
         &self,
         stored: &Stored,
         representation: Representation,
     ) -> Result<HttpResponse, ApiError> {
         let include = IncludeObject::read(&self.call.query);
         let (reader, entry) = (&self.kube.reader, &self.target.entry);
-        lists::stored(reader, entry, stored, representation, include, self.now())
+        offload::stored(reader, entry, stored, representation, include, self.now()).await
     }
 }

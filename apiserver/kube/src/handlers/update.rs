@@ -17,7 +17,7 @@ use crate::handlers::ResourceRequest;
 use crate::registry::GenericRegistry;
 use crate::registry::update_request::{BodyKind, GeneralUpdate, Heartbeat, Update, Updated};
 use crate::response::shape::IncludeObject;
-use crate::response::{HttpResponse, lists};
+use crate::response::{HttpResponse, offload};
 use crate::write_context::WriteContext;
 use crate::{metrics, response};
 
@@ -51,14 +51,17 @@ impl PendingHeartbeat {
                 Some(object) => {
                     Ok(response::encoded(StatusCode::OK, object.into(), Encoding::Protobuf))
                 }
-                None => lists::stored(
-                    &registry.reader,
-                    &target.entry,
-                    &stored,
-                    self.representation,
-                    self.include,
-                    self.now,
-                ),
+                None => {
+                    offload::stored(
+                        &registry.reader,
+                        &target.entry,
+                        &stored,
+                        self.representation,
+                        self.include,
+                        self.now,
+                    )
+                    .await
+                }
             }
         }
     }
@@ -128,7 +131,7 @@ impl ResourceRequest<'_> {
 
         match updated? {
             Updated::Renewed(stored) => {
-                self.stored(&stored, self.call.representation(self.offer())?)
+                self.stored(&stored, self.call.representation(self.offer())?).await
             }
             Updated::Saved(saved) => self.saved(saved, context).await,
             Updated::Scale(scale) => self.scale(scale),

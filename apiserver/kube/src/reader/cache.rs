@@ -17,6 +17,7 @@ use super::form_cache::FormCache;
 use super::lengths::Lengths;
 use crate::catalog::Entry;
 use crate::limits::{CACHED_OBJECT_BYTES, WRITTEN_OBJECT_BYTES};
+use crate::slices::is_wide;
 use crate::storage::Stored;
 
 /// The caches of one core.
@@ -76,6 +77,10 @@ impl ObjectReader {
         // Events are numerous and rarely updated, and would evict pods.
         // A custom object decodes differently after its CRD changes.
         let is_json = !stored.value.starts_with(mainstay_machinery::value::PROTOBUF_PREFIX);
+        if is_wide(&stored.value) {
+            // Its next update decodes it on another thread.
+            return;
+        }
         if is_json
             && entry.splice.is_some()
             && !entry.kind.storage.expires

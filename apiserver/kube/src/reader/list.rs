@@ -7,10 +7,11 @@ use mainstay_machinery::status::ApiError;
 
 use super::ObjectReader;
 use super::index::{Freshness, Scope, Term, indexed_list};
+use super::selectable::SelectableFields;
 use super::selection::Selection;
 use crate::catalog::Target;
-use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_DECODED_AT_ONCE};
-use crate::slices::Slice;
+use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS};
+use crate::slices::{Pace, is_wide};
 use crate::storage::continue_token::ContinueToken;
 use crate::storage::{StorageError, Stored, storage_error};
 
@@ -163,11 +164,11 @@ impl ListReader {
         let mut head = ListHead { revision: self.revision, continue_token: None, remaining: None };
         let mut count = 0;
         while let Some(chunk) = self.next().await? {
-            let _slice = turn_to_select(&self.reader, &self.selection, &chunk).await;
+            let mut pace = self.reader.slices.pace();
             let mut behind = chunk.remaining + chunk.items.len();
             for stored in chunk.items {
                 behind -= 1;
-                if !self.selection.matches_stored(&self.reader, &stored)? {
+                if !self.selection.selects_all() && !self.selects(&mut pace, &stored).await? {
                     continue;
                 }
                 count += 1;
@@ -198,10 +199,10 @@ impl ListReader {
                 self.left -= chunk.items.len();
                 return Ok(Some(chunk.items));
             }
-            let _slice = turn_to_select(&self.reader, &self.selection, &chunk).await;
+            let mut pace = self.reader.slices.pace();
             let mut selected = Vec::with_capacity(chunk.items.len());
             for stored in chunk.items {
-                if self.left > 0 && self.selection.matches_stored(&self.reader, &stored)? {
+                if self.left > 0 && self.selects(&mut pace, &stored).await? {
                     self.left -= 1;
                     selected.push(stored);
                 }
@@ -211,6 +212,21 @@ impl ListReader {
             }
         }
         Ok(None)
+    }
+
+    /// Whether the list includes an object. A large one is examined on another thread.
+    async fn selects(&self, pace: &mut Pace<'_>, stored: &Stored) -> Result<bool, ApiError> {
+        if self.selection.selects_all() || !is_wide(&stored.value) {
+            pace.step(stored.value.len()).await;
+            return self.selection.matches_stored(&self.reader, stored);
+        }
+        pace.pause();
+        let (selector, object) = (self.selection.selector.clone(), SelectableFields::of(stored));
+        let entry = &self.selection.entry;
+        Box::pin(self.reader.compute_elsewhere(entry, move |reader, entry| {
+            selector.matches(reader, entry, &object)
+        }))
+        .await
     }
 
     async fn next(&mut self) -> Result<Option<Chunk>, ApiError> {
@@ -296,18 +312,6 @@ impl ListReader {
         )
         .with_continue(token)
     }
-}
-
-/// Filtering a large chunk takes a time slice even if nothing matches.
-async fn turn_to_select<'a>(
-    reader: &'a ObjectReader,
-    selection: &Selection,
-    chunk: &Chunk,
-) -> Option<Slice<'a>> {
-    if selection.selects_all() || chunk.items.len() <= LIST_DECODED_AT_ONCE {
-        return None;
-    }
-    Some(reader.slices.turn().await)
 }
 
 /// Where a list starts, and at which revision.

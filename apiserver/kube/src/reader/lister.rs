@@ -11,6 +11,7 @@ use crate::catalog::{Catalog, Entry};
 use crate::lister::{Listed, Lister, Read, Records};
 use crate::random::Random;
 use crate::services;
+use crate::slices::Slices;
 use crate::storage::informer::Informer;
 use crate::storage::{LocalFuture, Page, Stored, list_each, storage_error};
 use crate::webhook::{Network, ServiceAddress};
@@ -44,6 +45,10 @@ impl ObjectReader {
 impl Lister for ObjectReader {
     fn catalog(&self) -> &Catalog {
         &self.catalog
+    }
+
+    fn slices(&self) -> &Slices {
+        &self.slices
     }
 
     fn record<'a>(

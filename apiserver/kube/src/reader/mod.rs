@@ -8,6 +8,7 @@ mod lengths;
 pub mod list;
 mod lister;
 pub(crate) mod normalize;
+mod offload;
 mod read;
 pub mod selectable;
 pub mod selection;
@@ -64,7 +65,7 @@ impl ObjectReader {
     pub(crate) async fn find(&self, target: &Target) -> Result<Option<(Object, Stored)>, ApiError> {
         let found = self.read_record(&target.entry, target.key().as_bytes(), Read::Quorum).await?;
         let Some(stored) = found else { return Ok(None) };
-        Ok(Some((self.recall(&target.entry, &stored)?, stored)))
+        Ok(Some((self.decode_for_write(&target.entry, &stored).await?, stored)))
     }
 
     /// Decodes stored bytes into the version that `entry` serves.

@@ -45,7 +45,7 @@ impl<'a> Current<'a> {
             }
         };
         let Some(stored) = found else { return Ok(None) };
-        Ok(Some((self.reader.recall(&self.target.entry, &stored)?, stored)))
+        Ok(Some((self.reader.decode_for_write(&self.target.entry, &stored).await?, stored)))
     }
 
     /// Whether the last object was current. If not, the attempt must be repeated.

@@ -2,6 +2,7 @@
 
 pub(crate) mod forms;
 pub mod lists;
+pub(crate) mod offload;
 pub mod shape;
 pub(crate) mod websocket;
 

@@ -21,3 +21,7 @@ pub const TEMPLATES: usize = 32;
 
 /// The largest object that becomes an encoding template: twice the size of a node's Lease.
 pub const TEMPLATE_BYTES: usize = 2 << 10;
+
+/// The spaces that indentation may add to a document. It multiplies the size of one that is both deep
+/// and wide by hundreds, so such a document is written on one line. Real ones have a few hundred KiB.
+pub(crate) const INDENTATION_BYTES: usize = 16 << 20;

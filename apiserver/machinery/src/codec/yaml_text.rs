@@ -6,12 +6,23 @@ use std::fmt::Write;
 
 use mainstay_json::{Map, Text, Value};
 
+use super::limits::INDENTATION_BYTES;
 use super::yaml_scalar::is_plain_text;
 
 /// The document as YAML text, ending in a line break.
 pub fn write(value: &Value) -> String {
     let mut out = String::new();
     match value {
+        // A list's items are also written one at a time, and then joined.
+        Value::Array(list) if !can_indent(value) => list.iter().for_each(|item| {
+            out.push_str("- ");
+            write_flow(&mut out, item);
+            out.push('\n');
+        }),
+        _ if !can_indent(value) => {
+            write_flow(&mut out, value);
+            out.push('\n');
+        }
         Value::Object(map) if !map.is_empty() => write_map(&mut out, map, 0),
         Value::Array(list) if !list.is_empty() => write_list(&mut out, list, 0),
         scalar => {
@@ -20,6 +31,49 @@ pub fn write(value: &Value) -> String {
         }
     }
     out
+}
+
+/// Whether indenting a document, in YAML or JSON, adds a reasonable number of bytes.
+#[doc(hidden)]
+pub fn can_indent(document: &Value) -> bool {
+    fn spaces(value: &Value, indent: usize) -> usize {
+        let inner = |value| spaces(value, indent + INDENT);
+        match value {
+            Value::Object(map) => indent + map.values().map(inner).sum::<usize>(),
+            Value::Array(list) => indent + list.iter().map(inner).sum::<usize>(),
+            Value::String(text) => {
+                indent * (1 + text.bytes().filter(|byte| *byte == b'\n').count())
+            }
+            _ => indent,
+        }
+    }
+    spaces(document, 0) <= INDENTATION_BYTES
+}
+
+fn write_flow(out: &mut String, value: &Value) {
+    let separator = |index| if index > 0 { "," } else { "" };
+    match value {
+        Value::Object(map) => {
+            out.push('{');
+            for (index, (key, value)) in map.iter().enumerate() {
+                out.push_str(separator(index));
+                write_double_quoted(out, key);
+                out.push_str(": ");
+                write_flow(out, value);
+            }
+            out.push('}');
+        }
+        Value::Array(list) => {
+            out.push('[');
+            for (index, value) in list.iter().enumerate() {
+                out.push_str(separator(index));
+                write_flow(out, value);
+            }
+            out.push(']');
+        }
+        Value::String(text) => write_double_quoted(out, text),
+        scalar => write_scalar(out, scalar, 0),
+    }
 }
 
 fn write_map(out: &mut String, map: &Map, indent: usize) {
@@ -219,26 +273,27 @@ fn is_printable(character: char) -> bool {
 
 /// The order of keys in go-yaml: letters after other signs, numbers by their value.
 fn key_order(a: &str, b: &str) -> Ordering {
-    let (a, b): (Vec<char>, Vec<char>) = (a.chars().collect(), b.chars().collect());
-    let same = a.iter().zip(&b).take_while(|(x, y)| x == y).count();
-    let (Some(&x), Some(&y)) = (a.get(same), b.get(same)) else { return a.len().cmp(&b.len()) };
+    let same = a.floor_char_boundary(a.bytes().zip(b.bytes()).take_while(|(x, y)| x == y).count());
+    let (Some(x), Some(y)) = (a[same..].chars().next(), b[same..].chars().next()) else {
+        return a.len().cmp(&b.len());
+    };
     match (x.is_alphabetic(), y.is_alphabetic()) {
         (true, true) => return x.cmp(&y),
         (true, false) => return Ordering::Greater,
         (false, true) => return Ordering::Less,
         (false, false) => {}
     }
-    let before = a[..same].iter().rev().take_while(|c| c.is_ascii_digit());
-    let inside_number = (x == '0' || y == '0') && before.clone().any(|digit| *digit != '0');
-    let number = |text: &[char]| {
-        let digits = text[same..].iter().take_while(|c| c.is_ascii_digit());
+    let mut before = a[..same].chars().rev().take_while(char::is_ascii_digit);
+    let inside_number = (x == '0' || y == '0') && before.any(|digit| digit != '0');
+    let number = |text: &str| {
+        let digits = text[same..].chars().take_while(char::is_ascii_digit);
         let start = u64::from(inside_number);
-        digits.clone().fold((start, 0), |(value, length), digit| {
+        digits.fold((start, 0), |(value, length), digit| {
             let digit = u64::from(digit.to_digit(10).unwrap_or(0));
             (value.saturating_mul(10).saturating_add(digit), length + 1)
         })
     };
-    number(&a).cmp(&number(&b)).then(x.cmp(&y))
+    number(a).cmp(&number(b)).then(x.cmp(&y))
 }
 
 #[cfg(test)]
@@ -267,6 +322,17 @@ mod tests {
             ),
         ] {
             assert_eq!(write(&value), expected, "{value}");
+        }
+    }
+
+    #[test]
+    fn a_deep_and_wide_document_is_not_indented() {
+        let wide = json!({"list": vec![json!(1); 50_000], "text": "a: b\n", "empty": [{}, null]});
+        let document = (0..200).fold(wide, |inner, _| json!({"a": inner}));
+        for document in [json!([document]), document] {
+            let text = write(&document);
+            assert!(text.len() < 200_000, "{} bytes", text.len());
+            assert_eq!(yaml::parse(text.as_bytes()).unwrap().node.into_value(), document);
         }
     }
 

@@ -129,11 +129,26 @@ where
     H: FnOnce(Q, usize) -> F,
     F: Future<Output = Result<A, Status>>,
 {
-    let call = async move {
-        let bytes = single(body, limit).await?;
+    let decoding = async move |bytes: Bytes| {
         let size = bytes.len();
         handle(decode(bytes)?, size).await
     };
+    unary_undecoded(body, timeout, limit, decoding).await
+}
+
+/// Like [`unary`], for a handler that decodes the request itself.
+pub async fn unary_undecoded<B, A, F>(
+    body: B,
+    timeout: Option<Duration>,
+    limit: usize,
+    handle: impl FnOnce(Bytes) -> F,
+) -> Result<A, Status>
+where
+    B: Body<Data = Bytes> + Unpin,
+    B::Error: Into<BoxError>,
+    F: Future<Output = Result<A, Status>>,
+{
+    let call = async move { handle(single(body, limit).await?).await };
     // Pinned in place: moving the future would double the space that it takes.
     let call = pin!(call);
     match timeout {
@@ -186,6 +201,23 @@ pub fn read_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBod
 /// reported as unknown, not as failed: see `BoxedBody::with_side_effects`.
 pub fn write_response<A: Message>(result: Result<A, Status>) -> Response<BoxedBody> {
     whole(result, held::pressure(), unknown_outcome).map(BoxedBody::with_side_effects)
+}
+
+/// Like [`read_response`] and [`write_response`], for a message of `bytes` that takes long to encode.
+/// `encoded` is awaited only if there is room for it.
+pub async fn large_response(
+    bytes: usize,
+    is_read: bool,
+    encoded: impl Future<Output = Bytes>,
+) -> Response<BoxedBody> {
+    let response = match check_sent(bytes) {
+        _ if held::pressure() == Pressure::Over => {
+            refuse(&if is_read { too_busy() } else { unknown_outcome() })
+        }
+        Err(status) => refuse(&status),
+        Ok(()) => respond(BoxedBody::with_trailers(encoded.await, Status::ok_trailers())),
+    };
+    if is_read { response } else { response.map(BoxedBody::with_side_effects) }
 }
 
 fn whole<A: Message>(

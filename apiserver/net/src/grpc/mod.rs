@@ -15,6 +15,8 @@ pub use call::{
     Head, decode, field, is_grpc, method_not_allowed, parse_timeout, read_response, refuse,
     request, stream, unary, write_response,
 };
+#[doc(hidden)]
+pub use call::{large_response, unary_undecoded};
 pub use frame::{Messages, PREFIX_BYTES, encode, encode_with, frame, too_busy, unknown_outcome};
 pub use gzip::decompressed;
 pub use replies::Replies;

@@ -12,14 +12,13 @@ use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
+use mainstay_json::parser::glance;
 use mainstay_json::{Text, Value};
 
 use super::IndexKey;
 use super::entries::{Entries, Scope};
 use crate::catalog::Entry;
-use crate::limits::{
-    BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY, LIST_DECODED_AT_ONCE,
-};
+use crate::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY};
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::storage::informer::{Event, Informer};
@@ -142,15 +141,13 @@ impl Index {
         match event.map_err(|_| Failure::Storage)? {
             Event::Listing | Event::Synced => {}
             Event::Listed(items) => {
-                let (reader, mut items) = (self.reader.clone(), items.into_iter());
-                while items.len() > 0 {
-                    let _slice = reader.slices.turn().await;
-                    for Stored { key, value, revision, .. } in
-                        items.by_ref().take(LIST_DECODED_AT_ONCE)
-                    {
-                        self.put(&key, value, revision)?;
-                    }
+                let slices = self.reader.slices.clone();
+                let mut pace = slices.pace();
+                for Stored { key, value, revision, .. } in items {
+                    pace.step(value.len()).await;
+                    self.put(&key, value, revision)?;
                 }
+                pace.pause();
                 yield_now().await;
             }
             Event::Changed(changes) => {
@@ -180,9 +177,13 @@ impl Index {
         let object = SelectableFields::new(key.clone(), value, 0);
         let value = match &self.key {
             IndexKey::Field(field) => object.field_text(&self.reader, &self.entry, field).map(Some),
-            IndexKey::Label(label) => object
-                .labels(&self.reader, &self.entry)
-                .map(|labels| labels?.get(label).and_then(Value::as_str).map(Text::from)),
+            // An object may have very many other labels.
+            IndexKey::Label(label) => match glance(&object.value, ["metadata", "labels", label]) {
+                Some(value) => Ok(value.as_str().map(Text::from)),
+                None => object
+                    .labels(&self.reader, &self.entry)
+                    .map(|labels| labels?.get(label).and_then(Value::as_str).map(Text::from)),
+            },
         };
         value.map_err(|_| Failure::Content)
     }

@@ -21,6 +21,7 @@ use crate::reader::selectable::SelectableFields;
 use crate::response::forms;
 use crate::response::forms::{Form, Forms};
 use crate::response::shape::{ShapeContext, shape_item, shape_list};
+use crate::slices::{Pace, is_wide};
 use crate::storage::Stored;
 
 /// In indented JSON items lie two levels deep.
@@ -68,6 +69,52 @@ impl Items {
 
     fn is_plain_json(&self) -> bool {
         self.style.representation == Representation::default()
+    }
+
+    /// Whether an item takes too long for the executor.
+    pub(super) fn is_slow(&self, stored: &Stored) -> bool {
+        is_wide(&stored.value) && !self.is_copied(stored)
+    }
+
+    /// Calls `work` with an item, on another thread if that [`is_slow`](Self::is_slow).
+    pub(super) async fn compute<T: Send + 'static>(
+        &self,
+        pace: &mut Pace<'_>,
+        stored: &Stored,
+        work: fn(&Items, &Stored) -> T,
+    ) -> T {
+        if self.is_slow(stored) {
+            pace.pause();
+            return Box::pin(self.elsewhere(stored, move |items, stored| work(items, stored)))
+                .await;
+        }
+        pace.step(stored.value.len()).await;
+        work(self, stored)
+    }
+
+    /// Like [`write`](Self::write), on another thread.
+    pub(super) async fn write_elsewhere(&mut self, stored: &Stored) -> Result<Bytes, ApiError> {
+        let writing = self.elsewhere(stored, |items, stored| {
+            let mut out = BytesMut::new();
+            items.write(stored, &mut out).map(|()| (out, items.written_size))
+        });
+        let (out, written_size) = writing.await?;
+        self.written_size = written_size;
+        Ok(out.freeze())
+    }
+
+    async fn elsewhere<T: Send + 'static>(
+        &self,
+        stored: &Stored,
+        work: impl FnOnce(&mut Items, &Stored) -> T + Send + 'static,
+    ) -> T {
+        let (stored, Items { style, forms, written_size, .. }) = (stored.clone(), self);
+        let (style, forms, written_size) = (*style, *forms, *written_size);
+        let job = move |reader: &Rc<ObjectReader>, entry: &Rc<Entry>| {
+            let (reader, entry) = (reader.clone(), entry.clone());
+            work(&mut Items { reader, entry, style, forms, written_size }, &stored)
+        };
+        self.reader.compute_elsewhere(&self.entry, job).await
     }
 
     /// Whether every item is rendered from a template.

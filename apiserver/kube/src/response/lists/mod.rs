@@ -21,7 +21,7 @@ use self::items::Items;
 use self::writer::ListWriter;
 use super::shape::{IncludeObject, ShapeContext, Subject, shape_list, shape_object};
 use crate::catalog::{Entry, Target};
-use crate::limits::LIST_DECODED_AT_ONCE;
+use crate::limits::INLINE_BODY_BYTES;
 use crate::reader::ObjectReader;
 use crate::reader::form_cache::Version;
 use crate::reader::list::{ListHead, ListReader};
@@ -208,16 +208,20 @@ async fn from_trees(
     let Representation { encoding, shape, pretty } = representation;
     let mut objects = Vec::new();
     while let Some(chunk) = chunks.next_chunk().await? {
-        for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
-            let _slice = reader.slices.turn().await;
-            for stored in part {
-                objects.push(SelectableFields::of(stored).for_shape(reader, entry, shape)?);
-            }
-        }
+        objects.extend(chunk);
     }
-    let _slice = reader.slices.turn().await;
-    let list = shape_list(&context(entry, include, now), metadata, objects, shape);
-    Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))
+    let is_slow =
+        objects.iter().map(|stored| stored.value.len()).sum::<usize>() > INLINE_BODY_BYTES;
+    let encode = move |reader: &ObjectReader, entry: &Entry| {
+        let tree = |stored| SelectableFields::of(stored).for_shape(reader, entry, shape);
+        let trees = objects.iter().map(tree).collect::<Result<_, _>>()?;
+        let list = shape_list(&context(entry, include, now), metadata, trees, shape);
+        Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))
+    };
+    match is_slow {
+        true => reader.compute_elsewhere(entry, |reader, entry| encode(reader, entry)).await,
+        false => encode(reader, entry),
+    }
 }
 
 fn list_metadata(head: &ListHead) -> Value {

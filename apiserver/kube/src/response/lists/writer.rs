@@ -108,17 +108,14 @@ impl ListWriter {
         if !self.items.have_templates() {
             return Ok(false);
         }
-        let mut bytes = 0;
-        for part in self.rest.as_slice().chunks(LIST_DECODED_AT_ONCE) {
-            let _slice = self.items.reader.slices.turn().await;
-            for stored in part {
-                let template = self.items.template(stored)?;
-                bytes += template.len();
-                self.held.set(bytes);
-                self.templates.push_back(template);
-                if bytes >= LIST_AHEAD_BYTES {
-                    return Ok(false);
-                }
+        let (mut bytes, mut pace) = (0, self.items.reader.slices.pace());
+        for stored in self.rest.as_slice() {
+            let template = self.items.compute(&mut pace, stored, Items::template).await?;
+            bytes += template.len();
+            self.held.set(bytes);
+            self.templates.push_back(template);
+            if bytes >= LIST_AHEAD_BYTES {
+                return Ok(false);
             }
         }
         Ok(true)
@@ -130,9 +127,10 @@ impl ListWriter {
         let (reader, mut bytes, mut made_bytes) = (self.items.reader.clone(), 0, 0);
         let is_repeatable = self.items.are_repeatable();
         while self.has_more_objects().await? {
-            let _slice = reader.slices.turn().await;
-            for stored in self.rest.by_ref().take(LIST_DECODED_AT_ONCE) {
-                let (message, is_cached) = self.items.message(&stored)?;
+            let mut pace = reader.slices.pace();
+            for stored in self.rest.by_ref() {
+                let (message, is_cached) =
+                    self.items.compute(&mut pace, &stored, Items::message).await?;
                 bytes += ListEncoder::item_bytes(&message);
                 if !is_cached {
                     made_bytes += message.len();
@@ -152,12 +150,11 @@ impl ListWriter {
         let (mut chunks, mut size) = (self.chunks.clone(), 0);
         let mut next = Some(self.rest.as_slice().to_vec());
         while let Some(chunk) = next {
-            for part in chunk.chunks(LIST_DECODED_AT_ONCE) {
-                let _slice = self.items.reader.slices.turn().await;
-                for stored in part {
-                    size += self.items.size_of(stored)?;
-                }
+            let mut pace = self.items.reader.slices.pace();
+            for stored in &chunk {
+                size += self.items.compute(&mut pace, stored, Items::size_of).await?;
             }
+            pace.pause();
             next = chunks.next_chunk().await?;
         }
         Ok(size)
@@ -193,6 +190,12 @@ impl ListWriter {
 
     /// At least one item, of those that were read.
     async fn next_part(&mut self) -> Result<Bytes, ApiError> {
+        if self.next_is_slow() {
+            let stored = self.rest.next().expect("it was just seen");
+            let part = Box::pin(self.items.write_elsewhere(&stored)).await?;
+            self.written_bytes += part.len();
+            return Ok(part);
+        }
         let needed = self
             .lengths()
             .try_fold(0, |sum, bytes| Some(sum + bytes).filter(|sum| *sum <= LIST_CHUNK_BYTES));
@@ -203,12 +206,20 @@ impl ListWriter {
             for _ in 0..LIST_DECODED_AT_ONCE {
                 self.write_next(&mut out)?;
                 // Stay within the capacity: growing would copy the buffer and fault in new pages.
-                if self.lengths().next().is_none_or(|next| out.len() + next > LIST_CHUNK_BYTES) {
+                let is_full =
+                    self.lengths().next().is_none_or(|next| out.len() + next > LIST_CHUNK_BYTES);
+                if is_full || self.next_is_slow() {
                     self.written_bytes += out.len();
                     return Ok(trimmed(out));
                 }
             }
         }
+    }
+
+    /// Whether the next item has to be made on another thread, as a part of its own.
+    fn next_is_slow(&self) -> bool {
+        let is_made = !self.messages.is_empty() || !self.templates.is_empty();
+        !is_made && self.rest.as_slice().first().is_some_and(|stored| self.items.is_slow(stored))
     }
 
     fn write_next(&mut self, out: &mut BytesMut) -> Result<(), ApiError> {

@@ -1,0 +1,72 @@
+//! Builds the response with one large object on another thread.
+
+use futures_util::FutureExt as _;
+use http::Response;
+use http_body_util::BodyExt as _;
+use mainstay_machinery::clock::Now;
+use mainstay_machinery::request::negotiation::Representation;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::BoxedBody;
+
+use super::shape::IncludeObject;
+use super::{HttpResponse, lists};
+use crate::catalog::Entry;
+use crate::limits::INLINE_ERROR_BYTES;
+use crate::reader::ObjectReader;
+use crate::slices::{Slices, is_wide};
+use crate::storage::Stored;
+
+/// A response that is not streamed, in a form that can cross threads.
+fn detach(response: HttpResponse) -> Response<bytes::Bytes> {
+    let whole = |body: BoxedBody| body.collect().now_or_never().and_then(Result::ok);
+    response.map(|body| whole(body).expect("the body is in memory").to_bytes())
+}
+
+/// Calls `respond`, which must not stream, on another thread.
+pub(crate) async fn elsewhere(
+    reader: &ObjectReader,
+    entry: &Entry,
+    respond: impl FnOnce(&ObjectReader, &Entry) -> Result<HttpResponse, ApiError> + Send + 'static,
+) -> Result<HttpResponse, ApiError> {
+    let responding =
+        reader.compute_elsewhere(entry, |reader, entry| respond(reader, entry).map(detach));
+    Ok(responding.await?.map(BoxedBody::full))
+}
+
+/// Whether sending a stored object takes too long for an executor. A copy never does.
+pub(crate) fn is_slow(entry: &Entry, value: &[u8], representation: Representation) -> bool {
+    is_wide(value)
+        && !(representation == Representation::default() && entry.serves_as_stored(value))
+}
+
+/// Like [`lists::stored`], for an object of any size.
+pub(crate) async fn stored(
+    reader: &ObjectReader,
+    entry: &Entry,
+    stored: &Stored,
+    representation: Representation,
+    include: IncludeObject,
+    now: Now,
+) -> Result<HttpResponse, ApiError> {
+    if !is_slow(entry, &stored.value, representation) {
+        return lists::stored(reader, entry, stored, representation, include, now);
+    }
+    let stored = stored.clone();
+    Box::pin(elsewhere(reader, entry, move |reader, entry| {
+        lists::stored(reader, entry, &stored, representation, include, now)
+    }))
+    .await
+}
+
+/// Like [`error`](super::error), for one that may name every field of a large object.
+pub(crate) async fn error(
+    slices: &Slices,
+    error: ApiError,
+    representation: Representation,
+) -> HttpResponse {
+    if error.status().message.len() <= INLINE_ERROR_BYTES {
+        return super::error(&error, representation);
+    }
+    let responding = slices.offload(move || detach(super::error(&error, representation)));
+    responding.await.map(BoxedBody::full)
+}
