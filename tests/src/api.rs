@@ -99,6 +99,14 @@ impl Connection {
         self.stream.get_ref().sock.peer_addr().expect("a connected socket")
     }
 
+    /// Waits up to five minutes for each response. The server does large work at a low priority.
+    #[doc(hidden)]
+    pub fn patiently(self) -> Connection {
+        let timeout = Some(std::time::Duration::from_secs(300));
+        self.stream.get_ref().sock.set_read_timeout(timeout).expect("a socket");
+        self
+    }
+
     pub fn get(&mut self, path: &str) -> Response {
         self.ask("GET", path, "", None)
     }

@@ -20,5 +20,6 @@ mod promises;
 mod recovery;
 mod runbook;
 mod support;
+mod tenant;
 mod trust;
 mod upgrade;

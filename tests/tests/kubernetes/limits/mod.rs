@@ -1,5 +1,6 @@
 //! No client and no amount of data takes the server down.
 
+mod generated;
 mod growth;
 mod memory;
 mod slow_clients;
