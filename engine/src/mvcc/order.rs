@@ -234,13 +234,17 @@ impl Order {
         &leaf.handles
     }
 
-    fn leaves_from(&self, key: &[u8]) -> impl Iterator<Item = (&[u8], &Leaf)> + Clone {
+    /// The leaf of `key` and all later ones. The tree is searched for those only when they are needed.
+    fn leaves_from<'a>(
+        &'a self,
+        key: &'a [u8],
+    ) -> impl Iterator<Item = (&'a [u8], &'a Leaf)> + Clone {
         let upto = (Bound::Unbounded, Bound::Included(key));
-        let (first, _) =
+        let first =
             self.leaves.range::<[u8], _>(upto).next_back().expect("the first bound is empty");
-        self.leaves
-            .range::<[u8], _>((Bound::Included(&first[..]), Bound::Unbounded))
-            .map(|(bound, leaf)| (&bound[..], leaf))
+        let beyond = (Bound::Excluded(key), Bound::Unbounded);
+        let later = std::iter::once(beyond).flat_map(|beyond| self.leaves.range::<[u8], _>(beyond));
+        std::iter::once(first).chain(later).map(|(bound, leaf)| (&bound[..], leaf))
     }
 }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::index::Mvcc;
 use super::order::Order;
-use super::version::{Versions, Visible, fetching_ahead};
+use super::version::{FETCHED_AHEAD, Handle, Versions, Visible, fetching_ahead};
 #[doc(hidden)]
 pub use crate::compat::mvcc_range::*;
 use crate::record::{Record, Revision};
@@ -164,9 +164,14 @@ impl Mvcc {
         max_keys: usize,
     ) -> Chunk {
         let mut chunk = Chunk::default();
-        let mut versions = self.versions_in(range, after);
+        let max_keys = max_keys.max(1);
+        // With many shards a slice is short, so it prefetches its first keys and none beyond its end.
+        let handles = self.handles_from(range, after).take(max_keys.saturating_add(1));
+        let first = handles.clone().take(FETCHED_AHEAD);
+        first.for_each(|handle| self.entries.get(handle).newest().prefetch());
+        let mut versions = self.versions_of(range, handles);
         let mut last = None;
-        for versions in versions.by_ref().take(max_keys.max(1)) {
+        for versions in versions.by_ref().take(max_keys) {
             last = Some(versions.key());
             match versions.at(revision) {
                 Visible::Live(record) => chunk.records.push(record.clone()),
@@ -211,8 +216,8 @@ impl Mvcc {
     }
 
     /// A slice of the count of keys in `range` at `revision`, of about `max_work` steps. A leaf is
-    /// one step if it lies wholly in the range and no key in it was created or deleted since
-    /// `revision`; otherwise each key is a step.
+    /// one step if no key in it was created or deleted since `revision`, and it lies wholly in the
+    /// range or holds no tombstone; otherwise each key is a step.
     pub fn count_chunk(
         &self,
         range: &KeyRange,
@@ -220,7 +225,7 @@ impl Mvcc {
         resume_from: Option<&[u8]>,
         max_work: usize,
     ) -> CountChunk {
-        let start = resume_from.unwrap_or(range.start());
+        let start = resume_from.map_or(&range.start()[..], |from| from.max(range.start()));
         let mut chunk = CountChunk::default();
         if let KeyRange::Single(key) = range {
             chunk.add(key, self.get_at(key, revision));
@@ -232,22 +237,28 @@ impl Mvcc {
                 chunk.resume_from = Some(Bytes::copy_from_slice(bound));
                 return chunk;
             }
-            match part.leaf.live_at(revision).filter(|_| part.whole) {
-                Some(live) => {
-                    chunk.count += live;
-                    work += 1;
-                }
-                None => {
-                    let handles = Order::handles(part.leaf).iter();
-                    work += handles.len();
-                    let versions = handles.map(|&handle| self.entries.get(handle));
-                    let inside = |versions: &&Versions| {
-                        versions.key() >= start && range.contains(versions.key())
-                    };
-                    versions
-                        .filter(inside)
-                        .for_each(|versions| chunk.add(versions.key(), versions.at(revision)));
-                }
+            work += 1;
+            let (live, all) = (part.leaf.live_at(revision), Order::handles(part.leaf));
+            if let Some(live) = live.filter(|_| part.whole) {
+                chunk.count += live;
+                continue;
+            }
+            let key = |handle: &Handle| self.entries.get(*handle).key();
+            let rest = match bound < start {
+                true => &all[all.partition_point(|handle| key(handle) < start)..],
+                false => all,
+            };
+            let inside = match rest.last().is_none_or(|last| range.contains(key(last))) {
+                true => rest,
+                false => &rest[..rest.partition_point(|handle| range.contains(key(handle)))],
+            };
+            if live == Some(all.len()) {
+                chunk.count += inside.len();
+                continue;
+            }
+            work += inside.len();
+            for versions in inside.iter().map(|&handle| self.entries.get(handle)) {
+                chunk.add(versions.key(), versions.at(revision));
             }
         }
         chunk
@@ -258,11 +269,28 @@ impl Mvcc {
         range: &'a KeyRange,
         after: Option<&'a [u8]>,
     ) -> impl Iterator<Item = &'a Versions> + 'a {
+        self.versions_of(range, self.handles_from(range, after))
+    }
+
+    /// All keys from the start of `range`, or after `after`, also beyond its end.
+    fn handles_from<'a>(
+        &'a self,
+        range: &'a KeyRange,
+        after: Option<&'a [u8]>,
+    ) -> impl Iterator<Item = Handle> + Clone + 'a {
         let start = match after {
             Some(after) if after >= &range.start()[..] => Bound::Excluded(after),
             _ => Bound::Included(&range.start()[..]),
         };
-        fetching_ahead(&self.entries, self.order.from(&self.entries, start))
+        self.order.from(&self.entries, start)
+    }
+
+    fn versions_of<'a>(
+        &'a self,
+        range: &'a KeyRange,
+        handles: impl Iterator<Item = Handle> + Clone + 'a,
+    ) -> impl Iterator<Item = &'a Versions> + 'a {
+        fetching_ahead(&self.entries, handles)
             .map(|handle| self.entries.get(handle))
             .take_while(|versions| range.contains(versions.key()))
     }

@@ -11,13 +11,15 @@ pub(super) type Entries = Slab<Versions>;
 /// A key's index in [`Entries`], which the indexes store.
 pub(super) type Handle = u32;
 
+/// How many keys the prefetching of records is ahead of their use.
+pub(super) const FETCHED_AHEAD: usize = 8;
+
 /// Yields `handles` while prefetching the records of upcoming ones.
 pub(super) fn fetching_ahead(
     entries: &Entries,
     handles: impl Iterator<Item = Handle> + Clone,
 ) -> impl Iterator<Item = Handle> {
-    const AHEAD: usize = 8;
-    let mut ahead = handles.clone().skip(AHEAD);
+    let mut ahead = handles.clone().skip(FETCHED_AHEAD);
     handles.inspect(move |_| {
         if let Some(soon) = ahead.next() {
             entries.get(soon).newest.prefetch();

@@ -63,6 +63,18 @@ impl Replica {
         self.is_up_to_date().then(|| self.read_shard(message))
     }
 
+    /// Takes the results of [`read_shard_directly`](Replica::read_shard_directly), each with its
+    /// shard, in one step.
+    pub(crate) fn receive_slices(
+        &mut self,
+        slices: impl Iterator<Item = (usize, Message)>,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
+        slices.for_each(|(shard, slice)| self.handle(shard, slice, now_ms, out));
+        self.resume(now_ms, out);
+    }
+
     /// Answers a request for a single key of this shard. `None` if it needs another member or the
     /// log.
     pub(crate) fn range_at_hand(

@@ -184,6 +184,9 @@ impl Replica {
             Err(error) => return self.end_read(number, error, out),
         };
         let result = read.advance(&mut self.counts, &mut steps);
+        if steps.is_empty() && result.is_none() {
+            return;
+        }
         let (token, range, revision) = (read.token, read.request.range.clone(), read.revision);
         for step in steps {
             let range = range.clone();

@@ -1,15 +1,17 @@
 //! A read over several shards: slices from each, merged by key at one revision.
 //!
 //! Shards are read a slice at a time, so a list of any size blocks no core for longer than one
-//! slice, and a limited read takes no more from each shard than it may need. Evicted versions are
-//! looked up in the log per slice.
+//! slice. Keys are spread by their hash, so a limited read takes each shard's likely share, and
+//! returns to the few that have more. Evicted versions are looked up in the log per slice.
 
-use std::collections::VecDeque;
+use std::ops::Range;
+use std::vec;
 
 use bytes::Bytes;
 
 use super::counts::Counts;
 use super::state_hash::StateHash;
+use super::tournament::Tournament;
 use super::usage::UsageByPrefix;
 use crate::error::StoreError;
 use crate::message::Token;
@@ -77,7 +79,13 @@ pub(crate) struct Gathering {
     pub(crate) revision: Revision,
     /// The store's revision when the read began.
     header_revision: Revision,
+    /// One for each shard, from `first_shard` on.
     parts: Vec<Part>,
+    first_shard: usize,
+    /// Orders the parts by their [`Head`].
+    tournament: Tournament,
+    /// The parts that need a slice which has not been requested.
+    drained: Vec<usize>,
     /// The number of records that suffices, if not all are needed.
     needed: Option<usize>,
     merged: Vec<Record>,
@@ -118,14 +126,44 @@ impl Incomplete {
     }
 }
 
-#[derive(Debug)]
+/// One shard's records that are not merged yet.
+#[derive(Debug, Default)]
 struct Part {
-    shard: usize,
-    buffer: VecDeque<Record>,
+    buffer: vec::IntoIter<Record>,
     /// Where the next slice begins; meaningless when `ended`.
     after: Option<Bytes>,
+    /// The number of slices that were requested, and the size of the last.
+    slices: u32,
+    max_keys: usize,
+    /// Most keys of the last slice were not live.
+    is_sparse: bool,
     requested: bool,
     ended: bool,
+}
+
+/// What comes next in a part. One that is unknown sorts first, and so stops the merge.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Head<'a> {
+    Unknown,
+    Key(&'a [u8]),
+    End,
+}
+
+impl Part {
+    fn head(&self) -> Head<'_> {
+        match self.buffer.as_slice().first() {
+            Some(record) => Head::Key(record.key()),
+            None if self.ended => Head::End,
+            None => Head::Unknown,
+        }
+    }
+}
+
+/// How many of the next `records` one of `shards` will hold at most, five times out of six: the mean
+/// and one standard deviation. Reading more keys would cost more than the further slices do.
+fn likely_share(records: usize, shards: usize) -> usize {
+    let mean = records.div_ceil(shards).min(SLICE_KEYS);
+    (mean + mean.isqrt()).min(records)
 }
 
 impl Gathering {
@@ -134,15 +172,8 @@ impl Gathering {
         request: RangeRequest,
         revision: Revision,
         header_revision: Revision,
-        shards: impl Iterator<Item = usize>,
+        shards: Range<usize>,
     ) -> Gathering {
-        let part = |shard| Part {
-            shard,
-            buffer: VecDeque::new(),
-            after: None,
-            requested: false,
-            ended: false,
-        };
         Gathering {
             token,
             attempt,
@@ -150,7 +181,10 @@ impl Gathering {
             request,
             revision,
             header_revision,
-            parts: shards.map(part).collect(),
+            parts: shards.clone().map(|_| Part::default()).collect(),
+            first_shard: shards.start,
+            tournament: Tournament::new(shards.len()),
+            drained: (0..shards.len()).collect(),
             merged: Vec::new(),
             sum: None,
             past: false,
@@ -171,16 +205,7 @@ impl Gathering {
         self.merge();
         let enough = self.needed.is_some_and(|needed| self.merged.len() >= needed);
         if !enough && !self.is_exhausted() {
-            let first = self.needed.map_or(SLICE_KEYS, |needed| needed.min(SLICE_KEYS));
-            for part in &mut self.parts {
-                if part.buffer.is_empty() && !part.ended && !part.requested {
-                    part.requested = true;
-                    // A slice without a live key met deleted ones: take larger steps over them.
-                    let max_keys = if part.after.is_none() { first } else { SLICE_KEYS };
-                    let after = part.after.clone();
-                    steps.push(ReadStep::Slice { shard: part.shard, after, max_keys });
-                }
-            }
+            self.request_slices(steps);
             return None;
         }
         let count = if self.is_exhausted() && self.needed != Some(0) {
@@ -195,12 +220,27 @@ impl Gathering {
         Some(range::build_response(&self.request, records, count, self.header_revision))
     }
 
+    fn request_slices(&mut self, steps: &mut Vec<ReadStep>) {
+        let missing = self.needed.map_or(usize::MAX, |needed| needed - self.merged.len());
+        let shards = self.parts.len();
+        for index in self.drained.drain(..) {
+            let part = &mut self.parts[index];
+            // Slices double, in case this shard has far more than its share. They pass over deleted
+            // keys in the largest steps.
+            let doubled = likely_share(missing, shards) << part.slices.min(SLICE_KEYS.ilog2());
+            part.max_keys = if part.is_sparse { SLICE_KEYS } else { doubled.min(SLICE_KEYS) };
+            (part.requested, part.slices) = (true, part.slices.saturating_add(1));
+            let (shard, after) = (self.first_shard + index, part.after.take());
+            steps.push(ReadStep::Slice { shard, after, max_keys: part.max_keys });
+        }
+    }
+
     fn counted(&mut self, steps: &mut Vec<ReadStep>) -> Option<usize> {
         if self.count.is_none() {
             self.count = Some(0);
             self.counts_missing = self.parts.len();
-            let first = |part: &Part| ReadStep::Count { shard: part.shard, resume_from: None };
-            steps.extend(self.parts.iter().map(first));
+            let first = |shard| ReadStep::Count { shard, resume_from: None };
+            steps.extend((self.first_shard..).take(self.parts.len()).map(first));
         }
         let next = |(shard, from)| ReadStep::Count { shard, resume_from: Some(from) };
         steps.extend(self.count_on.drain(..).map(next));
@@ -208,22 +248,23 @@ impl Gathering {
     }
 
     fn is_exhausted(&self) -> bool {
-        self.parts.iter().all(|part| part.ended && part.buffer.is_empty())
+        self.parts[self.tournament.winner()].head() == Head::End
+    }
+
+    fn head_changed(&mut self, index: usize) {
+        let parts = &self.parts;
+        self.tournament.replay(index, |index| parts[index].head());
+        if parts[index].buffer.len() == 0 && !parts[index].ended {
+            self.drained.push(index);
+        }
     }
 
     /// Moves records to the response in key order, while every shard's next record is known.
     fn merge(&mut self) {
-        while self.parts.iter().all(|part| part.ended || !part.buffer.is_empty()) {
-            if self.needed.is_some_and(|needed| self.merged.len() >= needed) {
-                return;
-            }
-            let smallest = self
-                .parts
-                .iter_mut()
-                .filter(|part| !part.buffer.is_empty())
-                .min_by(|left, right| left.buffer[0].key().cmp(right.buffer[0].key()));
-            let Some(part) = smallest else { return };
-            let Some(record) = part.buffer.pop_front() else { return };
+        while self.needed.is_none_or(|needed| self.merged.len() < needed) {
+            let index = self.tournament.winner();
+            let Some(record) = self.parts[index].buffer.next() else { return };
+            self.head_changed(index);
             match &mut self.sum {
                 Some(Sum::Hash(hash)) => hash.add(&record),
                 Some(Sum::Usage(usage)) => usage.add(&record),
@@ -234,16 +275,19 @@ impl Gathering {
 
     /// Takes a slice, and returns a lookup for its evicted versions, if any.
     pub(crate) fn slice_read(&mut self, shard: usize, chunk: Chunk) -> Option<ReadStep> {
-        assert!(self.part(shard).requested);
+        let index = shard - self.first_shard;
+        assert!(self.parts[index].requested);
         if !chunk.unresolved.is_empty() {
             return Some(self.wait_for(Incomplete::Slice(shard, chunk)));
         }
-        let part = self.part(shard);
-        assert!(part.buffer.is_empty());
+        let part = &mut self.parts[index];
+        assert!(part.head() == Head::Unknown);
         part.requested = false;
-        part.buffer = chunk.records.into();
+        part.is_sparse = chunk.records.len() < part.max_keys.div_ceil(2);
+        part.buffer = chunk.records.into_iter();
         part.ended = chunk.resume_after.is_none();
         part.after = chunk.resume_after;
+        self.head_changed(index);
         None
     }
 
@@ -282,13 +326,6 @@ impl Gathering {
                 }
             };
         assert!(nothing_missing.is_none());
-    }
-
-    fn part(&mut self, shard: usize) -> &mut Part {
-        self.parts
-            .iter_mut()
-            .find(|part| part.shard == shard)
-            .expect("only shards of this read respond")
     }
 }
 

@@ -10,6 +10,9 @@ pub(super) mod historical;
 mod history_tests;
 pub(super) mod index;
 pub(super) mod merging;
+#[cfg(test)]
+mod merging_tests;
 pub(super) mod serializable;
 pub(super) mod state_hash;
+mod tournament;
 pub(super) mod usage;

@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use super::CoreState;
 use crate::error::StoreError;
+use crate::message::Message;
 use crate::record::{Record, Revision};
 use crate::replica::Replica;
 use crate::request::{KeyRange, RangeRequest, RangeResponse};
@@ -14,9 +15,14 @@ use crate::runtime::yield_now;
 /// Slices that are read before yielding to other tasks.
 const SLICES_AT_ONCE: usize = 128;
 
+/// Slices that are merged under one lock of this core's replica, during which other cores cannot read
+/// its shard.
+const SLICES_PER_STEP: usize = 16;
+
 impl CoreState {
     /// Reads slices of other cores' shards on this core, so that their owners need not wake up.
     pub(super) async fn read_other_shards(self: Rc<Self>) {
+        let mut slices = Vec::new();
         loop {
             self.has_shard_reads.lowered().await;
             // The next slices of these reads wait for the next round.
@@ -24,18 +30,26 @@ impl CoreState {
             for _ in 0..count {
                 let (core, read) = self.shard_reads.borrow_mut().pop_front().expect("counted");
                 match self.with_replica_of(core, |owner| owner.read_shard_directly(&read)) {
-                    Some(slice) => {
-                        self.drive(|replica, out| {
-                            replica.receive(core, slice, monotonic_ms(), out)
-                        });
-                    }
+                    Some(slice) => slices.push((core, slice)),
                     None => self.send(core, read),
                 }
+                if slices.len() == SLICES_PER_STEP {
+                    self.receive_slices(&mut slices);
+                }
             }
+            self.receive_slices(&mut slices);
             if !self.shard_reads.borrow().is_empty() {
                 self.has_shard_reads.raise();
                 yield_now().await;
             }
+        }
+    }
+
+    fn receive_slices(self: &Rc<Self>, slices: &mut Vec<(usize, Message)>) {
+        if !slices.is_empty() {
+            self.drive(|replica, out| {
+                replica.receive_slices(slices.drain(..), monotonic_ms(), out)
+            });
         }
     }
 
