@@ -25,9 +25,14 @@ pub const UNCOMMITTED_BYTES: usize = 256 << 20;
 /// an entry of its own.
 pub const ENTRY_BYTES: usize = 1 << 20;
 
-/// Capacity of a ring between two cores; further messages queue at the sender. A ring takes about
-/// 70 KB, and there is one for each ordered pair of cores.
+/// The largest capacity of a ring between two cores, which those to and from core 0 have; further
+/// messages queue at the sender. Such a ring takes about 70 KB.
 pub const RING_SLOTS: usize = 512;
+
+/// The capacity of all of one core's other rings together. There is a ring for each ordered pair of
+/// cores, and a core's requests spread evenly over its rings. At full size, those of 64 cores would
+/// take 270 MiB.
+pub(crate) const RING_SLOTS_PER_CORE: usize = 2048;
 
 /// Bytes of recent committed batches held in memory, so that watchers can catch up without reading
 /// the log.

@@ -7,16 +7,22 @@ use rustix::thread::disable_transparent_huge_pages;
 /// updates and lists used a fifth more CPU until it was reached.
 const THRESHOLD_BYTES: u64 = 48 << 20;
 
+/// What each further executor adds to the threshold. The allocator gives every thread partly used
+/// pages of each size class, about 8 MiB that huge pages make resident. That should add at most a
+/// quarter to the process.
+const THRESHOLD_BYTES_PER_EXECUTOR: u64 = 32 << 20;
+
 /// Disables huge pages. Call it before the first allocations.
 pub fn put_off() {
     // Best effort: the kernel or a sandbox may refuse.
     let _refused = disable_transparent_huge_pages(true);
 }
 
-/// Enables huge pages if `bytes` reaches the threshold, and returns whether it does.
+/// Enables huge pages if `bytes` reaches the threshold for so many executors, and returns whether it does.
 #[doc(hidden)]
-pub fn allow_for(bytes: u64) -> bool {
-    let is_large = bytes >= THRESHOLD_BYTES;
+pub fn allow_for(bytes: u64, executors: usize) -> bool {
+    let further = executors.saturating_sub(1) as u64;
+    let is_large = bytes >= THRESHOLD_BYTES + further * THRESHOLD_BYTES_PER_EXECUTOR;
     if is_large {
         let _refused = disable_transparent_huge_pages(false);
     }
@@ -46,9 +52,10 @@ mod tests {
         assert!(resident_bytes() > 1 << 20);
         put_off();
         assert_eq!(transparent_huge_pages_are_disabled(), Ok(true));
-        assert!(!allow_for(THRESHOLD_BYTES - 1));
+        assert!(!allow_for(THRESHOLD_BYTES - 1, 1));
+        assert!(!allow_for(1 << 30, 64));
         assert_eq!(transparent_huge_pages_are_disabled(), Ok(true));
-        assert!(allow_for(THRESHOLD_BYTES));
+        assert!(allow_for(THRESHOLD_BYTES, 1));
         assert_eq!(transparent_huge_pages_are_disabled(), Ok(false));
     }
 }

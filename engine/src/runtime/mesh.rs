@@ -70,7 +70,7 @@ pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
                 meshes[from].senders.push(None);
                 continue;
             }
-            let (producer, consumer) = RingBuffer::new(limits::RING_SLOTS);
+            let (producer, consumer) = RingBuffer::new(slots(from, to, cores));
             meshes[from].senders.push(Some(Sender {
                 ring: RefCell::new(producer),
                 overflow: RefCell::default(),
@@ -80,6 +80,14 @@ pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
         }
     }
     meshes
+}
+
+/// The capacity of a ring. All effects go to core 0, and all commits come from it.
+fn slots(from: usize, to: usize, cores: usize) -> usize {
+    match from == 0 || to == 0 {
+        true => limits::RING_SLOTS,
+        false => limits::RING_SLOTS.min(limits::RING_SLOTS_PER_CORE / cores),
+    }
 }
 
 impl<T> Sender<T> {
@@ -136,7 +144,8 @@ impl<T> Mesh<T> {
     /// Whether the ring to `to` is half full, so that the receiver should drain it.
     pub(super) fn is_crowded(&self, to: usize) -> bool {
         let sender = self.senders[to].as_ref().expect("a core has no ring to itself");
-        sender.ring.borrow().slots() < limits::RING_SLOTS / 2
+        let ring = sender.ring.borrow();
+        ring.slots() < ring.buffer().capacity() / 2
     }
 
     /// Retries overflow messages.
@@ -234,6 +243,21 @@ mod tests {
         }
         receive(&meshes[1], |_, message| received.push(message));
         assert_eq!(received, (0..count).collect::<Vec<_>>());
+    }
+
+    #[test]
+    fn the_rings_of_a_core_do_not_grow_with_the_number_of_cores() {
+        for cores in [3, 16, limits::CORES] {
+            let meshes = mesh::<usize>(cores);
+            let rings = meshes[1].senders.iter().flatten();
+            let capacity: usize = rings.map(|sender| sender.ring.borrow().slots()).sum();
+            assert!(capacity <= limits::RING_SLOTS + limits::RING_SLOTS_PER_CORE, "{cores}");
+            let half = slots(1, 2, cores) / 2;
+            (0..half).for_each(|message| meshes[1].send_quietly(2, message));
+            assert!(half >= 16 && !meshes[1].is_crowded(2));
+            meshes[1].send_quietly(2, half);
+            assert!(meshes[1].is_crowded(2));
+        }
     }
 
     #[test]

@@ -69,7 +69,7 @@ impl Restored {
     ) -> Result<SnapshotFile, SnapshotError> {
         let file = folder.read(index)?;
         if self.retained.is_empty() {
-            huge_pages::allow_for(file.layout().footer.live_bytes);
+            huge_pages::allow_for(file.layout().footer.live_bytes, self.state.shards.len());
             let mut state = State::new(self.state.shards.len());
             let threads = std::thread::available_parallelism().map_or(1, usize::from);
             load(&file, &mut state.shards, threads)?;
@@ -280,7 +280,7 @@ impl Restored {
     /// Replays the WAL: this thread reads it and one thread per shard applies it.
     pub(super) fn replay(&mut self, recovery: &mut Recovery) -> Result<(), DiskError> {
         let behind = self.behind();
-        huge_pages::allow_for(recovery.progress().1);
+        huge_pages::allow_for(recovery.progress().1, self.state.shards.len());
         let mut progress = Progress::new();
         let Restored { state, problems, .. } = self;
         replay_on_shards(state, || -> Result<Option<RawBatch>, DiskError> {

@@ -119,8 +119,8 @@ impl SnapshotManager {
                 self.install(&install).await;
             }
             self.retain().await;
-            self.has_huge_pages =
-                self.has_huge_pages || huge_pages::allow_for(huge_pages::resident_bytes());
+            self.has_huge_pages = self.has_huge_pages
+                || huge_pages::allow_for(huge_pages::resident_bytes(), self.core.shared().cores());
             if self.is_due() {
                 match self.take().await {
                     Ok(()) => continue,
