@@ -21,6 +21,7 @@ use mainstay_resources::address_range::ServiceRanges;
 
 use self::drain::Drain;
 use crate::admission::Admission;
+use crate::admission::extension::Extensions;
 use crate::audit::Auditor;
 use crate::authn::{Authentication, Settings};
 use crate::authz::Authorization;
@@ -108,6 +109,7 @@ pub struct Kube {
     pub(crate) admission: Rc<Admission>,
     /// The change feeds that all watches share.
     pub(crate) feeds: Rc<Feeds>,
+    pub(crate) shared: SharedCaches,
     discovery: RefCell<Discovered>,
     pub kubelets: Kubelets,
     pub authentication: Authentication,
@@ -176,8 +178,8 @@ impl Kube {
         deployment: DeploymentOptions,
     ) -> Rc<Kube> {
         let schema = Schema::builtin();
-        let SharedCaches { forms, versions, feeds, indexes } =
-            SharedCaches::of(&options.bootstrapped);
+        let shared = SharedCaches::of(&options.bootstrapped);
+        let SharedCaches { forms, versions, feeds, indexes, .. } = shared.clone();
         let catalog = Catalog::with_options(schema, &api);
         let reader = Rc::new_cyclic(|own: &Weak<ObjectReader>| {
             let own = own.clone();
@@ -195,7 +197,10 @@ impl Kube {
         });
         let setup = Setup {
             options: options.choices,
-            authorizers: Authorizers::new(options.authorization.authorizers.clone()),
+            authorizers: Authorizers::new(options.authorization.authorizers.clone())
+                .sharing(shared.volume_secrets.clone()),
+            policy: shared.policy.share(),
+            extensions: Extensions::sharing(&shared.extensions),
             admission: options.admission.clone(),
             ..Setup::default()
         };
@@ -215,6 +220,7 @@ impl Kube {
             admission: generic_registry.admission.clone(),
             generic_registry,
             feeds,
+            shared,
             discovery,
             kubelets,
             fairness: Fairness::new(options.fairness.clone()),

@@ -1,8 +1,12 @@
-//! The caches that all cores of one server share.
+//! The caches and indexes that all cores of one server share.
 
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
+use crate::admission::extension::SharedExtensions;
+use crate::authz::node::volumes::VolumeSecrets;
+use crate::authz::rbac::Policy;
+use crate::controllers::crd::ParsedDefinitions;
 use crate::reader::form_cache::FormCache;
 use crate::reader::index::IndexTable;
 use crate::storage::cache::Versions;
@@ -14,6 +18,10 @@ pub(crate) struct SharedCaches {
     pub(crate) versions: Arc<Versions>,
     pub(crate) feeds: Arc<FeedTable>,
     pub(crate) indexes: Arc<IndexTable>,
+    pub(crate) definitions: Arc<ParsedDefinitions>,
+    pub(crate) policy: Arc<Policy>,
+    pub(crate) volume_secrets: Arc<VolumeSecrets>,
+    pub(crate) extensions: Arc<SharedExtensions>,
 }
 
 impl SharedCaches {

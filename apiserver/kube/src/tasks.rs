@@ -17,7 +17,8 @@ use crate::{
 
 impl Kube {
     /// Starts the tasks that run on every core. `first` is set on the core that also runs
-    /// [`start_background`](Self::start_background).
+    /// [`start_background`](Self::start_background), and keeps the roles and the admission configuration
+    /// current for all.
     pub fn start_informers(self: &Rc<Self>, first: bool) {
         self.feeds.start_partition(&self.reader, &self.shutdown);
         let reader = Rc::downgrade(&self.reader);
@@ -28,15 +29,14 @@ impl Kube {
         kube.reader
             .catalog
             .set_syncing(kube.reader.catalog.entry(crd::GROUP, "v1", crd::PLURAL).is_some());
-        spawn_local(
-            async move { controllers::crd::run(kube.client(), &kube.shutdown, first).await },
-        );
-        let kube = self.clone();
-        spawn_local(async move { kube.authorization.sync_policy(&kube.shutdown).await });
-        let kube = self.clone();
-        spawn_local(
-            async move { authz::node::volumes::run(&kube.authorization, &kube.shutdown).await },
-        );
+        spawn_local(async move {
+            let parsed = &kube.shared.definitions;
+            controllers::crd::run_sharing(kube.client(), parsed, &kube.shutdown, first).await;
+        });
+        self.admission.extensions.expect_sync(!first);
+        if first {
+            self.start_shared_informers();
+        }
         let kube = self.clone();
         spawn_local(async move {
             let settings = &kube.options.authorization;
@@ -47,14 +47,22 @@ impl Kube {
             let (own, egress) = (&kube.authentication, &kube.deployment.egress);
             authn::configuration::reload_with_egress(own, egress, &kube.shutdown, first).await;
         });
-        let kube = self.clone();
-        kube.admission.extensions.expect();
-        spawn_local(async move {
-            kube.admission.sync_extensions(&kube.shutdown).await;
-        });
         if self.options.fairness.settings.priorities {
             self.start_fairness(first);
         }
+    }
+
+    /// Starts the informers whose results all cores read. The first core learns of a commit before any
+    /// other can respond to its write.
+    fn start_shared_informers(self: &Rc<Self>) {
+        let kube = self.clone();
+        spawn_local(async move { kube.authorization.sync_policy(&kube.shutdown).await });
+        let kube = self.clone();
+        spawn_local(
+            async move { authz::node::volumes::run(&kube.authorization, &kube.shutdown).await },
+        );
+        let kube = self.clone();
+        spawn_local(async move { kube.admission.sync_extensions(&kube.shutdown).await });
     }
 
     /// Starts this core's flow control tasks.

@@ -44,7 +44,7 @@ pub struct Authorizers {
     pub(super) webhook_cache: Rc<RefCell<DecisionCache>>,
     /// Objects that a node may read, each with the pod that justifies it.
     pub(super) related: Rc<RefCell<ReviewCache<Related>>>,
-    pub(super) volume_secrets: Rc<VolumeSecrets>,
+    pub(super) volume_secrets: Arc<VolumeSecrets>,
 }
 
 impl Default for Authorizers {
@@ -59,8 +59,13 @@ impl Authorizers {
             authorizers: Rc::new(RefCell::new(authorizers.into())),
             webhook_cache: Rc::new(RefCell::new(DecisionCache::new(WEBHOOK_DECISIONS))),
             related: Rc::new(RefCell::new(ReviewCache::new(RELATED_OBJECTS))),
-            volume_secrets: Rc::default(),
+            volume_secrets: Arc::default(),
         }
+    }
+
+    /// Uses the index of volumes that all cores share.
+    pub(crate) fn sharing(self, volume_secrets: Arc<VolumeSecrets>) -> Authorizers {
+        Authorizers { volume_secrets, ..self }
     }
 
     /// Another handle of the same chain.

@@ -1,8 +1,9 @@
 //! Role-based access control.
 
-use std::cell::{OnceCell, RefCell, RefMut};
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use mainstay_gate::User;
 use mainstay_gate::names::SERVICE_ACCOUNT_PREFIX;
@@ -14,14 +15,24 @@ use mainstay_resources::selector_matches;
 use super::Attributes;
 use super::rule::Rule;
 
-/// One core's index of roles and bindings, kept current by an informer.
+/// The index of roles and bindings, which one informer keeps current for all cores.
 #[derive(Debug, Default)]
-pub struct Policy(Rc<RefCell<State>>);
+pub struct Policy(Arc<Shared>);
+
+#[derive(Debug, Default)]
+struct Shared {
+    generation: Generation,
+    state: RwLock<State>,
+}
+
+/// Incremented by every change. Most requests read nothing else, so it shares no cache line with the
+/// lock, which every reader writes.
+#[derive(Debug, Default)]
+#[repr(align(128))]
+struct Generation(AtomicU64);
 
 #[derive(Debug, Default)]
 struct State {
-    /// Incremented by every change.
-    generation: u64,
     /// The kinds that have been listed completely.
     synced: BTreeSet<String>,
     /// By [`key`].
@@ -29,7 +40,7 @@ struct State {
     /// The keys of the aggregated cluster roles.
     aggregated: BTreeSet<String>,
     /// By [`key`].
-    bindings: HashMap<String, Rc<Binding>>,
+    bindings: HashMap<String, Arc<Binding>>,
     /// By namespace; the empty key holds the cluster role bindings.
     grants: HashMap<String, Grants>,
 }
@@ -37,13 +48,13 @@ struct State {
 #[derive(Debug)]
 struct Role {
     /// The rules in the object.
-    rules: Rc<[Rule]>,
+    rules: Arc<[Rule]>,
     labels: Object,
     /// The selectors of its aggregation rule.
     aggregates: Vec<Object>,
     /// All rules of an aggregated role. Computed on first use, and reset when a cluster role
     /// changes.
-    effective: OnceCell<Rc<[Rule]>>,
+    effective: OnceLock<Arc<[Rule]>>,
 }
 
 /// The bindings of one namespace, by subject and then by name.
@@ -53,7 +64,7 @@ struct Grants {
     groups: HashMap<String, Bound>,
 }
 
-type Bound = BTreeMap<String, Rc<Binding>>;
+type Bound = BTreeMap<String, Arc<Binding>>;
 
 #[derive(Debug)]
 struct Binding {
@@ -81,7 +92,7 @@ struct Subject {
 pub struct Grant<'a> {
     pub rule: &'a Rule,
     /// All rules of the role.
-    rules: &'a Rc<[Rule]>,
+    rules: &'a Arc<[Rule]>,
     binding: &'a Binding,
     subject: &'a Subject,
 }
@@ -100,7 +111,7 @@ pub(super) struct Allowance {
     generation: u64,
     /// Empty at the cluster scope.
     namespace: String,
-    rules: Rc<[Rule]>,
+    rules: Arc<[Rule]>,
     pub(super) reason: String,
 }
 
@@ -115,10 +126,19 @@ impl Policy {
     }
 
     /// Every mutation goes through this, which invalidates all [`Allowance`]s.
-    fn change(&self) -> RefMut<'_, State> {
-        let mut state = self.0.borrow_mut();
-        state.generation += 1;
+    fn change(&self) -> RwLockWriteGuard<'_, State> {
+        let state = self.0.state.write().unwrap_or_else(PoisonError::into_inner);
+        // Under the lock, so that whoever reads the new generation then finds the new state.
+        self.0.generation.0.fetch_add(1, Ordering::Release);
         state
+    }
+
+    fn state(&self) -> RwLockReadGuard<'_, State> {
+        self.0.state.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn generation(&self) -> u64 {
+        self.0.generation.0.load(Ordering::Acquire)
     }
 
     /// Adds or replaces a role or binding.
@@ -137,7 +157,7 @@ impl Policy {
 
     /// Whether both kinds of roles and of bindings have been listed.
     pub(crate) fn is_synced(&self) -> bool {
-        self.0.borrow().synced.len() == super::sync::PLURALS.len()
+        self.state().synced.len() == super::sync::PLURALS.len()
     }
 
     /// Removes a role or binding.
@@ -162,14 +182,14 @@ impl Policy {
     }
 
     /// Visits each rule that applies to a user in a namespace (empty: cluster scope only), until
-    /// the visitor returns true. Returns an error for each bound role that does not exist.
+    /// the visitor, which must not use the policy, returns true. Returns an error for each bound role that does not exist.
     pub fn visit(
         &self,
         user: &User,
         namespace: &str,
         visitor: &mut dyn FnMut(Grant<'_>) -> bool,
     ) -> Vec<String> {
-        let state = self.0.borrow();
+        let state = self.state();
         let mut missing = Vec::new();
         let scopes = std::iter::once("").chain(Some(namespace).filter(|scope| !scope.is_empty()));
         for grants in scopes.filter_map(|scope| state.grants.get(scope)) {
@@ -203,7 +223,7 @@ impl Policy {
         user: &User,
         attributes: &Attributes<'_>,
     ) -> Result<Allowance, Vec<String>> {
-        let (generation, mut found) = (self.0.borrow().generation, None);
+        let (generation, mut found) = (self.generation(), None);
         let missing = self.visit(user, attributes.namespace, &mut |grant| {
             if grant.rule.allows(attributes) {
                 let (namespace, rules) = (grant.binding.namespace.clone(), grant.rules.clone());
@@ -216,7 +236,7 @@ impl Policy {
 
     /// Whether an allowance is still valid and covers another request of its user.
     pub(super) fn allows_by(&self, allowance: &Allowance, attributes: &Attributes<'_>) -> bool {
-        allowance.generation == self.0.borrow().generation
+        allowance.generation == self.generation()
             && (allowance.namespace.is_empty() || allowance.namespace == attributes.namespace)
             && allowance.rules.iter().any(|rule| rule.allows(attributes))
     }
@@ -234,14 +254,14 @@ impl Policy {
     /// The rules of a role; `None` if it does not exist.
     pub fn rules_of_role(&self, kind: &str, namespace: &str, name: &str) -> Option<Rc<[Rule]>> {
         let namespace = if kind == "ClusterRole" { "" } else { namespace };
-        self.0.borrow().rules_of_role(&key(kind, namespace, name)).cloned()
+        self.state().rules_of_role(&key(kind, namespace, name)).map(|rules| Rc::from(&**rules))
     }
 
     /// The rules that an aggregation rule with these selectors would collect.
     pub fn rules_selected(&self, selectors: &[Value]) -> Vec<Rule> {
         let selectors: Vec<Object> =
             selectors.iter().filter_map(|selector| selector.as_object().cloned()).collect();
-        self.0.borrow().with_selected(&[], &selectors, BTreeSet::new())
+        self.state().with_selected(&[], &selectors, BTreeSet::new())
     }
 }
 
@@ -252,7 +272,7 @@ impl Role {
             rules: Rule::read_all(object::list(object, "rules")).into(),
             labels: object::labels(object).cloned().unwrap_or_default(),
             aggregates: selectors.iter().filter_map(|one| one.as_object().cloned()).collect(),
-            effective: OnceCell::new(),
+            effective: OnceLock::new(),
         }
     }
 }
@@ -313,7 +333,7 @@ impl State {
         let role = |field: &str| object::text_at(object, &["roleRef", field]).to_owned();
         let (role_kind, role_name) = (role("kind"), role("name"));
         let role_namespace = if role_kind == "ClusterRole" { "" } else { namespace };
-        let binding = Rc::new(Binding {
+        let binding = Arc::new(Binding {
             kind,
             name: display,
             namespace: namespace.to_owned(),
@@ -350,7 +370,7 @@ impl State {
         }
     }
 
-    fn rules_of_role(&self, key: &str) -> Option<&Rc<[Rule]>> {
+    fn rules_of_role(&self, key: &str) -> Option<&Arc<[Rule]>> {
         let role = self.roles.get(key)?;
         if role.aggregates.is_empty() {
             return Some(&role.rules);
@@ -468,7 +488,24 @@ mod tests {
         policy.remove("RoleBinding", "n", "b");
         assert!(policy.allows(&user("alice"), &get_pods("n")).is_err());
         policy.retain("RoleBinding", &BTreeSet::new());
-        assert!(policy.0.borrow().grants.is_empty());
+        assert!(policy.state().grants.is_empty());
+    }
+
+    #[test]
+    fn no_allowance_outlives_a_removal_on_another_thread() {
+        let (alice, pods) = (user("alice"), get_pods("n"));
+        for _ in 0..200 {
+            let policy = policy();
+            let mut allowance = policy.allowance(&alice, &pods).expect("is allowed");
+            let other_core = policy.share();
+            let removing = std::thread::spawn(move || other_core.remove("RoleBinding", "n", "b"));
+            while let Ok(newer) = policy.allowance(&alice, &pods) {
+                allowance = newer;
+                std::thread::yield_now();
+            }
+            assert!(!policy.allows_by(&allowance, &pods));
+            removing.join().unwrap();
+        }
     }
 
     #[test]

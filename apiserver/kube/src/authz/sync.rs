@@ -1,4 +1,4 @@
-//! Keeps each core's RBAC policy current.
+//! Keeps the RBAC policy current.
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::object;

@@ -518,11 +518,16 @@ impl Catalog {
     pub fn set_definition(&self, definition: &Object) {
         let name = object::name(definition);
         let version = object::meta_text(definition, "resourceVersion");
+        self.set_rows(name, version, || crd::definition::rows(definition));
+    }
+
+    /// Like [`set_definition`](Self::set_definition), given the resources of that resourceVersion.
+    pub(crate) fn set_rows(&self, name: &str, version: &str, rows: impl FnOnce() -> Vec<Row>) {
         let is_known = |known: &Definition| known.version == version;
         if self.custom.borrow().definitions.get(name).is_some_and(is_known) {
             return;
         }
-        let rows = crd::definition::rows(definition).into_iter();
+        let rows = rows().into_iter();
         let entries: Vec<_> = rows.map(|row| Rc::new(Entry::of_custom(row))).collect();
         self.remove_definition(name);
         let mut custom = self.custom.borrow_mut();

@@ -40,7 +40,7 @@ pub struct ScalePaths {
 }
 
 /// One version of a custom resource.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Row {
     pub resource: Resource,
     pub custom: CustomType,

@@ -1,6 +1,6 @@
 //! The schema of one custom resource version, and the data derived from it.
 //!
-//! A large cluster has a thousand CRDs, and most are never used on most cores. A schema therefore
+//! A large cluster has a thousand CRDs, and most are never used. A schema therefore
 //! stays compressed, in a few kilobytes, until its first use.
 
 use std::io::Write;

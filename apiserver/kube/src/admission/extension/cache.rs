@@ -1,44 +1,92 @@
-//! One core's cache of the webhook and policy configuration.
+//! The webhook and policy configuration. One core reads and compiles it, and publishes it to all.
+//! Each core keeps a copy that shares the compiled expressions, and checks it with one load.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::fmt;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
 use crate::admission::policy::definition::{Bound, Policy, bind};
 
-/// All configuration objects of one kind.
-#[derive(Debug)]
-pub(super) struct ConfigCache<T> {
-    all: RefCell<Rc<[T]>>,
-    /// The informer has started but has not synced yet.
-    is_syncing: Cell<bool>,
+/// Makes a core's copy, which need not be `Send`.
+type MakeCopy<T> = Arc<dyn Fn() -> Vec<T> + Send + Sync>;
+
+/// The newest configuration of one kind, for all cores.
+pub(super) struct Published<T> {
+    /// The number of publications.
+    generation: AtomicU64,
+    newest: Mutex<Option<MakeCopy<T>>>,
 }
 
-impl<T> Default for ConfigCache<T> {
-    fn default() -> ConfigCache<T> {
-        ConfigCache { all: RefCell::new(Rc::from([])), is_syncing: Cell::new(false) }
+impl<T> Default for Published<T> {
+    fn default() -> Published<T> {
+        Published { generation: AtomicU64::new(0), newest: Mutex::new(None) }
     }
+}
+
+impl<T> fmt::Debug for Published<T> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Published").finish_non_exhaustive()
+    }
+}
+
+/// One core's copy of all configuration objects of one kind.
+#[derive(Debug)]
+pub(super) struct ConfigCache<T> {
+    published: Arc<Published<T>>,
+    /// The generation that `all` is at least as new as.
+    generation: Cell<u64>,
+    all: RefCell<Rc<[T]>>,
+    /// Until this generation is published, requests wait.
+    awaited: Cell<u64>,
 }
 
 impl<T> ConfigCache<T> {
-    pub(super) fn expect(&self) {
-        self.is_syncing.set(true);
+    pub(super) fn of(published: &Arc<Published<T>>) -> ConfigCache<T> {
+        let (published, all) = (published.clone(), RefCell::new(Rc::from([])));
+        ConfigCache { published, generation: Cell::new(0), all, awaited: Cell::new(0) }
     }
 
-    pub(super) fn set(&self, all: Vec<T>) {
-        *self.all.borrow_mut() = all.into();
-        self.is_syncing.set(false);
+    /// Makes requests wait for the next publication, or with `any_will_do` for the first.
+    pub(super) fn expect(&self, any_will_do: bool) {
+        let past = if any_will_do { 0 } else { self.published.generation.load(Ordering::Acquire) };
+        self.awaited.set(past + 1);
+    }
+
+    fn publish(&self, make_copy: MakeCopy<T>) {
+        *self.published.newest.lock().unwrap_or_else(PoisonError::into_inner) = Some(make_copy);
+        self.published.generation.fetch_add(1, Ordering::Release);
+    }
+
+    pub(super) fn set(&self, all: Vec<T>)
+    where
+        T: Clone + Send + Sync + 'static,
+    {
+        self.publish(Arc::new(move || all.clone()));
+    }
+
+    fn refresh(&self) {
+        let generation = self.published.generation.load(Ordering::Acquire);
+        if generation != self.generation.get() {
+            let newest =
+                self.published.newest.lock().unwrap_or_else(PoisonError::into_inner).clone();
+            *self.all.borrow_mut() = newest.expect("it is stored before it is counted")().into();
+            self.generation.set(generation);
+        }
     }
 
     pub(super) fn all(&self) -> Rc<[T]> {
+        self.refresh();
         self.all.borrow().clone()
     }
 
     pub(super) fn is_synced(&self) -> bool {
-        !self.is_syncing.get()
+        self.published.generation.load(Ordering::Acquire) >= self.awaited.get()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -47,15 +95,15 @@ impl<T> ConfigCache<T> {
 
     /// Whether the cache is synced and no entry satisfies the predicate.
     pub(super) fn has_none(&self, predicate: impl FnMut(&T) -> bool) -> bool {
-        !self.is_syncing.get() && !self.all.borrow().iter().any(predicate)
+        self.is_synced() && !self.all().iter().any(predicate)
     }
 }
 
 /// Compiled policies by name, each with its resource version.
-type Compiled = BTreeMap<String, (String, Rc<Policy>)>;
+type Compiled = BTreeMap<String, (String, Arc<Policy>)>;
 
-/// The policies of one kind, joined with their bindings.
-#[derive(Debug, Default)]
+/// The policies of one kind, joined with their bindings. Only the core that publishes has the two parts.
+#[derive(Debug)]
 pub(super) struct Policies {
     pub(super) bound: ConfigCache<Bound>,
     /// `None` before the initial sync.
@@ -64,6 +112,11 @@ pub(super) struct Policies {
 }
 
 impl Policies {
+    pub(super) fn of(published: &Arc<Published<Bound>>) -> Policies {
+        let (policies, bindings) = Default::default();
+        Policies { bound: ConfigCache::of(published), policies, bindings }
+    }
+
     /// Replaces all policies. Unchanged ones are not recompiled.
     pub(super) fn set_policies(&self, policies: &[Object]) {
         let mut before = self.policies.take().unwrap_or_default();
@@ -73,7 +126,7 @@ impl Policies {
             let version = object::meta_text(policy, "resourceVersion");
             let known = before.remove(&name).filter(|(own, _)| own == version);
             let compiled =
-                known.unwrap_or_else(|| (version.to_owned(), Rc::new(Policy::read(policy))));
+                known.unwrap_or_else(|| (version.to_owned(), Arc::new(Policy::read(policy))));
             all.insert(name, compiled);
         }
         *self.policies.borrow_mut() = Some(all);
@@ -92,7 +145,7 @@ impl Policies {
     pub(super) fn add_compiled(&self, object: &Object, policy: Policy) {
         let version = object::meta_text(object, "resourceVersion").to_owned();
         let mut policies = self.policies.borrow_mut();
-        policies.get_or_insert_default().insert(policy.name.clone(), (version, Rc::new(policy)));
+        policies.get_or_insert_default().insert(policy.name.clone(), (version, Arc::new(policy)));
     }
 
     pub(super) fn set_bindings(&self, bindings: &[Object]) {
@@ -102,11 +155,33 @@ impl Policies {
 
     fn join(&self) {
         if let (Some(policies), Some(bindings)) =
-            (&*self.policies.borrow(), &*self.bindings.borrow())
+            (&*self.policies.borrow(), self.bindings.borrow().clone())
         {
-            let policies: Vec<Rc<Policy>> =
-                policies.values().map(|(_, policy)| policy.clone()).collect();
-            self.bound.set(bind(&policies, bindings));
+            let policies: Vec<_> = policies.values().map(|(_, policy)| policy.clone()).collect();
+            self.bound.publish(Arc::new(move || {
+                let copies = policies.iter().map(|policy| Rc::new(Policy::clone(policy)));
+                bind(&copies.collect::<Vec<_>>(), &bindings)
+            }));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_core_waits_for_the_first_publication_and_then_has_the_newest() {
+        let published = Arc::default();
+        let [writer, early, late] = [(); 3].map(|()| ConfigCache::<u8>::of(&published));
+        early.expect(true);
+        assert!(!early.is_synced() && !early.is_empty());
+        writer.set(Vec::new());
+        late.expect(true);
+        assert!(early.is_empty() && late.is_empty());
+        for value in [1, 2] {
+            writer.set(vec![value]);
+            assert!([&writer, &early, &late].iter().all(|core| *core.all() == [value]));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Dynamic admission: webhooks and policies. Each core caches their configuration.
+//! Dynamic admission: webhooks and policies. All cores share their compiled configuration.
 
 pub mod activation;
 pub mod attributes;
@@ -13,16 +13,27 @@ pub mod reinvocation;
 pub mod sync;
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use mainstay_machinery::object::Object;
 
-use self::cache::{ConfigCache, Policies};
+use self::cache::{ConfigCache, Policies, Published};
+use super::policy::definition::Bound;
 use super::webhook::hook::Hook;
 
 pub const GROUP: &str = "admissionregistration.k8s.io";
 
+/// The webhooks and policies of all cores.
+#[derive(Default)]
+pub(crate) struct SharedExtensions {
+    mutating_policies: Arc<Published<Bound>>,
+    mutating_webhooks: Arc<Published<Hook>>,
+    validating_policies: Arc<Published<Bound>>,
+    validating_webhooks: Arc<Published<Hook>>,
+}
+
 /// One core's cache of all webhooks and policies.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Extensions {
     mutating_policies: Rc<Policies>,
     mutating_webhooks: Rc<ConfigCache<Hook>>,
@@ -30,7 +41,22 @@ pub struct Extensions {
     validating_webhooks: Rc<ConfigCache<Hook>>,
 }
 
+impl Default for Extensions {
+    fn default() -> Extensions {
+        Extensions::sharing(&SharedExtensions::default())
+    }
+}
+
 impl Extensions {
+    pub(crate) fn sharing(shared: &SharedExtensions) -> Extensions {
+        Extensions {
+            mutating_policies: Rc::new(Policies::of(&shared.mutating_policies)),
+            mutating_webhooks: Rc::new(ConfigCache::of(&shared.mutating_webhooks)),
+            validating_policies: Rc::new(Policies::of(&shared.validating_policies)),
+            validating_webhooks: Rc::new(ConfigCache::of(&shared.validating_webhooks)),
+        }
+    }
+
     /// Another handle of the same cache.
     pub(crate) fn share(&self) -> Extensions {
         Extensions {
@@ -43,10 +69,15 @@ impl Extensions {
 
     /// Makes requests wait for the initial sync.
     pub fn expect(&self) {
-        self.mutating_policies.bound.expect();
-        self.mutating_webhooks.expect();
-        self.validating_policies.bound.expect();
-        self.validating_webhooks.expect();
+        self.expect_sync(false);
+    }
+
+    /// Like [`expect`](Self::expect). If the sync `is_elsewhere`, on another core, it may be over already.
+    pub(crate) fn expect_sync(&self, is_elsewhere: bool) {
+        self.mutating_policies.bound.expect(is_elsewhere);
+        self.mutating_webhooks.expect(is_elsewhere);
+        self.validating_policies.bound.expect(is_elsewhere);
+        self.validating_webhooks.expect(is_elsewhere);
     }
 
     /// Whether the initial sync is over.

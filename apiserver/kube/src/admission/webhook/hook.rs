@@ -26,7 +26,7 @@ pub enum ReviewVersion {
 }
 
 /// A webhook.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Hook {
     pub configuration: String,
     pub name: String,

@@ -1,8 +1,8 @@
 //! An index from each secret to the claims whose persistent volumes need it on a node. One
 //! StorageClass gives thousands of volumes the same secret, so a lookup must not read the volumes.
 
-use std::cell::RefCell;
 use std::collections::HashMap;
+use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_machinery::object::{self, Object};
@@ -14,9 +14,9 @@ use crate::pod_references::{NamespacedName, claim_of_volume, node_secrets_of_vol
 /// Claim names by namespace, each with the number of volumes that are bound to it.
 type Claims = HashMap<String, HashMap<String, usize>>;
 
-/// One core's index. It holds only the bound volumes that have such secrets.
+/// The index of all cores. It holds only the bound volumes that have such secrets.
 #[derive(Default)]
-pub(crate) struct VolumeSecrets(RefCell<Index>);
+pub(crate) struct VolumeSecrets(RwLock<Index>);
 
 #[derive(Default)]
 struct Index {
@@ -26,9 +26,17 @@ struct Index {
 }
 
 impl VolumeSecrets {
+    fn read(&self) -> RwLockReadGuard<'_, Index> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn write(&self) -> RwLockWriteGuard<'_, Index> {
+        self.0.write().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// The namespaces of the claims that need a secret.
     pub(super) fn namespaces(&self, secret: &NamespacedName) -> Vec<String> {
-        self.0.borrow().claims.get(secret).into_iter().flat_map(HashMap::keys).cloned().collect()
+        self.read().claims.get(secret).into_iter().flat_map(HashMap::keys).cloned().collect()
     }
 
     pub(super) fn is_needed_by(
@@ -37,7 +45,7 @@ impl VolumeSecrets {
         namespace: &str,
         claim: &str,
     ) -> bool {
-        let index = self.0.borrow();
+        let index = self.read();
         let claims = index.claims.get(secret).and_then(|claims| claims.get(namespace));
         claims.is_some_and(|claims| claims.contains_key(claim))
     }
@@ -81,7 +89,7 @@ pub(crate) async fn run(authorization: &Authorization, shutdown: &Shutdown) {
     authorization
         .lister
         .inform(shutdown, "", &["persistentvolumes"], |_, event| {
-            let mut index = authorization.authorizers.volume_secrets.0.borrow_mut();
+            let mut index = authorization.authorizers.volume_secrets.write();
             match event {
                 Event::Found(volume) | Event::Set(volume) => index.put(volume),
                 Event::Removed(volume) => index.remove(object::name(volume)),
@@ -108,17 +116,17 @@ mod tests {
         let secrets = VolumeSecrets::default();
         let reference = json!({"namespace": "storage", "name": "s"});
         for name in ["a", "b"] {
-            secrets.0.borrow_mut().put(&into_object(json!({"metadata": {"name": name}, "spec": {
+            secrets.write().put(&into_object(json!({"metadata": {"name": name}, "spec": {
                 "claimRef": {"namespace": "n", "name": "c"},
                 "csi": {"nodeStageSecretRef": reference, "nodeExpandSecretRef": reference},
             }})));
         }
         let secret = ("storage".to_owned(), "s".to_owned());
-        secrets.0.borrow_mut().remove("a");
+        secrets.write().remove("a");
         assert_eq!(secrets.namespaces(&secret), ["n"]);
         assert!(secrets.is_needed_by(&secret, "n", "c"));
         assert!(!secrets.is_needed_by(&secret, "n", "d"));
-        secrets.0.borrow_mut().remove("b");
-        assert!(secrets.0.borrow().claims.is_empty());
+        secrets.write().remove("b");
+        assert!(secrets.read().claims.is_empty());
     }
 }

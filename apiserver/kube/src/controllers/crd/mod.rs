@@ -1,11 +1,14 @@
-//! Watches CRDs. Every core updates its catalog; one core also runs the CRD controller.
+//! Watches CRDs. Every core updates its catalog with resources that are built once; one core
+//! also runs the CRD controller.
 
 mod controller;
+mod parsed;
 mod writer;
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::pin::pin;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, OptionFuture, select};
@@ -13,9 +16,11 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 
 use self::controller::CrdController;
+use self::parsed::Parsed;
+pub(crate) use self::parsed::ParsedDefinitions;
 use crate::catalog::Entry;
 use crate::client::Client;
-use crate::crd::{GROUP, PLURAL};
+use crate::crd::{GROUP, PLURAL, definition};
 use crate::storage::informer::Event;
 use crate::storage::{Change, Stored};
 
@@ -27,14 +32,25 @@ const IDLE: Duration = Duration::from_secs(60);
 /// Watches CRDs until shutdown. `reconciles` is set on the one core that writes their status and
 /// finalizes them.
 pub async fn run(client: &dyn Client, shutdown: &Shutdown, reconciles: bool) {
-    select(pin!(inform(client, reconciles)), pin!(shutdown.requested())).await;
+    run_sharing(client, &ParsedDefinitions::default(), shutdown, reconciles).await;
 }
 
-async fn inform(client: &dyn Client, reconciles: bool) {
+/// Like [`run`], as one of several cores.
+pub(crate) async fn run_sharing(
+    client: &dyn Client,
+    parsed: &ParsedDefinitions,
+    shutdown: &Shutdown,
+    reconciles: bool,
+) {
+    select(pin!(inform(client, parsed, reconciles)), pin!(shutdown.requested())).await;
+}
+
+async fn inform(client: &dyn Client, parsed: &ParsedDefinitions, reconciles: bool) {
     let Some(entry) = client.catalog().entry(GROUP, "v1", PLURAL).cloned() else { return };
     let mut informer = client.lister().informer(&entry.directory(""));
     let controller = reconciles.then(|| CrdController::new(client, &entry));
-    let mut handler = Handler { client, entry, controller, unlisted: HashSet::new() };
+    let (served, unlisted) = Default::default();
+    let mut handler = Handler { client, entry, controller, parsed, served, unlisted };
     loop {
         // Name conflicts can only be decided on a complete list.
         let busy = match &mut handler.controller {
@@ -64,6 +80,9 @@ struct Handler<'a> {
     /// The catalog entry of CRDs.
     entry: Rc<Entry>,
     controller: Option<CrdController<'a>>,
+    parsed: &'a ParsedDefinitions,
+    /// The versions in this core's catalog, by name.
+    served: HashMap<String, Arc<Parsed>>,
     /// The known CRDs that the list in progress has not contained so far.
     unlisted: HashSet<String>,
 }
@@ -99,12 +118,19 @@ impl Handler<'_> {
 
     fn set(&mut self, stored: &Stored) {
         let name = name_of(&stored.key);
-        match self.client.lister().decode(&self.entry, stored) {
-            Ok(definition) => {
-                self.client.catalog().set_definition(&definition);
-                if let Some(controller) = &mut self.controller {
+        let (client, entry) = (self.client, self.entry.clone());
+        let decode = || client.lister().decode(&entry, stored).map_err(|error| error.to_string());
+        let (parsed, mut decoded) = (self.parsed.of(stored), None);
+        let rows = parsed.get_or_init(|| Ok(definition::rows(decoded.insert(decode()?))));
+        match rows {
+            Ok(rows) => {
+                client.catalog().set_rows(&name, &stored.revision.to_string(), || rows.clone());
+                if let Some(controller) = &mut self.controller
+                    && let Ok(definition) = decoded.map_or_else(decode, Ok)
+                {
                     controller.set(&name, definition);
                 }
+                self.served.insert(name, parsed.clone());
             }
             Err(error) => {
                 self.remove(&name);
@@ -115,6 +141,7 @@ impl Handler<'_> {
 
     fn remove(&mut self, name: &str) {
         self.client.catalog().remove_definition(name);
+        self.served.remove(name);
         if let Some(controller) = &mut self.controller {
             controller.remove(name);
         }

@@ -1,0 +1,63 @@
+//! The resources of each version of a CRD, built by the first core that needs them for all cores.
+//! They share their schemas, and so whatever is compiled from those later.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+
+use bytes::Bytes;
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::crd::Row;
+use crate::storage::Stored;
+
+/// The resources of one version of a CRD, or why it is unreadable.
+pub(super) type Parsed = OnceLock<Result<Vec<Row>, String>>;
+
+/// The key, revision and hash of a stored value. An external etcd that was restored from a backup
+/// reuses revisions.
+type Version = (Bytes, i64, u64);
+
+/// The versions that some core serves.
+#[derive(Default)]
+pub(crate) struct ParsedDefinitions(Mutex<HashMap<Version, Weak<Parsed>>>);
+
+impl ParsedDefinitions {
+    /// The place of a version, which lasts while a core holds it.
+    pub(super) fn of(&self, stored: &Stored) -> Arc<Parsed> {
+        let version =
+            (Bytes::copy_from_slice(&stored.key), stored.revision, xxh3_64(&stored.value));
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = all.get(&version).and_then(Weak::upgrade) {
+            return known;
+        }
+        if all.len() == all.capacity() {
+            all.retain(|_, parsed| parsed.strong_count() > 0);
+            let served = all.len();
+            all.reserve(served);
+        }
+        let parsed = Arc::default();
+        all.insert(version, Arc::downgrade(&parsed));
+        parsed
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_version_is_shared_while_it_is_held() {
+        let all = ParsedDefinitions::default();
+        let of = |key: &'static str, revision, value: &'static str| {
+            let (key, value) = (key.into(), value.into());
+            all.of(&Stored { key, value, revision, stale: false, first: false })
+        };
+        let held = of("a", 1, "x");
+        for other in [of("b", 1, "x"), of("a", 2, "x"), of("a", 1, "y")] {
+            assert!(!Arc::ptr_eq(&held, &other));
+        }
+        (2..1000).for_each(|revision| drop(of("a", revision, "x")));
+        assert!(Arc::ptr_eq(&held, &of("a", 1, "x")));
+        assert!(all.0.lock().unwrap().len() < 30);
+    }
+}
