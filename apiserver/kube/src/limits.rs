@@ -248,8 +248,26 @@ pub(crate) const FEED_BACKFILL_BYTES: usize = 32 << 20;
 /// After this long a backfill is abandoned, and its watches read the store themselves.
 pub(crate) const FEED_BACKFILL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Watches that a feed wakes before it yields, so that requests run between those of a large fan-out.
-pub(crate) const FEED_WAKE_UPS: usize = 128;
+/// Watches that are woken at once in a large fan-out: about 0.3 ms of work, and one system call to send.
+/// On a busy core the slices grow up to the second number.
+pub(crate) const FAN_OUT_SLICE: usize = 32;
+pub(crate) const FAN_OUT_SLICE_MAX: usize = 256;
+
+/// The rounds that other tasks get between two slices: enough to pass a write from its socket to the
+/// log, or back. No further one begins after the time below.
+pub(crate) const FAN_OUT_PAUSE_ROUNDS: usize = 4;
+pub(crate) const FAN_OUT_PAUSE_US: u64 = 500;
+
+/// Equal watches on one core that form a group. For fewer, its task would cost more than it saves.
+pub(crate) const GROUP_WATCHES_MIN: usize = 8;
+
+/// The longest that a feed waits for its groups once it is a quarter of its capacity ahead of them. A
+/// group that fell out of the feed would send all its watches to the store.
+pub(crate) const FEED_GROUP_WAIT_MS: u64 = 250;
+
+/// Events that are transcoded before the core yields, and that justify waking another core: a few
+/// hundred microseconds.
+pub(crate) const PREPARED_AT_ONCE: usize = 16;
 
 // Authentication, authorization, admission and audit
 

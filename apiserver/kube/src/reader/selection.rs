@@ -26,6 +26,7 @@ pub struct Selection {
 }
 
 /// The part of a [`Selection`] that any core can evaluate.
+#[derive(Debug)]
 pub(crate) struct Selector {
     labels: LabelSelector,
     fields: FieldSelector,

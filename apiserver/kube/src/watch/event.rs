@@ -34,6 +34,9 @@ pub(super) async fn convert_changes(
     Box::pin(reader.bring_to_version(entry, values)).await
 }
 
+/// How an event is encoded, for the shapes whose bytes watches can share.
+pub(super) type Format = (Encoding, Shape);
+
 /// One change of one object, in the version of one resource.
 #[derive(Debug)]
 pub(super) struct Event {
@@ -48,7 +51,7 @@ pub(super) struct Event {
 #[derive(Debug)]
 struct Written {
     kind: &'static str,
-    form: (Encoding, Shape),
+    form: Format,
     bytes: Bytes,
 }
 
@@ -107,7 +110,7 @@ impl Event {
     pub(super) fn written(
         &self,
         kind: &'static str,
-        form: (Encoding, Shape),
+        form: Format,
         write: impl FnOnce() -> Result<Bytes, ApiError>,
     ) -> Result<Bytes, ApiError> {
         let is_it = |one: &&Written| one.kind == kind && one.form == form;

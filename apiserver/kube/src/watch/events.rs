@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::{BufMut, Bytes};
-use mainstay_json::{Value, json};
+use mainstay_json::{Value, copy, json};
 use mainstay_machinery::codec::protobuf::{encode_watch_event, put_watch_frame};
 use mainstay_machinery::codec::{cbor, normalize};
 use mainstay_machinery::object::{Object, into_object};
@@ -11,7 +11,7 @@ use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::value;
 
-use super::event::Event;
+use super::event::{Event, Format};
 use crate::catalog::Entry;
 use crate::encoding::encode_value;
 use crate::metrics::watch_cache;
@@ -19,7 +19,7 @@ use crate::metrics::watch_cache::ENCODINGS;
 use crate::reader::ObjectReader;
 use crate::reader::form_cache::Version;
 use crate::reader::selectable::SelectableFields;
-use crate::reader::selection::Selection;
+use crate::reader::selection::Selector;
 use crate::response::forms::{Form, Forms, shape_code};
 use crate::response::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
@@ -34,7 +34,7 @@ const INITIAL_EVENTS_END: &str = "k8s.io/initial-events-end";
 pub(super) struct EventWriter<'a> {
     pub reader: &'a ObjectReader,
     pub entry: &'a Entry,
-    pub selection: &'a Selection,
+    pub selector: &'a Selector,
     pub representation: Representation,
     /// Only the first Table event carries column definitions.
     pub columns_sent: &'a mut bool,
@@ -46,7 +46,7 @@ impl EventWriter<'_> {
     /// The event for a change, if it matches this watch.
     pub(super) fn event(&mut self, event: &Event) -> Result<Option<Bytes>, ApiError> {
         let (reader, entry) = (self.reader, self.entry);
-        let Some((kind, object)) = event.classify(&self.selection.selector, entry, reader)? else {
+        let Some((kind, object)) = event.classify(self.selector, entry, reader)? else {
             return Ok(None);
         };
         let Representation { encoding, shape, .. } = self.representation;
@@ -192,6 +192,33 @@ impl EventWriter<'_> {
     }
 }
 
+/// The event for a change, if it matches a selector, as all watches in this format send it.
+pub(super) fn encode_shared(
+    event: &Event,
+    selector: &Selector,
+    (encoding, shape): Format,
+    entry: &Entry,
+    reader: &ObjectReader,
+) -> Result<Option<Bytes>, ApiError> {
+    let representation = Representation { encoding, shape, pretty: false };
+    // The other fields matter only to tables.
+    let (columns_sent, now_unix_seconds, include) = (&mut false, 0, IncludeObject::default());
+    EventWriter { reader, entry, selector, representation, columns_sent, now_unix_seconds, include }
+        .event(event)
+}
+
+/// One event stays the bytes that all watches share.
+pub(super) fn joined(mut events: Vec<Bytes>) -> Bytes {
+    if events.len() == 1 {
+        return events.swap_remove(0);
+    }
+    let mut out = Vec::with_capacity(events.iter().map(Bytes::len).sum());
+    for piece in events.iter().flat_map(|event| copy::pieces(event)) {
+        out.extend_from_slice(piece);
+    }
+    out.into()
+}
+
 /// Writes the ERROR event that ends a watch.
 pub(super) fn write_error(error: &ApiError, encoding: Encoding, out: &mut Vec<u8>) {
     write_event("ERROR", into_object(error.to_value()), encoding, out);
@@ -229,6 +256,7 @@ mod tests {
     use mainstay_machinery::request::negotiation::MetaVersion;
 
     use super::*;
+    use crate::reader::selection::Selection;
     use crate::registry::tests::World;
     use crate::storage::Change;
 
@@ -266,7 +294,7 @@ mod tests {
                 let mut writer = EventWriter {
                     reader,
                     entry: &target.entry,
-                    selection: &Selection::new(&target, &Default::default()).unwrap(),
+                    selector: &Selection::new(&target, &Default::default()).unwrap().selector,
                     representation: Representation { encoding, shape, pretty: false },
                     columns_sent: &mut false,
                     now_unix_seconds: 0,

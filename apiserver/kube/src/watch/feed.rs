@@ -4,18 +4,19 @@
 //! A watch has no queue, only a [`Subscription`] with the revision of its first unsent change. A
 //! watch that falls behind the feed continues with its own cursor (`stream`).
 //!
-//! One lock guards a feed. Objects are read for the index before it is taken, and events are
-//! encoded after it is released.
+//! One lock guards a feed. Objects are read for the index, and events are transcoded, before it is
+//! taken (`preparation`).
 
 use std::collections::VecDeque;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
 use mainstay_machinery::status::ApiError;
 use slab::Slab;
 
-use super::event::Event;
+use super::event::{Event, Format};
 use super::index::Index;
 use crate::catalog::Entry;
 use crate::limits::{
@@ -36,6 +37,26 @@ pub(super) struct SharedFeed {
     state: Mutex<State>,
     /// Held during a backfill.
     pub(super) backfilling: futures_util::lock::Mutex<()>,
+    /// The groups that are delivering changes.
+    busy_groups: AtomicUsize,
+}
+
+/// Counts a group as busy until it is dropped.
+pub(super) struct BusyGroup<'a>(&'a SharedFeed);
+
+impl Drop for BusyGroup<'_> {
+    fn drop(&mut self) {
+        self.0.busy_groups.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// What the watches of a feed need of a change.
+pub(super) struct Needs {
+    /// The fields that the index reads, and whether it reads labels.
+    pub(super) fields: Vec<String>,
+    pub(super) labels: bool,
+    /// Some watch does not send the stored JSON.
+    pub(super) transcodes: bool,
 }
 
 #[derive(Default)]
@@ -54,6 +75,8 @@ struct State {
     /// The feed has ended.
     is_over: bool,
     subscribers: Slab<Subscriber>,
+    /// How many of them have a `transcoding`.
+    transcodings: usize,
     index: Index,
 }
 
@@ -78,6 +101,8 @@ pub(super) struct Filter {
 
 struct Subscriber {
     filter: Filter,
+    /// Its format, if that is shared and is not plain JSON.
+    transcoding: Option<Format>,
     /// Its position in its index bucket.
     at: usize,
     /// The first revision that may have unsent changes.
@@ -111,7 +136,8 @@ impl Feed {
 
     /// Appends the changes of whole revisions and wakes the matching watches.
     pub fn add(&self, changes: impl Iterator<Item = Change>, reader: &ObjectReader) {
-        self.shared.append(changes, &self.entry, reader).into_iter().for_each(Waker::wake);
+        let events: Vec<Arc<Event>> = changes.map(Event::new).map(Arc::new).collect();
+        self.shared.append(&events, &self.entry, reader).into_iter().for_each(Waker::wake);
     }
 
     /// Subscribes a watch that has everything up to `after`. Returns `None` if later changes have
@@ -122,13 +148,25 @@ impl Feed {
         after: i64,
         _reader: &ObjectReader,
     ) -> Option<Subscription> {
+        self.subscribe(interest, after, None)
+    }
+
+    /// Like [`join`](Self::join). The feed prepares the watch's events in this format.
+    pub(super) fn subscribe(
+        &self,
+        interest: Interest,
+        after: i64,
+        format: Option<Format>,
+    ) -> Option<Subscription> {
+        let transcoding = format.filter(|format| *format != Format::default());
         let state = &mut *self.shared.lock();
         if state.is_over || after < state.evicted_revision {
             return None;
         }
         let (filter, slot) = (Filter::new(interest, after), state.subscribers.vacant_key());
         let (at, waiting) = (state.index.insert(slot, &filter), state.revision_after(after));
-        state.subscribers.insert(Subscriber { filter, at, waiting, waker: None });
+        state.transcodings += usize::from(transcoding.is_some());
+        state.subscribers.insert(Subscriber { filter, transcoding, at, waiting, waker: None });
         Some(Subscription { feed: self.shared.clone(), slot })
     }
 }
@@ -136,25 +174,57 @@ impl Feed {
 impl SharedFeed {
     pub(super) fn new(revision: i64) -> SharedFeed {
         let state = Mutex::new(State { evicted_revision: revision, revision, ..State::default() });
-        SharedFeed { state, backfilling: Default::default() }
+        SharedFeed { state, backfilling: Default::default(), busy_groups: AtomicUsize::new(0) }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(super) fn group_is_busy(&self) -> BusyGroup<'_> {
+        self.busy_groups.fetch_add(1, Ordering::Relaxed);
+        BusyGroup(self)
+    }
+
+    pub(super) fn has_busy_groups(&self) -> bool {
+        self.busy_groups.load(Ordering::Relaxed) > 0
+    }
+
+    pub(super) fn needs(&self) -> Needs {
+        let state = self.lock();
+        let (fields, labels) = state.index.reads();
+        Needs { fields, labels, transcodes: state.transcodings > 0 }
+    }
+
+    /// The formats that a change has to be transcoded to, each with a selector that matches it.
+    pub(super) fn transcodings(
+        &self,
+        event: &Event,
+        entry: &Entry,
+        reader: &ObjectReader,
+    ) -> Vec<(Arc<Selector>, Format)> {
+        let (state, mut wanted) = (self.lock(), Vec::new());
+        for slot in state.index.concerned(event, entry, reader) {
+            let Subscriber { filter, transcoding, .. } = &state.subscribers[slot];
+            if let Some(format) = *transcoding
+                && wanted.iter().all(|(_, known)| *known != format)
+                && filter.wants(event, entry, reader)
+            {
+                wanted.push((filter.selector.clone(), format));
+            }
+        }
+        wanted
+    }
+
     /// Appends the changes of whole revisions. Returns the wakers of the matching watches.
     pub(super) fn append(
         &self,
-        changes: impl Iterator<Item = Change>,
+        events: &[Arc<Event>],
         entry: &Entry,
         reader: &ObjectReader,
     ) -> Vec<Waker> {
-        let (fields, labels) = self.lock().index.reads();
-        let events: Vec<Arc<Event>> = changes.map(Event::new).map(Arc::new).collect();
         let mut woken = Vec::new();
         for of_revision in events.chunk_by(|one, next| one.revision == next.revision) {
-            of_revision.iter().for_each(|event| event.read(&fields, labels, entry, reader));
             let state = &mut *self.lock();
             for event in of_revision {
                 for slot in state.index.concerned(event, entry, reader) {
@@ -320,6 +390,17 @@ pub struct Subscription {
 }
 
 impl Subscription {
+    pub(super) fn feed(&self) -> &Arc<SharedFeed> {
+        &self.feed
+    }
+
+    /// The feed's revision, if the watch has everything up to it and nothing beyond.
+    pub(super) fn caught_up_revision(&self) -> Option<i64> {
+        let state = self.feed.lock();
+        let Subscriber { filter, waiting, .. } = &state.subscribers[self.slot];
+        (waiting.is_none() && filter.after <= state.revision).then_some(state.revision)
+    }
+
     /// Ready when changes are pending or the feed has ended.
     pub(super) fn poll_ready(&self, context: &mut Context<'_>) -> Poll<()> {
         let state = &mut *self.feed.lock();
@@ -399,6 +480,7 @@ impl Drop for Subscription {
     fn drop(&mut self) {
         let state = &mut *self.feed.lock();
         let subscriber = state.subscribers.remove(self.slot);
+        state.transcodings -= usize::from(subscriber.transcoding.is_some());
         // The position is stored, because searching would be quadratic when many watches end at
         // once.
         if let Some(moved) = state.index.remove(subscriber.at, &subscriber.filter) {

@@ -3,17 +3,22 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use mainstay_json::json;
+use mainstay_machinery::request::negotiation::{Encoding, Shape};
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::request::query::Query;
 use proptest::prelude::*;
 
 use super::event::Event;
 use super::feed::{Feed, Filter, Interest, Step, Subscription};
+use super::group::{Delivery, FanOut, Membership};
 use super::index::Index;
-use crate::limits::FEED_CHANGES;
+use super::preparation::Preparation;
+use crate::limits::{FEED_CHANGES, LIST_CHUNK_BYTES};
 use crate::reader::selection::Selection;
 use crate::registry::tests::World;
 use crate::storage::Change;
@@ -194,6 +199,169 @@ proptest! {
     }
 }
 
+/// A watch that joins a group whenever it can, and records revisions.
+struct Joiner {
+    watch: Watch,
+    membership: Option<Membership>,
+    /// No event may follow at or below this revision.
+    bookmark: i64,
+    wake_ups: Arc<WakeUps>,
+    /// The number of its wake-ups when it began to wait.
+    waits_since: Option<usize>,
+}
+
+#[derive(Default)]
+struct WakeUps(std::sync::atomic::AtomicUsize);
+
+impl std::task::Wake for WakeUps {
+    fn wake(self: Arc<Self>) {
+        self.0.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+    }
+}
+
+/// A group whose task is run step by step.
+struct SteppedGroup {
+    fan_out: Rc<FanOut>,
+    /// The next slot, while the members are being woken.
+    waking: Option<usize>,
+}
+
+impl SteppedGroup {
+    fn step(&mut self, world: &World, interest: &Interest, most: usize) {
+        if let Some(next) = &mut self.waking {
+            self.waking = (self.fan_out.wake(next, most) == most).then_some(*next);
+        } else if self.fan_out.advance(|event| {
+            // Three events fill a batch.
+            let line = |(revision, text)| {
+                format!("{revision} {text}\n{}", " ".repeat(LIST_CHUNK_BYTES / 3))
+            };
+            Ok(observe(world, interest, event).map(line).map(Bytes::from))
+        }) {
+            self.waking = Some(0);
+        }
+    }
+}
+
+impl Joiner {
+    fn go_on(&mut self, world: &World, feed: &Rc<Feed>, history: &[Change], group: &SteppedGroup) {
+        let known = self.watch.observed.borrow().len();
+        let wake_ups = self.wake_ups.0.load(std::sync::atomic::Ordering::Relaxed);
+        let was_asleep = self.waits_since.take() == Some(wake_ups);
+        match &self.membership {
+            None => {
+                self.watch.go_on(world, feed, history, 2);
+                let after =
+                    self.watch.subscription.as_ref().and_then(Subscription::caught_up_revision);
+                self.membership = after.and_then(|after| group.fan_out.admit(after));
+            }
+            Some(membership) => {
+                let waker = Waker::from(self.wake_ups.clone());
+                let polled = membership.poll_next(&mut Context::from_waker(&waker));
+                assert!(polled.is_pending() || !was_asleep || group.waking.is_some(), "not woken");
+                match polled {
+                    Poll::Pending => self.waits_since = Some(wake_ups),
+                    Poll::Ready(Delivery::Events { bytes, .. }) => {
+                        let lines = str::from_utf8(&bytes).unwrap().lines();
+                        let events = lines.filter_map(|line| line.trim_start().split_once(' '));
+                        let read = |(revision, text): (&str, &str)| {
+                            (revision.parse().unwrap(), text.into())
+                        };
+                        self.watch.observed.borrow_mut().extend(events.map(read));
+                    }
+                    Poll::Ready(Delivery::Left { from_revision }) => {
+                        let interest = self.watch.interest.clone();
+                        self.watch.subscription = feed.subscribe(interest, from_revision - 1, None);
+                        (self.membership, self.watch.from_revision) = (None, from_revision);
+                    }
+                }
+            }
+        }
+        let observed = self.watch.observed.borrow();
+        assert!(observed[known..].iter().all(|(revision, _)| *revision > self.bookmark));
+        let synced = self.membership.as_ref().and_then(Membership::synced_revision);
+        self.bookmark = self.bookmark.max(synced.unwrap_or(0));
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(200))]
+
+    #[test]
+    fn members_of_a_group_get_what_each_would_get_alone(
+        query in prop::sample::select(vec![QUERIES[0], QUERIES[2], QUERIES[3]]),
+        moves in prop::collection::vec((0..40_u8, (0..2_u8, 0..2_u8, 0..2_u8, 0..2_u8), 0..4_usize), 1..200),
+    ) {
+        let world = World::new();
+        let feed = Rc::new(Feed::new(world.target("", "pods", "").entry, 0));
+        let interest = Watch::new(&world, query, "").interest;
+        let start = |after| {
+            let subscription = feed.subscribe(interest.clone(), after, None).unwrap();
+            SteppedGroup { fan_out: FanOut::new(subscription, after), waking: None }
+        };
+        let mut group = start(0);
+        let mut joiners = [(); 4].map(|()| {
+            let (watch, wake_ups) = (Watch::new(&world, query, ""), Arc::default());
+            Joiner { watch, membership: None, bookmark: 0, wake_ups, waits_since: None }
+        });
+        let (mut pods, mut history) = (std::collections::BTreeMap::new(), Vec::new());
+        let mut revision = 0;
+        // The moves at the end let everybody catch up.
+        let rest = (0..1500).map(|turn| (if turn % 5 == 0 { 10 } else { 39 }, (0, 0, 0, 0), turn % 4));
+        for (step, pod, number) in moves.into_iter().chain(rest) {
+            match step {
+                0..9 => {
+                    // Some revisions have two changes, and others belong to other resources.
+                    revision += 1;
+                    let changed = [pod, (pod.0, 2, pod.3, pod.2)].into_iter().take(number % 3);
+                    let changes: Vec<Change> = changed
+                        .map(|pod| change(revision, pod, pods.insert((pod.0, pod.1), pod), Some(pod)))
+                        .collect();
+                    history.extend(changes.iter().cloned());
+                    feed.add(changes.into_iter(), &world.0.reader);
+                    feed.shared.reached(revision);
+                }
+                9 => feed.shared.clear_recent(),
+                10..22 if group.fan_out.has_ended() && group.waking.is_none() => group = start(revision),
+                10..22 => group.step(&world, &interest, 1 + number),
+                _ => joiners[number].go_on(&world, &feed, &history, &group),
+            }
+        }
+        let all = history.iter().map(|change| Event::new(change.clone()));
+        let expected: Vec<_> = all.filter_map(|event| observe(&world, &interest, &event)).collect();
+        for joiner in &joiners {
+            prop_assert_eq!(&*joiner.watch.observed.borrow(), &expected);
+        }
+    }
+}
+
+#[test]
+fn cores_share_the_transcoding_of_the_events_that_a_watch_will_send() {
+    let world = World::new();
+    let (entry, reader) = (world.target("", "pods", "").entry, &*world.0.reader);
+    let feed = Feed::new(entry.clone(), 0);
+    let protobuf = (Encoding::Protobuf, Shape::Object);
+    let of_node = Watch::new(&world, QUERIES[1], "").interest;
+    let _json = feed.subscribe(Watch::new(&world, "", "").interest, 0, Some(Default::default()));
+    let pod = |revision: i64| (0, revision as u8, (revision % 2) as u8, 0);
+    let event =
+        |revision| Arc::new(Event::new(change(revision, pod(revision), None, Some(pod(revision)))));
+    let prepare = || Preparation::new(&feed.shared, (1..=100).map(event).collect());
+    assert_eq!(prepare().helpers_wanted(), 0);
+
+    let _kubelet = feed.subscribe(of_node, 0, Some(protobuf));
+    let preparation = prepare();
+    assert_eq!(preparation.helpers_wanted(), 5);
+    // One core does a part and stalls. The other does not wait for it.
+    let mut stalled = std::pin::pin!(preparation.work(&entry, reader));
+    assert!(stalled.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+    let mut other = std::pin::pin!(preparation.work(&entry, reader));
+    while other.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending() {}
+    for event in &preparation.events {
+        let cached = event.written("ADDED", protobuf, || Ok(Bytes::new())).unwrap();
+        assert_eq!(cached.is_empty(), event.revision % 2 == 1, "{}", event.revision);
+    }
+}
+
 #[test]
 fn dropping_a_subscription_leaves_the_others_intact() {
     let world = World::new();
@@ -231,7 +399,7 @@ fn change_wakes_only_matching_watches() {
     };
     let is_ready = |subscription: &Subscription| {
         let waker = futures_util::task::noop_waker();
-        subscription.poll_ready(&mut std::task::Context::from_waker(&waker)).is_ready()
+        subscription.poll_ready(&mut Context::from_waker(&waker)).is_ready()
     };
     let subscriptions = [join(QUERIES[1], ""), join("", "n1"), join("", ""), join(QUERIES[3], "")];
     let moved = change(1, (0, 0, 1, 0), Some((0, 0, 0, 0)), Some((0, 0, 1, 0)));

@@ -4,18 +4,20 @@
 
 use std::cell::Cell;
 use std::collections::HashMap;
+use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
 use futures_channel::mpsc;
-use futures_util::StreamExt as _;
-use futures_util::future::select;
+use futures_util::future::{join, select};
+use futures_util::{FutureExt as _, StreamExt as _};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
 
 use super::feed::{Feed, SharedFeed};
 use super::filler::Filler;
+use super::preparation::{Help, Preparation};
 use crate::catalog::Entry;
 use crate::reader::ObjectReader;
 
@@ -27,8 +29,43 @@ pub(crate) struct FeedTable(Mutex<Table>);
 struct Table {
     /// By resource and version, each with its partition.
     feeds: HashMap<String, (Weak<SharedFeed>, Option<usize>)>,
-    /// Passes a new feed's filler to the core of each partition. It holds at most one per watch.
-    partitions: Vec<mpsc::UnboundedSender<Filler>>,
+    partitions: Vec<Partition>,
+    /// The partition that was last asked for help.
+    last_helper: usize,
+}
+
+/// Passes work to one core.
+struct Partition {
+    /// The fillers of new feeds: at most one per watch.
+    fillers: mpsc::UnboundedSender<Filler>,
+    help: mpsc::Sender<Help>,
+}
+
+impl FeedTable {
+    fn lock(&self) -> MutexGuard<'_, Table> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Asks the other partitions in turn. One that has not got to its last request is passed over.
+    pub(super) fn ask_for_help(&self, preparation: &Arc<Preparation>, entry: &Entry, own: usize) {
+        let mut wanted = preparation.helpers_wanted();
+        if wanted == 0 {
+            return;
+        }
+        let table = &mut *self.lock();
+        for _ in 0..table.partitions.len() {
+            table.last_helper = (table.last_helper + 1) % table.partitions.len();
+            if table.last_helper != own {
+                let help =
+                    Help { preparation: Arc::downgrade(preparation), entry: entry.detached() };
+                let asked = table.partitions[table.last_helper].help.try_send(help);
+                wanted -= usize::from(asked.is_ok());
+            }
+            if wanted == 0 {
+                return;
+            }
+        }
+    }
 }
 
 fn name_of(entry: &Entry) -> String {
@@ -70,7 +107,7 @@ impl Feeds {
     }
 
     fn lock(&self) -> MutexGuard<'_, Table> {
-        self.table.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.table.lock()
     }
 
     pub(super) fn can_backfill(&self) -> bool {
@@ -82,12 +119,13 @@ impl Feeds {
         self.lock().partition_sizes()
     }
 
-    /// Makes this core fill its share of the feeds.
+    /// Makes this core fill its share of the feeds, and help with the others.
     pub(crate) fn start_partition(&self, reader: &Rc<ObjectReader>, shutdown: &Shutdown) {
         let (sender, mut fillers) = mpsc::unbounded::<Filler>();
+        let (help, mut requests) = mpsc::channel::<Help>(0);
         let mut table = self.lock();
         self.partition.set(Some(table.partitions.len()));
-        table.partitions.push(sender);
+        table.partitions.push(Partition { fillers: sender, help });
         drop(table);
         let (reader, shutdown) = (reader.clone(), shutdown.clone());
         spawn_local(async move {
@@ -96,7 +134,13 @@ impl Feeds {
                     filler.spawn(&reader, &shutdown);
                 }
             };
-            select(pin!(serving), pin!(shutdown.requested())).await;
+            let helping = async {
+                while let Some(help) = requests.next().await {
+                    // A panic recurs in the watches of the change, and must not end this task.
+                    let _done = AssertUnwindSafe(help.give(&reader)).catch_unwind().await;
+                }
+            };
+            select(pin!(join(serving, helping)), pin!(shutdown.requested())).await;
         });
     }
 
@@ -122,9 +166,11 @@ impl Feeds {
         // Among equals this core is best, since it has a watch to wake anyway.
         let partition = (0..sizes.len()).min_by_key(|one| (sizes[*one], Some(*one) != own));
         table.feeds.insert(name_of(entry), (Arc::downgrade(&shared), partition));
-        let filler = Filler::new(shared.clone(), entry.detached(), revision);
+        let place = partition.map(|partition| (Arc::downgrade(&self.table), partition));
+        let filler = Filler::new(shared.clone(), entry.detached(), revision, place);
         let unassigned = match partition {
             Some(partition) => table.partitions[partition]
+                .fillers
                 .unbounded_send(filler)
                 .err()
                 .map(mpsc::TrySendError::into_inner),

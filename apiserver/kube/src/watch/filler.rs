@@ -2,23 +2,28 @@
 
 use std::pin::pin;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::Waker;
+use std::time::Duration;
 
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{spawn_local, timer, yield_now};
+use mainstay_engine::runtime::{spawn_local, timer};
 
-use super::event::convert_changes;
+use super::event::{Event, convert_changes};
 use super::feed::SharedFeed;
+use super::feeds::FeedTable;
+use super::pacing;
+use super::preparation::Preparation;
 use crate::catalog::Entry;
 use crate::limits::{
-    FEED_BACKFILL_WINDOW_MS, FEED_IDLE_INTERVAL, FEED_LINGER_MS, FEED_SLICE, FEED_WAKE_UPS,
+    FEED_BACKFILL_WINDOW_MS, FEED_BYTES, FEED_CHANGES, FEED_GROUP_WAIT_MS, FEED_IDLE_INTERVAL,
+    FEED_LINGER_MS, FEED_SLICE,
 };
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::{CHANGES, WAKE_UPS};
 use crate::reader::ObjectReader;
-use crate::storage::{Change, Changes};
+use crate::storage::Changes;
 
 /// Ends its feed when it is dropped, also by a panic. The feed's watches fall back to their own cursors,
 /// and get any error there.
@@ -27,6 +32,15 @@ pub(super) struct Filler {
     entry: Entry,
     /// It reads the changes after this revision.
     revision: i64,
+    /// The feeds of all cores, and its partition.
+    place: Option<(Weak<FeedTable>, usize)>,
+}
+
+/// What a feed has taken since its groups were last seen idle.
+#[derive(Default)]
+struct Lead {
+    changes: usize,
+    bytes: usize,
 }
 
 impl Drop for Filler {
@@ -36,8 +50,13 @@ impl Drop for Filler {
 }
 
 impl Filler {
-    pub(super) fn new(feed: Arc<SharedFeed>, entry: Entry, revision: i64) -> Filler {
-        Filler { feed, entry, revision }
+    pub(super) fn new(
+        feed: Arc<SharedFeed>,
+        entry: Entry,
+        revision: i64,
+        place: Option<(Weak<FeedTable>, usize)>,
+    ) -> Filler {
+        Filler { feed, entry, revision, place }
     }
 
     pub(super) fn spawn(self, reader: &Rc<ObjectReader>, shutdown: &Shutdown) {
@@ -48,12 +67,13 @@ impl Filler {
     }
 
     async fn run(&self, reader: &ObjectReader) {
-        let Filler { feed, entry, revision } = self;
+        let Filler { feed, entry, revision, .. } = self;
         let directory = entry.directory("");
         let watched = reader.storage.watch(directory.as_bytes(), false, revision + 1).await;
         let Ok(mut changes) = watched else { return };
         let mut used_ms = timer::monotonic_ms();
         let mut backfill_until_ms = Some(used_ms + FEED_BACKFILL_WINDOW_MS);
+        let mut lead = Lead::default();
         loop {
             let happened = timer::timeout(FEED_IDLE_INTERVAL, changes.next()).await;
             let now_ms = timer::monotonic_ms();
@@ -72,7 +92,7 @@ impl Filler {
                     if convert_changes(reader, entry, &mut batch.changes, true).await.is_err() {
                         return;
                     }
-                    take(feed, entry, reader, batch).await;
+                    self.take(reader, batch, &mut lead).await;
                 }
                 Some(Err(_)) => return,
                 None => {
@@ -84,29 +104,54 @@ impl Filler {
             }
         }
     }
+
+    /// Adds changes in slices, so that watches run before the feed evicts them.
+    async fn take(&self, reader: &ObjectReader, batch: Changes, lead: &mut Lead) {
+        let Filler { feed, entry, place, .. } = self;
+        watch_cache::count(&CHANGES, entry, batch.changes.len());
+        let mut changes = batch.changes.into_iter().peekable();
+        while changes.peek().is_some() {
+            let mut slice: Vec<Arc<Event>> = Vec::new();
+            while let Some(change) = changes.next_if(|next| {
+                slice.len() < FEED_SLICE
+                    || slice.last().is_some_and(|last| last.revision == next.revision)
+            }) {
+                slice.push(Arc::new(Event::new(change)));
+            }
+            let preparation = Arc::new(Preparation::new(feed, slice));
+            if let Some((table, partition)) = place
+                && let Some(table) = table.upgrade()
+            {
+                table.ask_for_help(&preparation, entry, *partition);
+            }
+            preparation.work(entry, reader).await;
+            lead.add(&preparation.events, feed).await;
+            let mut woken = feed.append(&preparation.events, entry, reader).into_iter();
+            watch_cache::count(&WAKE_UPS, entry, woken.len());
+            pacing::in_slices(|slice| {
+                woken.by_ref().take(slice).for_each(Waker::wake);
+                woken.len() > 0
+            })
+            .await;
+        }
+        feed.reached(batch.revision);
+    }
 }
 
-/// Adds changes in slices, so that watches run before the feed evicts them.
-async fn take(feed: &SharedFeed, entry: &Entry, reader: &ObjectReader, batch: Changes) {
-    watch_cache::count(&CHANGES, entry, batch.changes.len());
-    let mut changes = batch.changes.into_iter().peekable();
-    while changes.peek().is_some() {
-        let mut slice: Vec<Change> = Vec::new();
-        while let Some(change) = changes.next_if(|next| {
-            slice.len() < FEED_SLICE
-                || slice.last().is_some_and(|last| last.revision == next.revision)
-        }) {
-            slice.push(change);
-        }
-        let mut woken = feed.append(slice.into_iter(), entry, reader).into_iter();
-        watch_cache::count(&WAKE_UPS, entry, woken.len());
-        loop {
-            woken.by_ref().take(FEED_WAKE_UPS).for_each(Waker::wake);
-            yield_now().await;
-            if woken.len() == 0 {
-                break;
+impl Lead {
+    /// Counts events that the feed is about to take, after waiting for groups that are far behind.
+    async fn add(&mut self, events: &[Arc<Event>], feed: &SharedFeed) {
+        let is_far = self.changes >= FEED_CHANGES / 4 || self.bytes >= FEED_BYTES / 4;
+        if is_far {
+            let until_ms = timer::monotonic_ms() + FEED_GROUP_WAIT_MS;
+            while feed.has_busy_groups() && timer::monotonic_ms() < until_ms {
+                timer::sleep(Duration::from_millis(1)).await;
             }
         }
+        if is_far || !feed.has_busy_groups() {
+            *self = Lead::default();
+        }
+        self.changes += events.len();
+        self.bytes += events.iter().map(|event| event.size()).sum::<usize>();
     }
-    feed.reached(batch.revision);
 }

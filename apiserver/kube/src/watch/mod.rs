@@ -1,7 +1,8 @@
 //! Watches: a resource's changes as a stream of events. `stream` drives one watch, `events` encodes
 //! its events and `bookmarks` schedules its bookmarks. A `feed` shares each `event` among a
-//! resource's watches on all cores, `feeds` assigns each feed to a core, `filler` fills it there, and
-//! `backfill` extends it into the past.
+//! resource's watches on all cores, `feeds` assigns each feed to a core, `filler` fills it there after
+//! `preparation`, and `backfill` extends it into the past. Equal watches of a core form a `group`, and
+//! `pacing` lets requests pass while many are woken.
 
 mod backfill;
 mod bookmarks;
@@ -13,7 +14,10 @@ mod feed;
 mod feed_tests;
 mod feeds;
 mod filler;
+mod group;
 mod index;
+mod pacing;
+mod preparation;
 mod stream;
 
 pub use feed::{Feed, Interest};

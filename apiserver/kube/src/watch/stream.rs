@@ -13,18 +13,18 @@ use futures_util::stream::Stream;
 use futures_util::{FutureExt as _, stream};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{timer, yield_now};
-use mainstay_json::copy;
 use mainstay_machinery::clock::Now;
-use mainstay_machinery::request::negotiation::Representation;
+use mainstay_machinery::request::negotiation::{Representation, Shape};
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxError;
 
 use super::bookmarks::Bookmarks;
-use super::event::{Event, convert_changes};
-use super::events::{EventWriter, write_error};
+use super::event::{Event, Format, convert_changes};
+use super::events::{EventWriter, joined, write_error};
 use super::feed::{Feed, Interest, Step, Subscription};
 use super::feeds::Feeds;
+use super::group::{Delivery, Group, Membership};
 use super::{backfill, definition};
 use crate::catalog::Target;
 use crate::fairness::Held;
@@ -60,6 +60,8 @@ struct Watch {
     /// The state that the watch starts from, while it is being sent.
     initial: Option<Box<Initial>>,
     source: Source,
+    /// The watches of this core that are equal to it.
+    group: Option<Rc<Group>>,
     /// The first revision to watch.
     start_revision: i64,
     columns_sent: bool,
@@ -89,12 +91,15 @@ enum Source {
     Own(Box<dyn ChangeStream>),
     /// The resource's shared feed.
     Shared(Subscription),
+    /// The feed, through its group.
+    Group(Membership),
 }
 
 /// Why a watch woke.
 enum Happened {
     Changes(Result<Changes, StorageError>),
     SharedChanges,
+    Delivery(Delivery),
     TimePassed,
     Stopping,
 }
@@ -152,6 +157,7 @@ pub(crate) async fn start(
         selection,
         initial,
         source: Source::Nothing,
+        group: None,
         start_revision,
         columns_sent: false,
         deadline_ms,
@@ -168,6 +174,8 @@ pub(crate) async fn start(
         counted: None,
         ended: false,
     });
+    let entry = &watch.request.target.entry;
+    watch.group = watch.format().and_then(|format| Group::of(entry, watch.interest(), format));
     // Opened before the initial state is sent: its changes wait in the store's history.
     let first = if watch.join_running_feed() { None } else { watch.connect().await };
     watch.note_beginning();
@@ -198,6 +206,21 @@ impl Watch {
         let target = &self.request.target;
         !target.name.is_empty()
             && (!target.namespace.is_empty() || !target.entry.resource.namespaced)
+    }
+
+    /// `None` for a table, whose rows differ between watches.
+    fn format(&self) -> Option<Format> {
+        let Representation { encoding, shape, .. } = self.request.representation;
+        (!matches!(shape, Shape::Table(_))).then_some((encoding, shape))
+    }
+
+    fn interest(&self) -> Interest {
+        let Target { entry, namespace, .. } = &self.request.target;
+        Interest {
+            selection: self.selection.clone(),
+            directory: entry.directory(namespace),
+            everywhere: namespace.is_empty() || !entry.resource.namespaced,
+        }
     }
 
     /// Opens a cursor. Returns the error to send as an event, if any.
@@ -269,6 +292,14 @@ impl Watch {
                 }
                 Happened::Changes(Err(error)) => return Err(self.watch_error(error)),
                 Happened::SharedChanges => self.write_shared(&mut out).await?,
+                Happened::Delivery(Delivery::Events { bytes, revision, uncounted }) => {
+                    watch_cache::count(&EVENTS, &self.request.target.entry, uncounted);
+                    self.bookmarks.delivered(revision);
+                    out.push(bytes);
+                }
+                Happened::Delivery(Delivery::Left { from_revision }) => {
+                    Box::pin(self.leave_group(from_revision)).await?;
+                }
                 Happened::TimePassed => {}
                 Happened::Stopping => return Ok(None),
             }
@@ -278,13 +309,13 @@ impl Watch {
                 yield_now().await;
             }
         }
-        // One event goes out as the bytes that all watches share.
-        Ok(if out.len() == 1 { out.pop() } else { Some(joined(&out)) })
+        Ok(Some(joined(out)))
     }
 
     /// Waits for changes, but no longer than until something else is due.
     async fn wait(&mut self, now_ms: u64) -> Happened {
         self.share();
+        self.join_group();
         let until_ms = self.bookmarks.wake_ms(self.deadline_ms);
         // Timers are expensive, so one is kept across changes.
         if self.alarm.as_ref().is_none_or(|(due_ms, _)| *due_ms != until_ms) {
@@ -294,15 +325,19 @@ impl Watch {
         }
         let (stopping, alarm, woken) = (&mut self.stopping, &mut self.alarm, &mut self.woken);
         let (shutdown, outdated) = (&self.shutdown, &mut self.outdated);
-        let (mut own, shared) = match &mut self.source {
+        let (mut own, shared, member) = match &mut self.source {
             Source::Nothing => return Happened::Stopping,
-            Source::Own(changes) => (Some(changes.next()), None),
-            Source::Shared(subscription) => (None, Some(subscription)),
+            Source::Own(changes) => (Some(changes.next()), None, None),
+            Source::Shared(subscription) => (None, Some(subscription), None),
+            Source::Group(membership) => (None, None, Some(&*membership)),
         };
         poll_fn(|context| {
             let is_known = woken.as_ref().is_some_and(|waker| waker.will_wake(context.waker()));
             if shutdown.is_requested() || (!is_known && stopping.poll_unpin(context).is_ready()) {
                 return Poll::Ready(Happened::Stopping);
+            }
+            if let Some(Poll::Ready(delivery)) = member.map(|member| member.poll_next(context)) {
+                return Poll::Ready(Happened::Delivery(delivery));
             }
             if let Some(Poll::Ready(batch)) = own.as_mut().map(|next| next.poll_unpin(context)) {
                 return Poll::Ready(Happened::Changes(batch));
@@ -367,15 +402,30 @@ impl Watch {
         self.join(&feed, revision.max(self.start_revision - 1));
     }
 
-    fn join(&mut self, feed: &Rc<Feed>, after: i64) {
-        let Target { entry, namespace, .. } = &self.request.target;
-        let interest = Interest {
-            selection: self.selection.clone(),
-            directory: entry.directory(namespace),
-            everywhere: namespace.is_empty() || !entry.resource.namespaced,
-        };
-        if let Some(subscription) = feed.join(interest, after, &self.reader) {
+    fn join(&mut self, feed: &Feed, after: i64) {
+        if let Some(subscription) = feed.subscribe(self.interest(), after, self.format()) {
             self.source = Source::Shared(subscription);
+        }
+    }
+
+    /// Switches to the group once this watch has caught up with the feed.
+    fn join_group(&mut self) {
+        if let (Source::Shared(own), Some(group)) = (&self.source, &self.group)
+            && let Some(membership) = group.join(own, &self.reader)
+        {
+            self.source = Source::Group(membership);
+        }
+    }
+
+    /// Continues from a revision with the feed, or else with a cursor.
+    async fn leave_group(&mut self, from_revision: i64) -> Result<(), ApiError> {
+        self.start_revision = from_revision;
+        if let Some(feed) = self.feeds.running(&self.request.target.entry) {
+            self.join(&feed, from_revision - 1);
+        }
+        match self.source {
+            Source::Group(_) => self.connect().await.map_or(Ok(()), Err),
+            _ => Ok(()),
         }
     }
 
@@ -418,7 +468,7 @@ impl Watch {
         EventWriter {
             reader: &self.reader,
             entry: &self.request.target.entry,
-            selection: &self.selection,
+            selector: &self.selection.selector,
             representation: self.request.representation,
             columns_sent,
             include: self.request.include,
@@ -452,23 +502,20 @@ impl Watch {
     }
 
     fn write_bookmark_if_due(&mut self, out: &mut Vec<Bytes>) {
+        let now_ms = timer::monotonic_ms();
+        if now_ms < self.bookmarks.wake_ms(u64::MAX) {
+            return;
+        }
         let synced = match &self.source {
             Source::Nothing => None,
             Source::Own(changes) => changes.synced_revision(),
             Source::Shared(subscription) => subscription.synced_revision(),
+            Source::Group(membership) => membership.synced_revision(),
         };
-        if let Some(revision) = self.bookmarks.due(timer::monotonic_ms(), synced) {
+        if let Some(revision) = self.bookmarks.due(now_ms, synced) {
             let mut columns_sent = self.columns_sent;
             out.push(self.writer(&mut columns_sent).bookmark(revision, false));
             self.columns_sent = columns_sent;
         }
     }
-}
-
-fn joined(events: &[Bytes]) -> Bytes {
-    let mut out = Vec::with_capacity(events.iter().map(Bytes::len).sum());
-    for piece in events.iter().flat_map(|event| copy::pieces(event)) {
-        out.extend_from_slice(piece);
-    }
-    out.into()
 }

@@ -1,0 +1,312 @@
+//! Watches of one core that get the same bytes, such as the EndpointSlice watches of all nodes.
+//!
+//! A group has one subscription to the feed and one task, which selects and joins each batch of events
+//! once and wakes the members in one loop. A member takes the shared bytes without a lock. The group
+//! holds only its latest batch, so a member that has missed one leaves, and rejoins once it has caught up.
+
+use std::cell::{Cell, RefCell};
+use std::collections::HashMap;
+use std::future::poll_fn;
+use std::rc::{Rc, Weak};
+use std::task::{Context, Poll, Waker};
+
+use bytes::Bytes;
+use mainstay_engine::runtime::spawn_local;
+use mainstay_machinery::status::ApiError;
+use slab::Slab;
+
+use super::event::{Event, Format};
+use super::events::{encode_shared, joined};
+use super::feed::{Feed, Interest, Step, Subscription};
+use super::pacing;
+use crate::catalog::Entry;
+use crate::limits::{GROUP_WATCHES_MIN, LIST_CHUNK_BYTES};
+use crate::metrics::watch_cache::{self, EVENTS, WAKE_UPS};
+use crate::reader::ObjectReader;
+
+/// One core's groups, by what their watches have in common.
+#[derive(Default)]
+struct Groups(RefCell<HashMap<Rc<str>, Weak<Group>>>);
+
+thread_local! {
+    static GROUPS: Rc<Groups> = Rc::default();
+}
+
+/// Held by each watch that could be a member.
+pub(super) struct Group {
+    groups: Rc<Groups>,
+    key: Rc<str>,
+    /// Its address is part of the key.
+    entry: Rc<Entry>,
+    interest: Interest,
+    format: Format,
+    fan_out: RefCell<Weak<FanOut>>,
+}
+
+impl Group {
+    /// The group of a watch. `None` for the watches of one object or one node, which are many and
+    /// nearly all different.
+    pub(super) fn of(entry: &Rc<Entry>, interest: Interest, format: Format) -> Option<Rc<Group>> {
+        let selector = &interest.selection.selector;
+        if !selector.name.is_empty() || selector.exact_field().is_some() {
+            return None;
+        }
+        let key = format!("{:?}", (Rc::as_ptr(entry), &interest.directory, selector, format));
+        let groups = GROUPS.with(Rc::clone);
+        let mut all = groups.0.borrow_mut();
+        if let Some(group) = all.get(key.as_str()).and_then(Weak::upgrade) {
+            return Some(group);
+        }
+        let (groups, key, entry) = (groups.clone(), Rc::<str>::from(key), entry.clone());
+        let fan_out = RefCell::default();
+        let group = Rc::new(Group { groups, key: key.clone(), entry, interest, format, fan_out });
+        all.insert(key, Rc::downgrade(&group));
+        Some(group)
+    }
+
+    /// Makes a watch a member, if its own subscription has nothing pending and the group is large enough.
+    pub(super) fn join(
+        self: &Rc<Self>,
+        own: &Subscription,
+        reader: &Rc<ObjectReader>,
+    ) -> Option<Membership> {
+        if Rc::strong_count(self) < GROUP_WATCHES_MIN {
+            return None;
+        }
+        let after = own.caught_up_revision()?;
+        let running = self.fan_out.borrow().upgrade().filter(|one| !one.has_ended());
+        if let Some(fan_out) = running {
+            return fan_out.admit(after);
+        }
+        let feed = Feed { entry: self.entry.clone(), shared: own.feed().clone() };
+        let subscription = feed.subscribe(self.interest.clone(), after, Some(self.format))?;
+        let fan_out = FanOut::new(subscription, after);
+        let membership = fan_out.admit(after);
+        self.fan_out.replace(Rc::downgrade(&fan_out));
+        let (reader, entry, format) = (reader.clone(), self.entry.clone(), self.format);
+        let (running, selector) = (Running(fan_out), self.interest.selection.selector.clone());
+        spawn_local(async move {
+            let encode = |event: &Event| encode_shared(event, &selector, format, &entry, &reader);
+            running.run(encode, &entry).await;
+        });
+        membership
+    }
+}
+
+impl Drop for Group {
+    fn drop(&mut self) {
+        self.groups.0.borrow_mut().remove(&self.key);
+    }
+}
+
+/// The members of a group, and its latest events.
+pub(super) struct FanOut {
+    subscription: Subscription,
+    members: RefCell<Slab<Member>>,
+    latest: RefCell<Batch>,
+    /// Once the task has ended: the first revision that may have events which no batch had.
+    end: Cell<Option<i64>>,
+    /// The task, which ends with the last member.
+    task: Cell<Option<Waker>>,
+    /// While the members are being woken: the events that they have taken, for the metric.
+    taken: Cell<Option<usize>>,
+}
+
+/// The events of the revisions from `first` to `last`.
+#[derive(Default)]
+struct Batch {
+    first: i64,
+    last: i64,
+    bytes: Bytes,
+    events: usize,
+}
+
+struct Member {
+    /// It has everything up to this revision.
+    after: i64,
+    /// Where the oldest batch begins that it was woken for and has not taken.
+    waiting: Option<i64>,
+    waker: Option<Waker>,
+}
+
+/// Ends a fan-out when its task ends, also by a panic.
+struct Running(Rc<FanOut>);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        let fan_out = &self.0;
+        fan_out.end.set(fan_out.end.get().or(Some(fan_out.latest.borrow().last + 1)));
+        fan_out.wake(&mut 0, usize::MAX);
+    }
+}
+
+impl Running {
+    async fn run(&self, encode: impl Fn(&Event) -> Result<Option<Bytes>, ApiError>, entry: &Entry) {
+        let fan_out = &*self.0;
+        while !fan_out.has_ended() && fan_out.has_changes().await {
+            let _busy = fan_out.subscription.feed().group_is_busy();
+            loop {
+                let has_news = fan_out.advance(&encode);
+                let (mut next, mut woken) = (0, 0);
+                fan_out.taken.set(Some(0));
+                pacing::in_slices(|slice| {
+                    woken += if has_news { fan_out.wake(&mut next, slice) } else { 0 };
+                    has_news && next < fan_out.members.borrow().capacity()
+                })
+                .await;
+                watch_cache::count(&WAKE_UPS, entry, woken);
+                watch_cache::count(&EVENTS, entry, fan_out.taken.take().unwrap_or(0));
+                let is_over = fan_out.has_ended() || fan_out.members.borrow().is_empty();
+                if is_over || fan_out.subscription.synced_revision().is_some() {
+                    break;
+                }
+            }
+        }
+    }
+}
+
+impl FanOut {
+    /// `subscription` begins after `after`.
+    pub(super) fn new(subscription: Subscription, after: i64) -> Rc<FanOut> {
+        let latest = RefCell::new(Batch { first: after, last: after, ..Batch::default() });
+        let (members, end, task, taken) = Default::default();
+        Rc::new(FanOut { subscription, members, latest, end, task, taken })
+    }
+
+    pub(super) fn has_ended(&self) -> bool {
+        self.end.get().is_some()
+    }
+
+    /// Adds a member that has everything up to `after`, unless that is older than the latest batch.
+    pub(super) fn admit(self: &Rc<Self>, after: i64) -> Option<Membership> {
+        if after < self.latest.borrow().last {
+            return None;
+        }
+        let slot = self.members.borrow_mut().insert(Member { after, waiting: None, waker: None });
+        Some(Membership { fan_out: self.clone(), slot })
+    }
+
+    /// Waits for changes. Returns false once no member is left.
+    async fn has_changes(&self) -> bool {
+        poll_fn(|context| {
+            if self.members.borrow().is_empty() {
+                return Poll::Ready(false);
+            }
+            self.task.set(Some(context.waker().clone()));
+            self.subscription.poll_ready(context).map(|()| true)
+        })
+        .await
+    }
+
+    /// Takes the next batch from the feed, or ends. Returns whether the members need to be woken, which
+    /// must be complete before the next call.
+    pub(super) fn advance(
+        &self,
+        encode: impl Fn(&Event) -> Result<Option<Bytes>, ApiError>,
+    ) -> bool {
+        let (mut events, mut bytes) = (Vec::new(), 0);
+        let (mut first_seen, mut span) = (None, None);
+        let step = self.subscription.deliver(|event| {
+            first_seen.get_or_insert(event.revision);
+            if let Some(encoded) = encode(event)? {
+                span.get_or_insert((event.revision, 0)).1 = event.revision;
+                bytes += encoded.len();
+                events.push(encoded);
+            }
+            Ok(bytes >= LIST_CHUNK_BYTES)
+        });
+        match (step, span) {
+            (Ok(Step::Delivered(_)), None) => return false,
+            (Ok(Step::Delivered(_)), Some((first, last))) => {
+                let (count, bytes) = (events.len(), joined(events));
+                self.latest.replace(Batch { first, last, bytes, events: count });
+            }
+            (Ok(Step::Gone { from_revision }), _) => self.end.set(Some(from_revision)),
+            // Each member meets the error again on its own, and reports it.
+            (Err(_), _) => self.end.set(first_seen),
+        }
+        true
+    }
+
+    /// Wakes up to `most` members, from slot `next` on. Returns their number.
+    pub(super) fn wake(&self, next: &mut usize, most: usize) -> usize {
+        let (latest, mut members) = (self.latest.borrow(), self.members.borrow_mut());
+        let mut woken = 0;
+        while woken < most && *next < members.capacity() {
+            if let Some(member) = members.get_mut(*next) {
+                if member.after < latest.last {
+                    member.waiting.get_or_insert(latest.first);
+                }
+                let has_news = member.waiting.is_some() || self.has_ended();
+                if let Some(waker) = member.waker.take_if(|_| has_news) {
+                    waker.wake();
+                    woken += 1;
+                }
+            }
+            *next += 1;
+        }
+        woken
+    }
+}
+
+/// A watch's place in a group, until it is dropped.
+pub(super) struct Membership {
+    fan_out: Rc<FanOut>,
+    slot: usize,
+}
+
+/// What a member gets next.
+#[derive(Debug)]
+pub(super) enum Delivery {
+    /// The events up to `revision`. The member adds `uncounted` of them to the metric.
+    Events { bytes: Bytes, revision: i64, uncounted: usize },
+    /// It must continue on its own from this revision.
+    Left { from_revision: i64 },
+}
+
+impl Membership {
+    pub(super) fn poll_next(&self, context: &mut Context<'_>) -> Poll<Delivery> {
+        let FanOut { members, latest, end, taken, .. } = &*self.fan_out;
+        let (member, latest) = (&mut members.borrow_mut()[self.slot], latest.borrow());
+        let from_revision = match (member.after < latest.last, end.get()) {
+            (true, _) => member.waiting.unwrap_or(latest.first),
+            (false, Some(end)) => end,
+            (false, None) => {
+                member.waker = Some(context.waker().clone());
+                return Poll::Pending;
+            }
+        };
+        if from_revision != latest.first || member.after >= latest.first {
+            return Poll::Ready(Delivery::Left {
+                from_revision: from_revision.max(member.after + 1),
+            });
+        }
+        (member.after, member.waiting) = (latest.last, None);
+        taken.set(taken.get().map(|events| events + latest.events));
+        let uncounted = if taken.get().is_some() { 0 } else { latest.events };
+        Poll::Ready(Delivery::Events {
+            bytes: latest.bytes.clone(),
+            revision: latest.last,
+            uncounted,
+        })
+    }
+
+    /// The revision up to which everything was delivered, if nothing is pending.
+    pub(super) fn synced_revision(&self) -> Option<i64> {
+        let fan_out = &self.fan_out;
+        let has_latest = fan_out.members.borrow()[self.slot].after >= fan_out.latest.borrow().last;
+        fan_out.subscription.synced_revision().filter(|_| has_latest)
+    }
+}
+
+impl Drop for Membership {
+    fn drop(&mut self) {
+        let mut members = self.fan_out.members.borrow_mut();
+        members.remove(self.slot);
+        if members.is_empty()
+            && let Some(task) = self.fan_out.task.take()
+        {
+            task.wake();
+        }
+    }
+}
