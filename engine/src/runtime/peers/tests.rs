@@ -1,7 +1,8 @@
 //! Tests of peer connections on loopback: connecting, reconnecting and malformed input.
 
 use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -70,8 +71,12 @@ struct Member {
     peers: Peers,
 }
 
+/// Each call has a loopback address of its own, so no other test takes the port while its member is down.
 fn free_address() -> SocketAddr {
-    let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    static NEXT: AtomicU16 = AtomicU16::new(1);
+    let [high, low] = NEXT.fetch_add(1, Ordering::Relaxed).to_be_bytes();
+    let host = Ipv4Addr::new(127, 1, high, low);
+    let listener = TcpListener::bind((host, 0)).expect("a free port");
     listener.local_addr().expect("bound")
 }
 
