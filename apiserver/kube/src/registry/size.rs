@@ -16,8 +16,8 @@ const TOO_LARGE: &str = "etcdserver: request is too large";
 const TOO_LARGE_FOR_GRPC: &str = "message larger than max";
 
 impl GenericRegistry {
-    /// Refuses `new`, encoded as `value`, if it is above the limit. An object that is above it
-    /// already may be changed as long as it does not grow.
+    /// Refuses `new`, encoded as `value`, if it is above the limit. The limit does not apply to an
+    /// object that was stored above it, under other flags or by another release, nor to a deletion mark.
     pub(super) async fn check_size(
         &self,
         entry: &Entry,
@@ -33,10 +33,12 @@ impl GenericRegistry {
         if bytes <= limit {
             return Ok(());
         }
-        if let Some(old) = old
-            && Box::pin(self.reader.encode(entry, old)).await?.len() >= value.len()
-        {
-            return Ok(());
+        if let Some(old) = old {
+            let is_marked = object::is_being_deleted(new) && !object::is_being_deleted(old);
+            let stored = Box::pin(self.reader.encode(entry, old)).await?;
+            if is_marked || smaller_as_protobuf(entry, old, stored).len() > limit {
+                return Ok(());
+            }
         }
         Err(ApiError::internal(format!(
             "{TOO_LARGE}: the object has {bytes} bytes, and --max-request-bytes allows {limit}"

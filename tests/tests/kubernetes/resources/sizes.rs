@@ -34,11 +34,18 @@ fn an_object_that_etcd_would_refuse_is_refused() {
     client.create(MAPS, &map("quotes", json!({"a": "\"".repeat(90_000)})));
 
     let old = format!("{MAPS}/old");
-    for (bytes, status) in [(300_000, 500), (150_000, 200)] {
-        let change = json!({"data": {"a": "x".repeat(bytes)}});
-        assert_eq!(patch(&mut client, &old, MERGE, &change).status, status, "{bytes}");
+    for change in [
+        json!({"metadata": {"labels": {"a": "b"}, "finalizers": ["example.com/f"]}}),
+        json!({"data": {"a": "x".repeat(300_000)}}),
+    ] {
+        let changed = patch(&mut client, &old, MERGE, &change);
+        assert_eq!(changed.status, 200, "{}", changed.text());
+        assert!(changed.json()["metadata"]["managedFields"].is_array());
     }
     assert_eq!(client.ask("DELETE", &old, "", None).status, 200);
+    let finalized = json!({"metadata": {"finalizers": null}});
+    assert_eq!(patch(&mut client, &old, MERGE, &finalized).status, 200);
+    assert_eq!(client.get(&old).status, 404);
 }
 
 #[test]
