@@ -91,8 +91,6 @@ pub enum Increment {
     /// Fields that [`Update::prepare`] drops count all the same.
     BeforePrepare,
     AfterPrepare,
-    /// Again after the built-in plugins, which restore fields that a client omits.
-    AfterAdmission,
 }
 
 #[derive(Clone, Copy)]

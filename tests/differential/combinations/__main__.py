@@ -63,7 +63,8 @@ def start(stack, directory, options):
     logs = [AuditLog(stack, directory, name) for name in ("reference", "ours")]
     # With its cache, kube-apiserver may try an update on an outdated object first, and call the webhooks for that too.
     reference = servers.start_reference(stack, directory, options.kube_apiserver, flags=[*logs[0].flags, "--watch-cache=false"])
-    ours = servers.start_mainstay(stack, directory, options.mainstay, flags=logs[1].flags)
+    release = f"--emulated-version=1.{servers.minor_of(options.kube_apiserver)}"
+    ours = servers.start_mainstay(stack, directory, options.mainstay, flags=[*logs[1].flags, release])
     return list(zip((reference, ours), logs))
 
 

@@ -16,8 +16,6 @@ POLICY = {
 }
 # Only slow requests have these annotations.
 LATENCY = "apiserver.latency.k8s.io/"
-# The order of members in these annotations is not compared.
-HOLD_JSON = ("validation.policy.admission.k8s.io/", "mutation.webhook.admission.k8s.io/", "patch.webhook.admission.k8s.io/")
 
 
 class AuditLog:
@@ -38,7 +36,6 @@ class AuditLog:
                 time.sleep(0.002)
         for event in events:
             event["annotations"] = {key: value for key, value in event.get("annotations", {}).items() if not key.startswith(LATENCY)}
-            event["annotations"].update({key: json.loads(text) for key, text in event["annotations"].items() if key.startswith(HOLD_JSON)})
             # kube-apiserver orders conflicts by map iteration.
             event.get("responseStatus", {}).get("details", {}).get("causes", []).sort(key=lambda cause: sorted(cause.items()))
         return events

@@ -73,9 +73,9 @@ SUBJECTS = [
 ]
 
 
-def write(random, subject, name, action):
-    """A request, and the name of what it does."""
-    version = random.choice(subject.versions)
+def write(random, subject, name, action, versions):
+    """A request in one of the versions, and the name of what it does."""
+    version = random.choice(versions)
     labels = some(random, **LABELS)
     body = {
         "apiVersion": f"{subject.group}/{version}".lstrip("/"), "kind": subject.kind,
@@ -91,6 +91,9 @@ def write(random, subject, name, action):
     subresource = random.choice(["", "", "", *subject.subresources])
     if subresource == "scale":
         body = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": name}, "spec": {"replicas": random.randint(1, 4)}}
+    elif len(versions) > 1:
+        # What a write cannot change takes fields from the managers of other versions in kube-apiserver, and not in Mainstay.
+        body.pop("spec" if subresource else "status", None)
     if action == "apply" and random.random() < 0.5:
         query += "&force=true"
     headers = {"Content-Type": APPLY if action == "apply" else MERGE}
@@ -99,6 +102,7 @@ def write(random, subject, name, action):
 
 def life(random, subject, name):
     """The writes to one object, each followed by a read in one of the versions."""
+    versions = subject.versions if random.random() < 0.6 else (random.choice(subject.versions),)
     for action in [random.choice(["create", "apply"]), *random.choices(["apply", "patch"], [3, 1], k=6), "delete"]:
-        yield write(random, subject, name, action)
+        yield write(random, subject, name, action, versions)
         yield "get", Request("GET", f"{subject.collection(random.choice(subject.versions))}/{name}")

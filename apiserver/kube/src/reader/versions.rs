@@ -101,36 +101,22 @@ impl ObjectReader {
         Ok(value::encode(&entry.to_stored(object)))
     }
 
-    /// Converts an object between two versions of its resource.
+    /// Converts an object between two versions of its resource. A webhook's result gets no defaults.
     pub(crate) async fn convert(
         &self,
         from: &Entry,
         to: &Entry,
         object: Object,
     ) -> Result<Object, ApiError> {
-        match from.conversion() {
-            Some(conversion) if from.api_version != to.api_version => {
-                let converted = convert_one(self, conversion, object, &to.api_version).await?;
-                Ok(to.from_stored(converted))
+        match (&from.custom, from.conversion()) {
+            (Some(custom), Some(conversion)) if from.api_version != to.api_version => {
+                let mut converted = convert_one(self, conversion, object, &to.api_version).await?;
+                custom.write_stored(&mut converted, &to.api_version);
+                Ok(converted)
             }
-            _ if from.custom.is_some() => Ok(to.from_stored(object)),
-            _ => Ok(to.from_stored(from.to_stored(object))),
+            (Some(_), _) => Ok(to.from_stored(object)),
+            (None, _) => Ok(to.from_stored(from.to_stored(object))),
         }
-    }
-
-    /// Like [`convert`](Self::convert), but a field that was removed stays absent.
-    pub(crate) async fn convert_without_defaults(
-        &self,
-        from: &Entry,
-        to: &Entry,
-        object: &Object,
-    ) -> Result<Object, ApiError> {
-        let (Some(conversion), Some(custom)) = (from.conversion(), &from.custom) else {
-            return self.convert(from, to, object.clone()).await;
-        };
-        let mut converted = convert_one(self, conversion, object.clone(), &to.api_version).await?;
-        custom.write_stored(&mut converted, &to.api_version);
-        Ok(converted)
     }
 }
 

@@ -10,10 +10,9 @@ use mainstay_machinery::status::ApiError;
 
 use super::GenericRegistry;
 use super::edit::Edit;
-use super::update::{Change, confine};
+use super::update::{Change, tracked};
 use crate::catalog::{Entry, Target};
 use crate::limits::CONVERSIONS_PER_VERSION;
-use crate::metadata::managed;
 use crate::write_context::WriteContext;
 
 impl GenericRegistry {
@@ -55,7 +54,7 @@ impl GenericRegistry {
                 move |target, context, [old]| {
                     let others: Vec<Version<'_>> = entries.iter().map(version_of).collect();
                     Versions::run(&others, &known, |versions| {
-                        tracked(target, versions, &shared, old, context)
+                        changed_and_tracked(target, versions, &shared, old, context)
                     })
                 },
             );
@@ -68,10 +67,7 @@ impl GenericRegistry {
                 found.unwrap_or(&target.entry)
             };
             let from = entry(object::text(&needed.object, "apiVersion"));
-            match self
-                .reader
-                .convert_without_defaults(from, entry(&needed.api_version), &needed.object)
-                .await
+            match self.reader.convert(from, entry(&needed.api_version), needed.object.clone()).await
             {
                 Ok(result) => converted.push((needed, result)),
                 Err(error) if edit.is_apply() => return Err(error),
@@ -91,7 +87,7 @@ fn version_of(entry: &Entry) -> Version<'_> {
     }
 }
 
-fn tracked(
+fn changed_and_tracked(
     target: &Target,
     versions: &Versions<'_>,
     edit: &Edit,
@@ -99,11 +95,7 @@ fn tracked(
     context: &WriteContext,
 ) -> Result<Change, ApiError> {
     match GenericRegistry::changed(target, versions, edit, old, context)? {
-        Change::Untracked(mut new) => {
-            confine(target, &mut new, old);
-            managed::track_across(target, versions, old, &mut new, context);
-            Ok(Change::Tracked(new))
-        }
-        tracked => Ok(tracked),
+        Change::Untracked(new) => Ok(Change::Tracked(tracked(target, versions, new, old, context))),
+        applied => Ok(applied),
     }
 }

@@ -1,9 +1,10 @@
-//! One attempt to update an object or one of its subresources: preparation, admission, validation, write.
+//! One attempt to update an object or one of its subresources: field management, mutating admission,
+//! preparation, validation, write.
 
 use bytes::Bytes;
 use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::patch::apply::same_but_for_times;
+use mainstay_machinery::patch::apply::{Versions, same_but_for_times};
 use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError, quoted};
 use mainstay_machinery::{metadata, names, object, value};
@@ -123,7 +124,9 @@ impl GenericRegistry {
         })
     }
 
-    /// Prepares, admits and validates a change. Returns the object to store and the quotas to charge.
+    /// Admits, prepares and validates a change. Returns the object to store and the quotas to charge.
+    ///
+    /// Mutating admission sees the object as it was sent, with the parts that this write cannot change.
     async fn admitted(
         &self,
         target: &Target,
@@ -134,21 +137,25 @@ impl GenericRegistry {
     ) -> Result<(Object, Vec<Target>), ApiError> {
         let entry = &target.entry;
         let (Change::Untracked(new) | Change::Tracked(new)) = &change;
-        let prepared =
-            self.compute(target, context, is_large(new), [old], |target, context, [old]| {
-                GenericRegistry::prepare(target, change, old, context)
-            });
-        let mut new = prepared.await?;
+        let is_large = is_large(new);
+        let mut new = match change {
+            Change::Tracked(new) => new,
+            Change::Untracked(new) => {
+                self.compute(target, context, is_large, [old], |target, context, [old]| {
+                    tracked(target, &Versions::default(), new, old, context)
+                })
+                .await
+            }
+        };
         if self.admission.mutate_update(target, &mut new, old, context).await? {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
             dedup_owners_after_admission(&mut new, context);
-            new = GenericRegistry::prepare(target, Change::Tracked(new), old, context)?;
-        } else if entry.generation().increment == Increment::AfterAdmission
-            && generation(&new) != generation(old)
-        {
-            set_generation(target, &mut new, old);
         }
+        let prepared = self.compute(target, context, is_large, [old], |target, context, [old]| {
+            GenericRegistry::prepare(target, new, old, context)
+        });
+        let mut new = prepared.await;
         if target.subresource.is_empty() {
             self.allocator.prepare(entry, &mut new, Some(old)).await?;
         }
@@ -196,20 +203,11 @@ impl GenericRegistry {
     }
 
     /// Builds the object to store, restoring the fields that the client cannot change.
-    fn prepare(
-        target: &Target,
-        change: Change,
-        old: &Object,
-        context: &WriteContext,
-    ) -> Result<Object, ApiError> {
+    fn prepare(target: &Target, mut new: Object, old: &Object, context: &WriteContext) -> Object {
         let entry = &target.entry;
-        let (mut new, tracked) = match change {
-            Change::Untracked(new) => (new, false),
-            Change::Tracked(new) => (new, true),
-        };
-        confine(target, &mut new, old);
-        if !tracked {
-            managed::track_update(entry.schema(), target, Some(old), &mut new, context);
+        separate_status(target, &mut new, old);
+        if target.subresource == "status" {
+            crate::metadata::status::restore_metadata(entry, &mut new, old);
         }
         metadata::carry_over(&mut new, old);
         let is_counted_first = entry.generation().increment == Increment::BeforePrepare;
@@ -224,7 +222,7 @@ impl GenericRegistry {
             set_generation(target, &mut new, old);
         }
         entry.canonicalize_to_store(&mut new);
-        Ok(new)
+        new
     }
 
     pub(super) fn validate_update(
@@ -299,12 +297,20 @@ pub(super) fn check_name(target: &Target, object: &Object) -> Result<(), ApiErro
     }
 }
 
-/// Restores what a write to this resource or subresource cannot change.
-pub(super) fn confine(target: &Target, new: &mut Object, old: &Object) {
-    separate_status(target, new, old);
-    if target.subresource == "status" {
-        crate::metadata::status::restore_metadata(&target.entry, new, old);
-    }
+/// `new` with its managed fields updated. The spec in a write of the status, and the reverse, change no
+/// ownership.
+pub(super) fn tracked(
+    target: &Target,
+    versions: &Versions<'_>,
+    mut new: Object,
+    old: &Object,
+    context: &WriteContext,
+) -> Object {
+    let mut written = new.clone();
+    separate_status(target, &mut written, old);
+    managed::track_across(target, versions, old, &mut written, context);
+    object::copy_field(&written, &mut new, "metadata");
+    new
 }
 
 /// A write to the main resource keeps the old status. A write to the status keeps everything else.

@@ -21,7 +21,10 @@ pub(crate) mod scheduling;
 pub(crate) mod storage;
 mod storagemigration;
 
+use std::sync::LazyLock;
+
 use mainstay_machinery::metadata::{MetadataRules, finalizer_warnings};
+use mainstay_machinery::patch::apply::FieldFilter;
 
 use crate::kind::{Generation, Kind, Protected, Status, Update};
 
@@ -111,8 +114,12 @@ pub static CUSTOM: Kind = Kind {
     warnings: finalizer_warnings,
     update: Update { needs_version: true, ..Update::DEFAULT },
     status: Status { protected: Protected::Everything, ..Status::DEFAULT },
+    // As in kube-apiserver, a status write owns the metadata that it sends, although that is not stored.
+    field_filter: |subresource| (subresource == "status").then(|| &*NO_SPEC),
     ..Kind::new("", "")
 };
+
+static NO_SPEC: LazyLock<FieldFilter> = LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
 
 /// The kind of a built-in resource. `version` may be empty.
 pub fn find(group: &str, version: &str, plural: &str) -> &'static Kind {

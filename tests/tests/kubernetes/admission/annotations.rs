@@ -89,8 +89,8 @@ fn policies_annotate_every_kind_of_write_even_if_it_is_denied() {
         let annotations = audited.of(&response);
         assert_eq!(annotations["authorization.k8s.io/decision"], "allow");
         assert_eq!(annotations["p/verb"], operation, "{method} {path}");
-        let failures: Value = serde_json::from_str(annotations[FAILURE].as_str().unwrap()).unwrap();
-        assert_eq!(failures[0]["message"], "never");
+        let failure = r#"[{"message":"never","policy":"p","binding":"p","expressionIndex":0,"validationActions":["Deny","Audit"]}]"#;
+        assert_eq!(annotations[FAILURE], failure);
     }
 }
 
@@ -145,4 +145,17 @@ fn webhooks_annotate_and_their_patches_need_the_request_level() {
         let patch = &annotations["patch.webhook.admission.k8s.io/round_0_index_0"];
         assert_eq!(patch.is_string(), has_patch, "{annotations}");
     }
+}
+
+#[test]
+fn a_mutating_webhook_that_denies_is_recorded_in_the_text_of_kube_apiserver() {
+    let mut audited = Audited::start();
+    let webhook = Webhook::start(&["127.0.0.1"], |_, review| verdict(review, false, &json!({})));
+    register(&mut audited.client, "mutating", &webhook, &["configmaps"]);
+    let (path, map) = (format!("{CORE}/configmaps?dryRun=All"), json!({"metadata": {"name": "m"}}));
+    until("the webhook is called", || audited.client.post(&path, &map).status != 201);
+    assert_eq!(
+        audited.post(&path, &map).1["mutation.webhook.admission.k8s.io/round_0_index_0"],
+        r#"{"configuration":"w","webhook":"mutating.example.com","mutated":false}"#
+    );
 }

@@ -1,7 +1,8 @@
 //! Admission: policies, quotas and webhooks.
 
 mod annotations;
+mod order;
 mod policies;
 mod quota;
-mod scope;
+pub(crate) mod scope;
 mod webhooks;

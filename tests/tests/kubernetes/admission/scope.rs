@@ -23,7 +23,7 @@ pub(super) fn bind(client: &mut Connection, kind: &str, policy: Value, mut bindi
 }
 
 /// Registers a webhook as `KIND.example.com`, at the path `/KIND`.
-pub(super) fn register(client: &mut Connection, kind: &str, webhook: &Webhook, resources: &[&str]) {
+pub(crate) fn register(client: &mut Connection, kind: &str, webhook: &Webhook, resources: &[&str]) {
     let url = format!("https://127.0.0.1:{}/{kind}", webhook.port);
     let configuration = json!({"metadata": {"name": "w"}, "webhooks": [{
         "name": format!("{kind}.example.com"), "rules": rules(resources), "timeoutSeconds": 30,

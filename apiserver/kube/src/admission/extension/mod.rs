@@ -112,3 +112,12 @@ impl Extensions {
         self.validating_policies.bound.is_empty() && self.validating_webhooks.is_empty()
     }
 }
+
+/// A JSON object with its members in this order, for audit annotations, which users match as text.
+pub(super) fn json_in_order<'a>(
+    members: impl IntoIterator<Item = &'a (&'a str, mainstay_json::Value)>,
+) -> String {
+    let members: Vec<String> =
+        members.into_iter().map(|(name, value)| format!("\"{name}\":{value}")).collect();
+    format!("{{{}}}", members.join(","))
+}

@@ -12,6 +12,7 @@ use super::metrics;
 use super::params::{self, PolicyMatch};
 use crate::admission::extension::activation::Inputs;
 use crate::admission::extension::attributes::{AdmissionRequest, Objects};
+use crate::admission::extension::json_in_order;
 
 /// The maximum length of an audit annotation, in bytes.
 const ANNOTATION_BYTES: usize = 10 * 1024;
@@ -164,12 +165,15 @@ fn act(
             )),
             Action::Audit => {
                 let actions: Vec<&str> = binding.actions.iter().map(|action| action.name()).collect();
-                let failure = json!([{
-                    "message": message_text, "policy": policy.name, "binding": binding.name,
-                    "expressionIndex": index, "validationActions": actions,
-                }]);
+                let failure = json_in_order(&[
+                    ("message", json!(message_text)),
+                    ("policy", json!(policy.name)),
+                    ("binding", json!(binding.name)),
+                    ("expressionIndex", json!(index)),
+                    ("validationActions", json!(actions)),
+                ]);
                 let key = "validation.policy.admission.k8s.io/validation_failure";
-                request.notes.annotate(key, failure.to_string());
+                request.notes.annotate(key, format!("[{failure}]"));
             }
         }
     }

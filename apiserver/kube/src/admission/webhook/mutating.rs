@@ -1,7 +1,7 @@
 //! Calls mutating webhooks one at a time, ordered by configuration name. Each sees the result of
 //! the previous one.
 
-use mainstay_json::{Value, json};
+use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::json as json_patch;
 use mainstay_machinery::status::{ApiError, quoted};
@@ -11,6 +11,7 @@ use super::hook::{Hook, Kind};
 use super::review::Patch;
 use crate::admission::extension::attributes::{AdmissionRequest, Objects, VersionedObjects};
 use crate::admission::extension::changes::ChangeError;
+use crate::admission::extension::json_in_order;
 use crate::admission::extension::reinvocation::Rounds;
 
 /// Calls every matching webhook. Returns whether the object changed. `object` is `None` for a
@@ -33,14 +34,10 @@ pub async fn run(
             continue;
         }
         let position = format!("round_{}_index_{index}", u8::from(rounds.is_second));
-        let changed = invoke(hook, request, &versioned, &position).await?;
-        let note = json!({
-            "configuration": hook.configuration, "webhook": hook.name,
-            "mutated": changed.is_some(),
-        });
-        let key = format!("mutation.webhook.admission.k8s.io/{position}");
-        request.notes.annotate(key, note.to_string());
-        if let Some(changed) = changed {
+        let changed = invoke(hook, request, &versioned, &position).await;
+        let note = note(hook, &[("mutated", matches!(changed, Ok(Some(_))).into())]);
+        request.notes.annotate(format!("mutation.webhook.admission.k8s.io/{position}"), note);
+        if let Some(changed) = changed? {
             let own = &request.target.entry;
             *object = Some(request.convert(&versioned.entry, own, changed).await?);
             rounds.webhooks.changed();
@@ -125,13 +122,17 @@ async fn patched(
         ChangeError::Patch(other) => internal(&other.to_string()),
         ChangeError::Decode(reason) => internal(&reason),
     })?;
-    let note = json!({
-        "configuration": hook.configuration, "webhook": hook.name, "patch": operations,
-        "patchType": patch.kind,
-    });
+    let note = note(hook, &[("patch", operations), ("patchType", patch.kind.as_str().into())]);
     // Logged only at the Request audit level and above, because a patch may contain secrets.
-    request
-        .notes
-        .annotate_request(format!("patch.webhook.admission.k8s.io/{position}"), note.to_string());
+    request.notes.annotate_request(format!("patch.webhook.admission.k8s.io/{position}"), note);
     Ok(changed)
+}
+
+/// An audit annotation about a call.
+fn note(hook: &Hook, more: &[(&str, Value)]) -> String {
+    let names = [
+        ("configuration", hook.configuration.as_str().into()),
+        ("webhook", hook.name.as_str().into()),
+    ];
+    json_in_order(names.iter().chain(more))
 }

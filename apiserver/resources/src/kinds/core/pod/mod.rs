@@ -13,9 +13,7 @@ use mainstay_machinery::{feature, names, object};
 
 use crate::defaulting::each;
 use crate::features::is_on;
-use crate::kind::{
-    Create, Delete, Generation, Increment, Kind, Protected, Status, Subresource, Update,
-};
+use crate::kind::{Create, Delete, Generation, Kind, Protected, Status, Subresource, Update};
 use crate::pod_template::{DEFAULT_GRACE_SECONDS, default_pod_spec};
 use crate::table::Table;
 use crate::validation::addresses;
@@ -24,7 +22,7 @@ use crate::warnings::templates;
 use crate::{disabled, fields, quality_of_service, quantities};
 
 pub(crate) static KIND: Kind = Kind {
-    generation: Generation { increment: Increment::AfterAdmission, ..Generation::OF_SPEC },
+    generation: Generation::OF_SPEC,
     defaults,
     validate: validation::validate,
     warnings: |pod, old| match old {
