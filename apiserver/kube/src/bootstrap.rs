@@ -121,7 +121,7 @@ async fn create_all(
     announces: bool,
 ) -> Result<(), ApiError> {
     // Namespaces come first, because namespaced objects need them.
-    create_namespaces(client).await?;
+    unless_refused(create_namespaces(client).await)?;
     let access = authz::bootstrap_objects_with(&client.catalog().gates);
     let access = access.into_iter().map(|object| reconcile(client, object));
     let access = stream::iter(access).buffer_unordered(RBAC_CONCURRENCY).try_collect::<()>();
@@ -135,7 +135,7 @@ async fn create_all(
     // The members of a cluster share their CAs. Servers on an external etcd need not.
     let publish = if client.is_embedded() { Publish::Replace } else { Publish::Add };
     let service = async {
-        create_service(client, options).await?;
+        unless_refused(create_service(client, options).await)?;
         if !announces {
             return Ok(());
         }
@@ -157,7 +157,22 @@ async fn create_all(
         warn_about_unused_range(client, options),
         unserved::warn(client),
     );
-    priorities.and(access).and(flows).and(published).and(service).and(range)
+    priorities.and(access).and(flows)?;
+    [published, service, range].into_iter().try_for_each(unless_refused)
+}
+
+/// For objects that are written again while the server runs. A webhook or policy that refuses them must not
+/// keep the server from becoming ready, or nobody could reach it to repair that.
+fn unless_refused(result: Result<(), ApiError>) -> Result<(), ApiError> {
+    let Err(error) = result else { return Ok(()) };
+    let status = error.status();
+    let is_refusal = (error.code().is_client_error() && status.reason != "Conflict")
+        || status.message.contains("webhook \"");
+    if !is_refusal {
+        return Err(error);
+    }
+    tracing::warn!(%error, "a system object was refused; starting without it, and retrying");
+    Ok(())
 }
 
 /// The ranges of the default ServiceCIDR. Empty if it does not exist.

@@ -10,7 +10,9 @@ use bytes::Bytes;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::into_object;
+use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{object, value};
 
@@ -189,6 +191,11 @@ async fn set(
     let Some((mut existing, _)) = client.find(&target).await? else {
         return client.ensure(group, plural, "default", &target.name, object.into()).await;
     };
+    // An EndpointSlice cannot change its IP family.
+    if existing.get("addressType") != object.get("addressType") {
+        client.delete(&target, &DeleteOptions::default(), Now::new(timer::wall_clock())).await?;
+        return client.ensure(group, plural, "default", &target.name, object.into()).await;
+    }
     if fields.iter().all(|field| existing.get(field) == object.get(field)) {
         return Ok(());
     }

@@ -232,6 +232,11 @@ impl Admission {
         }
     }
 
+    /// Whether nobody can delete the object. The deletion of its collection passes over it.
+    pub(crate) fn is_permanent(target: &Target) -> bool {
+        priority::delete(target).is_err()
+    }
+
     /// Runs the built-in plugins for a delete.
     pub(crate) async fn permit_delete(&self, target: &Target, user: &User) -> Result<(), ApiError> {
         let on = |plugin| self.settings.enabled.has(plugin);

@@ -8,6 +8,7 @@ use mainstay_machinery::request::options::{DeleteOptions, ListOptions};
 use mainstay_machinery::status::ApiError;
 
 use super::GenericRegistry;
+use crate::admission::Admission;
 use crate::catalog::Target;
 use crate::limits::{DELETIONS_IN_FLIGHT, ORDERED_DELETIONS};
 use crate::reader::list::ListReader;
@@ -92,6 +93,9 @@ impl GenericRegistry {
             let (namespace, name) = path.split_once('/').unwrap_or(("", &path));
             let one = Target { name: name.into(), namespace: namespace.into(), ..target.clone() };
             async move {
+                if Admission::is_permanent(&one) {
+                    return Ok(());
+                }
                 self.admission.permit_delete(&one, deletion.user).await?;
                 match self.delete_with_admission(&one, options, now, Some(deletion)).await {
                     Err(error) if error.code() != StatusCode::NOT_FOUND => Err(error),

@@ -2,8 +2,10 @@
 
 use mainstay_tests::api::Connection;
 use mainstay_tests::process::Directory;
+use mainstay_tests::webhook::{Act, Webhook};
 use serde_json::{Value, json};
 
+use crate::admission::scope::register;
 use crate::support::{MERGE, Server, patch, until};
 
 const RANGE: &str = "/apis/networking.k8s.io/v1/servicecidrs/kubernetes";
@@ -68,4 +70,46 @@ fn the_default_service_cidr_gains_a_second_family() {
     let server = Server::start_in(server.directory, &flags);
     let range = server.api.connect().get(RANGE).json();
     assert_eq!(range["spec"]["cidrs"], json!(["10.0.0.0/24", "fd00::/108"]));
+}
+
+const SLICE: &str = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes";
+
+#[test]
+fn a_broken_webhook_does_not_keep_a_server_from_becoming_ready() {
+    let webhook = Webhook::start(&["127.0.0.1"], |_, _| Act::Say(500, String::new(), "no".into()));
+    let server = Server::start(&["--cores=1", "--advertise-address=192.0.2.1"]);
+    register(&mut server.api.connect(), "validating", &webhook, &["*/*"]);
+    server.process.kill();
+    // The endpoints of the Service need a change.
+    let server =
+        Server::start_in(server.directory, &["--cores=1", "--advertise-address=192.0.2.2"]);
+    let mut client = server.api.connect();
+    until("it is ready", || client.get("/readyz").status == 200);
+    server.process.wait_for_log("a system object was refused");
+}
+
+#[test]
+fn the_endpoints_of_the_service_follow_a_change_of_the_ip_family() {
+    let server = Server::start(&["--cores=1", "--advertise-address=192.0.2.1"]);
+    assert_eq!(server.api.connect().get(SLICE).json()["addressType"], "IPv4");
+    server.process.kill();
+    let flags = [
+        "--cores=1",
+        "--advertise-address=2001:db8::1",
+        "--service-cluster-ip-range=fd00::/108,10.0.0.0/24",
+    ];
+    let server = Server::start_in(server.directory, &flags);
+    let slice = server.api.connect().get(SLICE).json();
+    assert_eq!(slice["endpoints"][0]["addresses"], json!(["2001:db8::1"]));
+}
+
+#[test]
+fn the_deletion_of_all_priority_classes_leaves_those_of_the_system() {
+    const CLASSES: &str = "/apis/scheduling.k8s.io/v1/priorityclasses";
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    client.create(CLASSES, &json!({"metadata": {"name": "z"}, "value": 1}));
+    assert_eq!(client.ask("DELETE", CLASSES, "", None).status, 200);
+    assert_eq!(client.get(&format!("{CLASSES}/z")).status, 404);
+    assert_eq!(client.get(CLASSES).json()["items"].as_array().unwrap().len(), 2);
 }
