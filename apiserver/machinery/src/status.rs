@@ -221,9 +221,12 @@ impl ApiError {
             "Timeout",
             format!("Timeout: {}", message.into()),
         );
-        error.0.retry_after_seconds = Some(retry_after_seconds);
         let mut details = Map::new();
-        details.insert("retryAfterSeconds", retry_after_seconds.into());
+        // With any `Retry-After`, client-go repeats a write that may have taken effect.
+        if retry_after_seconds > 0 {
+            error.0.retry_after_seconds = Some(retry_after_seconds);
+            details.insert("retryAfterSeconds", retry_after_seconds.into());
+        }
         error.with_details(details)
     }
 
