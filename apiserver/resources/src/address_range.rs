@@ -67,13 +67,16 @@ impl AddressRange {
         self.as_address(self.network)
     }
 
-    /// The number of allocatable addresses: all but the network address and the IPv4 broadcast
-    /// address. Only the first 2^62 addresses of a larger range are used.
-    pub fn usable(self) -> u64 {
+    /// The number of allocatable addresses: all but the network address and the IPv4 broadcast address.
+    fn hosts(self) -> u128 {
         let all_bits = if self.is_v6 { 128 } else { 32 };
         let all = 1u128 << (all_bits - self.prefix_bits);
-        let usable = if self.is_v6 { all - 1 } else { all - 2 };
-        u64::try_from(usable).map_or(MAX_USABLE, |usable| usable.min(MAX_USABLE))
+        if self.is_v6 { all - 1 } else { all - 2 }
+    }
+
+    /// The number of addresses that automatic allocation chooses from: at most the first 2^62.
+    pub fn usable(self) -> u64 {
+        u64::try_from(self.hosts()).map_or(MAX_USABLE, |usable| usable.min(MAX_USABLE))
     }
 
     /// The allocatable address with this zero-based index.
@@ -84,7 +87,7 @@ impl AddressRange {
 
     pub fn contains(self, address: IpAddr) -> bool {
         let offset = number(address).wrapping_sub(self.network);
-        address.is_ipv6() == self.is_v6 && (1..=u128::from(self.usable())).contains(&offset)
+        address.is_ipv6() == self.is_v6 && (1..=self.hosts()).contains(&offset)
     }
 
     /// Whether this range contains all of `other`.

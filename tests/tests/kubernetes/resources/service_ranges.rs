@@ -4,6 +4,8 @@ use mainstay_tests::api::ApiServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::json;
 
+use crate::support::Server;
+
 const SERVICES: &str = "/api/v1/namespaces/default/services";
 
 #[test]
@@ -27,4 +29,11 @@ fn addresses_come_from_the_stored_range_and_not_from_the_flag() {
         assert_eq!(api.post(SERVICES, &service).status, 422, "it is only in the flag's range");
         assert!(server.stderr().contains(&format!("ServiceCIDR, which has {range}")));
     }
+}
+
+#[test]
+fn a_service_can_ask_for_the_last_address_of_a_large_range() {
+    let server = Server::start(&["--cores=1", "--service-cluster-ip-range=fd00::/64"]);
+    let spec = json!({"ports": [{"port": 80}], "clusterIP": "fd00::ffff:ffff:ffff:ffff"});
+    server.api.connect().create(SERVICES, &json!({"metadata": {"name": "a"}, "spec": spec}));
 }
