@@ -290,7 +290,7 @@ impl Kube {
         let generation = (catalog.generation(), self.options.aggregated.generation());
         if known.generation != generation {
             let remotes = self.remotes();
-            let entries = catalog.all();
+            let entries = catalog.discoverable();
             let rows: Vec<_> = entries.iter().map(|entry| entry.resource.clone()).collect();
             let custom = entries
                 .iter()

@@ -132,7 +132,6 @@ pub(super) fn request(url: &str) -> Result<Request<Bytes>, String> {
     Request::get(url)
         .header("x-remote-user", IDENTITY.0)
         .header("x-remote-group", IDENTITY.1)
-        .header("accept", "application/json")
         .body(Bytes::new())
         .map_err(|error| format!("{url}: {error}"))
 }

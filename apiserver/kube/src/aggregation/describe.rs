@@ -2,11 +2,15 @@
 
 use std::time::Duration;
 
+use http::header::{ACCEPT, HeaderValue};
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Route};
 
 use super::{Described, Remote, availability, resolve};
+use crate::discovery::AGGREGATED_CONTENT_TYPE;
 use crate::server::Kube;
+
+const JSON: &str = "application/json";
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -16,16 +20,28 @@ const DOCUMENT_BYTES: usize = 16 << 20;
 /// Fetches the server's resources and, if it has one, its OpenAPI document.
 pub(super) async fn fetch_description(kube: &Kube, remote: &Remote) -> Result<Described, String> {
     let path = format!("apis/{}/{}", remote.group, remote.version);
-    let mut list = get(kube, remote, &format!("/{path}")).await?;
-    let resources = match list["resources"].take() {
-        Value::Array(resources) => resources,
-        _ => return Err(format!("/{path} is no APIResourceList")),
+    let resources = match from_aggregated(kube, remote).await {
+        Some(resources) => resources,
+        None => match get(kube, remote, &format!("/{path}"), JSON).await?["resources"].as_array() {
+            Some(resources) => resources.clone(),
+            None => return Err(format!("/{path} is no APIResourceList")),
+        },
     };
     Ok(Described { resources, open_api: open_api(kube, remote, &path).await.ok() })
 }
 
+/// The version's resources in the server's aggregated discovery, if it has that.
+async fn from_aggregated(kube: &Kube, remote: &Remote) -> Option<Vec<Value>> {
+    let list = get(kube, remote, "/apis", AGGREGATED_CONTENT_TYPE).await.ok()?;
+    let mut groups = list["items"].as_array()?.iter();
+    let group = groups.find(|group| group["metadata"]["name"] == remote.group.as_str())?;
+    let mut versions = group["versions"].as_array()?.iter();
+    let version = versions.find(|version| version["version"] == remote.version.as_str())?;
+    Some(version["resources"].as_array().cloned().unwrap_or_default())
+}
+
 async fn open_api(kube: &Kube, remote: &Remote, path: &str) -> Result<(String, Value), String> {
-    let index = get(kube, remote, "/openapi/v3").await?;
+    let index = get(kube, remote, "/openapi/v3", JSON).await?;
     let url = index["paths"][path]["serverRelativeURL"].as_str();
     let url = url.ok_or_else(|| format!("no document for {path}"))?;
     // The hash changes exactly when the document does.
@@ -34,13 +50,19 @@ async fn open_api(kube: &Kube, remote: &Remote, path: &str) -> Result<(String, V
     if let Some(known) = known.filter(|(known, _)| !hash.is_empty() && *known == hash) {
         return Ok(known.clone());
     }
-    Ok((hash, get(kube, remote, url).await?))
+    Ok((hash, get(kube, remote, url, JSON).await?))
 }
 
-async fn get(kube: &Kube, remote: &Remote, path: &str) -> Result<Value, String> {
+async fn get(
+    kube: &Kube,
+    remote: &Remote,
+    path: &str,
+    accept: &'static str,
+) -> Result<Value, String> {
     let (reader, port) = (&*kube.reader, remote.port);
     let address = resolve::address(reader, &remote.namespace, &remote.service, port).await?;
-    let request = availability::request(&format!("https://{address}{path}"))?;
+    let mut request = availability::request(&format!("https://{address}{path}"))?;
+    request.headers_mut().insert(ACCEPT, HeaderValue::from_static(accept));
     let route = Route { address: Some(address), tls: remote.tls.clone() };
     let bounds = Bounds { timeout: TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 0 };
     let response = reader.http.cluster.fetch(request, &route, bounds).await;

@@ -20,6 +20,9 @@ use crate::server::Kube;
 /// How often the discovery documents of aggregated servers are refreshed.
 const DESCRIBE_INTERVAL: Duration = Duration::from_secs(60);
 
+/// How soon an available server is asked again if its discovery data is still missing.
+const DESCRIBE_AGAIN: Duration = Duration::from_secs(5);
+
 /// The delay after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 
@@ -45,7 +48,7 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
     let directory = objects::entry(client, GROUP, PLURAL)?.directory("");
     let mut informer = client.lister().informer(&directory);
     select(pin!(informer.changed()), pin!(kube.shutdown.requested())).await;
-    let mut described_at_ms = 0;
+    let (mut described_at_ms, mut is_retry) = (0, false);
     while !kube.shutdown.is_requested() {
         let mut remotes = read(kube, files).await?;
         // Publish the routes first, because fetching discovery may take a while.
@@ -59,6 +62,7 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
             if remote.is_available && (is_time || remote.described.is_none()) {
                 match describe::fetch_description(kube, remote).await {
                     Ok(described) => remote.described = Some(Arc::new(described)),
+                    Err(_) if is_retry && !is_time => {}
                     Err(error) => tracing::warn!(
                         "failed to fetch the discovery document of {}: {error}",
                         remote.name
@@ -66,9 +70,11 @@ async fn list_and_watch(kube: &Rc<Kube>, files: &TlsFiles) -> Result<(), ApiErro
                 }
             }
         }
+        let is_missing = |remote: &Remote| remote.is_available && remote.described.is_none();
+        let pause = if remotes.iter().any(is_missing) { DESCRIBE_AGAIN } else { DESCRIBE_INTERVAL };
         kube.options.aggregated.publish(remotes.into_iter().map(Arc::new).collect());
         let (changed, stopped) = (pin!(informer.changed()), pin!(kube.shutdown.requested()));
-        timer::timeout(DESCRIBE_INTERVAL, select(changed, stopped)).await;
+        is_retry = timer::timeout(pause, select(changed, stopped)).await.is_none();
     }
     Ok(())
 }

@@ -77,7 +77,8 @@ fn priority(group: &[&Remote]) -> i64 {
     group.iter().map(|remote| remote.group_priority).max().unwrap_or(0)
 }
 
-/// Inserts a group by priority, or adds its versions if the group exists.
+/// Inserts a group by priority, or adds its versions if the group exists. They replace local ones, as they
+/// do in routing.
 fn inserted(
     document: &Document,
     list: &str,
@@ -93,8 +94,9 @@ fn inserted(
             let versions = known["versions"].as_array_mut();
             versions.into_iter().for_each(|versions| {
                 for version in &more {
-                    if !versions.iter().any(|one| one["version"] == version["version"]) {
-                        versions.push(version.clone());
+                    match versions.iter_mut().find(|one| one["version"] == version["version"]) {
+                        Some(local) => *local = version.clone(),
+                        None => versions.push(version.clone()),
                     }
                 }
             });
@@ -110,13 +112,18 @@ fn inserted(
     Document::json(&whole)
 }
 
-/// A version in aggregated discovery, built from its server's resource list.
+/// A version in aggregated discovery, built from its server's resources.
 fn version(remote: &Remote) -> Value {
-    let freshness = if remote.is_available { "Current" } else { "Stale" };
+    let is_current = remote.is_available && remote.described.is_some();
+    let freshness = if is_current { "Current" } else { "Stale" };
     let mut version = json!({"version": remote.version, "freshness": freshness});
     let Some(described) = &remote.described else { return version };
     let mut resources: Vec<Value> = Vec::new();
     for row in &described.resources {
+        if row["resource"].is_string() {
+            resources.push(with_kinds(row.clone()));
+            continue;
+        }
         let name = row["name"].as_str().unwrap_or("");
         let kind = json!({
             "group": row["group"].as_str().unwrap_or(""),
@@ -139,6 +146,18 @@ fn version(remote: &Remote) -> Value {
     }
     version["resources"] = resources.into();
     version
+}
+
+/// A resource from a server's own aggregated discovery. Old clients need a `responseKind` everywhere.
+fn with_kinds(mut row: Value) -> Value {
+    if row.is_object() && row["responseKind"].is_null() {
+        row["responseKind"] = json!({"group": "", "version": "", "kind": ""});
+    }
+    if let Some(subresources) = row["subresources"].as_array() {
+        let subresources = subresources.iter().filter(|one| one.is_object()).cloned();
+        row["subresources"] = subresources.map(with_kinds).collect();
+    }
+    row
 }
 
 fn resource(row: &Value, kind: Value) -> Value {
@@ -185,6 +204,18 @@ mod tests {
                 open_api: None,
             })),
         })
+    }
+
+    #[test]
+    fn a_server_is_current_once_its_own_discovery_has_been_read() {
+        let mut remote = Remote { described: None, ..Remote::clone(&remote("a.test", "v1", 1)) };
+        assert_eq!(version(&remote), json!({"version": "v1", "freshness": "Stale"}));
+        let resources = vec![json!({"resource": "things", "verbs": ["get"]})];
+        remote.described = Some(Arc::new(Described { resources, open_api: None }));
+        let kind = json!({"group": "", "version": "", "kind": ""});
+        let things = json!({"resource": "things", "verbs": ["get"], "responseKind": kind});
+        let expected = json!({"version": "v1", "freshness": "Current", "resources": [things]});
+        assert_eq!(version(&remote), expected);
     }
 
     #[test]

@@ -310,6 +310,10 @@ fn root(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, ApiError> {
             paths.push(format!("/apis/{}/{}", row.group, row.version));
         }
     }
+    for remote in kube.remotes().iter() {
+        paths.push(format!("/apis/{}", remote.group));
+        paths.push(format!("/apis/{}/{}", remote.group, remote.version));
+    }
     paths.sort();
     paths.dedup();
     let representation = call.representation(Offer::Document)?;

@@ -51,7 +51,7 @@ pub struct Remote {
 /// An aggregated server's discovery data.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct Described {
-    /// `resources` of its `APIResourceList`.
+    /// `resources` of its aggregated discovery or, if it has none, of its `APIResourceList`.
     pub resources: Vec<Value>,
     /// The hash and content of its OpenAPI v3 document.
     pub open_api: Option<(String, Value)>,

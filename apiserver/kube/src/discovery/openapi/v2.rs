@@ -71,11 +71,12 @@ fn add_members(text: &mut String, object: &Value) {
     }
 }
 
-/// What one document of v3 adds: its paths, and the definitions that are not known yet.
+/// What one document of v3 adds: the paths and definitions that are not known yet.
 fn part(mut document: Value, known: &mut HashSet<String>) -> Value {
     let (mut paths, mut definitions) = (Map::new(), Map::new());
     if let Value::Object(operations) = document["paths"].take() {
-        paths.extend(operations.into_iter().map(|(path, item)| (path, path_item(item))));
+        let new = operations.into_iter().filter(|(path, _)| known.insert(path.clone().into()));
+        paths.extend(new.map(|(path, item)| (path, path_item(item))));
     }
     if let Value::Object(schemas) = document["components"]["schemas"].take() {
         let new = schemas.into_iter().filter(|(name, _)| known.insert(name.clone().into()));
