@@ -108,6 +108,8 @@ impl Enabled {
         let conditions = [
             (Plugin::MutatingAdmissionPolicy, gates.has(feature!(MutatingAdmissionPolicy))),
             (Plugin::NodeDeclaredFeatureValidator, gates.has(feature!(NodeDeclaredFeatures))),
+            (Plugin::PodGroupProtection, gates.has(feature!(GenericWorkload))),
+            (Plugin::PodGroupWorkloadExists, gates.has(feature!(GenericWorkload))),
             (Plugin::PodResizeValidator, gates.release() >= Release::new(35)),
             (Plugin::PodTopologyLabels, gates.has(feature!(PodTopologyLabelsAdmission))),
         ];

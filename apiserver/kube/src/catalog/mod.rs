@@ -4,11 +4,12 @@
 pub(crate) mod fields;
 mod heartbeat;
 pub(crate) mod kinds;
+pub(crate) mod reset;
 pub(crate) mod scale;
 mod target;
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -134,9 +135,12 @@ impl Entry {
             Some(custom) => crd::decode(custom, &self.gvk(), format, body),
             None => {
                 let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
-                codec::decode_object(schema, type_id, &self.gvk(), format, body).map_err(|error| {
+                let decoded = codec::decode_object(schema, type_id, &self.gvk(), format, body);
+                let mut decoded = decoded.map_err(|error| {
                     ApiError::bad_request(self.features.reword_decoding(error.to_string()))
-                })
+                })?;
+                reset::keep_from_body(format, body, &mut decoded.value);
+                Ok(decoded)
             }
         }
     }
@@ -491,6 +495,16 @@ impl Catalog {
         let custom = self.custom.borrow();
         let custom = custom.definitions.values().flat_map(|definition| &definition.entries);
         self.ordered.iter().chain(custom).cloned().collect()
+    }
+
+    /// Like [`all`](Self::all), without the custom resources in a built-in group version, whose discovery
+    /// and OpenAPI documents no definition can change.
+    pub(crate) fn discoverable(&self) -> Vec<Rc<Entry>> {
+        let builtin: BTreeSet<&str> =
+            self.ordered.iter().map(|entry| entry.api_version.as_str()).collect();
+        let mut all = self.all();
+        all.retain(|entry| entry.custom.is_none() || !builtin.contains(entry.api_version.as_str()));
+        all
     }
 
     /// The name of each stored resource by its key prefix. Of several groups, the first names it.

@@ -95,10 +95,7 @@ fn coerce(
         return Err(cannot_be_handled(expected, format!("{}: {}", error.field, error.message())));
     }
     if !custom.schema.preserves_unknown_fields() {
-        let mut unknown = Vec::new();
-        prune::prune_root(members, schema, &mut unknown);
-        unknown.sort();
-        strict_errors.extend(unknown);
+        prune::prune_root(members, schema, &mut strict_errors);
     }
     Ok(Decoded { value, strict_errors })
 }

@@ -17,32 +17,43 @@ pub fn prune(
     is_object: bool,
     unknown: &mut Vec<String>,
 ) {
-    let mut pruner = Pruner { path: Path::new(path), unknown, repairs: false };
+    let mut pruner = Pruner { path: Path::new(path), ..Pruner::default() };
     match value {
         Value::Object(members) if is_object => pruner.resource(members, schema, false),
         value => pruner.value(value, schema, false),
     }
+    pruner.report(unknown);
 }
 
 /// Prunes a custom object, except for its metadata, which the caller has decoded.
 pub(super) fn prune_root(object: &mut Map, schema: &Value, unknown: &mut Vec<String>) {
-    Pruner { path: Path::default(), unknown, repairs: false }.members(object, schema, false, true);
+    let mut pruner = Pruner::default();
+    pruner.members(object, schema, false, true);
+    pruner.report(unknown);
 }
 
 /// Like [`prune_root`], and also drops the malformed metadata of embedded resources.
 pub(super) fn prune_stored(object: &mut Map, schema: &Value) {
-    let mut pruner = Pruner { path: Path::default(), unknown: &mut Vec::new(), repairs: true };
-    pruner.members(object, schema, false, true);
+    Pruner { repairs: true, ..Pruner::default() }.members(object, schema, false, true);
 }
 
-struct Pruner<'a> {
+#[derive(Default)]
+struct Pruner {
     path: Path,
-    unknown: &'a mut Vec<String>,
+    unknown: Vec<String>,
+    /// The unknown fields in the metadata of embedded resources.
+    unknown_metadata: Vec<String>,
     /// Malformed metadata is dropped. Otherwise it stays, for `embedded` to report.
     repairs: bool,
 }
 
-impl Pruner<'_> {
+impl Pruner {
+    /// Appends the messages in kube-apiserver's order.
+    fn report(mut self, messages: &mut Vec<String>) {
+        self.unknown.sort();
+        messages.extend(self.unknown.into_iter().chain(self.unknown_metadata));
+    }
+
     /// `preserves` is set for the items of a list that preserves unknown fields.
     fn value(&mut self, value: &mut Value, schema: &Value, preserves: bool) {
         match value {
@@ -72,7 +83,7 @@ impl Pruner<'_> {
             && let Ok(unknown) =
                 embedded::decode_metadata(metadata, &self.path.with_field("metadata"))
         {
-            self.unknown.extend(unknown);
+            self.unknown_metadata.extend(unknown);
         }
         self.members(members, schema, preserves, true);
     }

@@ -44,7 +44,7 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     if spec.value() != old_spec.value() {
         errors = spec_errors(&spec);
     }
-    if !errors.is_empty() {
+    if !errors.is_empty() && !adds_unchecked_rules(&spec, &old_spec) {
         let identity = |error: &FieldError| (error.field.clone(), error.message());
         let existing: HashSet<_> = spec_errors(&old_spec).iter().map(identity).collect();
         errors.retain(|error| !existing.contains(&identity(error)));
@@ -60,6 +60,20 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     }
     errors.extend(outside_spec(new, Some(old)));
     errors
+}
+
+/// Whether a changed schema has rules and is not structural, so that they cannot be compiled.
+fn adds_unchecked_rules(spec: &FieldRef<'_>, old_spec: &FieldRef<'_>) -> bool {
+    let schemas = |spec: &FieldRef<'_>| -> Vec<Value> {
+        let versions = spec.value()["versions"].as_array().into_iter().flatten();
+        versions.map(|version| version["schema"]["openAPIV3Schema"].clone()).collect()
+    };
+    let stored = schemas(old_spec);
+    schemas(spec).iter().any(|schema| {
+        super::cel::has_rules(schema)
+            && !stored.contains(schema)
+            && !schema_rules::is_structural(schema)
+    })
 }
 
 pub(super) fn bad_ca_bundle(spec: &FieldRef<'_>) -> Option<FieldError> {

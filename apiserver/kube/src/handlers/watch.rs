@@ -17,7 +17,9 @@ use crate::{response, watch};
 
 impl ResourceRequest<'_> {
     pub(super) async fn watch(&self) -> Result<HttpResponse, ApiError> {
-        let representation = self.call.representation(Offer::Watch)?;
+        let representation = self.call.representation(Offer::Watch).map_err(|error| {
+            if self.target.entry.custom.is_some() { unacceptable_custom() } else { error }
+        })?;
         let mut options = ListOptions::read(&self.call.query, true)?;
         let end = self.kube.admit_watch()?;
         if self.call.query.boolean("sendInitialEvents") == Some(false)
@@ -53,4 +55,11 @@ impl ResourceRequest<'_> {
         };
         Ok(response::streamed(representation.encoding.stream_content_type(), body))
     }
+}
+
+/// For custom resources kube-apiserver responds with a `Status` instead of plain text.
+fn unacceptable_custom() -> ApiError {
+    let message = "only the following media types are accepted: application/json;stream=watch, \
+                   application/vnd.kubernetes.protobuf;stream=watch";
+    ApiError::new(http::StatusCode::NOT_ACCEPTABLE, "NotAcceptable", message)
 }

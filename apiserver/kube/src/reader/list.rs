@@ -329,12 +329,12 @@ impl Start {
     ) -> Result<Start, ApiError> {
         let version = options.resource_version.unwrap_or(0);
         if !options.continue_token.is_empty() {
+            let token = ContinueToken::decode(&options.continue_token, directory)?;
             if version > 0 {
                 return Err(ApiError::bad_request(
                     "specifying resource version is not allowed when using continue",
                 ));
             }
-            let token = ContinueToken::decode(&options.continue_token, directory)?;
             return Ok(Start { revision: token.revision.max(0), key: token.start_key });
         }
         let key = directory.to_owned();

@@ -14,7 +14,7 @@ use mainstay_machinery::status::{ApiError, FieldError, Named, quoted};
 
 use super::GenericRegistry;
 use super::patch::PatchKind;
-use crate::catalog::Target;
+use crate::catalog::{Target, reset};
 use crate::limits::WARNINGS_PER_REQUEST;
 use crate::write_context::WriteContext;
 
@@ -89,7 +89,10 @@ impl GenericRegistry {
             return Err(no_object(&formatted(), &problem));
         }
         let decoded = target.entry.decode_tree(&tree);
-        let decoded = decoded.map_err(|problem| no_object(&formatted(), &problem))?;
+        let mut decoded = decoded.map_err(|problem| no_object(&formatted(), &problem))?;
+        if target.entry.custom.is_none() {
+            reset::keep_from_tree(&tree, &mut decoded.value);
+        }
         let mut new = into_object(decoded.value);
         let unknown = target.entry.drop_unknown(&mut new, Some(old));
         let problems: Vec<&String> =

@@ -173,12 +173,18 @@ impl ListOptions {
             "NotOlderThan" => Some(VersionMatch::NotOlderThan),
             _ => None,
         };
+        let continue_token = query.text("continue").to_owned();
+        let resource_version = match read_resource_version(query.text("resourceVersion")) {
+            // Beside a token every version is refused, once the token has been checked.
+            Err(_) if !watch && !continue_token.is_empty() => Some(i64::MAX),
+            version => version?,
+        };
         Ok(ListOptions {
             labels,
             fields,
             limit: usize::try_from(limit).unwrap_or(0),
-            continue_token: query.text("continue").to_owned(),
-            resource_version: read_resource_version(query.text("resourceVersion"))?,
+            continue_token,
+            resource_version,
             version_match,
             timeout_seconds: timeout_seconds.and_then(|seconds| u64::try_from(seconds).ok()),
             allow_bookmarks: query.boolean("allowWatchBookmarks").unwrap_or(false),

@@ -1,9 +1,10 @@
 //! Writes through several versions of one resource: ownership, responses and status writes.
 
 use mainstay_tests::api::{Connection, Response};
-use mainstay_tests::webhook::{Act, Webhook, base64};
+use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
 use serde_json::{Value, json};
 
+use crate::admission::scope::register;
 use crate::support::{APPLY, MERGE, Server, patch, until};
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -291,4 +292,64 @@ fn defaults_of_embedded_resources_are_pruned_and_rules_see_their_declared_metada
     let mut lamp = lamp(&server, [fields.clone(), fields], None);
     let created = ok(lamp.apply("v2", "a", json!({})));
     assert_eq!(created["spec"]["pod"]["metadata"], json!({"namespace": "n"}));
+}
+
+#[test]
+fn a_status_write_owns_the_labels_that_it_sends_and_does_not_store_them() {
+    let server = Server::start(&["--cores=1"]);
+    let mut lamp = lamp(&server, [json!({}), json!({})], None);
+    ok(lamp.apply("v2", "a", json!({})));
+    lamp.merge("v2", "?fieldManager=b", json!({"metadata": {"labels": {"room": "1"}}}));
+    let body = json!({
+        "apiVersion": "example.com/v2", "kind": "Lamp",
+        "metadata": {"name": "x", "labels": {"room": "2"}}, "status": {"lit": true},
+    });
+    let path = lamp.path("v2") + "/status?fieldManager=c";
+    let conflict = patch(&mut lamp.0, &path, APPLY, &body);
+    assert!(conflict.text().contains(".metadata.labels.room"), "{}", conflict.text());
+    assert_eq!(conflict.status, 409);
+    let forced = ok(patch(&mut lamp.0, &(path + "&force=true"), APPLY, &body));
+    assert_eq!(forced["metadata"]["labels"]["room"], "1");
+}
+
+#[test]
+fn an_object_gets_no_defaults_when_it_is_converted_for_admission() {
+    let (server, converter) =
+        (Server::start(&["--cores=1"]), Webhook::start(&["127.0.0.1"], convert));
+    let fields = [json!({"watts": number()}), json!({"power": number_or(25)})];
+    let mut lamp = lamp(&server, fields, Some(&converter));
+    let webhook = Webhook::start(&["127.0.0.1"], |_, review| verdict(review, true, &json!({})));
+    register(&mut lamp.0, "validating", &webhook, &["lamps"]);
+    let only_v2 =
+        json!([{"op": "add", "path": "/webhooks/0/rules/0/apiVersions", "value": ["v2"]}]);
+    let path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/w";
+    ok(patch(&mut lamp.0, path, "application/json-patch+json", &only_v2));
+    let seen = || webhook.asked().pop().unwrap_or_default().1["request"]["object"].take();
+    until("the webhook gets v2", || {
+        ok(lamp.apply("v1", "a&dryRun=All", json!({})));
+        seen()["apiVersion"] == "example.com/v2"
+    });
+    assert_eq!(seen()["spec"], json!({}));
+}
+
+#[test]
+fn unknown_fields_in_embedded_metadata_are_reported_last() {
+    let server = Server::start(&["--cores=1"]);
+    let fields = json!({"a": {
+        "type": "object",
+        "x-kubernetes-embedded-resource": true, "x-kubernetes-preserve-unknown-fields": true,
+    }});
+    let mut lamp = lamp(&server, [fields.clone(), fields], None);
+    let body = json!({
+        "apiVersion": "example.com/v2", "kind": "Lamp", "metadata": {"name": "x"},
+        "spec": {"a": {"apiVersion": "v1", "kind": "Pod", "metadata": {"odd": 1}}, "b": 1},
+    });
+    let lamps = "/apis/example.com/v2/namespaces/default/lamps";
+    let refused = lamp.0.post(&format!("{lamps}?fieldValidation=Strict"), &body).json();
+    let expected = r#"unknown field "spec.b", unknown field "spec.a.metadata.odd""#;
+    assert!(refused["message"].as_str().unwrap().ends_with(expected), "{refused}");
+
+    let watch =
+        lamp.0.ask("GET", &format!("{lamps}?watch=1"), "Accept: application/yaml\r\n", None);
+    assert!(watch.text().contains("only the following media types"), "{}", watch.text());
 }

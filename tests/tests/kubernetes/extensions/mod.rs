@@ -5,4 +5,5 @@ mod aggregation;
 mod conversion;
 pub(crate) mod custom_resources;
 pub(crate) mod definitions;
+mod overlaps;
 mod stored_metadata;

@@ -5,6 +5,7 @@ mod concurrent_writes;
 mod controllers;
 mod heartbeats;
 mod nodes;
+mod options;
 mod published;
 mod releases;
 mod requests;

@@ -56,7 +56,7 @@ fn rules_of_node(schema: &Value, is_resource: bool) -> Option<Rules> {
     of_schema(schema, &Declared::from_schema(schema, ROOT_TYPE, is_resource)?)
 }
 
-fn has_rules(schema: &Value) -> bool {
+pub(super) fn has_rules(schema: &Value) -> bool {
     let Some(schema) = schema.as_object() else { return false };
     let list = schema.get("x-kubernetes-validations").and_then(Value::as_array);
     let properties = schema.get("properties").and_then(Value::as_object);
