@@ -156,7 +156,7 @@ fn run(
     let flags = &flags;
     flags.cluster.check().map_err(ServeError::Cluster)?;
     let retention = flags.storage.retention().map_err(ServeError::Retention)?;
-    let tracer = flags.tracing.tracer().map_err(ServeError::Flag)?;
+    let tracer = telemetry::unless_invalid(flags.tracing.tracer());
     let backups = flags.backup.schedule(&flags.data_dir);
     if flags.archive.backup_archive && backups.is_none() {
         return Err(ServeError::Flag("--backup-archive needs --backup-dir".to_owned()));

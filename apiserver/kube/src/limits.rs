@@ -411,8 +411,8 @@ pub(crate) const CACHE_UNDO_SHARE: usize = 16;
 pub(crate) const SIGNER_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) const SIGNER_RETRY: Duration = Duration::from_secs(2);
 
-/// How long a starting server waits for that signer. A supervisor then restarts it.
-pub(crate) const SIGNER_STARTUP_WAIT: Duration = Duration::from_secs(10);
+/// How long a starting server waits for that signer, as kube-apiserver does.
+pub(crate) const SIGNER_STARTUP_WAIT: Duration = Duration::from_secs(60);
 
 /// The least time between two fetches of its keys, which a token with an unknown key ID causes.
 pub(crate) const SIGNER_FETCH_INTERVAL_MS: u64 = 100;

@@ -2,8 +2,8 @@
 
 use mainstay_machinery::release::Release;
 
-/// kube-apiserver 1.36 also emulates this release, so a released configuration may name it.
-const BEFORE_OLDEST: &str = "1.33";
+/// kube-apiserver 1.34 also emulates these releases, so a released configuration may name them.
+const BEFORE_OLDEST: [&str; 3] = ["1.31", "1.32", "1.33"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct EmulatedVersion {
@@ -24,7 +24,7 @@ impl EmulatedVersion {
         }
         match versions[..] {
             [] => Ok(EmulatedVersion::default()),
-            [BEFORE_OLDEST] => {
+            [version] if BEFORE_OLDEST.contains(&version.trim_start_matches('v')) => {
                 Ok(EmulatedVersion { release: Release::OLDEST, is_approximate: true })
             }
             [version] => Ok(EmulatedVersion { release: version.parse()?, is_approximate: false }),
@@ -39,7 +39,7 @@ impl EmulatedVersion {
         let release = self.release;
         if self.is_approximate {
             return Some(format!(
-                "{BEFORE_OLDEST} is not available; serving {release}, the oldest"
+                "that release is not available; serving {release}, the oldest"
             ));
         }
         (release > Release::DEFAULT).then(|| {
@@ -62,6 +62,7 @@ mod tests {
             ("1.35", Ok((35, false))),
             ("kube=1.34", Ok((34, false))),
             ("1.33", Ok((34, true))),
+            ("kube=v1.31", Ok((34, true))),
             ("1.37", Ok((37, true))),
             ("1.38", Err("emulation version 1.38 is not between [1.34, 1.37]")),
             ("foo=1.34", Err("component not registered: foo")),

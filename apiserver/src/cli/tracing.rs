@@ -33,10 +33,10 @@ pub(crate) struct TracingFlags {
         long,
         alias = "experimental-distributed-tracing-sampling-rate",
         value_name = "N",
-        default_value_t = 0,
-        allow_negative_numbers = true
+        default_value = "0",
+        allow_hyphen_values = true
     )]
-    distributed_tracing_sampling_rate: i64,
+    distributed_tracing_sampling_rate: String,
 }
 
 impl TracingFlags {
@@ -47,7 +47,7 @@ impl TracingFlags {
         }
         let collector = self.distributed_tracing_address.parse();
         let collector = collector.map_err(|it| format!("--distributed-tracing-address: {it}"))?;
-        let rate = sampling_rate(Some(self.distributed_tracing_sampling_rate))
+        let rate = sampling_rate(self.distributed_tracing_sampling_rate.parse().ok())
             .map_err(|reason| format!("--distributed-tracing-sampling-rate: {reason}"))?;
         let service = &self.distributed_tracing_service_name;
         let instance = self.distributed_tracing_instance_id.as_deref().unwrap_or_default();

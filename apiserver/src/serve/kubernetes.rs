@@ -73,8 +73,9 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
     };
     let (mut authentication, issuer_selections) =
         access::authentication(flags, pki, &external_address, &egress)?;
+    let tracer = telemetry::kubernetes(flags.api.tracing_config_file.as_deref(), &egress);
     let deployment = DeploymentOptions {
-        tracer: telemetry::kubernetes(flags.api.tracing_config_file.as_deref(), &egress)?,
+        tracer: telemetry::unless_invalid(tracer),
         egress,
         signer: access::external_signer(flags, &mut authentication)?,
         issuer_selections,

@@ -9,7 +9,7 @@ use mainstay_kube::admission;
 use mainstay_machinery::release::Release;
 use serde_json::{Value, json};
 
-use super::{ServeError, access, kubernetes, outbound, requests};
+use super::{ServeError, access, kubernetes, outbound, requests, telemetry};
 use crate::cli::sources::translate::{self, Deployment, Finding, Severity, Translation};
 use crate::cli::{self, ServeConfig};
 
@@ -71,6 +71,13 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
     if let Some(warning) = flags.api.emulated_version.warning() {
         translation.add_flag(Severity::Warning, "emulated-version", warning);
     }
+    let tracers = [
+        flags.store.tracing.tracer(),
+        telemetry::kubernetes(flags.api.tracing_config_file.as_deref(), &Default::default()),
+    ];
+    for reason in tracers.into_iter().filter_map(Result::err) {
+        translation.add(Severity::Warning, "tracing", format!("{reason}; tracing would be off"));
+    }
     // These would be opened for writing.
     (flags.audit.audit_log_path, flags.audit.audit_webhook_config_file) = (None, None);
     let has_keys = flags.serving.tls_cert_file.is_some()
@@ -80,7 +87,6 @@ fn check(mut flags: ServeConfig, translation: &mut Translation) {
         flags.store.cluster.check().map_err(ServeError::Cluster),
         flags.store.storage.retention().map(drop).map_err(ServeError::Retention),
         outbound::egress(&flags.aggregation).map(drop),
-        flags.store.tracing.tracer().map(drop).map_err(ServeError::Flag),
         admission::Settings::read(&flags.admission).map(drop).map_err(ServeError::Admission),
         access::authorization(&flags.authorization).map(drop),
         requests::audit(&flags.audit).map(drop),

@@ -11,7 +11,6 @@ use mainstay_kube::egress::{Egress, Selection};
 use mainstay_net::trace::{Collector, Span, Tracer};
 use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody};
 
-use super::ServeError;
 use crate::cli::tracing::sampling_rate;
 use crate::host;
 
@@ -25,13 +24,18 @@ const FILE: Shape = Shape::Struct(&[
 /// Where OpenTelemetry's SDKs look for the collector's URL, in that order.
 const VARIABLES: [&str; 2] = ["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"];
 
+/// Tracing affects neither security nor data, and released versions start with any settings for it.
+pub(super) fn unless_invalid(tracer: Result<Option<Arc<Tracer>>, String>) -> Option<Arc<Tracer>> {
+    tracer.inspect_err(|reason| tracing::error!("{reason}; tracing is off")).ok()?
+}
+
 /// The tracer of the Kubernetes API, from a `TracingConfiguration`.
 pub(super) fn kubernetes(
     file: Option<&Path>,
     egress: &Egress,
-) -> Result<Option<Arc<Tracer>>, ServeError> {
+) -> Result<Option<Arc<Tracer>>, String> {
     let Some(file) = file else { return Ok(None) };
-    let refuse = |reason: String| ServeError::Flag(format!("--tracing-config-file: {reason}"));
+    let refuse = |reason: String| format!("--tracing-config-file: {reason}");
     let invalid =
         |field: &str, reason: &str| refuse(format!("{}: {field}: {reason}", file.display()));
     let document = config_file::read(file, FILE).map_err(refuse)?;

@@ -37,12 +37,22 @@ fn http_connect_over_a_unix_socket_leads_to_the_cluster() {
 /// A webhook that agrees to every kind of review.
 fn webhook() -> Webhook {
     Webhook::start(&["127.0.0.1", "local.default.svc"], |_, review| {
-        let status = match review["kind"].as_str() {
+        let (kind, version) = (&review["kind"], &review["apiVersion"]);
+        let status = match kind.as_str() {
+            Some("ConversionReview") => {
+                let (request, success) = (&review["request"], json!({"status": "Success"}));
+                let mut objects = request["objects"].as_array().unwrap().clone();
+                for object in &mut objects {
+                    object["apiVersion"] = request["desiredAPIVersion"].clone();
+                }
+                let response =
+                    json!({"uid": request["uid"], "result": success, "convertedObjects": objects});
+                return Act::Answer(json!({"kind": kind, "apiVersion": version, "response": response}));
+            }
             Some("AdmissionReview") => return verdict(review, true, &Value::Null),
             Some("TokenReview") => json!({"authenticated": true, "user": {"username": "bob"}}),
             _ => json!({"allowed": true}),
         };
-        let (kind, version) = (&review["kind"], &review["apiVersion"]);
         Act::Answer(json!({"kind": kind, "apiVersion": version, "status": status}))
     })
 }
@@ -87,12 +97,12 @@ fn each_selection_has_its_tunnel(protocols: [Protocol; 3]) {
     let nodes = Authority::new("nodes");
     let kubelet = Kubelet::start(&nodes.sign("node", &["127.0.0.1"], 1), &ca);
     let things = extension::start(&nodes.sign("things", &["local.default.svc"], 2), &ca);
-    let [by_service, by_url, tokens, access, audit, issuer] = [(); 6].map(|()| webhook());
+    let [by_service, by_url, converter, tokens, access, audit, issuer] = [(); 7].map(|()| webhook());
     let collector = Collector::start();
 
     let names = ["cluster", "controlplane", "etcd"];
     let expected: [BTreeSet<u16>; 3] = [
-        [kubelet.address.port(), things.port(), by_service.port, issuer.port].into(),
+        [kubelet.address.port(), things.port(), by_service.port, converter.port, issuer.port].into(),
         [by_url.port, tokens.port, access.port, audit.port, collector.port].into(),
         [store.etcd.rsplit(':').next().unwrap().parse().unwrap()].into(),
     ];
@@ -154,7 +164,24 @@ fn each_selection_has_its_tunnel(protocols: [Protocol; 3]) {
             json!({"service": service(by_service.port), "caBundle": base64(&by_service.authority)}),
         ),
     ];
+    let version = |name: &str| {
+        let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
+        json!({"name": name, "served": true, "storage": name == "v1", "schema": {"openAPIV3Schema": schema}})
+    };
+    let config = json!({"service": service(converter.port), "caBundle": base64(&converter.authority)});
     let objects = [
+        json!({
+            "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+            "metadata": {"name": "boxes.converted.example"},
+            "spec": {
+                "group": "converted.example", "scope": "Cluster", "names": {"plural": "boxes", "kind": "Box"},
+                "versions": [version("v1"), version("v2")],
+                "conversion": {
+                    "strategy": "Webhook",
+                    "webhook": {"clientConfig": config, "conversionReviewVersions": ["v1"]},
+                },
+            },
+        }),
         json!({
             "apiVersion": "v1", "kind": "Node", "metadata": {"name": "one"},
             "status": {
@@ -206,6 +233,18 @@ fn each_selection_has_its_tunnel(protocols: [Protocol; 3]) {
             |(_, review): &(String, Value)| review["request"]["object"]["data"]["a"] == data;
         [&by_url, &by_service].iter().all(|webhook| webhook.asked().iter().any(has_it))
     });
+
+    // An object of this size is decoded on another thread, but converted through the tunnel.
+    let boxes = "/apis/converted.example/v2/boxes";
+    let large = json!({
+        "apiVersion": "converted.example/v2", "kind": "Box", "metadata": {"name": "large"},
+        "items": vec![json!({"a": 1}); 6000],
+    });
+    kubectl.until(&["get", "--raw", boxes], |output| output.success);
+    kubectl.ok_with(&["create", "--raw", boxes, "-f", "-"], &large.to_string());
+    let listed: Value = serde_json::from_str(&kubectl.ok(&["get", "--raw", boxes])).unwrap();
+    assert!(listed["items"][0]["apiVersion"] == large["apiVersion"]);
+    assert!(listed["items"][0]["items"] == large["items"]);
 
     // The issuer has no keys, so the token goes on to the webhook.
     let part = |value: Value| {

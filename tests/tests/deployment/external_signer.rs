@@ -69,8 +69,11 @@ fn tokens_follow_the_keys_of_an_external_signer() {
     assert!(is_valid(&second));
 
     signer.keys().push(Key::new("private", false));
-    assert!(issue().unwrap_err().contains("private"));
+    assert!(issue().unwrap_err().contains("(kid: private) is excluded from OIDC discovery docs"));
     wait_for("only one key is published", || published() == ["second"]);
+
+    let metrics = kubectl.ok(&["get", "--raw", "/metrics"]);
+    assert!(metrics.contains("\napiserver_externaljwt_fetch_keys_data_timestamp 1\n"));
 
     drop(signer);
     assert!(is_valid(&second), "the last keys stay in use");

@@ -3,7 +3,7 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
@@ -14,12 +14,18 @@ use mainstay_gate::jwt::Unverified;
 use mainstay_gate::key::PublicKey;
 use mainstay_json::Value;
 use mainstay_net::grpc::call_unix;
+use mainstay_net::metrics::Encoder;
 use prost::Message;
 
+use crate::config_file::Shape;
 use crate::limits::{SIGNER_FETCH_INTERVAL_MS, SIGNER_RETRY, SIGNER_STARTUP_WAIT, SIGNER_TIMEOUT};
 
 /// The shortest lifetime that a token can be requested with.
 const LIFETIME_MIN_SECONDS: i64 = 600;
+
+/// What the signer may sign with, and the longest ID of a key, as its API defines them.
+const ALGORITHMS: [&str; 4] = ["RS256", "ES256", "ES384", "ES512"];
+const KEY_ID_BYTES: usize = 1024;
 
 #[derive(Clone, PartialEq, Message)]
 struct SignRequest {
@@ -39,8 +45,19 @@ struct SignResponse {
 struct KeysResponse {
     #[prost(message, repeated, tag = "1")]
     keys: Vec<Key>,
+    /// When the signer read them from their source.
+    #[prost(message, optional, tag = "2")]
+    time: Option<Timestamp>,
     #[prost(int64, tag = "3")]
     refresh_hint_seconds: i64,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct Timestamp {
+    #[prost(int64, tag = "1")]
+    seconds: i64,
+    #[prost(int32, tag = "2")]
+    nanoseconds: i32,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -67,6 +84,9 @@ pub(crate) struct Keys {
     /// Those for the issuer's discovery documents. Only these may sign.
     pub(crate) published: Vec<PublicKey>,
     refresh_after: Duration,
+    /// When this server fetched them and when the signer had read them, in Unix seconds.
+    fetched_at: f64,
+    read_at: f64,
     /// Changes when the keys do.
     pub(super) generation: u64,
 }
@@ -110,7 +130,16 @@ impl Keys {
         let generation = generation + u64::from(all != like.keys());
         let issuer = Issuer::verifying(like.names(), like.audiences(), all)?;
         let refresh_after = Duration::from_secs(seconds.min(u32::MAX.into()));
-        Ok(Keys { issuer, published, refresh_after, generation })
+        let fetched_at = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let time = response.time.unwrap_or_default();
+        Ok(Keys {
+            issuer,
+            published,
+            refresh_after,
+            fetched_at: fetched_at.as_secs_f64(),
+            read_at: time.seconds as f64 + f64::from(time.nanoseconds) / 1e9,
+            generation,
+        })
     }
 
     fn has(&self, id: &str) -> bool {
@@ -147,6 +176,21 @@ impl ExternalSigner {
 
     pub(crate) fn keys(&self) -> Arc<Keys> {
         self.lock().clone()
+    }
+
+    /// Renders the age of the keys, which shows a signer that has been down.
+    pub(crate) fn encode_metrics(&self, page: &mut Encoder) {
+        let keys = self.keys();
+        page.gauge(
+            "apiserver_externaljwt_fetch_keys_success_timestamp",
+            "When the keys of the external signer were last fetched, in Unix seconds.",
+            keys.fetched_at,
+        );
+        page.gauge(
+            "apiserver_externaljwt_fetch_keys_data_timestamp",
+            "When the external signer had read those keys from their source, in Unix seconds.",
+            keys.read_at,
+        );
     }
 
     /// Fetches the keys as often as the signer suggests. While that fails, the old ones stay in use.
@@ -201,20 +245,63 @@ impl ExternalSigner {
         }
     }
 
-    /// Returns a token only if the published keys verify it.
+    /// As in kube-apiserver, the signature is not verified: a signer may use a key before it names it.
     pub(super) async fn sign(&self, claims: &Value) -> Result<String, String> {
         let (socket, claims) = (self.socket.clone(), BASE64.encode(claims.to_string()));
         let request = SignRequest { claims: claims.clone() }.encode_to_vec();
         let SignResponse { header, signature } =
             blocking(move || call(&socket, "Sign", &request)).await?;
-        let token = format!("{header}.{claims}.{signature}");
-        let id =
-            Unverified::read(&token).ok_or("it returned a malformed token")?.key_id().to_owned();
+        let invalid = |reason: String| format!("while validating header: {reason}");
+        let id = key_id(&header).map_err(invalid)?;
         let keys = self.keys_with(&id).await;
-        if !keys.published.iter().any(|key| key.id == id) {
-            return Err(format!("it signed with the key {id:?}, which it does not publish"));
+        if keys.has(&id) && !keys.published.iter().any(|key| key.id == id) {
+            return Err(invalid(format!(
+                "key used for signing JWT (kid: {id}) is excluded from OIDC discovery docs"
+            )));
         }
-        keys.issuer.read(&token).map_err(|_| "its signature is invalid")?;
-        Ok(token)
+        Ok(format!("{header}.{claims}.{signature}"))
+    }
+}
+
+/// The key that an encoded header names, if the header is as the signer's API demands. The errors are
+/// worded as by kube-apiserver.
+fn key_id(header: &str) -> Result<String, String> {
+    const HEADER: Shape =
+        Shape::Struct(&[("alg", Shape::String), ("kid", Shape::String), ("typ", Shape::String)]);
+    let json = BASE64.decode(header).map_err(|error| format!("while unwrapping header: {error}"))?;
+    let header = mainstay_json::parser::parse_value(&json)
+        .map_err(|error| error.to_string())
+        .and_then(|header| HEADER.check(&header).map(|()| header))
+        .map_err(|reason| format!("while parsing header JSON: {reason}"))?;
+    match ["typ", "kid", "alg"].map(|name| header[name].as_str().unwrap_or_default()) {
+        [kind, ..] if kind != "JWT" => Err("bad type".to_owned()),
+        [_, "", _] => Err("key id missing".to_owned()),
+        [_, id, _] if id.len() > KEY_ID_BYTES => Err("key id longer than 1 kb".to_owned()),
+        [_, id, algorithm] if ALGORITHMS.contains(&algorithm) => Ok(id.to_owned()),
+        [.., algorithm] => Err(format!("bad signing algorithm {algorithm:?}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_header_has_a_type_a_key_and_a_known_algorithm() {
+        let read = |header: &str| key_id(&BASE64.encode(header));
+        assert_eq!(read(r#"{"typ": "JWT", "kid": "a", "alg": "ES256"}"#).unwrap(), "a");
+        let long = format!(r#"{{"typ": "JWT", "kid": "{}"}}"#, "a".repeat(KEY_ID_BYTES + 1));
+        for (header, expected) in [
+            (r#"{"typ": "ABC", "kid": "a", "alg": "ES256"}"#, "bad type"),
+            (r#"{"typ": "JWT", "alg": "ES256"}"#, "key id missing"),
+            (&long, "key id longer"),
+            (r#"{"typ": "JWT", "kid": "a", "alg": "none"}"#, "bad signing algorithm \"none\""),
+            (r#"{"typ": "JWT", "kid": "a", "alg": "ES256", "jku": "b"}"#, "unknown field \"jku\""),
+            ("{", "while parsing header JSON"),
+        ] {
+            let error = read(header).unwrap_err();
+            assert!(error.contains(expected), "{header}: {error}");
+        }
+        assert!(key_id("!").unwrap_err().starts_with("while unwrapping header"));
     }
 }

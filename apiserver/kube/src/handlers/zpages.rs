@@ -7,6 +7,7 @@ use http::header::CONTENT_TYPE;
 use http::{HeaderValue, StatusCode};
 use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
+use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::{Encoding, Representation};
 use mainstay_machinery::status::ApiError;
 use time::OffsetDateTime;
@@ -17,8 +18,6 @@ use crate::server::Kube;
 
 const COMPONENT: &str = "apiserver";
 const GROUP: &str = "config.k8s.io";
-const JSON: &str = "application/json";
-const YAML: &str = "application/yaml";
 const TEXT: &str = "text/plain";
 
 /// The paths for operators that `/statusz` lists.
@@ -28,7 +27,7 @@ const PATHS: [&str; 7] =
 #[derive(Debug, PartialEq, Eq)]
 enum Form<'a> {
     Text,
-    Object { media_type: &'a str, version: &'a str },
+    Object { encoding: Encoding, version: &'a str },
 }
 
 /// `/statusz`
@@ -60,7 +59,7 @@ pub(super) fn status(kube: &Kube, call: &RequestContext) -> Result<HttpResponse,
         "binaryVersion": binary, "emulationVersion": emulated.as_str(),
         "paths": PATHS.map(Value::from).to_vec(),
     });
-    respond(call, "Statusz", lines.into_iter(), fields)
+    respond(kube, call, "Statusz", lines.into_iter(), fields)
 }
 
 /// `/flagz`
@@ -70,20 +69,27 @@ pub(super) fn flags(kube: &Kube, call: &RequestContext) -> Result<HttpResponse, 
     for (name, value) in flags.clone() {
         object[name] = value.into();
     }
-    respond(call, "Flagz", flags, json!({"flags": object}))
+    respond(kube, call, "Flagz", flags, json!({"flags": object}))
 }
 
 /// Responds with `lines` as text, or with an object of `kind` that has `fields`.
 fn respond<'a>(
+    kube: &Kube,
     call: &RequestContext,
     kind: &str,
     lines: impl Iterator<Item = (&'a str, &'a str)>,
     mut fields: Value,
 ) -> Result<HttpResponse, ApiError> {
     let page = kind.to_lowercase();
-    let form = negotiate(call.accept(), kind);
-    let form = form.ok_or_else(|| ApiError::not_acceptable(&[JSON, YAML, TEXT]))?;
-    let Form::Object { media_type, version } = form else {
+    let mut encodings = vec![Encoding::Json, Encoding::Yaml];
+    if kube.api.features.gates.has(feature!(CBORServingAndStorage)) {
+        encodings.push(Encoding::Cbor);
+    }
+    let form = negotiate(call.accept(), kind, &encodings).ok_or_else(|| {
+        let types = encodings.iter().map(|encoding| encoding.content_type());
+        ApiError::not_acceptable(&types.chain([TEXT]).collect::<Vec<_>>())
+    })?;
+    let Form::Object { encoding, version } = form else {
         let mut text = format!(
             "\n{COMPONENT} {page}\nWarning: This endpoint is not meant to be machine parseable, has no \
              formatting compatibility guarantees and is for debugging purposes only.\n\n"
@@ -101,7 +107,7 @@ fn respond<'a>(
     fields["kind"] = kind.into();
     fields["apiVersion"] = format!("{GROUP}/{version}").into();
     fields["metadata"] = json!({"name": COMPONENT});
-    let encoding = if media_type == YAML { Encoding::Yaml } else { Encoding::Json };
+    let media_type = encoding.content_type();
     let pretty = call.error_representation().pretty;
     let representation = Representation { encoding, pretty, ..Representation::default() };
     let mut response = response::document(StatusCode::OK, &fields, representation);
@@ -114,7 +120,7 @@ fn respond<'a>(
 }
 
 /// The form that the client prefers. An object has to be requested by its group, version and kind.
-fn negotiate<'a>(accept: &'a str, kind: &str) -> Option<Form<'a>> {
+fn negotiate<'a>(accept: &'a str, kind: &str, encodings: &[Encoding]) -> Option<Form<'a>> {
     let offered = |range: &'a str| {
         let mut parts = range.split(';').map(str::trim);
         let media_type = parts.next()?;
@@ -122,10 +128,11 @@ fn negotiate<'a>(accept: &'a str, kind: &str) -> Option<Form<'a>> {
         let quality = parameter("q=").and_then(|text| text.parse().ok()).unwrap_or(1.0_f32);
         let form = match (media_type, parameter("g="), parameter("v="), parameter("as=")) {
             ("" | "*/*" | "text/*" | TEXT, None, None, None) => Form::Text,
-            (JSON | YAML, Some(GROUP), Some(version @ ("v1alpha1" | "v1beta1")), Some(wanted))
+            (_, Some(GROUP), Some(version @ ("v1alpha1" | "v1beta1")), Some(wanted))
                 if wanted == kind =>
             {
-                Form::Object { media_type, version }
+                let encoding = *encodings.iter().find(|one| one.content_type() == media_type)?;
+                Form::Object { encoding, version }
             }
             _ => return None,
         };

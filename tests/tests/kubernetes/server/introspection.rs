@@ -100,9 +100,26 @@ fn etcd_calls_are_traced() {
 }
 
 #[test]
+fn invalid_settings_turn_tracing_off_and_do_not_stop_the_server() {
+    let directory = Directory::new();
+    let file = directory.path().join("tracing.yaml");
+    std::fs::write(&file, "samplingRate: 1\n").unwrap();
+    let server = TestServer::open(&[
+        &format!("--tracing-config-file={}", file.display()),
+        "--enable-distributed-tracing",
+        "--distributed-tracing-sampling-rate=all",
+    ]);
+    server.server.wait_for_log("unknown field \"samplingRate\"; tracing is off");
+    server.server.wait_for_log("sampling-rate: must be a whole number from 0 to 1000000; tracing is off");
+    assert_eq!(server.get(server.admin(), MAPS).code, 200);
+}
+
+#[test]
 fn status_and_flags_are_served_without_secrets() {
     let server = TestServer::open(&[
         "--event-ttl=30m",
+        "-v=2",
+        "--feature-gates=CBORServingAndStorage=true",
         "--discovery-password=hunter2",
         "--discovery-user=root:hunter2",
         "--initial-cluster-token=hunter2",
@@ -126,6 +143,7 @@ fn status_and_flags_are_served_without_secrets() {
         get("/flagz", &format!("text/plain;q=0.5, {}", object("Flagz"))).json()["flags"].take();
     for (name, value) in [
         ("event-ttl", "30m"),
+        ("v", "2"),
         ("authorization-mode", "[Node,RBAC]"),
         ("allow-privileged", "true"),
         ("audit-log-path", ""),
@@ -144,6 +162,8 @@ fn status_and_flags_are_served_without_secrets() {
     for path in ["/statusz", "/flagz"] {
         assert_eq!(get(path, "application/json").code, 406);
         assert_eq!(get(path, &object("Pod")).code, 406);
+        let cbor = object(if path == "/flagz" { "Flagz" } else { "Statusz" }).replace("json", "cbor");
+        assert_eq!(get(path, &cbor).code, 200);
         assert_eq!(server.get(&Caller::nobody(), path).code, 403);
         assert_eq!(server.get(&server.user("alice", &[]), path).code, 403);
         let monitor = server.user("monitor", &["system:monitoring"]);

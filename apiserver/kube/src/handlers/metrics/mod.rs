@@ -34,6 +34,9 @@ async fn page(kube: &Kube) -> String {
     };
     objects::encode(&kube.reader, &mut encoder).await;
     watch_cache::encode(&kube.feeds.partition_sizes(), &mut encoder);
+    if let Some(signer) = &kube.deployment.signer {
+        signer.encode_metrics(&mut encoder);
+    }
     page += &encoder.finish();
     // Custom resources come and go, and their series must not pile up.
     REGISTRY.remove(["group", "version", "resource"], |[group, version, resource]| {
