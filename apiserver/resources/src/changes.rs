@@ -41,6 +41,16 @@ pub(crate) const TOLERATION_COMPARISONS: Change = Change::since(35);
 pub(crate) const CIDR_STATUS_OWNERSHIP: Change = Change::since(35);
 /// Tables show a node's architecture, and that a Job has met its success criteria.
 pub(crate) const TABLE_DETAILS: Change = Change::since(35);
+/// An update of a VolumeAttachment is checked for the form of its names, as a create is.
+pub(crate) const ATTACHMENT_NAMES_ON_UPDATE: Change = Change::since(35);
+/// An image volume needs a reference in a pod template, too.
+pub(crate) const IMAGE_REFERENCE_IN_TEMPLATES: Change = Change::since(37);
+/// A container's status may report any unsigned 32-bit user ID.
+pub(crate) const UNSIGNED_STATUS_UID: Change = Change::since(37);
+/// Pod-level resources without requests and limits do not decide the quality-of-service class.
+pub(crate) const EMPTY_POD_RESOURCES: Change = Change::since(37);
+/// A pod's status keeps its resource claims if a write leaves them out.
+pub(crate) const KEPT_CLAIM_STATUSES: Change = Change::since(37);
 
 /// Reworded messages: the first release with the new text, a part of that text, and what it was before.
 const WORDING: [(Change, &str, &str); 5] = [

@@ -72,14 +72,20 @@ fn image_volumes(spec: &Object) -> impl Iterator<Item = &Value> {
 fn drop_image_volumes(spec: &mut Object) {
     let names: HashSet<String> =
         image_volumes(spec).map(|one| one["name"].as_str().unwrap_or("").to_owned()).collect();
-    if let Some(Value::Array(volumes)) = spec.get_mut("volumes") {
-        volumes.retain(|volume| volume["image"].is_null());
-    }
+    retain(spec, "volumes", |volume| volume["image"].is_null());
     each_container(spec, |_, container| {
-        if let Some(Value::Array(mounts)) = container.get_mut("volumeMounts") {
-            mounts.retain(|mount| !names.contains(mount["name"].as_str().unwrap_or("")));
-        }
+        let stays = |mount: &Value| !names.contains(mount["name"].as_str().unwrap_or(""));
+        retain(container, "volumeMounts", stays);
     });
+}
+
+/// A list that ends up empty is removed, or it would count as a change of the spec.
+fn retain(owner: &mut Object, field: &str, stays: impl FnMut(&Value) -> bool) {
+    let Some(Value::Array(items)) = owner.get_mut(field) else { return };
+    items.retain(stays);
+    if items.is_empty() {
+        owner.remove(field);
+    }
 }
 
 /// Drops disabled fields from the pod template at `path` in a new object. An empty path stands for a Pod.

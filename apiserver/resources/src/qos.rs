@@ -4,6 +4,8 @@ use mainstay_json::Value;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::schema::quantity::Quantity;
 
+use crate::changes;
+
 const COUNTED: [&str; 2] = ["cpu", "memory"];
 
 /// A quantity for each of [`COUNTED`].
@@ -21,11 +23,17 @@ fn add(sums: &mut Amounts, more: Amounts) {
     }
 }
 
+fn replaces_containers(of_pod: &Value) -> bool {
+    let has = |kind| of_pod[kind].as_object().is_some_and(|amounts| !amounts.is_empty());
+    !of_pod.is_null()
+        && (has("requests") || has("limits") || !changes::EMPTY_POD_RESOURCES.applies())
+}
+
 /// Guaranteed if CPU and memory are limited everywhere and the requests equal the limits, BestEffort if neither is
 /// requested or limited, otherwise Burstable. Pod-level resources take the place of those of the containers.
 pub fn quality_of_service(pod: &Object) -> &'static str {
     let all: Vec<&Value> = match object::at(pod, &["spec", "resources"]) {
-        Some(resources) if !resources.is_null() => vec![resources],
+        Some(resources) if replaces_containers(resources) => vec![resources],
         _ => ["containers", "initContainers"]
             .iter()
             .flat_map(|list| object::list_at(pod, &["spec", list]))

@@ -38,9 +38,7 @@ impl EmulatedVersion {
     pub(crate) fn warning(self) -> Option<String> {
         let release = self.release;
         if self.is_approximate {
-            return Some(format!(
-                "that release is not available; serving {release}, the oldest"
-            ));
+            return Some(format!("that release is not available; serving {release}, the oldest"));
         }
         (release > Release::DEFAULT).then(|| {
             format!(

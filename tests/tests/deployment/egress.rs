@@ -47,7 +47,9 @@ fn webhook() -> Webhook {
                 }
                 let response =
                     json!({"uid": request["uid"], "result": success, "convertedObjects": objects});
-                return Act::Answer(json!({"kind": kind, "apiVersion": version, "response": response}));
+                return Act::Answer(
+                    json!({"kind": kind, "apiVersion": version, "response": response}),
+                );
             }
             Some("AdmissionReview") => return verdict(review, true, &Value::Null),
             Some("TokenReview") => json!({"authenticated": true, "user": {"username": "bob"}}),
@@ -97,12 +99,14 @@ fn each_selection_has_its_tunnel(protocols: [Protocol; 3]) {
     let nodes = Authority::new("nodes");
     let kubelet = Kubelet::start(&nodes.sign("node", &["127.0.0.1"], 1), &ca);
     let things = extension::start(&nodes.sign("things", &["local.default.svc"], 2), &ca);
-    let [by_service, by_url, converter, tokens, access, audit, issuer] = [(); 7].map(|()| webhook());
+    let [by_service, by_url, converter, tokens, access, audit, issuer] =
+        [(); 7].map(|()| webhook());
     let collector = Collector::start();
 
     let names = ["cluster", "controlplane", "etcd"];
     let expected: [BTreeSet<u16>; 3] = [
-        [kubelet.address.port(), things.port(), by_service.port, converter.port, issuer.port].into(),
+        [kubelet.address.port(), things.port(), by_service.port, converter.port, issuer.port]
+            .into(),
         [by_url.port, tokens.port, access.port, audit.port, collector.port].into(),
         [store.etcd.rsplit(':').next().unwrap().parse().unwrap()].into(),
     ];
@@ -168,7 +172,8 @@ fn each_selection_has_its_tunnel(protocols: [Protocol; 3]) {
         let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
         json!({"name": name, "served": true, "storage": name == "v1", "schema": {"openAPIV3Schema": schema}})
     };
-    let config = json!({"service": service(converter.port), "caBundle": base64(&converter.authority)});
+    let config =
+        json!({"service": service(converter.port), "caBundle": base64(&converter.authority)});
     let objects = [
         json!({
             "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",

@@ -8,7 +8,9 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError};
-use mainstay_podsecurity::{BadLabel, Level, LevelVersion, Policy, detailed, evaluate, reasons};
+use mainstay_podsecurity::{
+    BadLabel, Level, LevelVersion, Policy, Version, detailed, evaluate, reasons,
+};
 
 use super::attempt::{WriteRequest, is_core, is_pod};
 use crate::catalog::Target;
@@ -114,7 +116,7 @@ pub(super) async fn check(request: WriteRequest<'_>, new: &Object) -> Result<(),
         return Ok(());
     }
     let policy = policy_of(request, &target.namespace).await?;
-    let violations = |level: LevelVersion| evaluate(level, metadata, spec);
+    let violations = |level: LevelVersion| evaluate(in_release(request, level), metadata, spec);
     let found = violations(policy.audit);
     if !found.is_empty() {
         let text = format!("would violate PodSecurity \"{}\": {}", policy.audit, detailed(&found));
@@ -135,6 +137,12 @@ pub(super) async fn check(request: WriteRequest<'_>, new: &Object) -> Result<(),
         context.warnings.add(text);
     }
     Ok(())
+}
+
+/// A server has no checks of a later release than its own, which is also what `latest` means.
+fn in_release(request: WriteRequest<'_>, policy: LevelVersion) -> LevelVersion {
+    let own = Version::Minor(request.lister.catalog().gates.release().minor().into());
+    LevelVersion { version: policy.version.min(own), ..policy }
 }
 
 /// The `metadata` and `spec` of the pod or pod template in an object.
@@ -244,7 +252,7 @@ async fn violations_in(
                     same_controller.push(pod);
                 }
             } else if findings.checked < CHECKED_PODS {
-                findings.look_at(&pod, policy);
+                findings.look_at(&pod, in_release(request, policy));
             }
         }
         let is_late = timer::monotonic_ms() > deadline_ms;
@@ -261,7 +269,7 @@ async fn violations_in(
         if findings.checked >= CHECKED_PODS || timer::monotonic_ms() > deadline_ms {
             break;
         }
-        findings.look_at(&pod, policy);
+        findings.look_at(&pod, in_release(request, policy));
     }
     Ok(findings.warnings(namespace, policy, total))
 }

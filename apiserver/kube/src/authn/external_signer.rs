@@ -268,7 +268,8 @@ impl ExternalSigner {
 fn key_id(header: &str) -> Result<String, String> {
     const HEADER: Shape =
         Shape::Struct(&[("alg", Shape::String), ("kid", Shape::String), ("typ", Shape::String)]);
-    let json = BASE64.decode(header).map_err(|error| format!("while unwrapping header: {error}"))?;
+    let json =
+        BASE64.decode(header).map_err(|error| format!("while unwrapping header: {error}"))?;
     let header = mainstay_json::parser::parse_value(&json)
         .map_err(|error| error.to_string())
         .and_then(|header| HEADER.check(&header).map(|()| header))

@@ -94,7 +94,9 @@ pub(crate) async fn issue(
     let token = match signer {
         Some(signer) => {
             let signed = Box::pin(signer.sign(&claims)).await;
-            signed.map_err(|reason| ApiError::internal(format!("failed to generate token: {reason}")))?
+            signed.map_err(|reason| {
+                ApiError::internal(format!("failed to generate token: {reason}"))
+            })?
         }
         None => issuer.sign(&claims).ok_or_else(|| ApiError::internal("no random bytes"))?,
     };

@@ -42,6 +42,7 @@ pub(crate) static KIND: Kind = Kind {
     status: Status { validate: |new, _| super::rules::status(new), ..Status::DEFAULT },
     delete: Delete { mark: Some(|old, _, now| marked_for_deletion(old, now)), ..Delete::DEFAULT },
     storage: Storage { upgrade: Some(super::v1beta1::upgrade), ..Storage::DEFAULT },
+    table: mainstay_resources::kinds::apiextensions::TABLE,
     compiles: true,
     ..Kind::new(super::GROUP, "customresourcedefinitions")
 };

@@ -27,7 +27,7 @@ const CAPABILITIES: [&str; 13] = [
 
 /// The safe sysctls, in the order in which they were added. Each version allows a prefix of the
 /// list.
-const SYSCTLS: [&str; 12] = [
+const SYSCTLS: [&str; 14] = [
     "kernel.shm_rmid_forced",
     "net.ipv4.ip_local_port_range",
     "net.ipv4.tcp_syncookies",
@@ -40,6 +40,8 @@ const SYSCTLS: [&str; 12] = [
     "net.ipv4.tcp_keepalive_probes",
     "net.ipv4.tcp_rmem",
     "net.ipv4.tcp_wmem",
+    "net.ipv4.tcp_slow_start_after_idle",
+    "net.ipv4.tcp_notsent_lowat",
 ];
 
 /// The capabilities that a container adds beyond `allowed`.
@@ -184,6 +186,10 @@ pub(super) fn sysctls_of_29(pod: Pod<'_>) -> Option<Violation> {
 }
 
 pub(super) fn sysctls_of_32(pod: Pod<'_>) -> Option<Violation> {
+    other_sysctls(pod, 12)
+}
+
+pub(super) fn sysctls_of_37(pod: Pod<'_>) -> Option<Violation> {
     other_sysctls(pod, SYSCTLS.len())
 }
 

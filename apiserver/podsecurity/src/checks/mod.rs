@@ -68,6 +68,7 @@ const BASELINE: [Baseline; 12] = [
             (27, baseline::sysctls_of_27),
             (29, baseline::sysctls_of_29),
             (32, baseline::sysctls_of_32),
+            (37, baseline::sysctls_of_37),
         ],
     },
     Baseline { name: "windowsHostProcess", versions: &[(0, baseline::host_process)] },

@@ -2,6 +2,7 @@
 //! What the kinds of a group share is in the group's module.
 
 pub mod admissionregistration;
+pub mod apiextensions;
 pub mod apiregistration;
 mod apiserverinternal;
 pub(crate) mod apps;

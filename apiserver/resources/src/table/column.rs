@@ -14,7 +14,7 @@ pub(crate) const NAME: Column = Column::string("Name", Cell::Name).named().like_
 
 pub(crate) const AGE: Column = Column::string("Age", Cell::Age).like_metadata("creationTimestamp");
 
-const CREATED: Column =
+pub(crate) const CREATED: Column =
     Column::date("Created At", Cell::Created).like_metadata("creationTimestamp");
 
 type Sort = fn(&mut [Object]);
@@ -40,8 +40,9 @@ pub(crate) struct Column {
     description: Description,
     /// A suffix to remove from the description of a field.
     omitted: &'static str,
-    /// The last release that has the column.
-    last: Option<Release>,
+    /// The first and the last release that have the column.
+    first: Release,
+    last: Release,
     cell: Cell,
 }
 
@@ -81,8 +82,8 @@ impl Table {
 
     /// The columns of the caller's release.
     fn columns(&self) -> impl Iterator<Item = &Column> {
-        let has = |last| Features::of_caller().gates.release() <= last;
-        self.columns.iter().filter(move |column| column.last.is_none_or(has))
+        let release = Features::of_caller().gates.release();
+        self.columns.iter().filter(move |column| (column.first..=column.last).contains(&release))
     }
 
     /// The table's `columnDefinitions`.
@@ -102,7 +103,8 @@ impl Table {
 impl Column {
     const fn new(name: &'static str, kind: &'static str, cell: Cell) -> Column {
         let description = Description::Text("");
-        Column { name, kind, format: "", priority: 0, description, omitted: "", last: None, cell }
+        let (first, last) = (Release::OLDEST, Release::NEWEST);
+        Column { name, kind, format: "", priority: 0, description, omitted: "", first, last, cell }
     }
 
     pub(crate) const fn string(name: &'static str, cell: Cell) -> Column {
@@ -128,7 +130,12 @@ impl Column {
 
     /// Removed after this minor release.
     pub(crate) const fn until(self, minor: u8) -> Column {
-        Column { last: Some(Release::new(minor)), ..self }
+        Column { last: Release::new(minor), ..self }
+    }
+
+    /// Added in this minor release.
+    pub(crate) const fn since(self, minor: u8) -> Column {
+        Column { first: Release::new(minor), ..self }
     }
 
     /// Holds the object's name.

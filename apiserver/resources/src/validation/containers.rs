@@ -322,7 +322,10 @@ fn handler(field: &FieldRef<'_>, pod: &Pod<'_>, errors: &mut Errors) {
             "exec" => common::required(&action.child("command"), errors),
             "httpGet" => http_get(&action, errors),
             "tcpSocket" => common::port_number_or_name(&action.child("port"), errors),
-            "grpc" => common::port_number(&action.child("port"), errors),
+            "grpc" => {
+                common::port_number(&action.child("port"), errors);
+                common::one_of_if_set(&action.child("mode"), &["Plaintext", "TLS"], errors);
+            }
             _ => sleep(&action, pod, errors),
         }
     }
@@ -335,6 +338,11 @@ fn http_get(field: &FieldRef<'_>, errors: &mut Errors) {
     common::required(&field.child("path"), errors);
     common::port_number_or_name(&field.child("port"), errors);
     common::listed(&field.child("scheme"), &["HTTP", "HTTPS"], errors);
+    let protocol = field.child("protocol");
+    common::one_of_if_set(&protocol, &["HTTP1", "HTTP2"], errors);
+    if protocol.text() == "HTTP2" && field.child("scheme").text() != "HTTP" {
+        errors.push(protocol.invalid("may only be used with the scheme HTTP"));
+    }
     let headers = field.child("httpHeaders");
     for header in headers.items() {
         common::named(&header.child("name").with_path(headers.path()), common::header_name, errors);

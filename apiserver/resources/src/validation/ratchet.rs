@@ -21,7 +21,7 @@ const PER_VALUE: [Rule; 4] = [
 ];
 
 /// These rules do not apply to an object that already breaks them.
-const PER_OBJECT: [Rule; 21] = [
+const PER_OBJECT: [Rule; 24] = [
     ("hugepages-", "is not positive integer multiple of"),
     (".values[", "a valid label must be"),
     (".values[", "must be no more than 63"),
@@ -36,6 +36,7 @@ const PER_OBJECT: [Rule; 21] = [
     ("webhooks", "Duplicate value"),
     ("sideEffects", "supported values"),
     ("[batch.kubernetes.io/", "Required value"),
+    ("image.reference", "Required value"),
     // What a later release, or a gate that is now off, has allowed.
     ("restartPolicyRules", "are not allowed for init containers"),
     ("restartPolicyRules", "Unsupported value: \"RestartAllContainers\""),
@@ -43,6 +44,8 @@ const PER_OBJECT: [Rule; 21] = [
     ("spec.minReplicas", "0: must be greater than or equal to 1"),
     ("service.name", "a DNS-1035 label"),
     ("hostNetwork", "when `hostUsers` is false"),
+    ("securityContext", "CAP_SYS_ADMIN"),
+    ("spec.updateStrategy", "must be 'RollingUpdate' or 'OnDelete'"),
     ("tolerations", "\"Lt\", \"Gt\""),
 ];
 

@@ -6,6 +6,7 @@ use mainstay_machinery::names;
 
 use super::field_ref::{Errors, FieldRef};
 use super::{claims, common, environment, projections, selectors, sources};
+use crate::changes;
 
 /// All volume sources except `emptyDir`, in the order of validation.
 const SOURCES: [&str; 29] = [
@@ -104,6 +105,9 @@ impl Volumes {
             }
             sub_paths(&mount, &list, errors);
             propagation(&mount, container, &list, errors);
+            if !mount.value()["bindMountOptions"].is_null() {
+                bind_options(&mount.child("bindMountOptions"), errors);
+            }
         }
     }
 
@@ -174,6 +178,13 @@ fn sub_paths(mount: &FieldRef<'_>, list: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
+fn bind_options(list: &FieldRef<'_>, errors: &mut Errors) {
+    for option in list.items() {
+        common::listed(&option, &["nodev", "noexec", "nosuid"], errors);
+    }
+    common::distinct(list, errors);
+}
+
 fn propagation(
     mount: &FieldRef<'_>,
     container: &FieldRef<'_>,
@@ -216,6 +227,7 @@ fn source(volume: &FieldRef<'_>, pod: &str, errors: &mut Errors) {
             let detail = "SizeLimit field must be a valid resource quantity";
             errors.push(empty.child("sizeLimit").forbidden(detail));
         }
+        common::within(&empty.child("mode"), 0, 0o1777, errors);
     }
     for kind in SOURCES {
         if volume.value()[kind].is_null() {
@@ -289,7 +301,7 @@ fn kind_rules(kind: &str, field: &FieldRef<'_>, pod: &str, errors: &mut Errors) 
             }
         }
         "image" => {
-            if !pod.is_empty() {
+            if !pod.is_empty() || changes::IMAGE_REFERENCE_IN_TEMPLATES.applies() {
                 common::required(&field.child("reference"), errors);
             }
             let policies = ["Always", "IfNotPresent", "Never"];

@@ -7,6 +7,7 @@ mod heartbeats;
 mod nodes;
 mod options;
 mod published;
+mod release_rules;
 mod releases;
 mod requests;
 mod resource_rules;

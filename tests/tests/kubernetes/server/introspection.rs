@@ -110,7 +110,9 @@ fn invalid_settings_turn_tracing_off_and_do_not_stop_the_server() {
         "--distributed-tracing-sampling-rate=all",
     ]);
     server.server.wait_for_log("unknown field \"samplingRate\"; tracing is off");
-    server.server.wait_for_log("sampling-rate: must be a whole number from 0 to 1000000; tracing is off");
+    server
+        .server
+        .wait_for_log("sampling-rate: must be a whole number from 0 to 1000000; tracing is off");
     assert_eq!(server.get(server.admin(), MAPS).code, 200);
 }
 
@@ -162,7 +164,8 @@ fn status_and_flags_are_served_without_secrets() {
     for path in ["/statusz", "/flagz"] {
         assert_eq!(get(path, "application/json").code, 406);
         assert_eq!(get(path, &object("Pod")).code, 406);
-        let cbor = object(if path == "/flagz" { "Flagz" } else { "Statusz" }).replace("json", "cbor");
+        let cbor =
+            object(if path == "/flagz" { "Flagz" } else { "Statusz" }).replace("json", "cbor");
         assert_eq!(get(path, &cbor).code, 200);
         assert_eq!(server.get(&Caller::nobody(), path).code, 403);
         assert_eq!(server.get(&server.user("alice", &[]), path).code, 403);

@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use mainstay_engine::runtime::timer;
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
@@ -75,6 +76,12 @@ fn is_on(request: &AdmissionRequest<'_>, plugin: Plugin) -> bool {
         Plugin::MutatingAdmissionPolicy | Plugin::ValidatingAdmissionPolicy => {
             is_exempt_from_policies(&row.group, &row.plural)
         }
+        _ if is_review(&row.group, &row.plural) => request
+            .admission()
+            .lister
+            .catalog()
+            .gates
+            .has(feature!(ExcludeAdmissionWebhookVirtualResources)),
         // A broken webhook must not prevent its own repair.
         _ => row.group == GROUP,
     };
@@ -86,9 +93,12 @@ fn is_on(request: &AdmissionRequest<'_>, plugin: Plugin) -> bool {
 fn is_exempt_from_policies(group: &str, plural: &str) -> bool {
     match group {
         GROUP => !plural.ends_with("webhookconfigurations"),
-        "authentication.k8s.io" | "authorization.k8s.io" => plural.ends_with("reviews"),
-        _ => false,
+        _ => is_review(group, plural),
     }
+}
+
+fn is_review(group: &str, plural: &str) -> bool {
+    matches!(group, "authentication.k8s.io" | "authorization.k8s.io") && plural.ends_with("reviews")
 }
 
 impl<T> ConfigCache<T> {

@@ -7,6 +7,7 @@ use base64::engine::general_purpose::STANDARD as BASE64;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::release::Release;
 use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_net::pki::signing;
 
@@ -17,6 +18,9 @@ use crate::pod_references;
 
 const NODE_SIGNERS: [&str; 2] =
     ["kubernetes.io/kubelet-serving", "kubernetes.io/kube-apiserver-client-kubelet"];
+
+/// From this release on, a kubelet gets pod certificates only from the signers that the pod names.
+const RESTRICTS_SIGNERS: Release = Release::new(37);
 
 /// In-tree volume sources and the CSI drivers that they are migrated to.
 const MIGRATED_DRIVERS: [(&str, &str); 7] = [
@@ -195,5 +199,30 @@ pub(super) async fn pod_certificate_request(
     let account = object::text_at(&pod, &["spec", "serviceAccountName"]);
     require("serviceAccountName", account)?;
     let account = request.load("", "serviceaccounts", namespace, account).await?;
-    require("serviceAccountUID", object::uid(&account))
+    require("serviceAccountUID", object::uid(&account))?;
+    let signer = spec("signerName");
+    let mut sources = pod_references::volumes(&pod).iter().flat_map(pod_references::projections);
+    if request.lister.catalog().gates.release() < RESTRICTS_SIGNERS
+        || sources.any(|source| source["podCertificate"]["signerName"] == signer)
+    {
+        return Ok(());
+    }
+    // An administrator can grant further signers. A resource's name cannot have a slash.
+    let row = &request.target.entry.resource;
+    let attributes = Attributes {
+        verb: "request-serviceaccounts-podcertificate-signer",
+        group: &row.group,
+        version: &row.version,
+        resource: &signer.replace('/', ":"),
+        namespace,
+        name: spec("serviceAccountName"),
+        ..Attributes::default()
+    };
+    if request.authorize(&request.context.user, &attributes).await.is_allowed() {
+        return Ok(());
+    }
+    forbid(format!(
+        "pod {pod_name} does not mount a podCertificate projected volume for signer {}",
+        quoted(signer)
+    ))
 }

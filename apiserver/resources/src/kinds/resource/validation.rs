@@ -3,11 +3,12 @@
 use std::collections::{HashMap, HashSet};
 
 use mainstay_json::Value;
-use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::{feature, names};
 
 use super::expressions;
 use crate::changes;
+use crate::features::is_on;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{claims, common};
 
@@ -88,6 +89,7 @@ pub(super) fn claim_spec(spec: &FieldRef<'_>, errors: &mut Errors) {
         match (same.is_set(), other.is_set()) {
             (true, _) => full_name(&same, errors),
             (_, true) => full_name(&other, errors),
+            _ if !is_on(feature!(DRAConsumableCapacity)) => errors.push(same.required("")),
             _ => errors.push(constraint.required("exactly one of \"matchAttribute\" or \"distinctAttribute\" is required, but multiple fields are set")),
         }
     });

@@ -4,17 +4,18 @@ use mainstay_json::Value;
 use mainstay_machinery::names;
 use mainstay_machinery::object::Object;
 
-use crate::kind::{Delete, Kind, Protected, Status, Update};
+use crate::kind::{Create, Delete, Kind, Protected, Status, Update};
 use crate::kinds::core::persistent_volume::validation::inline_volume;
 use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::claims::driver_name;
 use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
-use crate::volumes;
+use crate::{changes, volumes};
 
 pub(crate) static KIND: Kind = Kind {
     defaults,
     validate,
+    create: Create { validate: validate_new, ..Create::DEFAULT },
     update: Update { validate: validate_update, needs_version: true, ..Update::DEFAULT },
     status: Status {
         validate: |new, _| validate_status(&FieldRef::of(new, "status")),
@@ -55,7 +56,9 @@ fn validate_status(status: &FieldRef<'_>) -> Errors {
 pub fn validate(object: &Object) -> Errors {
     let mut errors = Errors::new();
     let spec = FieldRef::of(object, "spec");
-    driver_name(&spec.child("attacher"), &mut errors);
+    let checks_names = changes::ATTACHMENT_NAMES_ON_UPDATE.applies();
+    let attacher = if checks_names { driver_name } else { common::required };
+    attacher(&spec.child("attacher"), &mut errors);
     let source = spec.child("source");
     let [inline, name] =
         ["inlineVolumeSpec", "persistentVolumeName"].map(|field| source.child(field));
@@ -70,8 +73,19 @@ pub fn validate(object: &Object) -> Errors {
         (true, false) => inline_volume(&inline, &mut errors),
     }
     common::named(&spec.child("nodeName"), names::dns_subdomain, &mut errors);
-    if name.is_set() {
+    if checks_names && name.is_set() {
         common::named(&name, names::dns_subdomain, &mut errors);
+    }
+    errors
+}
+
+fn validate_new(object: &Object) -> Errors {
+    let mut errors = Errors::new();
+    if !changes::ATTACHMENT_NAMES_ON_UPDATE.applies() {
+        let spec = FieldRef::of(object, "spec");
+        driver_name(&spec.child("attacher"), &mut errors);
+        let name = spec.descend(&["source", "persistentVolumeName"]);
+        common::named_if_set(&name, names::dns_subdomain, &mut errors);
     }
     errors
 }

@@ -4,8 +4,9 @@ use std::collections::HashSet;
 
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::Object;
-use mainstay_machinery::{names, object};
+use mainstay_machinery::{feature, names, object};
 
+use crate::features::is_on;
 use crate::validation;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{annotations, claims, common, pod_spec, replicas, selectors};
@@ -132,13 +133,16 @@ fn metadata_again(template: &FieldRef<'_>, errors: &mut Errors) {
 
 fn strategy(field: &FieldRef<'_>, errors: &mut Errors) {
     let rolling = field.child("rollingUpdate");
-    match field.child("type").text() {
+    let kind = field.child("type").text();
+    let has_no_options =
+        kind == "OnDelete" || (kind == "Recreate" && is_on(feature!(StatefulSetRecreateStrategy)));
+    match kind {
         "" => errors.push(field.required("")),
-        "OnDelete" if rolling.is_set() => {
+        _ if has_no_options && rolling.is_set() => {
             let detail = "only allowed for updateStrategy 'RollingUpdate'";
             errors.push(rolling.invalid_struct("apps.RollingUpdateStatefulSetStrategy", detail));
         }
-        "OnDelete" => {}
+        _ if has_no_options => {}
         "RollingUpdate" => {
             common::non_negative(&rolling.child("partition"), errors);
             let most = rolling.child("maxUnavailable");

@@ -19,7 +19,7 @@ use crate::table::Table;
 use crate::validation::addresses;
 use crate::validation::field_ref::FieldRef;
 use crate::warnings::templates;
-use crate::{disabled, fields, quality_of_service, quantities};
+use crate::{changes, disabled, fields, quality_of_service, quantities};
 
 pub(crate) static KIND: Kind = Kind {
     generation: Generation::OF_SPEC,
@@ -35,11 +35,7 @@ pub(crate) static KIND: Kind = Kind {
         validate: validation::validate_new,
         ..Create::DEFAULT
     },
-    update: Update {
-        prepare: |new, old| disabled::drop_from_updated(new, old, &[]),
-        validate: update::change,
-        ..Update::DEFAULT
-    },
+    update: Update { prepare: prepare_update, validate: update::change, ..Update::DEFAULT },
     status: Status {
         prepare: prepare_status_update,
         validate: update::status,
@@ -77,6 +73,11 @@ pub(crate) static KIND: Kind = Kind {
 
 const CONTAINER_STATUSES: [&str; 3] =
     ["containerStatuses", "initContainerStatuses", "ephemeralContainerStatuses"];
+const CLAIM_STATUSES: [&str; 3] = [
+    "resourceClaimStatuses",
+    "extendedResourceClaimStatus",
+    "nodeAllocatableResourceClaimStatuses",
+];
 const HOSTNAME: &str = "metadata.name: this is used in the Pod's hostname, which can result in surprising behavior; a DNS label is recommended";
 
 /// The deletion grace period. It is zero for a pod that is unscheduled or has terminated.
@@ -114,7 +115,14 @@ fn defaults(pod: &mut Object) {
             each(spec, field, |container| each(container, "ports", default_host_port));
         }
     }
-    default_pod_resources(spec);
+    if !defaults_resources_late() {
+        default_pod_resources(spec);
+    }
+}
+
+/// Whether pod-level resources get their defaults after admission, which may add containers.
+fn defaults_resources_late() -> bool {
+    is_on(feature!(PodLevelResourcesFixDefaulting))
 }
 
 /// Defaults pod-level requests and limits from those of the containers.
@@ -127,12 +135,13 @@ fn default_pod_resources(spec: &mut Object) {
     if limits.is_empty() && requests.is_empty() {
         return;
     }
-    for (name, amount) in quantities::of_containers(spec, "limits") {
-        if name.starts_with(HUGE_PAGES) && !requests.contains_key(&name) {
-            limits.entry(name).or_insert(amount);
+    let limited = quantities::of_containers(spec, "limits");
+    for (name, amount) in &limited {
+        if name.starts_with(HUGE_PAGES) && !requests.contains_key(name) {
+            limits.entry(name.clone()).or_insert_with(|| amount.clone());
         }
     }
-    if !limits.is_empty() {
+    if !limits.is_empty() || defaults_resources_late() {
         let requested = quantities::of_containers(spec, "requests");
         for (name, amount) in
             requested.into_iter().filter(|(name, _)| SHARED.contains(&name.as_str()))
@@ -143,6 +152,17 @@ fn default_pod_resources(spec: &mut Object) {
             if SHARED.contains(&name.as_str()) || name.starts_with(HUGE_PAGES) {
                 requests.entry(name.clone()).or_insert_with(|| amount.clone());
             }
+        }
+    }
+    // A resource that every container limits is limited for the pod, to no less than its request.
+    for (name, request) in requests.iter().filter(|_| defaults_resources_late()) {
+        let mut containers =
+            ["containers", "initContainers"].into_iter().flat_map(|list| object::list(spec, list));
+        if let Some(total) = limited.get(name)
+            && containers.all(|one| !one["resources"]["limits"][name.as_str()].is_null())
+        {
+            let larger = if request.compare(total).is_gt() { request } else { total };
+            limits.entry(name.clone()).or_insert_with(|| larger.clone());
         }
     }
     let resources = object::map_mut(spec, "resources");
@@ -188,6 +208,9 @@ fn default_requests(container: &mut Object) {
 fn prepare_create(pod: &mut Object) {
     disabled::drop_from_template(pod, &[]);
     match_label_keys::merge_into_selectors(pod);
+    if defaults_resources_late() {
+        default_pod_resources(object::map_mut(pod, "spec"));
+    }
     let class = quality_of_service(pod);
     let mut status = json!({"phase": "Pending", "qosClass": class});
     if !object::list_at(pod, &["spec", "schedulingGates"]).is_empty() {
@@ -198,6 +221,20 @@ fn prepare_create(pod: &mut Object) {
         }]);
     }
     pod.insert("status", status);
+}
+
+fn prepare_update(new: &mut Object, old: &Object) {
+    // An older client does not know the field.
+    if let Some(stored) = object::map(old, "spec").filter(|_| defaults_resources_late()) {
+        keep_if_omitted(object::map_mut(new, "spec"), stored, "resources");
+    }
+    disabled::drop_from_updated(new, old, &[]);
+}
+
+fn keep_if_omitted(new: &mut Object, old: &Object, field: &str) {
+    if new.get(field).is_none_or(Value::is_null) {
+        object::copy_field(old, new, field);
+    }
 }
 
 /// Keeps what a status writer may not change, and what older kubelets omit.
@@ -211,6 +248,9 @@ fn prepare_status_update(new: &mut Object, old: &Object) {
     let status = object::map_mut(new, "status");
     if object::text(status, "qosClass").is_empty() {
         object::copy_field(previous, status, "qosClass");
+    }
+    if changes::KEPT_CLAIM_STATUSES.applies() {
+        CLAIM_STATUSES.iter().for_each(|field| keep_if_omitted(status, previous, field));
     }
     keep_observed_generation(status, previous);
     let mut unmatched: Vec<&Object> =
@@ -244,6 +284,9 @@ pub(crate) fn prepare_subresource(subresource: &str, new: &mut Object, old: &Obj
         }
         for field in ["initContainers", "containers"] {
             resize_containers(&sent, &mut spec, field);
+        }
+        if defaults_resources_late() && is_on(feature!(InPlacePodLevelResourcesVerticalScaling)) {
+            default_pod_resources(&mut spec);
         }
     }
     new.insert("spec", Value::Object(spec));

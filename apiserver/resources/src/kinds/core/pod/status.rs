@@ -7,6 +7,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{feature, names};
 
+use crate::changes;
 use crate::features::is_on;
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{addresses, annotations, common};
@@ -237,8 +238,10 @@ fn user(linux: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
         errors.push(linux.forbidden("cannot be set for a windows pod"));
         return;
     }
-    let ids = [linux.child("uid"), linux.child("gid")];
-    for id in ids.into_iter().chain(linux.child("supplementalGroups").items()) {
+    let is_unsigned = changes::UNSIGNED_STATUS_UID.applies();
+    let highest = if is_unsigned { u32::MAX.into() } else { i32::MAX.into() };
+    common::within(&linux.child("uid"), 0, highest, errors);
+    for id in [linux.child("gid")].into_iter().chain(linux.child("supplementalGroups").items()) {
         common::within(&id, 0, i32::MAX.into(), errors);
     }
 }
