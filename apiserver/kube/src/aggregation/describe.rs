@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use http::header::{ACCEPT, HeaderValue};
+use mainstay_engine::runtime::blocking;
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Route};
 
-use super::{Described, Remote, availability, resolve};
-use crate::discovery::AGGREGATED_CONTENT_TYPE;
+use super::{Described, Remote, availability, resolve, swagger};
+use crate::discovery::{AGGREGATED_CONTENT_TYPE, Document};
 use crate::server::Kube;
 
 const JSON: &str = "application/json";
@@ -22,12 +23,17 @@ pub(super) async fn fetch_description(kube: &Kube, remote: &Remote) -> Result<De
     let path = format!("apis/{}/{}", remote.group, remote.version);
     let resources = match from_aggregated(kube, remote).await {
         Some(resources) => resources,
-        None => match get(kube, remote, &format!("/{path}"), JSON).await?["resources"].as_array() {
-            Some(resources) => resources.clone(),
-            None => return Err(format!("/{path} is no APIResourceList")),
-        },
+        None => {
+            let list = get(kube, remote, &format!("/{path}"), JSON).await?;
+            // Go writes an empty list as null.
+            list["resources"].as_array().cloned().unwrap_or_default()
+        }
     };
-    Ok(Described { resources, open_api: open_api(kube, remote, &path).await.ok() })
+    let open_api = match open_api(kube, remote, &path).await {
+        Ok(document) => Some(document),
+        Err(_) => from_swagger(kube, remote, &path).await,
+    };
+    Ok(Described { resources, open_api })
 }
 
 /// The version's resources in the server's aggregated discovery, if it has that.
@@ -51,6 +57,16 @@ async fn open_api(kube: &Kube, remote: &Remote, path: &str) -> Result<(String, V
         return Ok(known.clone());
     }
     Ok((hash, get(kube, remote, url, JSON).await?))
+}
+
+/// The version's part of the server's OpenAPI v2 document, and its hash.
+async fn from_swagger(kube: &Kube, remote: &Remote, path: &str) -> Option<(String, Value)> {
+    let (old, prefix) = (get(kube, remote, "/openapi/v2", JSON).await.ok()?, format!("/{path}/"));
+    blocking(move || {
+        let document = swagger::to_v3(&old, &prefix)?;
+        Some((Document::json(&document).hash().to_owned(), document))
+    })
+    .await
 }
 
 async fn get(

@@ -13,6 +13,7 @@ mod informer;
 mod objects;
 mod register;
 mod resolve;
+mod swagger;
 
 pub use controller::run as run_controller;
 pub use forward::serve;
