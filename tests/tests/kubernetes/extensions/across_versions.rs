@@ -353,3 +353,31 @@ fn unknown_fields_in_embedded_metadata_are_reported_last() {
         lamp.0.ask("GET", &format!("{lamps}?watch=1"), "Accept: application/yaml\r\n", None);
     assert!(watch.text().contains("only the following media types"), "{}", watch.text());
 }
+
+#[test]
+fn a_scale_finds_the_managers_of_the_replicas_in_each_version() {
+    let (server, webhook) =
+        (Server::start(&["--cores=1"]), Webhook::start(&["127.0.0.1"], convert));
+    let names = ["watts", "power"];
+    let mut lamp = lamp(&server, names.map(|name| json!({name: number()})), Some(&webhook));
+    let scales = names.iter().enumerate().map(|(index, name)| {
+        json!({
+            "op": "add", "path": format!("/spec/versions/{index}/subresources/scale"),
+            "value": {"specReplicasPath": format!(".spec.{name}"), "statusReplicasPath": ".status.n"},
+        })
+    });
+    let path = format!("{DEFINITIONS}/lamps.example.com");
+    ok(patch(&mut lamp.0, &path, "application/json-patch+json", &scales.collect()));
+    ok(lamp.apply("v1", "a", json!({"watts": 40})));
+    let path = lamp.path("v2") + "/scale";
+    until("it has a scale", || lamp.0.get(&path).status == 200);
+
+    let scale = json!({
+        "apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "x"}, "spec": {"replicas": 2},
+    });
+    let conflict = patch(&mut lamp.0, &format!("{path}?fieldManager=b"), APPLY, &scale).json();
+    assert_eq!(conflict["details"]["causes"][0]["message"], "conflict with \"a\"", "{conflict}");
+    ok(patch(&mut lamp.0, &format!("{path}?fieldManager=b"), MERGE, &scale));
+    let scaled = lamp.read("v1");
+    assert_eq!((owned(&scaled, "a"), owned(&scaled, "b")), (vec![], vec!["power".into()]));
+}

@@ -8,7 +8,7 @@ use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{metadata, names, object};
 
 use crate::catalog::Target;
-use crate::catalog::scale::{missing_replicas, replicas_path};
+use crate::catalog::scale::missing_replicas;
 use crate::metadata::managed;
 use crate::metadata::new_object::check_namespace;
 use crate::registry::GenericRegistry;
@@ -84,13 +84,20 @@ impl GenericRegistry {
         old: &Object,
         context: &WriteContext,
     ) -> Result<Change, ApiError> {
-        let (entry, path) = (&target.entry, replicas_path(&target.entry));
+        let entry = &target.entry;
+        let managers = object::list_at(old, &["metadata", "managedFields"]);
+        let others =
+            match managers.iter().all(|one| one["apiVersion"] == entry.api_version.as_str()) {
+                true => Vec::new(),
+                false => self.reader.catalog.equivalents(entry),
+            };
+        let paths = ownership::Paths { own: entry, others };
         let of_scale = Target { entry: self.reader.catalog.scale().clone(), ..target.clone() };
         let (mut old_scale, missing) = (scale_of(entry, old), missing_replicas(entry, old));
         if missing.is_some() {
             object::map_mut(&mut old_scale, "spec").insert("replicas", UNSET.into());
         }
-        ownership::copy_to_scale(old, &path, &mut old_scale);
+        ownership::copy_to_scale(old, &paths, &mut old_scale);
         let mut scale =
             GenericRegistry::edited(&of_scale, &Default::default(), edit, &old_scale, context)?;
         match edit {
@@ -119,7 +126,7 @@ impl GenericRegistry {
         check_version(target, requested_version(&scale)?, old)?;
         let mut new = old.clone();
         set_replicas(entry, &mut new, replicas);
-        ownership::copy_to_parent(&scale, &path, &mut new);
+        ownership::copy_to_parent(&scale, &paths, &mut new);
         Ok(Change::Tracked(new))
     }
 }

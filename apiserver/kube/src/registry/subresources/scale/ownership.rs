@@ -1,9 +1,30 @@
 //! Translates `managedFields` between an object and its `Scale`. Only the replicas field exists in both.
 
+use std::rc::Rc;
+
 use mainstay_json::{Value, json};
 use mainstay_machinery::object::{self, Object};
 
+use crate::catalog::Entry;
+use crate::catalog::scale::replicas_path;
+
 const SCALE_REPLICAS: [&str; 2] = ["spec", "replicas"];
+
+/// The version that a request goes through, and the other ones of its resource.
+pub(super) struct Paths<'a> {
+    pub(super) own: &'a Entry,
+    pub(super) others: Vec<Rc<Entry>>,
+}
+
+impl Paths<'_> {
+    /// The path of the replicas in a manager's version, if it owns them.
+    fn owned_by(&self, entry: &Value) -> Option<Vec<&str>> {
+        let other = self.others.iter().find(|other| other.api_version == text(entry, "apiVersion"));
+        let version = other.map_or(self.own, Rc::as_ref);
+        Some(replicas_path(version))
+            .filter(|path| version.has_subresource("scale") && owns(entry, path))
+    }
+}
 
 fn entries(object: &Object) -> &[Value] {
     object::list_at(object, &["metadata", "managedFields"])
@@ -60,9 +81,9 @@ fn set_entries(object: &mut Object, entries: Vec<Value>) {
     };
 }
 
-/// Gives a `Scale` an entry for each owner of its parent's replicas, which are at `path`.
-pub(super) fn copy_to_scale(parent: &Object, path: &[&str], scale: &mut Object) {
-    let owners = entries(parent).iter().filter(|entry| owns(entry, path));
+/// Gives a `Scale` an entry for each owner of its parent's replicas.
+pub(super) fn copy_to_scale(parent: &Object, paths: &Paths<'_>, scale: &mut Object) {
+    let owners = entries(parent).iter().filter(|entry| paths.owned_by(entry).is_some());
     set_entries(
         scale,
         owners.map(|one| owning_only(one, "autoscaling/v1", &SCALE_REPLICAS)).collect(),
@@ -71,22 +92,21 @@ pub(super) fn copy_to_scale(parent: &Object, path: &[&str], scale: &mut Object) 
 
 /// Makes the owners of a `Scale`'s replicas the owners of its parent's. As in kube-apiserver, an
 /// applier remains an owner while it has any entry in the `Scale`.
-pub(super) fn copy_to_parent(scale: &Object, path: &[&str], parent: &mut Object) {
+pub(super) fn copy_to_parent(scale: &Object, paths: &Paths<'_>, parent: &mut Object) {
     let counts = |one: &&Value| owns(one, &SCALE_REPLICAS) || text(one, "operation") == "Apply";
     let mut owners: Vec<&Value> = entries(scale).iter().filter(counts).collect();
     let mut result = entries(parent).to_vec();
     result.retain_mut(|entry| {
-        if !owns(entry, path) {
-            return true;
-        }
+        let Some(path) = paths.owned_by(entry) else { return true };
         match owners.iter().position(|owner| is_same_manager(owner, entry)) {
             Some(index) => {
                 owners.swap_remove(index);
                 true
             }
-            None => !disown(&mut entry["fieldsV1"], path),
+            None => !disown(&mut entry["fieldsV1"], &path),
         }
     });
+    let path = &replicas_path(paths.own);
     for owner in owners.into_iter().filter(|one| owns(one, &SCALE_REPLICAS)) {
         let mut entry = owning_only(owner, object::text(parent, "apiVersion"), path);
         // kube-apiserver records no time for a write through `scale`.
