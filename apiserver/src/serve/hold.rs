@@ -6,9 +6,9 @@ use std::time::Duration;
 use http::Request;
 
 static IS_ENABLED: LazyLock<bool> =
-    LazyLock::new(|| std::env::var_os("MAINSTAY_TEST_HOLD").is_some());
+    LazyLock::new(|| std::env::var_os("MAINSTAY_TEST_HOLD").is_some_and(|value| value == "1"));
 
-/// With `MAINSTAY_TEST_HOLD` in the environment, `/hold/MILLISECONDS` blocks its executor.
+/// With `MAINSTAY_TEST_HOLD=1` in the environment, `/hold/MILLISECONDS` blocks its executor.
 pub(super) fn if_requested<B>(request: &Request<B>) {
     let requested = || request.uri().path().strip_prefix("/hold/")?.parse::<u16>().ok();
     if let Some(ms) = IS_ENABLED.then(requested).flatten() {

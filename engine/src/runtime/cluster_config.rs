@@ -135,6 +135,11 @@ impl Connected {
         Rc::clone(&self.peers)
     }
 
+    /// See [`Transport::take_stood_in`].
+    pub(super) fn take_stood_in(&self) -> bool {
+        self.peers.take_stood_in()
+    }
+
     /// Closes the connections.
     pub(super) fn close(&self) {
         self.peers.stop();

@@ -7,13 +7,13 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
-use mainstay_proto::lease::{LeaseTimeToLiveRequest, LeaseTimeToLiveResponse};
+use mainstay_proto::lease::{LeaseKeepAliveRequest, LeaseKeepAliveResponse};
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http;
-use mainstay_tests::process::{self, Directory};
+use mainstay_tests::process::{self, Directory, Mainstay};
 
 /// Writes a program that runs the server after some shell commands. Another process writes it,
 /// because a file that this one has open may be inherited, and could not be executed then.
@@ -107,17 +107,25 @@ fn a_held_leader_stays_leader_and_live() {
     let cluster = start(&directory, true);
     (0..3).for_each(|member| wait_until_live(&cluster, member));
     let ((leader, followers), before) = (cluster.roles(), term(&cluster));
-    let grant = LeaseGrantRequest { id: 7, ttl: 100 };
+    let grant = LeaseGrantRequest { id: 7, ttl: 5 };
     let granted = cluster.ask(leader, "/etcdserverpb.Lease/LeaseGrant", &grant);
     let _: LeaseGrantResponse = granted.unwrap().unwrap();
-    let granted_at = Instant::now();
 
-    // Longer than the five seconds after which a connection without pongs is closed.
+    // Longer than the five seconds after which a connection without pongs is closed, and than the lease.
     let hold = Hold::begin(&cluster, leader, 6000);
     let mut other = api(&cluster, leader).connect();
     let other = std::thread::spawn(move || other.get("/api/v1/namespaces/default").status);
     let address = cluster.client(leader).to_owned();
     let plain = std::thread::spawn(move || http::get(&address, "/version").status);
+    let address = cluster.client(leader).to_owned();
+    let renewal = std::thread::spawn(move || {
+        block_on(async {
+            let (client, request) =
+                (Client::connect(&address).await, LeaseKeepAliveRequest { id: 7 });
+            let renewed = client.unary("/etcdserverpb.Lease/LeaseKeepAlive", &request).await;
+            renewed.map(|renewed: LeaseKeepAliveResponse| renewed.ttl).unwrap()
+        })
+    });
     assert_live(&cluster, leader);
     assert_live(&cluster, followers[0]);
     assert!(hold.lasts(), "the probes waited for the handler");
@@ -125,11 +133,7 @@ fn a_held_leader_stays_leader_and_live() {
 
     assert_eq!([other.join().unwrap(), plain.join().unwrap()], [200, 200], "other requests wait");
     assert_eq!((cluster.leader(), term(&cluster)), (leader, before));
-    let time = LeaseTimeToLiveRequest { id: 7, keys: false };
-    let left = cluster.ask(leader, "/etcdserverpb.Lease/LeaseTimeToLive", &time);
-    let left: LeaseTimeToLiveResponse = left.unwrap().unwrap();
-    let extra = left.ttl + granted_at.elapsed().as_secs() as i64 - grant.ttl;
-    assert!(extra >= 2, "a lease gets back the time without renewals, not {extra} s");
+    assert_eq!(renewal.join().unwrap(), grant.ttl, "a lease gets back the time without renewals");
 }
 
 #[test]
@@ -159,4 +163,12 @@ fn a_leader_that_stays_held_is_replaced() {
         assert!(hold.lasts(), "no election within a minute");
         std::thread::sleep(Duration::from_millis(50));
     }
+}
+
+#[test]
+fn nobody_can_hold_an_ordinary_server() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &[]);
+    assert_eq!(http::get(&server.etcd, "/hold/60000").status, 404);
+    assert!(!server.stderr().contains("blocking an executor"));
 }

@@ -73,30 +73,39 @@ impl CoreState {
         }
     }
 
-    /// Ticks Raft for all elapsed time, including time when the process was not scheduled. Time for
-    /// which a server's task held the core does not count: the peers' messages are still unread.
+    /// Ticks Raft for all elapsed time, including time when the process was not scheduled.
     pub(super) async fn tick_raft(self: Rc<Self>) {
         const TICKS_MAX: u64 = 100;
         let interval_ms = (self.heartbeat.get().as_millis() as u64).max(1);
-        let mut ticked_ms = monotonic_ms();
+        self.ticked_ms.set(monotonic_ms());
         loop {
             sleep(self.heartbeat.get()).await;
+            self.discount_hold();
             let now_ms = monotonic_ms();
-            let ticks = (now_ms - ticked_ms) / interval_ms;
-            ticked_ms += ticks * interval_ms;
+            let ticks = (now_ms - self.ticked_ms.get()) / interval_ms;
+            self.ticked_ms.update(|ticked_ms| ticked_ms + ticks * interval_ms);
             if self.shared.is_clustered() {
-                let peers = self.connected.borrow().as_ref().map(Connected::transport);
-                let was_held = peers.as_ref().is_some_and(|peers| peers.take_stood_in());
-                if was_held {
-                    self.drive(|replica, _| replica.was_held(ticks * interval_ms));
-                }
-                for _ in 0..ticks.min(if was_held { 1 } else { TICKS_MAX }) {
+                for _ in 0..ticks.min(TICKS_MAX) {
                     self.drive(|replica, out| replica.raft_tick(now_ms, out));
                 }
+                let peers = self.connected.borrow().as_ref().map(Connected::transport);
                 if let Some(peers) = peers {
                     peers.prepare_standby(self.signs_of_life(), self.heartbeat.get());
                 }
             }
+        }
+    }
+
+    /// Takes the time for which a server's task has held the core off the clocks of Raft and of leases,
+    /// since the peers' messages and the renewals are still unread. Whatever runs first after a hold
+    /// calls this. Raft's lease reads would be unsafe with it, and the server does not use them.
+    #[inline]
+    pub(super) fn discount_hold(&self) {
+        if self.connected.borrow().as_ref().is_some_and(Connected::take_stood_in) {
+            let (now_ms, interval_ms) = (monotonic_ms(), self.heartbeat.get().as_millis() as u64);
+            // One tick stays due.
+            let ticked_ms = self.ticked_ms.get().max(now_ms.saturating_sub(interval_ms));
+            self.replica.borrow_mut().was_held(ticked_ms - self.ticked_ms.replace(ticked_ms));
         }
     }
 

@@ -101,6 +101,8 @@ pub(super) struct CoreState {
     has_storage_requests: Flag,
     /// Raft tick interval.
     heartbeat: Cell<Duration>,
+    /// The time up to which Raft was ticked.
+    ticked_ms: Cell<u64>,
 }
 
 impl CoreState {
@@ -143,6 +145,7 @@ impl CoreState {
             wanted: RefCell::default(),
             has_storage_requests: Flag::default(),
             heartbeat: Cell::new(HEARTBEAT),
+            ticked_ms: Cell::new(0),
         })
     }
 
@@ -225,6 +228,7 @@ impl CoreState {
     pub(super) fn drive<R>(self: &Rc<Self>, act: impl FnOnce(&mut Replica, &mut Output) -> R) -> R {
         let _guard = AbortOnPanic;
         let _store = mainstay_runtime::standby::enter_store();
+        self.discount_hold();
         let mut out = self.spare_output.take().unwrap_or_default();
         let mut replica = self.replica.borrow_mut();
         let result = act(&mut replica, &mut out);

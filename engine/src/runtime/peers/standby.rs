@@ -67,7 +67,8 @@ impl Standby {
 
     /// Whether the core was held since the last call.
     pub(super) fn take_stood_in(&self) -> bool {
-        self.has_stood_in.swap(false, Ordering::Relaxed)
+        self.has_stood_in.load(Ordering::Relaxed)
+            && self.has_stood_in.swap(false, Ordering::Relaxed)
     }
 
     pub(super) fn stop(&self) {
