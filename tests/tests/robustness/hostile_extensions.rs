@@ -18,9 +18,8 @@ fn proxies_lead_to_nothing_that_only_the_server_reaches() {
     let secret = TcpListener::bind("127.0.0.1:0").expect("a free port");
     secret.set_nonblocking(true).expect("a socket");
     let port = secret.local_addr().expect("an address").port();
-    let addresses =
-        ["127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "169.254.169.254"];
-    for (number, address) in addresses.into_iter().enumerate() {
+    // Both lead to that listener. The unit test of `proxy::locate` has the other refused addresses.
+    for (number, address) in ["127.0.0.1", "::ffff:127.0.0.1"].into_iter().enumerate() {
         let name = format!("p{number}");
         let spec = json!({"nodeName": "n", "containers": [{"name": "c", "image": "i"}]});
         let pod = json!({"metadata": {"name": name}, "spec": spec});
