@@ -269,6 +269,13 @@ mod tests {
     }
 
     #[test]
+    fn ticks_advance() {
+        let before = ticks();
+        std::thread::sleep(Duration::from_millis(5));
+        assert!(ticks() > before);
+    }
+
+    #[test]
     fn a_merged_meter_passes_its_costs_on() {
         let [first, second, last] = [(); 3].map(|()| Arc::<Meter>::default());
         first.add(Cost::Watches, 2);

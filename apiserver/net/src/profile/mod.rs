@@ -87,6 +87,9 @@ impl Drop for Turn {
 }
 
 async fn respond(duration: Duration, shutdown: &Shutdown) -> Response<BoxedBody> {
+    if !cfg!(any(target_arch = "x86_64", target_arch = "aarch64")) {
+        return plain_text(StatusCode::NOT_IMPLEMENTED, "CPU profiles need x86-64 or ARM64");
+    }
     let Some(turn) = Turn::take() else {
         let reason = "another CPU profile is being taken; try again when it has ended";
         return plain_text(StatusCode::CONFLICT, reason);

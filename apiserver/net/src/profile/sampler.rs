@@ -256,3 +256,28 @@ impl Drop for Sampler {
         SLOTS.iter().for_each(|slot| *lock(slot) = None);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::io::Write as _;
+
+    use super::*;
+
+    /// No slot is free, so no stack is copied. A memory checker would report that copy.
+    #[test]
+    fn a_busy_thread_gets_signals() {
+        install_handler().unwrap();
+        let (_timer, begun) = (Timer::start(own_thread_id()).unwrap(), Instant::now());
+        while LOST.load(Ordering::Relaxed) == 0 {
+            assert!(begun.elapsed().as_secs() < 60, "no signal");
+        }
+    }
+
+    #[test]
+    fn a_pipe_never_blocks() {
+        let (mut reader, writer) = pipe().unwrap();
+        assert_eq!(reader.read(&mut [0]).unwrap_err().kind(), io::ErrorKind::WouldBlock);
+        let error = File::from(writer).write_all(&vec![0; 64 * PROFILE_STACK_BYTES]).unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
+    }
+}
