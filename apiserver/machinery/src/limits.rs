@@ -6,5 +6,10 @@ pub use crate::compat::limits::*;
 /// The bytes of all annotations of an object, keys and values.
 pub const ANNOTATION_BYTES: usize = 256 * 1024;
 
+/// The errors that the refusal of an invalid object lists. A body can have millions, which would take
+/// gigabytes to report.
+#[doc(hidden)]
+pub const LISTED_ERRORS: usize = 1000;
+
 /// The longest label or field selector, in bytes.
 pub const SELECTOR_BYTES: usize = 64 * 1024;

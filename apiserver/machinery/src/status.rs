@@ -6,6 +6,8 @@ use std::collections::HashSet;
 use http::StatusCode;
 use mainstay_json::{Map, Value, json};
 
+use crate::limits::LISTED_ERRORS;
+
 /// A request's failure. Boxed to keep every `Result` small.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ApiError(Box<Status>);
@@ -254,9 +256,13 @@ impl ApiError {
     /// A 422 for an invalid object or options. `errors` must not be empty.
     pub fn invalid(kind: Named<'_>, name: &str, errors: &[FieldError]) -> ApiError {
         assert!(!errors.is_empty(), "an invalid object has a reason");
+        let (errors, unlisted) = errors.split_at(errors.len().min(LISTED_ERRORS));
         let mut seen = HashSet::new();
         let texts = errors.iter().map(|error| format!("{}: {}", error.field, error.message()));
-        let texts: Vec<String> = texts.filter(|text| seen.insert(text.clone())).collect();
+        let mut texts: Vec<String> = texts.filter(|text| seen.insert(text.clone())).collect();
+        if !unlisted.is_empty() {
+            texts.push(format!("only the first {LISTED_ERRORS} errors are listed"));
+        }
         let joined =
             if texts.len() == 1 { texts.concat() } else { format!("[{}]", texts.join(", ")) };
         let message = format!("{} \"{name}\" is invalid: {joined}", kind.qualified());

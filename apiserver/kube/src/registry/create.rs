@@ -9,6 +9,7 @@ use mainstay_machinery::{metadata, names, object, value};
 
 use super::GenericRegistry;
 use super::commit::{Commit, Committed};
+use super::offload::listed;
 use super::update::Saved;
 use crate::admission::quota::Charge;
 use crate::catalog::Target;
@@ -135,13 +136,18 @@ impl GenericRegistry {
         if !errors.is_empty()
             && let Some(trial) = self.with_node_ports(entry, None, &object, context).await?
         {
-            errors = validate(target, context, [&trial]);
+            errors = self.compute(target, context, false, [&trial], validate).await;
         }
         errors = self.check_rules(target, &object, None, errors, context).await;
         let name = object::name(&object).to_owned();
         if errors.is_empty() {
             // The generic rules, for kinds whose own rules do not cover metadata.
-            errors = metadata::validate(&object, entry.resource.namespaced, names::path_segment);
+            let validating =
+                self.compute(target, context, false, [&object], |target, _, [object]| {
+                    let namespaced = target.entry.resource.namespaced;
+                    listed(metadata::validate(object, namespaced, names::path_segment))
+                });
+            errors = validating.await;
         }
         if !errors.is_empty() {
             entry.features.reword(&mut errors);
@@ -206,7 +212,7 @@ fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<Fi
         errors.extend((entry.kind.create.validate)(object));
     });
     errors.extend(entry.custom.iter().flat_map(|custom| custom.validate(object, None)));
-    errors
+    listed(errors)
 }
 
 /// Rejects a resourceVersion on create. A non-numeric value counts as unset.

@@ -1,5 +1,6 @@
 //! The steps of a write that may leave the executor.
 
+use mainstay_machinery::limits::LISTED_ERRORS;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
@@ -8,6 +9,13 @@ use crate::catalog::Target;
 use crate::limits::INLINE_CEL_COST;
 use crate::slices::is_large;
 use crate::write_context::WriteContext;
+
+/// Frees the errors that a refusal will not list, on the thread that found them. One stays, to show that
+/// there are more.
+pub(super) fn listed(mut errors: Vec<FieldError>) -> Vec<FieldError> {
+    errors.truncate(LISTED_ERRORS + 1);
+    errors
+}
 
 impl GenericRegistry {
     /// See [`Slices::compute`](crate::slices::Slices::compute).

@@ -165,7 +165,9 @@ impl GenericRegistry {
         if !errors.is_empty()
             && let Some(trial) = self.with_node_ports(entry, Some(old), &new, context).await?
         {
-            errors = GenericRegistry::validate_update(target, context, [&trial, old]);
+            errors = self
+                .compute(target, context, false, [&trial, old], GenericRegistry::validate_update)
+                .await;
         }
         errors = self.check_rules(target, &new, Some(old), errors, context).await;
         if Admission::authorizes_parts(target) {
@@ -251,7 +253,7 @@ impl GenericRegistry {
             Some(custom) => errors.extend(custom.validate(new, Some(old))),
             None => {}
         }
-        errors
+        super::offload::listed(errors)
     }
 }
 
