@@ -11,7 +11,8 @@ use mainstay_machinery::status::ApiError;
 
 use crate::catalog::Entry;
 use crate::lister::Lister;
-use crate::storage::informer;
+use crate::slices::{Pace, is_wide};
+use crate::storage::{Change, Stored, informer};
 
 #[doc(hidden)]
 pub use crate::compat::controllers::{read_all, run_informers as run};
@@ -54,10 +55,24 @@ impl dyn Lister + '_ {
         .await?;
         let (mut objects, mut pace) = (Vec::new(), self.slices().pace());
         for stored in records {
-            pace.step(stored.value.len()).await;
-            objects.push(self.decode(entry, &stored)?);
+            objects.push(self.decode_in_turn(&mut pace, entry, &stored).await?);
         }
         Ok(objects)
+    }
+
+    /// Decodes one of many objects.
+    async fn decode_in_turn(
+        &self,
+        pace: &mut Pace<'_>,
+        entry: &Entry,
+        stored: &Stored,
+    ) -> Result<Object, ApiError> {
+        if is_wide(&stored.value) {
+            pace.pause();
+            return self.decode_elsewhere(entry, stored).await;
+        }
+        pace.step(stored.value.len()).await;
+        self.decode(entry, stored)
     }
 }
 
@@ -66,25 +81,27 @@ async fn follow(lister: &dyn Lister, entry: &Entry, apply: &impl Fn(&Entry, Even
     let mut names = Names::new();
     loop {
         let event = informer.next().await;
-        if let Err(error) = deliver(lister, entry, event, &mut names, |event| apply(entry, event)) {
+        let delivering = deliver(lister, entry, event, &mut names, |event| apply(entry, event));
+        if let Err(error) = delivering.await {
             informer.relist(&error);
         }
     }
 }
 
 /// `names` collects the objects of the list in progress.
-fn deliver(
+async fn deliver(
     lister: &dyn Lister,
     entry: &Entry,
     event: informer::Event,
     names: &mut Names,
     apply: impl Fn(Event<'_>),
 ) -> Result<(), ApiError> {
+    let mut pace = lister.slices().pace();
     match event {
         informer::Event::Listing => names.clear(),
         informer::Event::Listed(items) => {
             for stored in items {
-                let object = lister.decode(entry, &stored)?;
+                let object = lister.decode_in_turn(&mut pace, entry, &stored).await?;
                 names.insert((
                     object::namespace(&object).to_owned(),
                     object::name(&object).to_owned(),
@@ -94,16 +111,12 @@ fn deliver(
         }
         informer::Event::Synced => apply(Event::Only(&std::mem::take(names))),
         informer::Event::Changed(changes) => {
-            for change in changes {
-                let Some(bytes) = change.value.as_ref().or(change.previous.as_ref()) else {
-                    continue;
-                };
-                let object = lister.decode_value(entry, &change.key, bytes, change.revision)?;
-                apply(if change.value.is_some() {
-                    Event::Set(&object)
-                } else {
-                    Event::Removed(&object)
-                });
+            for Change { key, revision, value, previous } in changes {
+                let exists = value.is_some();
+                let Some(value) = value.or(previous) else { continue };
+                let stored = Stored { key, value, revision, stale: false, first: false };
+                let object = lister.decode_in_turn(&mut pace, entry, &stored).await?;
+                apply(if exists { Event::Set(&object) } else { Event::Removed(&object) });
             }
         }
     }

@@ -10,7 +10,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
 use crate::catalog::{Catalog, Entry, Target};
-use crate::slices::Slices;
+use crate::slices::{Slices, is_wide};
 use crate::storage::informer::Informer;
 use crate::storage::{LocalFuture, Page, Stored};
 
@@ -73,6 +73,9 @@ pub(crate) trait Lister {
     /// Decodes a record that is read often, through a cache.
     fn object(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError>;
 
+    /// Decodes a record on another thread.
+    fn decode_elsewhere<'a>(&'a self, entry: &'a Entry, stored: &'a Stored) -> Listed<'a, Object>;
+
     fn decode_value(
         &self,
         entry: &Entry,
@@ -108,13 +111,26 @@ impl dyn Lister + '_ {
         self.decode_value(entry, &stored.key, &stored.value, stored.revision)
     }
 
+    /// Like [`decode`](Self::decode), on another thread for a large object.
+    pub(crate) async fn decode_any(
+        &self,
+        entry: &Entry,
+        stored: &Stored,
+    ) -> Result<Object, ApiError> {
+        match is_wide(&stored.value) {
+            true => self.decode_elsewhere(entry, stored).await,
+            false => self.decode(entry, stored),
+        }
+    }
+
     /// An object as the quorum has it.
     pub(crate) async fn current(
         &self,
         target: &Target,
     ) -> Result<Option<(Object, Stored)>, ApiError> {
         let found = self.record(&target.entry, target.key().as_bytes(), Read::Quorum).await?;
-        found.map(|stored| Ok((self.decode(&target.entry, &stored)?, stored))).transpose()
+        let Some(stored) = found else { return Ok(None) };
+        Ok(Some((self.decode_any(&target.entry, &stored).await?, stored)))
     }
 
     /// Like [`current`](Self::current), with a 404 for a missing object.
@@ -169,7 +185,16 @@ impl dyn Lister + '_ {
         read: Read,
     ) -> Result<Option<Rc<Object>>, ApiError> {
         let stored = self.record(entry, entry.key(namespace, name).as_bytes(), read).await?;
-        stored.map(|stored| self.object(entry, &stored)).transpose()
+        let Some(stored) = stored else { return Ok(None) };
+        self.any_object(entry, &stored).await.map(Some)
+    }
+
+    /// Like [`object`](Lister::object). A large one is decoded on another thread, and is not cached.
+    async fn any_object(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError> {
+        match is_wide(&stored.value) {
+            true => self.decode_elsewhere(entry, stored).await.map(Rc::new),
+            false => self.object(entry, stored),
+        }
     }
 
     /// All objects of one namespace, or of a cluster-scoped resource. Only for resources with few objects.
@@ -181,6 +206,10 @@ impl dyn Lister + '_ {
     ) -> Result<Vec<Rc<Object>>, ApiError> {
         let Some(entry) = self.catalog().entry(group, "v1", plural) else { return Ok(Vec::new()) };
         let page = self.page(entry, namespace, b"", 0).await?;
-        page.items.iter().map(|stored| self.object(entry, stored)).collect()
+        let mut objects = Vec::with_capacity(page.items.len());
+        for stored in &page.items {
+            objects.push(self.any_object(entry, stored).await?);
+        }
+        Ok(objects)
     }
 }

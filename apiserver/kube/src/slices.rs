@@ -17,7 +17,7 @@ use mainstay_engine::runtime::{blocking, timer};
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
-use crate::limits::{INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US};
+use crate::limits::{INLINE_BODY_BYTES, INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US};
 
 /// Work after which the core polls its sockets: too short for a client to notice.
 const POLL_EVERY_US: u64 = 5000;
@@ -177,9 +177,20 @@ pub(crate) fn is_large(object: &Object) -> bool {
 /// The same for an object's stored text, by its punctuation. Long strings cost little.
 #[inline]
 pub(crate) fn is_wide(stored: &[u8]) -> bool {
-    let count = |mark| memchr::memchr_iter(mark, stored).count();
     stored.len() > INLINE_STORED_BYTES
-        && (!stored.starts_with(b"{") || b",[{".map(count).iter().sum::<usize>() > INLINE_VALUES)
+        && (!stored.starts_with(b"{") || marks(stored) > INLINE_VALUES)
+}
+
+/// The same for a request's body, in any format.
+#[inline]
+pub(crate) fn is_large_body(body: &[u8]) -> bool {
+    body.len() > INLINE_BODY_BYTES
+        || (body.len() > INLINE_STORED_BYTES && marks(body) > INLINE_VALUES)
+}
+
+/// About the number of values in JSON or YAML.
+fn marks(text: &[u8]) -> usize {
+    b",[{\n".map(|mark| memchr::memchr_iter(mark, text).count()).iter().sum()
 }
 
 pub(crate) fn is_large_value(value: &Value) -> bool {

@@ -11,7 +11,7 @@ use mainstay_machinery::{codec, object};
 use super::ResourceRequest;
 use crate::catalog::fields::strict_errors;
 use crate::encoding::BodyFormat;
-use crate::limits::INLINE_BODY_BYTES;
+use crate::slices::is_large_body;
 use crate::write_context::WriteContext;
 
 impl ResourceRequest<'_> {
@@ -21,7 +21,7 @@ impl ResourceRequest<'_> {
         context: &WriteContext,
     ) -> Result<object::Object, ApiError> {
         let (format, body) = (self.body_format()?.into(), body.clone());
-        let is_large = body.len() > INLINE_BODY_BYTES;
+        let is_large = is_large_body(&body);
         let decoding = self.kube.generic_registry.compute(
             &self.target,
             context,
@@ -55,19 +55,17 @@ impl ResourceRequest<'_> {
         let schema = Schema::builtin();
         let type_id = schema.type_of_kind(&kind).ok_or_else(ApiError::no_such_path)?;
         let (format, body, own) = (self.body_format()?.into(), body.clone(), kind.clone());
-        let decoding =
-            self.kube.reader.slices.offload_if(body.len() > INLINE_BODY_BYTES, move || {
-                let decode = |kind: &GroupVersionKind| {
-                    codec::decode_object(schema, type_id, kind, format, &body)
-                };
-                match (decode(&own), older) {
-                    (Err(error), Some(version)) => {
-                        decode(&GroupVersionKind { version: version.to_owned(), ..own })
-                            .or(Err(error))
-                    }
-                    (decoded, _) => decoded,
+        let decoding = self.kube.reader.slices.offload_if(is_large_body(&body), move || {
+            let decode = |kind: &GroupVersionKind| {
+                codec::decode_object(schema, type_id, kind, format, &body)
+            };
+            match (decode(&own), older) {
+                (Err(error), Some(version)) => {
+                    decode(&GroupVersionKind { version: version.to_owned(), ..own }).or(Err(error))
                 }
-            });
+                (decoded, _) => decoded,
+            }
+        });
         let mut decoded =
             decoding.await.map_err(|error| ApiError::bad_request(error.to_string()))?;
         if let Some((filters, sent)) =
@@ -80,7 +78,7 @@ impl ResourceRequest<'_> {
 
     /// Gives the audit record a body that is no object: a patch, or the options of a deletion.
     pub(super) async fn audit_body(&self, body: &Bytes) {
-        if body.len() <= INLINE_BODY_BYTES || !self.call.trail.is_enabled() {
+        if !is_large_body(body) || !self.call.trail.is_enabled() {
             return self.call.trail.sent(body);
         }
         let body = body.clone();

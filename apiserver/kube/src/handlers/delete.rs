@@ -7,11 +7,11 @@ use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
 use crate::encoding;
-use crate::limits::INLINE_BODY_BYTES;
 use crate::reader::list::ListReader;
 use crate::registry::delete::{Deleted, success_status};
 use crate::response::shape::IncludeObject;
 use crate::response::{HttpResponse, lists};
+use crate::slices::is_large_body;
 use crate::write_context::Deletion;
 
 impl ResourceRequest<'_> {
@@ -84,11 +84,10 @@ impl ResourceRequest<'_> {
         }
         self.audit_body(body).await;
         let (format, body) = (self.body_format()?, body.clone());
-        let reading =
-            self.kube.reader.slices.offload_if(body.len() > INLINE_BODY_BYTES, move || {
-                let value = encoding::decode_delete_options(&body, format)?;
-                Ok((DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool()))
-            });
+        let reading = self.kube.reader.slices.offload_if(is_large_body(&body), move || {
+            let value = encoding::decode_delete_options(&body, format)?;
+            Ok((DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool()))
+        });
         reading.await
     }
 

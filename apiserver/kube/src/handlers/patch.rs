@@ -7,9 +7,9 @@ use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
 use crate::encoding;
-use crate::limits::INLINE_BODY_BYTES;
 use crate::registry::patch::PatchKind;
 use crate::registry::update_request::BodyKind;
+use crate::slices::is_large_body;
 
 impl ResourceRequest<'_> {
     pub(super) async fn read_patch(
@@ -19,7 +19,7 @@ impl ResourceRequest<'_> {
         self.audit_body(body).await;
         let content_type = self.call.header(http::header::CONTENT_TYPE);
         let gates = self.call.gates();
-        let applied = if body.len() > INLINE_BODY_BYTES {
+        let applied = if is_large_body(body) {
             let (content_type, body) = (content_type.to_owned(), body.clone());
             let converting = move || encoding::json_of_cbor_patch(&content_type, &body, gates);
             Box::pin(self.kube.reader.slices.offload(converting)).await?

@@ -105,6 +105,10 @@ impl Lister for ObjectReader {
         Informer::new(&self.storage, directory)
     }
 
+    fn decode_elsewhere<'a>(&'a self, entry: &'a Entry, stored: &'a Stored) -> Listed<'a, Object> {
+        Box::pin(self.decode_for_write(entry, stored))
+    }
+
     fn decode_value(
         &self,
         entry: &Entry,

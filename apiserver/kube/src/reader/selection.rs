@@ -68,8 +68,7 @@ impl Selection {
 
     /// Whether every object is selected.
     pub fn selects_all(&self) -> bool {
-        let Selector { labels, fields, name } = &*self.selector;
-        labels.is_empty() && fields.is_empty() && name.is_empty()
+        self.selector.selects_all()
     }
 
     /// Whether a stored object is selected.
@@ -124,6 +123,10 @@ impl Selection {
 }
 
 impl Selector {
+    pub(crate) fn selects_all(&self) -> bool {
+        self.labels.is_empty() && self.fields.is_empty() && self.name.is_empty()
+    }
+
     pub(crate) fn matches(
         &self,
         reader: &ObjectReader,

@@ -10,7 +10,7 @@ use super::GenericRegistry;
 use super::edit::Edit;
 use super::update::Saved;
 use crate::catalog::Target;
-use crate::limits::INLINE_BODY_BYTES;
+use crate::slices::is_large_body;
 use crate::write_context::WriteContext;
 
 /// The four ways to patch, by content type.
@@ -46,8 +46,12 @@ impl GenericRegistry {
     ) -> Result<Saved, ApiError> {
         let edit = self.parse_patch(target, kind, body, context).await?;
         match self.modify(target, &edit, context).await {
-            Err(error) if edit.is_apply() && is_misfit(&error) && yaml::has_tag(body) => {
-                Err(ApiError::bad_request(error.status().message.clone()))
+            Err(error) if edit.is_apply() && is_misfit(&error) => {
+                let (is_large, body) = (is_large_body(body), body.to_vec());
+                match self.reader.slices.offload_if(is_large, move || yaml::has_tag(&body)).await {
+                    true => Err(ApiError::bad_request(error.status().message.clone())),
+                    false => Err(error),
+                }
             }
             result => result,
         }
@@ -61,7 +65,7 @@ impl GenericRegistry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Edit, ApiError> {
-        if body.len() <= INLINE_BODY_BYTES {
+        if !is_large_body(body) {
             return Edit::patch(kind, body, context);
         }
         let body = body.to_vec();

@@ -12,7 +12,8 @@ use super::patch::PatchKind;
 use super::update::Saved;
 use super::{FastUpdate, GenericRegistry};
 use crate::catalog::Target;
-use crate::limits::{HEARTBEAT_BYTES, INLINE_BODY_BYTES};
+use crate::limits::HEARTBEAT_BYTES;
+use crate::slices::is_large_body;
 use crate::storage::Stored;
 use crate::write_context::WriteContext;
 
@@ -93,7 +94,7 @@ impl GeneralUpdate {
     ) -> Result<Updated, ApiError> {
         let (body, is_scale) = (&self.body, target.subresource == "scale");
         // The paths for heartbeats parse on the executor.
-        let is_large = body.len() > INLINE_BODY_BYTES;
+        let is_large = is_large_body(body);
         // The loop is boxed, so that a heartbeat does not pay for its large future.
         Ok(match self.kind {
             BodyKind::Object(_) if is_scale => Updated::Scale(

@@ -1,6 +1,6 @@
 //! A change, decoded and encoded once for all watches of a [`Feed`](super::feed::Feed), on any core.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use mainstay_json::Text;
@@ -11,6 +11,7 @@ use crate::catalog::Entry;
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selector;
+use crate::slices::is_wide;
 use crate::storage::Change;
 
 /// Converts changes to the version of `entry` if that needs a webhook. The previous value of an update
@@ -42,6 +43,8 @@ pub(super) type Format = (Encoding, Shape);
 pub(super) struct Event {
     pub key: Bytes,
     pub revision: i64,
+    /// Its objects take too long to decode on an executor.
+    pub is_wide: bool,
     before: Option<SelectableFields>,
     after: Option<SelectableFields>,
     written: Mutex<Vec<Written>>,
@@ -58,14 +61,20 @@ struct Written {
 impl Event {
     pub(super) fn new(change: Change) -> Event {
         let Change { key, revision, value, previous } = change;
+        let is_wide = value.iter().chain(&previous).any(|value| is_wide(value));
         let selectable = |value| SelectableFields::new(key.clone(), value, revision);
         let (before, after) = (previous.map(selectable), value.map(selectable));
-        Event { key, revision, before, after, written: Mutex::default() }
+        Event { key, revision, is_wide, before, after, written: Mutex::default() }
     }
 
     /// The directory of the object's namespace or resource, and its name.
     pub(super) fn split_key(&self) -> (&[u8], &[u8]) {
         self.key.split_at(memchr::memrchr(b'/', &self.key).map_or(0, |slash| slash + 1))
+    }
+
+    /// Whether `entry` serves its objects as they are stored.
+    pub(super) fn is_served_as_stored(&self, entry: &Entry) -> bool {
+        self.before.iter().chain(&self.after).all(|one| entry.serves_as_stored(&one.value))
     }
 
     /// Reads these fields and the labels ahead of their use. An error recurs there.
@@ -106,7 +115,7 @@ impl Event {
     }
 
     /// The event's encoding in one form. The first caller's `write` produces it, and other cores
-    /// wait for that.
+    /// wait for that, unless the event is wide.
     pub(super) fn written(
         &self,
         kind: &'static str,
@@ -114,13 +123,22 @@ impl Event {
         write: impl FnOnce() -> Result<Bytes, ApiError>,
     ) -> Result<Bytes, ApiError> {
         let is_it = |one: &&Written| one.kind == kind && one.form == form;
-        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = written.iter().find(is_it) {
-            return Ok(known.bytes.clone());
+        let known = |written: &[Written]| written.iter().find(is_it).map(|one| one.bytes.clone());
+        let written = self.lock_written();
+        if let Some(bytes) = known(&written) {
+            return Ok(bytes);
         }
+        let kept = (!self.is_wide).then_some(written);
         let bytes = write()?;
-        written.push(Written { kind, form, bytes: bytes.clone() });
-        Ok(bytes)
+        let mut written = kept.unwrap_or_else(|| self.lock_written());
+        Ok(known(&written).unwrap_or_else(|| {
+            written.push(Written { kind, form, bytes: bytes.clone() });
+            bytes
+        }))
+    }
+
+    fn lock_written(&self) -> MutexGuard<'_, Vec<Written>> {
+        self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The distinct values of a field in the old and the new object.
@@ -152,6 +170,15 @@ impl Event {
         labels.sort_unstable();
         labels.dedup();
         Ok(labels.into_iter().map(|(key, value)| [key, "=", value].concat()).collect())
+    }
+
+    /// Whether the old or the new object has a label, given as `key=value`, or cannot be decoded.
+    pub(super) fn may_have_label(&self, label: &str, entry: &Entry, reader: &ObjectReader) -> bool {
+        let Some((key, value)) = label.split_once('=') else { return false };
+        self.before.iter().chain(&self.after).any(|one| match one.labels(reader, entry) {
+            Ok(labels) => labels.and_then(|all| all.get(key)).is_some_and(|own| own == value),
+            Err(_) => true,
+        })
     }
 
     /// Bytes of the objects in it.

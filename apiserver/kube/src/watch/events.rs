@@ -1,6 +1,7 @@
 //! Encodes changes as watch events.
 
 use std::sync::Arc;
+use std::vec;
 
 use bytes::{BufMut, Bytes};
 use mainstay_json::{Value, copy, json};
@@ -21,6 +22,7 @@ use crate::reader::form_cache::Version;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selector;
 use crate::response::forms::{Form, Forms, shape_code};
+use crate::response::offload::is_slow;
 use crate::response::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
 
@@ -34,17 +36,78 @@ const INITIAL_EVENTS_END: &str = "k8s.io/initial-events-end";
 pub(super) struct EventWriter<'a> {
     pub reader: &'a ObjectReader,
     pub entry: &'a Entry,
-    pub selector: &'a Selector,
+    pub selector: &'a Arc<Selector>,
     pub representation: Representation,
     /// Only the first Table event carries column definitions.
-    pub columns_sent: &'a mut bool,
+    pub columns_sent: bool,
     pub now_unix_seconds: i64,
     pub include: IncludeObject,
 }
 
-impl EventWriter<'_> {
-    /// The event for a change, if it matches this watch.
-    pub(super) fn event(&mut self, event: &Event) -> Result<Option<Bytes>, ApiError> {
+impl<'a> EventWriter<'a> {
+    /// Writes events as all watches in this format send them.
+    pub(super) fn shared(
+        selector: &'a Arc<Selector>,
+        (encoding, shape): Format,
+        entry: &'a Entry,
+        reader: &'a ObjectReader,
+    ) -> EventWriter<'a> {
+        let representation = Representation { encoding, shape, pretty: false };
+        // The other fields matter only to tables.
+        let (columns_sent, now_unix_seconds, include) = (false, 0, IncludeObject::default());
+        EventWriter {
+            reader,
+            entry,
+            selector,
+            representation,
+            columns_sent,
+            now_unix_seconds,
+            include,
+        }
+    }
+
+    /// The event for a change, if it matches this watch. A wide one is made on another thread, unless it
+    /// is only copied.
+    pub(super) async fn event(&mut self, event: &Arc<Event>) -> Result<Option<Bytes>, ApiError> {
+        let is_copied = || {
+            self.representation == Representation::default()
+                && self.selector.selects_all()
+                && event.is_served_as_stored(self.entry)
+        };
+        if !event.is_wide || is_copied() {
+            return self.event_at_once(event);
+        }
+        let event = event.clone();
+        Box::pin(self.elsewhere(move |writer| writer.event_at_once(&event))).await
+    }
+
+    /// Calls `work` with a copy of this writer, on another thread.
+    async fn elsewhere<T: Send + 'static>(
+        &mut self,
+        work: impl FnOnce(&mut EventWriter<'_>) -> T + Send + 'static,
+    ) -> T {
+        let EventWriter { representation, columns_sent, now_unix_seconds, include, .. } = *self;
+        let selector = self.selector.clone();
+        let writing = self.reader.compute_elsewhere(self.entry, move |reader, entry| {
+            let selector = &selector;
+            let mut writer = EventWriter {
+                reader,
+                entry,
+                selector,
+                representation,
+                columns_sent,
+                now_unix_seconds,
+                include,
+            };
+            (work(&mut writer), writer.columns_sent)
+        });
+        let result;
+        (result, self.columns_sent) = writing.await;
+        result
+    }
+
+    /// Like [`event`](Self::event), on this thread.
+    pub(super) fn event_at_once(&mut self, event: &Event) -> Result<Option<Bytes>, ApiError> {
         let (reader, entry) = (self.reader, self.entry);
         let Some((kind, object)) = event.classify(self.selector, entry, reader)? else {
             return Ok(None);
@@ -71,9 +134,9 @@ impl EventWriter<'_> {
     }
 
     /// Writes initial events until `out` has `bytes`.
-    pub(super) fn initial(
+    pub(super) async fn initial(
         &mut self,
-        objects: &mut impl Iterator<Item = Stored>,
+        objects: &mut vec::IntoIter<Stored>,
         bytes: usize,
         out: &mut Vec<u8>,
     ) -> Result<(), ApiError> {
@@ -81,7 +144,16 @@ impl EventWriter<'_> {
         while out.len() < bytes
             && let Some(Stored { key, value, revision, .. }) = objects.next()
         {
-            self.write("ADDED", &SelectableFields::new(key, value, revision), forms, out)?;
+            let object = SelectableFields::new(key, value, revision);
+            if is_slow(self.entry, &object.value, self.representation) {
+                let writing = self.elsewhere(move |writer| {
+                    let mut out = Vec::new();
+                    writer.write("ADDED", &object, forms, &mut out).map(|()| out)
+                });
+                out.extend(Box::pin(writing).await?);
+            } else {
+                self.write("ADDED", &object, forms, out)?;
+            }
         }
         Ok(())
     }
@@ -183,28 +255,13 @@ impl EventWriter<'_> {
             entry: self.entry,
             subject: Subject::of(self.entry),
             now_unix_seconds: self.now_unix_seconds,
-            with_columns: !*self.columns_sent,
+            with_columns: !self.columns_sent,
             include: self.include,
         };
         let shaped = shape_object(&context, object, self.representation.shape);
-        *self.columns_sent = true;
+        self.columns_sent = true;
         write_event(kind, shaped, self.representation.encoding, out);
     }
-}
-
-/// The event for a change, if it matches a selector, as all watches in this format send it.
-pub(super) fn encode_shared(
-    event: &Event,
-    selector: &Selector,
-    (encoding, shape): Format,
-    entry: &Entry,
-    reader: &ObjectReader,
-) -> Result<Option<Bytes>, ApiError> {
-    let representation = Representation { encoding, shape, pretty: false };
-    // The other fields matter only to tables.
-    let (columns_sent, now_unix_seconds, include) = (&mut false, 0, IncludeObject::default());
-    EventWriter { reader, entry, selector, representation, columns_sent, now_unix_seconds, include }
-        .event(event)
 }
 
 /// One event stays the bytes that all watches share.
@@ -257,7 +314,7 @@ mod tests {
 
     use super::*;
     use crate::reader::selection::Selection;
-    use crate::registry::tests::World;
+    use crate::registry::tests::{World, done};
     use crate::storage::Change;
 
     #[test]
@@ -296,14 +353,15 @@ mod tests {
                     entry: &target.entry,
                     selector: &Selection::new(&target, &Default::default()).unwrap().selector,
                     representation: Representation { encoding, shape, pretty: false },
-                    columns_sent: &mut false,
+                    columns_sent: false,
                     now_unix_seconds: 0,
                     include: IncludeObject::Metadata,
                 };
                 let [mut tree, mut initial] = <[Vec<u8>; 2]>::default();
                 writer.tree("ADDED", reader.decode(&target.entry, &stored).unwrap(), &mut tree);
-                writer.initial(&mut [stored.clone()].into_iter(), 1, &mut initial).unwrap();
-                let change = writer.event(&event).unwrap().unwrap().to_vec();
+                done(writer.initial(&mut vec![stored.clone()].into_iter(), 1, &mut initial))
+                    .unwrap();
+                let change = writer.event_at_once(&event).unwrap().unwrap().to_vec();
                 for revision in [7, 8, 9, 1234, 9876, 9877, i64::MAX] {
                     let is_end = revision % 2 == 1;
                     let expected = writer.encode_bookmark(&revision.to_string(), is_end);

@@ -377,9 +377,10 @@ impl Filter {
             && (name.is_empty() || event.split_key().1 == name)
     }
 
-    /// Whether a change matches, or matching fails with an error.
+    /// Whether a change matches, or matching fails with an error. For a wide one, the watch finds out.
     fn wants(&self, event: &Event, entry: &Entry, reader: &ObjectReader) -> bool {
-        self.covers(event) && !matches!(event.classify(&self.selector, entry, reader), Ok(None))
+        self.covers(event)
+            && (event.is_wide || !matches!(event.classify(&self.selector, entry, reader), Ok(None)))
     }
 }
 
@@ -414,9 +415,9 @@ impl Subscription {
 
     /// Passes on pending changes in order until the callback returns true, then completes the
     /// current revision. The callback applies the selectors.
-    pub(super) fn deliver(
+    pub(super) async fn deliver(
         &self,
-        mut deliver: impl FnMut(&Event) -> Result<bool, ApiError>,
+        mut deliver: impl AsyncFnMut(&Arc<Event>) -> Result<bool, ApiError>,
     ) -> Result<Step, ApiError> {
         let (events, mut delivered) = match self.pending() {
             Ok(pending) => pending,
@@ -425,7 +426,7 @@ impl Subscription {
         for of_revision in events.chunk_by(|one, next| one.revision == next.revision) {
             let mut is_enough = false;
             for event in of_revision {
-                is_enough |= deliver(event)?;
+                is_enough |= deliver(event).await?;
             }
             if is_enough {
                 delivered = of_revision[0].revision;

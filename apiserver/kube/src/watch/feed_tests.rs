@@ -20,7 +20,7 @@ use super::index::Index;
 use super::preparation::Preparation;
 use crate::limits::{FEED_CHANGES, LIST_CHUNK_BYTES};
 use crate::reader::selection::Selection;
-use crate::registry::tests::World;
+use crate::registry::tests::{World, done};
 use crate::storage::Change;
 
 /// Namespace, name, node and label of a pod.
@@ -106,12 +106,12 @@ impl Watch {
             return;
         };
         let mut count = 0;
-        let step = subscription.deliver(|event| {
+        let step = subscription.deliver(async |event| {
             count += 1;
             self.observed.borrow_mut().extend(observe(world, &self.interest, event));
             Ok(count >= at_most)
         });
-        if let Step::Gone { from_revision } = step.unwrap() {
+        if let Step::Gone { from_revision } = done(step).unwrap() {
             (self.subscription, self.from_revision) = (None, from_revision);
         }
     }
@@ -230,13 +230,13 @@ impl SteppedGroup {
     fn step(&mut self, world: &World, interest: &Interest, most: usize) {
         if let Some(next) = &mut self.waking {
             self.waking = (self.fan_out.wake(next, most) == most).then_some(*next);
-        } else if self.fan_out.advance(|event| {
+        } else if done(self.fan_out.advance(async |event| {
             // Three events fill a batch.
             let line = |(revision, text)| {
                 format!("{revision} {text}\n{}", " ".repeat(LIST_CHUNK_BYTES / 3))
             };
             Ok(observe(world, interest, event).map(line).map(Bytes::from))
-        }) {
+        })) {
             self.waking = Some(0);
         }
     }
@@ -379,11 +379,11 @@ fn dropping_a_subscription_leaves_the_others_intact() {
         feed.shared.reached(revision);
         for subscription in &subscriptions {
             let mut observed = Vec::new();
-            let mut note = |event: &Event| {
+            let note = async |event: &Arc<Event>| {
                 observed.push(event.revision);
                 Ok(false)
             };
-            subscription.deliver(&mut note).unwrap();
+            done(subscription.deliver(note)).unwrap();
             assert_eq!(observed, [revision], "{} are left", subscriptions.len());
         }
     }
@@ -409,7 +409,8 @@ fn change_wakes_only_matching_watches() {
     let other = |revision| change(revision, (0, 1, 1, 0), None, Some((0, 1, 1, 0)));
     feed.add((2..FEED_CHANGES as i64 + 3).map(other), &world.0.reader);
     feed.shared.reached(FEED_CHANGES as i64 + 2);
-    let step = |subscription: &Subscription| subscription.deliver(|_| Ok(false)).unwrap();
+    let step =
+        |subscription: &Subscription| done(subscription.deliver(async |_| Ok(false))).unwrap();
     assert_eq!(step(&subscriptions[0]), Step::Gone { from_revision: 1 });
     assert_eq!(step(&subscriptions[1]), Step::Delivered(FEED_CHANGES as i64 + 2));
     feed.shared.end();

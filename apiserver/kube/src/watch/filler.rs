@@ -125,6 +125,7 @@ impl Filler {
                 table.ask_for_help(&preparation, entry, *partition);
             }
             preparation.work(entry, reader).await;
+            preparation.read_wide(entry, reader).await;
             lead.add(&preparation.events, feed).await;
             let mut woken = feed.append(&preparation.events, entry, reader).into_iter();
             watch_cache::count(&WAKE_UPS, entry, woken.len());

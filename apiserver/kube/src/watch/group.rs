@@ -8,6 +8,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::future::poll_fn;
 use std::rc::{Rc, Weak};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
@@ -16,7 +17,7 @@ use mainstay_machinery::status::ApiError;
 use slab::Slab;
 
 use super::event::{Event, Format};
-use super::events::{encode_shared, joined};
+use super::events::{EventWriter, joined};
 use super::feed::{Feed, Interest, Step, Subscription};
 use super::pacing;
 use crate::catalog::Entry;
@@ -86,7 +87,9 @@ impl Group {
         let (reader, entry, format) = (reader.clone(), self.entry.clone(), self.format);
         let (running, selector) = (Running(fan_out), self.interest.selection.selector.clone());
         spawn_local(async move {
-            let encode = |event: &Event| encode_shared(event, &selector, format, &entry, &reader);
+            let encode = async |event: &Arc<Event>| {
+                EventWriter::shared(&selector, format, &entry, &reader).event(event).await
+            };
             running.run(encode, &entry).await;
         });
         membership
@@ -141,12 +144,16 @@ impl Drop for Running {
 }
 
 impl Running {
-    async fn run(&self, encode: impl Fn(&Event) -> Result<Option<Bytes>, ApiError>, entry: &Entry) {
+    async fn run(
+        &self,
+        encode: impl AsyncFn(&Arc<Event>) -> Result<Option<Bytes>, ApiError>,
+        entry: &Entry,
+    ) {
         let fan_out = &*self.0;
         while !fan_out.has_ended() && fan_out.has_changes().await {
             let _busy = fan_out.subscription.feed().group_is_busy();
             loop {
-                let has_news = fan_out.advance(&encode);
+                let has_news = fan_out.advance(&encode).await;
                 let (mut next, mut woken) = (0, 0);
                 fan_out.taken.set(Some(0));
                 pacing::in_slices(|slice| {
@@ -200,22 +207,22 @@ impl FanOut {
 
     /// Takes the next batch from the feed, or ends. Returns whether the members need to be woken, which
     /// must be complete before the next call.
-    pub(super) fn advance(
+    pub(super) async fn advance(
         &self,
-        encode: impl Fn(&Event) -> Result<Option<Bytes>, ApiError>,
+        encode: impl AsyncFn(&Arc<Event>) -> Result<Option<Bytes>, ApiError>,
     ) -> bool {
         let (mut events, mut bytes) = (Vec::new(), 0);
         let (mut first_seen, mut span) = (None, None);
-        let step = self.subscription.deliver(|event| {
+        let delivering = self.subscription.deliver(async |event| {
             first_seen.get_or_insert(event.revision);
-            if let Some(encoded) = encode(event)? {
+            if let Some(encoded) = encode(event).await? {
                 span.get_or_insert((event.revision, 0)).1 = event.revision;
                 bytes += encoded.len();
                 events.push(encoded);
             }
             Ok(bytes >= LIST_CHUNK_BYTES)
         });
-        match (step, span) {
+        match (delivering.await, span) {
             (Ok(Step::Delivered(_)), None) => return false,
             (Ok(Step::Delivered(_)), Some((first, last))) => {
                 let (count, bytes) = (events.len(), joined(events));

@@ -91,7 +91,11 @@ impl Index {
             let unlabelled = buckets.get("");
             found.extend(unlabelled.into_iter().flatten());
             // Labels are read only if some watch selects by label.
-            if buckets.len() > usize::from(unlabelled.is_some()) {
+            if event.is_wide {
+                // It may have far more labels than there are buckets.
+                let has = |(label, _): &(&String, _)| event.may_have_label(label, entry, reader);
+                found.extend(buckets.iter().filter(has).flat_map(|(_, slots)| slots));
+            } else if buckets.len() > usize::from(unlabelled.is_some()) {
                 look_up(buckets, event.labels(entry, reader).ok(), &mut found);
             }
         }

@@ -10,7 +10,7 @@ use std::sync::{Arc, Weak};
 use mainstay_engine::runtime::yield_now;
 
 use super::event::Event;
-use super::events::encode_shared;
+use super::events::EventWriter;
 use super::feed::{Needs, SharedFeed};
 use crate::catalog::Entry;
 use crate::limits::PREPARED_AT_ONCE;
@@ -45,7 +45,21 @@ impl Preparation {
         if has_work { (self.events.len() / PREPARED_AT_ONCE).saturating_sub(1) } else { 0 }
     }
 
-    /// Prepares events until all are taken.
+    /// Reads what the index needs of the wide events, on another thread. Their watches transcode them.
+    pub(super) async fn read_wide(&self, entry: &Entry, reader: &ObjectReader) {
+        let Needs { fields, labels, .. } = &self.needs;
+        for event in self.events.iter().filter(|event| event.is_wide) {
+            if *labels || !fields.is_empty() {
+                let (event, fields, labels) = (event.clone(), fields.clone(), *labels);
+                let reading = reader.compute_elsewhere(entry, move |reader, entry| {
+                    event.read(&fields, labels, entry, reader);
+                });
+                Box::pin(reading).await;
+            }
+        }
+    }
+
+    /// Prepares the other events until all are taken.
     pub(super) async fn work(&self, entry: &Entry, reader: &ObjectReader) {
         // A detached entry lacks what speeds up the encoding of heartbeats.
         let row = &entry.resource;
@@ -53,12 +67,16 @@ impl Preparation {
         let entry = own.filter(|_| entry.custom.is_none()).map_or(entry, |own| &**own);
         let mut transcoded = 0;
         while let Some(event) = self.events.get(self.next.fetch_add(1, Ordering::Relaxed)) {
+            if event.is_wide {
+                continue;
+            }
             event.read(&self.needs.fields, self.needs.labels, entry, reader);
             let feed = self.needs.transcodes.then(|| self.feed.upgrade()).flatten();
             let wanted = feed.map(|feed| feed.transcodings(event, entry, reader));
             for (selector, format) in wanted.unwrap_or_default() {
                 // An error recurs in the watch, which reports it.
-                let _cached = encode_shared(event, &selector, format, entry, reader);
+                let _cached =
+                    EventWriter::shared(&selector, format, entry, reader).event_at_once(event);
                 transcoded += 1;
             }
             if transcoded >= PREPARED_AT_ONCE {

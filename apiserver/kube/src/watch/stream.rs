@@ -3,6 +3,7 @@
 
 use std::future::poll_fn;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::task::{Poll, Waker};
 use std::time::Duration;
 use std::vec;
@@ -288,7 +289,7 @@ impl Watch {
                         (&self.request.target.entry, !self.selection.selects_all());
                     Box::pin(convert_changes(&self.reader, entry, &mut batch.changes, selects))
                         .await?;
-                    self.write_changes(batch, &mut out)?;
+                    Box::pin(self.write_changes(batch, &mut out)).await?;
                 }
                 Happened::Changes(Err(error)) => return Err(self.watch_error(error)),
                 Happened::SharedChanges => self.write_shared(&mut out).await?,
@@ -429,29 +430,32 @@ impl Watch {
         }
     }
 
-    fn write_changes(&mut self, batch: Changes, out: &mut Vec<Bytes>) -> Result<(), ApiError> {
+    async fn write_changes(
+        &mut self,
+        batch: Changes,
+        out: &mut Vec<Bytes>,
+    ) -> Result<(), ApiError> {
         watch_cache::count(&CHANGES, &self.request.target.entry, batch.changes.len());
-        let mut columns_sent = self.columns_sent;
-        let mut writer = self.writer(&mut columns_sent);
+        let mut writer = self.writer();
         for change in batch.changes {
-            out.extend(writer.event(&Event::new(change))?);
+            out.extend(writer.event(&Arc::new(Event::new(change))).await?);
         }
         watch_cache::count(&EVENTS, &self.request.target.entry, out.len());
-        self.columns_sent = columns_sent;
+        self.columns_sent = writer.columns_sent;
         self.bookmarks.delivered(batch.revision);
         Ok(())
     }
 
     async fn write_shared(&mut self, out: &mut Vec<Bytes>) -> Result<(), ApiError> {
         let Source::Shared(subscription) = &self.source else { return Ok(()) };
-        let mut columns_sent = self.columns_sent;
-        let (mut writer, mut bytes) = (self.writer(&mut columns_sent), 0);
-        let step = subscription.deliver(|event| {
-            out.extend(writer.event(event)?.inspect(|event| bytes += event.len()));
+        let (mut writer, mut bytes) = (self.writer(), 0);
+        let delivering = subscription.deliver(async |event| {
+            out.extend(writer.event(event).await?.inspect(|event| bytes += event.len()));
             Ok(bytes >= LIST_CHUNK_BYTES)
-        })?;
+        });
+        let step = delivering.await?;
         watch_cache::count(&EVENTS, &self.request.target.entry, out.len());
-        self.columns_sent = columns_sent;
+        self.columns_sent = writer.columns_sent;
         match step {
             Step::Delivered(revision) => self.bookmarks.delivered(revision),
             Step::Gone { from_revision } => {
@@ -464,13 +468,13 @@ impl Watch {
         Ok(())
     }
 
-    fn writer<'a>(&'a self, columns_sent: &'a mut bool) -> EventWriter<'a> {
+    fn writer(&self) -> EventWriter<'_> {
         EventWriter {
             reader: &self.reader,
             entry: &self.request.target.entry,
             selector: &self.selection.selector,
             representation: self.request.representation,
-            columns_sent,
+            columns_sent: self.columns_sent,
             include: self.request.include,
             now_unix_seconds: Now::new(timer::wall_clock()).unix_seconds(),
         }
@@ -478,25 +482,26 @@ impl Watch {
 
     /// The next initial events, of about a chunk.
     async fn initial_events(&mut self) -> Result<Vec<u8>, ApiError> {
-        let (mut out, mut columns_sent) = (Vec::new(), self.columns_sent);
+        let mut out = Vec::new();
         while out.len() < LIST_CHUNK_BYTES
             && let Some(mut initial) = self.initial.take()
         {
             if initial.rest.len() == 0 {
                 initial.rest = initial.chunks.next_chunk().await?.unwrap_or_default().into_iter();
             }
-            let mut writer = self.writer(&mut columns_sent);
+            let mut writer = self.writer();
             if initial.rest.len() > 0 {
                 let bytes: usize = initial.rest.as_slice().iter().map(|one| one.value.len()).sum();
                 // With room for the object that fills it.
                 out.reserve(bytes.min(LIST_CHUNK_BYTES * 9 / 8 - out.len()));
-                writer.initial(&mut initial.rest, LIST_CHUNK_BYTES, &mut out)?;
+                writer.initial(&mut initial.rest, LIST_CHUNK_BYTES, &mut out).await?;
+                self.columns_sent = writer.columns_sent;
                 self.initial = Some(initial);
             } else if initial.bookmark {
                 out.extend_from_slice(&writer.bookmark(self.start_revision - 1, true));
+                self.columns_sent = writer.columns_sent;
             }
         }
-        self.columns_sent = columns_sent;
         self.note_beginning();
         Ok(out)
     }
@@ -513,9 +518,9 @@ impl Watch {
             Source::Group(membership) => membership.synced_revision(),
         };
         if let Some(revision) = self.bookmarks.due(now_ms, synced) {
-            let mut columns_sent = self.columns_sent;
-            out.push(self.writer(&mut columns_sent).bookmark(revision, false));
-            self.columns_sent = columns_sent;
+            let mut writer = self.writer();
+            out.push(writer.bookmark(revision, false));
+            self.columns_sent = writer.columns_sent;
         }
     }
 }
