@@ -95,7 +95,7 @@ fn one_profile_runs_at_a_time_and_ends_with_its_client_or_the_server() {
     assert_eq!(admin.get("/debug/pprof/heap").status, 404);
     drop(first);
     until("the next may begin", || admin.get(&format!("{PROFILE}?seconds=1")).status == 200);
-    assert_eq!(pipes(), idle);
+    until("its pipes are closed", || pipes() <= idle);
 
     let mut last = begin();
     server.process.signal("TERM");

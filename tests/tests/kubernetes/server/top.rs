@@ -47,6 +47,7 @@ fn requests_bytes_watches_and_stored_size_go_to_their_user_agent_and_resource() 
     let mut watch = server.api.connect_as("watcher", MASTERS);
     let path = format!("{MAPS}?watch=1&fieldSelector=metadata.name=large");
     watch.begin("GET", &path, "User-Agent: informer\r\n", 0).unwrap();
+    until("it watches", || report(&mut admin, "by=user")["total"]["watches"] == 1);
     let body = json!({"metadata": {"name": "large"}, "data": {"a": "a".repeat(100_000)}});
     let mut writer = server.api.connect_as("writer", MASTERS);
     let lines = "User-Agent: deployer\r\nContent-Type: application/json\r\n";
@@ -62,8 +63,12 @@ fn requests_bytes_watches_and_stored_size_go_to_their_user_agent_and_resource() 
     assert!(figure(wrote, "sentBytes") > created.body.len() as f64, "{wrote}");
     assert!((100_000.0..102_000.0).contains(&figure(wrote, "writtenBytes")), "{wrote}");
     row(&all, json!({"user": "writer", "resource": "deployments.apps", "requests": 1}));
-    let watched = row(&all, json!({"user": "watcher", "agent": "informer", "watches": 1}));
-    assert!(figure(watched, "sentBytes") > 100_000.0 && figure(watched, "cpuSeconds") > 0.0);
+    // The watch's core may count the event after the client has it.
+    until("the event is counted", || {
+        let all = report(&mut admin, "by=user,agent");
+        let watched = row(&all, json!({"user": "watcher", "agent": "informer", "watches": 1}));
+        figure(watched, "sentBytes") > 100_000.0 && figure(watched, "cpuSeconds") > 0.0
+    });
     assert!(figure(&all["total"], "cpuSeconds") < figure(&all, "processCpuSeconds"), "{all}");
 
     let stored = report(&mut admin, "by=resource&sort=stored");

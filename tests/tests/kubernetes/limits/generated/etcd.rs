@@ -21,6 +21,8 @@ use super::shapes::{list, members, nested};
 /// Nearly the default of `--max-request-bytes`.
 const LARGEST_BYTES: usize = 1_500_000;
 
+const HEADERS: [(&str, &str); 2] = [("content-type", "application/grpc"), ("te", "trailers")];
+
 /// A length-delimited field.
 fn field(tag: u32, content: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -55,7 +57,7 @@ impl Callers<'_> {
             method.kind() != Kind::Unary || matches!(method, Method::Lock | Method::Campaign);
         let mut error = String::new();
         for (client, _) in &self.all {
-            let calling = client.raw(&path, &[], frame(message));
+            let calling = client.raw(&path, &HEADERS, frame(message));
             let patience = Duration::from_millis(if may_wait { 100 } else { 600_000 });
             let response = tokio::time::timeout(patience, calling).await.ok();
             error = response.and_then(|one| one.failure()).map_or(String::new(), |one| one.message);

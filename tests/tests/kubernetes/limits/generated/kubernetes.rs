@@ -354,17 +354,16 @@ fn no_request_holds_the_executor() {
     std::thread::scope(|threads| {
         for (number, resource) in resources.iter().enumerate() {
             let is_thorough = ["configmaps", "things"].contains(&resource.plural());
-            // A debug build would take minutes for all of them.
-            if is_thorough || run.is_long || run.slowdown < 4.0 || run.below(4) == 0 {
-                let mut tenant = Tenant::new(&run, &mut admin, resource, number);
-                tenant.work(threads, resource, is_thorough);
-                if resource.plural() == "things" {
-                    tenant.read_deep_and_wide_thing();
-                }
+            run.begin(&format!("{}/{}", resource.api_version, resource.plural()));
+            let mut tenant = Tenant::new(&run, &mut admin, resource, number);
+            tenant.work(threads, resource, is_thorough);
+            if resource.plural() == "things" {
+                tenant.read_deep_and_wide_thing();
             }
         }
     });
 
+    run.begin("other paths");
     let mut nobody = run.server.api.connect_as("nobody", &[]).patiently();
     let index = admin.get("/openapi/v3").json();
     let documents =

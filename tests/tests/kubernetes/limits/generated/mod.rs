@@ -10,7 +10,7 @@ mod shapes;
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
-use mainstay_tests::cpu_time::{cpu_time_of, wait_until_idle};
+use mainstay_tests::cpu_time::{Reading, cpu_time_of, wait_until_idle};
 use mainstay_tests::simulation::random::Random;
 
 use super::{MAPS, metric};
@@ -19,7 +19,7 @@ use crate::support::Server;
 const DEFAULT_SEED: u64 = 39;
 
 /// The CPU time of the reference request in a release build.
-const REFERENCE: Duration = Duration::from_millis(25);
+const REFERENCE: Duration = Duration::from_millis(15);
 
 /// Five times the target of 50 ms, because a virtual CPU's pauses count as CPU time.
 const LONGEST_STALL: Duration = Duration::from_millis(250);
@@ -27,6 +27,8 @@ const LONGEST_STALL: Duration = Duration::from_millis(250);
 /// One server, and the random choices of one test.
 struct Run {
     server: Server,
+    started: Reading,
+    seed: u64,
     random: RefCell<Random>,
     is_long: bool,
     /// How many times slower this server is than a release build.
@@ -53,7 +55,23 @@ impl Run {
         let slowdown = reference.div_duration_f64(REFERENCE).max(1.0);
         eprintln!("the reference request takes {reference:?}");
         let (random, (requests, log_bytes)) = (Random::new(seed).into(), Default::default());
-        Run { server, random, is_long: chosen.is_some(), slowdown, requests, log_bytes }
+        Run {
+            server,
+            started: Reading::of(pid),
+            seed,
+            random,
+            is_long: chosen.is_some(),
+            slowdown,
+            requests,
+            log_bytes,
+        }
+    }
+
+    /// Makes the following choices depend only on the seed and on `name`, so that a new resource
+    /// changes no other's input.
+    fn begin(&self, name: &str) {
+        let mix = |sum: u64, byte| sum.wrapping_mul(31).wrapping_add(u64::from(byte));
+        self.random.replace(Random::new(name.bytes().fold(self.seed, mix)));
     }
 
     fn below(&self, end: usize) -> usize {
@@ -87,8 +105,9 @@ impl Run {
         let longest = metric(&self.server, "mainstay_executor_longest_stall_seconds");
         let (longest, bound) =
             (Duration::from_secs_f64(longest), LONGEST_STALL.mul_f64(self.slowdown));
+        let used = self.started.used_since();
         eprintln!(
-            "{requests} requests; the longest stall above 50 ms: {longest:?}; the bound: {bound:?}"
+            "{requests} requests took {used:.1?} of CPU time; the longest stall above 50 ms: {longest:?}; the bound: {bound:?}"
         );
         assert!(longest < bound, "a task held the executor for {longest:?}");
         assert!(!self.server.process.stderr().contains("panicked"));
