@@ -239,10 +239,12 @@ impl ExternalSigner {
     /// Like [`Issuer::read`].
     pub(super) async fn read(&self, token: &str) -> Result<Option<Claims>, &'static str> {
         let result = self.keys().issuer.read(token);
-        match Unverified::read(token).filter(|_| result.is_err()) {
-            Some(unverified) => self.keys_with(unverified.key_id()).await.issuer.read(token),
-            None => result,
-        }
+        let Some(unverified) = result.is_err().then(|| Unverified::read(token)).flatten() else {
+            return result;
+        };
+        // A fetch that is under way may replace the key that has this ID.
+        drop(self.fetching.lock().await);
+        self.keys_with(unverified.key_id()).await.issuer.read(token)
     }
 
     /// As in kube-apiserver, the signature is not verified: a signer may use a key before it names it.
