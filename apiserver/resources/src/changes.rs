@@ -117,6 +117,16 @@ impl Features {
         }
     }
 
+    /// Undoes [`add_nulls`](Self::add_nulls).
+    pub fn remove_nulls(&self, kind: &str, object: &mut Object) {
+        for (since, of_kind, field) in NULL_FIELDS {
+            if self.lacks(since) && kind == of_kind {
+                let spec = object::map_mut(object, "spec");
+                spec.retain(|name, value| name != field || !value.is_null());
+            }
+        }
+    }
+
     /// Words errors as this server's release does.
     pub fn reword(&self, errors: &mut [FieldError]) {
         for (_, new, old) in WORDING.iter().filter(|(since, ..)| self.lacks(*since)) {

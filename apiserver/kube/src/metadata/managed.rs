@@ -21,6 +21,15 @@ static EVERYTHING: FieldFilter = FieldFilter::All;
 static NO_STATUS: LazyLock<FieldFilter> =
     LazyLock::new(|| FieldFilter::except_fields(&[&["status"]]));
 
+fn filter_of_kind(target: &Target) -> Option<&'static FieldFilter> {
+    target.entry.features.apply_to(|| (target.entry.kind.field_filter)(&target.subresource))
+}
+
+/// Whether a write also takes over the fields that it tries to change and cannot.
+pub(crate) fn tracks_all_fields(target: &Target) -> bool {
+    matches!(filter_of_kind(target), Some(FieldFilter::All))
+}
+
 /// Calls `work` with the field manager's view of the request.
 fn with_request<T>(
     schema: &Schema,
@@ -29,8 +38,7 @@ fn with_request<T>(
     work: impl FnOnce(&Request<'_>) -> T,
 ) -> T {
     let entry = &target.entry;
-    let of_kind = entry.features.apply_to(|| (entry.kind.field_filter)(&target.subresource));
-    let filter = of_kind.unwrap_or_else(|| match target.subresource.as_str() {
+    let filter = filter_of_kind(target).unwrap_or_else(|| match target.subresource.as_str() {
         "status" => crate::metadata::status::field_filter(entry),
         "" if entry.has_subresource("status") => &NO_STATUS,
         _ => &EVERYTHING,
@@ -55,7 +63,16 @@ pub fn track_update(
     new: &mut Object,
     context: &WriteContext,
 ) {
+    let (features, kind) = (&target.entry.features, &target.entry.resource.kind);
+    // The empty object that a create starts from has these nulls, too.
+    let has_nulls = old.is_none() && target.entry.custom.is_none();
+    if has_nulls {
+        features.remove_nulls(kind, new);
+    }
     with_request(schema, target, context, |request| update_managed_fields(request, old, new));
+    if has_nulls {
+        features.add_nulls(kind, new);
+    }
 }
 
 /// Like [`track_update`], for an object with managers in other versions.

@@ -309,7 +309,9 @@ pub(super) fn tracked(
     context: &WriteContext,
 ) -> Object {
     let mut written = new.clone();
-    separate_status(target, &mut written, old);
+    if !managed::tracks_all_fields(target) {
+        separate_status(target, &mut written, old);
+    }
     managed::track_across(target, versions, old, &mut written, context);
     object::copy_field(&written, &mut new, "metadata");
     new
