@@ -256,6 +256,10 @@ impl SharedFeed {
         drop((state, recent));
     }
 
+    pub(super) fn revision(&self) -> i64 {
+        self.lock().revision
+    }
+
     pub(super) fn is_over(&self) -> bool {
         self.lock().is_over
     }

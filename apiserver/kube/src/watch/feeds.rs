@@ -149,6 +149,11 @@ impl Feeds {
         self.lock().running(entry)
     }
 
+    /// The revision that the feed of a resource has reached, if it has one.
+    pub(crate) fn revision(&self, entry: &Rc<Entry>) -> Option<i64> {
+        Some(self.running(entry)?.shared.revision())
+    }
+
     /// The feed of a resource. A new feed starts after `revision`.
     pub(super) fn of(
         &self,

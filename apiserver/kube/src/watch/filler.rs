@@ -68,9 +68,10 @@ impl Filler {
 
     async fn run(&self, reader: &ObjectReader) {
         let Filler { feed, entry, revision, .. } = self;
-        let directory = entry.directory("");
+        let (directory, begun_us) = (entry.directory(""), timer::monotonic_us());
         let watched = reader.storage.watch(directory.as_bytes(), false, revision + 1).await;
         let Ok(mut changes) = watched else { return };
+        watch_cache::started(entry, begun_us);
         let mut used_ms = timer::monotonic_ms();
         let mut backfill_until_ms = Some(used_ms + FEED_BACKFILL_WINDOW_MS);
         let mut lead = Lead::default();

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::Stream;
 use futures_util::{FutureExt as _, stream};
+use http::StatusCode;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_machinery::clock::Now;
@@ -32,7 +33,7 @@ use crate::fairness::Held;
 use crate::fairness::shared::Counted;
 use crate::limits::LIST_CHUNK_BYTES;
 use crate::metrics::watch_cache;
-use crate::metrics::watch_cache::{CHANGES, EVENTS};
+use crate::metrics::watch_cache::{CHANGES, EVENTS, INITIAL_EVENTS, TERMINATIONS};
 use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
 use crate::reader::selection::Selection;
@@ -82,6 +83,7 @@ struct Watch {
     is_new: bool,
     /// Counts the watch in flow control's estimate of the cost of writes.
     counted: Option<Counted>,
+    has_sent: bool,
     ended: bool,
 }
 
@@ -111,6 +113,7 @@ struct Initial {
     rest: vec::IntoIter<Stored>,
     /// Whether a bookmark marks the end of the initial events.
     bookmark: bool,
+    begun_us: u64,
 }
 
 /// Starts a watch. Failures before the response starts are errors. Later ones are ERROR events.
@@ -126,6 +129,7 @@ pub(crate) async fn start(
     let mut initial = None;
     let mut start_revision = version + 1;
     if wants_state {
+        let begun_us = timer::monotonic_us();
         reader.wait_for(&request.target.entry.directory(""), version).await?;
         let options = ListOptions {
             labels: request.options.labels.clone(),
@@ -136,7 +140,8 @@ pub(crate) async fn start(
         let chunks = ListReader::start(reader.clone(), request.target.clone(), options).await?;
         start_revision = chunks.revision() + 1;
         let bookmark = request.options.send_initial_events && request.options.allow_bookmarks;
-        initial = Some(Box::new(Initial { chunks, rest: vec::IntoIter::default(), bookmark }));
+        let rest = vec::IntoIter::default();
+        initial = Some(Box::new(Initial { chunks, rest, bookmark, begun_us }));
     }
     let now_ms = timer::monotonic_ms();
     let seconds = request.options.timeout_seconds.filter(|seconds| *seconds > 0);
@@ -173,6 +178,7 @@ pub(crate) async fn start(
         shutdown,
         is_new: true,
         counted: None,
+        has_sent: false,
         ended: false,
     });
     let entry = &watch.request.target.entry;
@@ -189,10 +195,16 @@ pub(crate) async fn start(
             None => watch.next_bytes().await,
         };
         match result {
-            Ok(Some(bytes)) => Some((Ok(bytes), (watch, None))),
+            Ok(Some(bytes)) => {
+                watch.has_sent = true;
+                Some((Ok(bytes), (watch, None)))
+            }
             Ok(None) => None,
             Err(error) => {
                 watch.ended = true;
+                if watch.has_sent && error.code() == StatusCode::GONE {
+                    watch_cache::count(&TERMINATIONS, &watch.request.target.entry, 1);
+                }
                 let mut out = Vec::new();
                 write_error(&error, watch.request.representation.encoding, &mut out);
                 Some((Ok(out.into()), (watch, None)))
@@ -488,6 +500,7 @@ impl Watch {
         {
             if initial.rest.len() == 0 {
                 initial.rest = initial.chunks.next_chunk().await?.unwrap_or_default().into_iter();
+                watch_cache::count(&INITIAL_EVENTS, &self.request.target.entry, initial.rest.len());
             }
             let mut writer = self.writer();
             if initial.rest.len() > 0 {
@@ -500,6 +513,7 @@ impl Watch {
             } else if initial.bookmark {
                 out.extend_from_slice(&writer.bookmark(self.start_revision - 1, true));
                 self.columns_sent = writer.columns_sent;
+                watch_cache::listed(&self.request.target, initial.begun_us);
             }
         }
         self.note_beginning();

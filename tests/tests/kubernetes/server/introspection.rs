@@ -175,6 +175,38 @@ fn status_and_flags_are_served_without_secrets() {
 }
 
 #[test]
+fn the_metrics_of_watches_are_as_clusterloader2_queries_them() {
+    const TEMPLATES: &str = "/api/v1/namespaces/default/podtemplates";
+    let server = TestServer::open(&["--controllers=-*"]);
+    let template = json!({"spec": {"containers": [{"name": "c", "image": "i"}]}});
+    let [_, last] = ["a", "b"].map(|name| {
+        server.create(TEMPLATES, json!({"metadata": {"name": name}, "template": template}))
+    });
+    let query =
+        "watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true";
+    let events = server.get(server.admin(), &format!("{TEMPLATES}?{query}&timeoutSeconds=2")).text;
+    assert!(events.contains("k8s.io/initial-events-end"), "{events}");
+    let value = |name: &str, labels: &str| -> Option<u64> {
+        let series = format!("apiserver_{name}{{group=\"\",resource=\"podtemplates\"{labels}}} ");
+        let page = server.get(server.admin(), "/metrics").text;
+        page.lines().find_map(|line| line.strip_prefix(&series)?.parse().ok())
+    };
+    let version = ",version=\"v1\"";
+    assert_eq!(value("init_events_total", version), Some(2));
+    let scope = format!(",scope=\"namespace\"{version}");
+    assert_eq!(value("watch_list_duration_seconds_count", &scope), Some(1));
+    // The cache follows a resource for as long as it has a watch, and a while longer.
+    let revision = last["metadata"]["resourceVersion"].as_str().unwrap().parse().ok();
+    until("the watch cache has the last change", || {
+        server.get(server.admin(), &format!("{TEMPLATES}?watch=1&timeoutSeconds=1"));
+        value("watch_cache_resource_version", "") >= revision
+    });
+    for name in ["initializations_total", "initialization_duration_seconds_count"] {
+        until(name, || value(&format!("watch_cache_{name}"), version) >= Some(1));
+    }
+}
+
+#[test]
 fn the_metrics_of_objects_and_the_version_are_as_clusterloader2_queries_them() {
     let server = TestServer::open(&["--disabled-metrics=apiserver_request_duration_seconds"]);
     server.create("/api/v1/namespaces/default/secrets", json!({"metadata": {"name": "a"}}));

@@ -34,6 +34,9 @@ async fn page(kube: &Kube) -> String {
     };
     objects::encode(&kube.reader, &mut encoder).await;
     watch_cache::encode(&kube.feeds.partition_sizes(), &mut encoder);
+    let entries = kube.reader.catalog.all();
+    let feeds = entries.iter().filter_map(|entry| Some((&**entry, kube.feeds.revision(entry)?)));
+    watch_cache::encode_revisions(feeds, &mut encoder);
     if let Some(signer) = &kube.deployment.signer {
         signer.encode_metrics(&mut encoder);
     }
