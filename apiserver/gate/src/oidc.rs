@@ -104,7 +104,8 @@ impl Authenticator {
         let time = |name: &str| claims[name].as_f64();
         let now = now_unix_seconds as f64;
         // Clock skew is tolerated for `nbf` but not for `exp`, as OIDC libraries do.
-        if time("exp").is_none_or(|end| now > end) {
+        // `now` is rounded down, so a token that ends in this second may have ended.
+        if time("exp").is_none_or(|end| now >= end.floor()) {
             return Err("oidc: verify token: oidc: token is expired".to_owned());
         }
         if time("nbf").is_some_and(|start| now + (LEEWAY_SECONDS as f64) < start) {
@@ -321,6 +322,9 @@ mod tests {
             (json!({"iss": "https://a", "aud": "y", "exp": 100}), ""),
             (json!({"iss": "https://a", "aud": ["z"], "exp": 100}), "expected audience"),
             (json!({"iss": "https://a", "aud": "x", "exp": 40}), "expired"),
+            (json!({"iss": "https://a", "aud": "x", "exp": 50}), "expired"),
+            (json!({"iss": "https://a", "aud": "x", "exp": 50.5}), "expired"),
+            (json!({"iss": "https://a", "aud": "x", "exp": 51}), ""),
             (json!({"iss": "https://a", "aud": "x"}), "expired"),
             (json!({"iss": "https://a", "aud": "x", "exp": 999, "nbf": 500}), "not valid yet"),
         ] {
