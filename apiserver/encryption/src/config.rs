@@ -283,11 +283,17 @@ impl ProviderConfiguration {
         let kms = Arc::new(Kms::new(&config.name));
         services.push(Service {
             kms: kms.clone(),
-            path: config.endpoint.strip_prefix("unix://").unwrap_or_default().to_owned(),
+            path: socket_path(&config.endpoint).to_owned(),
             timeout: config.timeout.clone(),
         });
         Ok(Provider::Kms(kms))
     }
+}
+
+/// `unix:///@name` is the abstract socket `@name`.
+fn socket_path(endpoint: &str) -> &str {
+    let path = endpoint.strip_prefix("unix://").unwrap_or_default();
+    path.strip_prefix('/').filter(|name| name.starts_with('@')).unwrap_or(path)
 }
 
 fn check_keys(path: &str, keys: &[Key], lengths: &[usize], errors: &mut Vec<String>) {

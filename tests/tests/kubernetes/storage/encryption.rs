@@ -307,3 +307,16 @@ fn controllers_catch_up_with_an_object_whose_key_returns() {
         administrator.get(&format!("{SECRETS}/owned")).status == 404
     });
 }
+
+#[test]
+fn a_kms_plugin_may_listen_on_an_abstract_socket() {
+    let directory = Directory::new();
+    // The directory's path makes the name unique.
+    let name = directory.path().display();
+    let _service = Vault::new("key-1").serve(Path::new(&format!("\0{name}")));
+    let mut fixture = Fixture::new(&with_service(Path::new(&format!("/@{name}"))), &[]);
+    let mut administrator = fixture.start();
+    until("the service is known", || administrator.get("/readyz/kms-provider-0").status == 200);
+    create(&mut administrator, "s");
+    fixture.is_stored_by("s", "k8s:enc:kms:v2:vault:");
+}
