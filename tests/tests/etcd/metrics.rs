@@ -127,3 +127,16 @@ fn calls_are_counted_by_the_version_of_their_client() {
     });
     assert_eq!(counted, expected);
 }
+
+#[test]
+fn ranges_are_timed() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        let range = bytes::Bytes::from_static(b"\0\0\0\0\x03\x0a\x01k");
+        client.raw("/etcdserverpb.KV/Range", &[("content-type", "application/grpc")], range).await;
+    });
+    let page = get(&server.etcd, "/metrics").body;
+    assert!(page.contains("\netcd_server_range_duration_seconds_count 1\n"), "{page}");
+}

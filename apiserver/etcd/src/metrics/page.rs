@@ -397,6 +397,8 @@ fn call_times(page: &mut Encoder) {
             durations(page, &labels(method), counts);
         }
     }
+    page.family("etcd_server_range_duration_seconds", Histogram, "The latency of Range calls.");
+    durations(page, &[], handling(Method::Range));
 }
 
 fn labels(method: Method) -> [(&'static str, &'static str); 3] {
