@@ -2,6 +2,8 @@
 
 use bytes::Bytes;
 use http::StatusCode;
+use mainstay_json::Value;
+use mainstay_machinery::object;
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
@@ -82,13 +84,16 @@ impl ResourceRequest<'_> {
             let query = &self.call.query;
             return Ok((DeleteOptions::from_query(query)?, query.boolean("orphanDependents")));
         }
-        self.audit_body(body).await;
         let (format, body) = (self.body_format()?, body.clone());
+        let is_audited = self.call.trail.is_enabled();
         let reading = self.kube.reader.slices.offload_if(is_large_body(&body), move || {
             let value = encoding::decode_delete_options(&body, format)?;
-            Ok((DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool()))
+            let read = (DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool());
+            Ok::<_, ApiError>((read, is_audited.then(|| with_type(value))))
         });
-        reading.await
+        let (read, sent) = reading.await?;
+        self.call.trail.sent_value(|| sent);
+        Ok(read)
     }
 
     /// Warns of a default propagation policy that may surprise.
@@ -99,4 +104,13 @@ impl ResourceRequest<'_> {
             self.call.warnings.add(warning);
         }
     }
+}
+
+/// The options as the audit log shows them. Protobuf has the type outside the message.
+fn with_type(mut options: Value) -> Value {
+    if let Some(fields) = options.as_object_mut() {
+        object::default_text(fields, "kind", "DeleteOptions");
+        object::default_text(fields, "apiVersion", "meta.k8s.io/v1");
+    }
+    options
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use mainstay_tests::api::ApiServer;
+use mainstay_tests::kube::TestServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::webhook::{Act, Webhook, base64};
 use serde_json::{Value, json};
@@ -245,4 +246,22 @@ fn hanging_webhook_does_not_block_requests() {
     assert!((REQUESTS - 20 - 4 * 5..=REQUESTS - 20).contains(&lost), "{lost}");
     // The webhook hangs for longer than `stop` waits.
     assert!(server.stop().success());
+}
+
+#[test]
+fn delete_options_in_protobuf_are_recorded() {
+    let directory = Directory::new();
+    let (policy, log) = (directory.path().join("policy.yaml"), directory.path().join("audit.log"));
+    std::fs::write(&policy, POLICY).expect("a file");
+    let policy = format!("--audit-policy-file={}", policy.display());
+    let path = format!("--audit-log-path={}", log.display());
+    let server = TestServer::open(&[&policy, &path]);
+    let caller =
+        server.admin().clone().saying("Content-Type", "application/vnd.kubernetes.protobuf");
+    let options = "k8s\0\x0a\x13\x0a\x02v1\x12\x0dDeleteOptions\x12\x02\x08\x07";
+    let path = format!("{MAPS}/absent");
+    assert_eq!(server.ask(&caller, "DELETE", &path, options).code, 404);
+    let expected =
+        json!({"kind": "DeleteOptions", "apiVersion": "meta.k8s.io/v1", "gracePeriodSeconds": 7});
+    assert_eq!(events(&log, &path, 2)[1]["requestObject"], expected);
 }
