@@ -1,7 +1,10 @@
 //! `/healthz`, `/livez` and `/readyz`, in total and per check.
 
+use std::collections::BTreeSet;
+
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::request::query::Query;
+use mainstay_machinery::status::quoted;
 use mainstay_net::readiness::Condition;
 
 use crate::limits::STORAGE_CHECK_TIMEOUT;
@@ -186,12 +189,14 @@ pub fn report(path: &str, query: &Query, checks: &[Check]) -> Option<Report> {
             lines.push_str(&format!("[-]{name} failed: reason withheld\n"));
         }
     }
-    for name in excluded {
-        if !checks.iter().any(|known| known.name == name) {
-            lines.push_str(&format!(
-                "warn: some health checks cannot be excluded: no matches for \"{name}\"\n"
-            ));
-        }
+    let is_known =
+        |name: &str| checks.iter().any(|check| check.name == name && check.counts_for(root));
+    let unknown: BTreeSet<&str> = excluded.into_iter().filter(|name| !is_known(name)).collect();
+    if !unknown.is_empty() {
+        let names = unknown.into_iter().map(quoted).collect::<Vec<_>>().join(",");
+        lines.push_str(&format!(
+            "warn: some health checks cannot be excluded: no matches for {names}\n"
+        ));
     }
     if failed {
         return Some(Report { code: 500, text: format!("{lines}{root} check failed\n") });

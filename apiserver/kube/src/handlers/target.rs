@@ -28,7 +28,9 @@ pub(super) fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<T
     } else {
         !info.namespace.is_empty() && info.resource != "namespaces"
     };
-    if misplaced || info.surplus || info.malformed {
+    // What can only be created has no path of its own.
+    let is_unnamed = !is_collection && row.verbs.iter().all(|verb| verb == "create");
+    if misplaced || is_unnamed || info.surplus || info.malformed {
         return Err(ApiError::no_such_path());
     }
     let verbs = if info.subresource.is_empty() {
