@@ -2,6 +2,8 @@
 //! classes, flow control objects and the `kubernetes` Service. Those that every pod or extension server
 //! depends on are created again if they are deleted.
 
+mod identity_lease;
+mod token_tracking;
 mod trust;
 mod unserved;
 
@@ -9,7 +11,7 @@ use std::net::IpAddr;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
+use futures_util::future::{self, try_join_all};
 use futures_util::{StreamExt as _, TryStreamExt as _, join, stream};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
@@ -27,7 +29,7 @@ use crate::authn::User;
 use crate::authz::reconcile::Step;
 use crate::catalog::Target;
 use crate::client::Client;
-use crate::limits::SYSTEM_OBJECTS_INTERVAL;
+use crate::limits::{OPTIONAL_OBJECTS_WAIT, SYSTEM_OBJECTS_INTERVAL};
 use crate::server::KubeOptions;
 use crate::write_context::{WriteContext, server_context};
 use crate::{authz, endpoint_reconciler, fairness};
@@ -80,8 +82,8 @@ pub(crate) async fn create_until_done(
     }
 }
 
-/// Restores the system namespaces, the `kubernetes` Service, the default ServiceCIDR and the published
-/// client CAs until shutdown. As in kube-apiserver, roles and priority classes wait for the next start.
+/// Restores the server's own objects and renews its Lease until shutdown. As in kube-apiserver, roles and
+/// priority classes wait for the next start.
 pub(crate) async fn keep(
     client: &dyn Client,
     options: &KubeOptions,
@@ -97,6 +99,8 @@ pub(crate) async fn keep(
             create_service_cidr(client, options).await,
             create_service(client, options).await,
             publish_client_authentication(client, &options.told_to_others, publish).await,
+            token_tracking::ensure(client).await,
+            identity_lease::renew(client).await,
         ];
         let error = results.into_iter().find_map(Result::err);
         if let Some(error) = error.as_ref().filter(|_| !was_failing) {
@@ -123,6 +127,7 @@ async fn create_all(
     // Namespaces come first, because namespaced objects need them.
     unless_refused(create_namespaces(client).await)?;
     let access = authz::bootstrap_objects_with(&client.catalog().gates);
+    inherit_public_access(client).await?;
     let access = access.into_iter().map(|object| reconcile(client, object));
     let access = stream::iter(access).buffer_unordered(RBAC_CONCURRENCY).try_collect::<()>();
     let priorities = try_join_all(PRIORITIES.map(|(name, value, text)| {
@@ -142,8 +147,10 @@ async fn create_all(
         let mut observer = endpoint_reconciler::LeaseObserver::default();
         endpoint_reconciler::announce(client, options.advertise_address, &mut observer).await
     };
+    // `keep` repeats these, and reports their errors.
+    let optional = future::join(token_tracking::ensure(client), identity_lease::renew(client));
     // These mostly wait for the disk, so they run concurrently.
-    let (access, priorities, flows, published, service, range, (), ()) = join!(
+    let (access, priorities, flows, published, service, range, _, (), ()) = join!(
         access,
         priorities,
         fairness::bootstrap::ensure(client),
@@ -154,6 +161,7 @@ async fn create_all(
         ),
         service,
         create_service_cidr(client, options),
+        timer::timeout(OPTIONAL_OBJECTS_WAIT, optional),
         warn_about_unused_range(client, options),
         unserved::warn(client),
     );
@@ -356,6 +364,26 @@ async fn complete_service_cidr(client: &dyn Client, ranges: &[String]) -> Result
     });
     let body = status.to_string();
     client.apply(&target, body.as_bytes(), &context).await
+}
+
+/// A missing binding of `system:public-info-viewer` starts as a copy of that of `system:discovery`, so that a
+/// cluster which has locked anonymous users out of both stays closed.
+async fn inherit_public_access(client: &dyn Client) -> Result<(), ApiError> {
+    const NAME: &str = "system:public-info-viewer";
+    let (group, plural) = (authz::sync::GROUP, "clusterrolebindings");
+    let Some(source) = find(client, group, plural, "", "system:discovery").await? else {
+        return Ok(());
+    };
+    let mut metadata = into_object(json!({"name": NAME}));
+    for field in ["labels", "annotations"] {
+        object::metadata(&source).inspect(|own| object::copy_field(own, &mut metadata, field));
+    }
+    let binding = json!({
+        "apiVersion": format!("{group}/v1"), "kind": "ClusterRoleBinding", "metadata": metadata,
+        "roleRef": {"apiGroup": group, "kind": "ClusterRole", "name": NAME},
+        "subjects": object::list(&source, "subjects"),
+    });
+    client.ensure(group, plural, "", NAME, binding).await
 }
 
 /// Creates a role or binding, or adds the rules and subjects that it lacks.

@@ -326,6 +326,14 @@ pub(crate) const REPAIR_GRACE: Duration = Duration::from_millis(WRITE_RETRY_MS +
 /// How often the server's own objects are checked, as kube-apiserver does for its Service.
 pub(crate) const SYSTEM_OBJECTS_INTERVAL: Duration = Duration::from_secs(10);
 
+/// How long startup waits for the objects that nothing in the server depends on. A webhook may hold them up.
+pub(crate) const OPTIONAL_OBJECTS_WAIT: Duration = Duration::from_secs(2);
+
+/// The duration of an API server's Lease, as in kube-apiserver.
+pub(crate) const IDENTITY_LEASE_SECONDS: i64 = 3600;
+/// How often it is renewed: several times per duration, and seldom enough for an idle disk.
+pub(crate) const IDENTITY_RENEWAL_SECONDS: i64 = 600;
+
 /// Conversions that one write may need for each version that has a field manager: two to compare and up
 /// to four to prune, and those twice for a kubectl that takes over from a client-side apply.
 pub(crate) const CONVERSIONS_PER_VERSION: usize = 12;

@@ -10,6 +10,7 @@ use crate::support::{MERGE, Server, patch, until};
 
 const RANGE: &str = "/apis/networking.k8s.io/v1/servicecidrs/kubernetes";
 const TRUST: &str = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication";
+const TRACKING: &str = "/api/v1/namespaces/kube-system/configmaps/kube-apiserver-legacy-service-account-token-tracking";
 const LEASES: &str = "/api/v1/namespaces/kube-node-lease";
 
 fn content(client: &mut Connection, path: &str) -> (Value, Value) {
@@ -112,4 +113,87 @@ fn the_deletion_of_all_priority_classes_leaves_those_of_the_system() {
     assert_eq!(client.ask("DELETE", CLASSES, "", None).status, 200);
     assert_eq!(client.get(&format!("{CLASSES}/z")).status, 404);
     assert_eq!(client.get(CLASSES).json()["items"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn a_server_has_a_lease_and_deletes_the_expired_ones_of_others() {
+    const ALL: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
+    const LABEL: &str = "apiserver.kubernetes.io/identity";
+    let own = |client: &mut Connection| {
+        let path = format!("{ALL}?labelSelector={LABEL}%3Dkube-apiserver,kubernetes.io/hostname");
+        until("the server has a Lease", || client.get(&path).json()["items"] != json!([]));
+        client.get(&path).json()["items"][0].take()
+    };
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let mut lease = own(&mut client);
+    let name = lease["metadata"]["name"].as_str().unwrap().to_owned();
+    assert!(lease["spec"]["holderIdentity"].as_str().unwrap().starts_with(&format!("{name}_")));
+    let old = json!({"leaseDurationSeconds": 3600, "renewTime": "2020-01-01T00:00:00.000000Z"});
+    for (name, component, spec) in [
+        ("alive", "kube-apiserver", &lease["spec"]),
+        ("foreign", "another-server", &old),
+        ("gone", "kube-apiserver", &old),
+    ] {
+        let metadata = json!({"name": name, "labels": {LABEL: component}});
+        client.create(ALL, &json!({"metadata": metadata, "spec": spec}));
+    }
+    lease["spec"] = old.clone();
+    assert_eq!(client.put(&format!("{ALL}/{name}"), &lease).status, 200);
+
+    assert!(server.process.stop().success());
+    let server = Server::start_in(server.directory, &["--cores=1"]);
+    let mut client = server.api.connect();
+    until("the expired Lease is gone", || client.get(&format!("{ALL}/gone")).status == 404);
+    assert_ne!(own(&mut client)["spec"]["renewTime"], old["renewTime"]);
+    for kept in ["alive", "foreign"] {
+        assert_eq!(client.get(&format!("{ALL}/{kept}")).status, 200, "{kept}");
+    }
+}
+
+#[test]
+fn token_tracking_keeps_its_first_valid_date() {
+    let mut server = Server::start(&["--cores=1"]);
+    for (written, is_kept) in [("2020-02-30", false), ("2020-02-20", true)] {
+        let mut client = server.api.connect();
+        until("tokens are tracked", || client.get(TRACKING).status == 200);
+        let change = json!({"data": {"since": written}});
+        assert_eq!(patch(&mut client, TRACKING, MERGE, &change).status, 200);
+        assert!(server.process.stop().success());
+        server = Server::start_in(server.directory, &["--cores=1"]);
+        let mut client = server.api.connect();
+        until(written, || (client.get(TRACKING).json()["data"]["since"] == written) == is_kept);
+    }
+}
+
+#[test]
+fn a_restart_does_not_reopen_a_cluster_to_anonymous_users() {
+    const BINDINGS: &str = "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings";
+    let public = format!("{BINDINGS}/system:public-info-viewer");
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let subjects =
+        json!([{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "staff"}]);
+    let annotations = json!({"rbac.authorization.kubernetes.io/autoupdate": "false"});
+    let closed = json!({"metadata": {"annotations": annotations}, "subjects": subjects});
+    let discovery = format!("{BINDINGS}/system:discovery");
+    assert_eq!(patch(&mut client, &discovery, MERGE, &closed).status, 200);
+    assert_eq!(client.ask("DELETE", &public, "", None).status, 200);
+
+    assert!(server.process.stop().success());
+    let server = Server::start_in(server.directory, &["--cores=1"]);
+    assert_eq!(server.api.connect().get(&public).json()["subjects"], subjects);
+}
+
+#[test]
+fn unknown_checks_and_paths_are_reported_as_upstream_does() {
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let report = client.get("/livez?verbose&exclude=shutdown&exclude=b&exclude=b").text();
+    assert!(report.contains("no matches for \"b\",\"shutdown\"\n"), "{report}");
+    let bindings = "/api/v1/namespaces/default/bindings";
+    assert_eq!(client.get(bindings).status, 405);
+    for method in ["GET", "PUT", "DELETE"] {
+        assert_eq!(client.ask(method, &format!("{bindings}/a"), "", None).status, 404, "{method}");
+    }
 }
