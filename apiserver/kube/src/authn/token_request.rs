@@ -2,10 +2,10 @@
 
 use mainstay_gate::names::SERVICE_ACCOUNT_PREFIX;
 use mainstay_json::json;
-use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
+use mainstay_machinery::{feature, object};
 
 use super::accounts::{self, KINDS};
 use super::{ExternalSigner, Settings};
@@ -41,7 +41,8 @@ pub(crate) async fn issue(
 ) -> Result<Object, ApiError> {
     let issuer = &settings.issuer;
     let (owner, _) = lister.load(account).await?;
-    check_names(account, &request, &owner)?;
+    check_names(account, &request)?;
+    check_uid(lister, &request, &owner, context)?;
     complete(&mut request)?;
     let bound = bound_object(lister, account, &request).await?;
     let metadata = object::metadata_mut(&mut request);
@@ -123,7 +124,7 @@ fn shorten(spec: &mut Object, longest: i64, context: &WriteContext) {
     }
 }
 
-fn check_names(account: &Target, request: &Object, owner: &Object) -> Result<(), ApiError> {
+fn check_names(account: &Target, request: &Object) -> Result<(), ApiError> {
     let own = [
         ("name", account.name.as_str(), "must match the service account name if specified"),
         (
@@ -146,13 +147,29 @@ fn check_names(account: &Target, request: &Object, owner: &Object) -> Result<(),
     if !errors.is_empty() {
         return Err(ApiError::invalid(REQUEST, &account.name, &errors));
     }
+    Ok(())
+}
+
+fn check_uid(
+    lister: &dyn Lister,
+    request: &Object,
+    owner: &Object,
+    context: &WriteContext,
+) -> Result<(), ApiError> {
     let (expected, own) = (object::uid(request), object::uid(owner));
-    if !expected.is_empty() && expected != own {
-        let reason = format!(
-            "the UID in the token request ({expected}) does not match the UID of the service account ({own})"
-        );
-        return Err(ApiError::conflict(REQUEST, &account.name, &reason));
+    if expected.is_empty() || expected == own {
+        return Ok(());
     }
+    let reason = format!(
+        "the UID in the token request ({expected}) does not match the UID of the service account ({own})"
+    );
+    if lister.catalog().gates.has(feature!(TokenRequestServiceAccountUIDValidation)) {
+        return Err(ApiError::conflict(REQUEST, object::name(owner), &reason));
+    }
+    context.warnings.add(format!(
+        "{reason} but TokenRequestServiceAccountUIDValidation is not enabled. In the future, this will return a conflict error"
+    ));
+    context.warnings.annotate("authentication.k8s.io/token-request-uid-mismatch", reason);
     Ok(())
 }
 

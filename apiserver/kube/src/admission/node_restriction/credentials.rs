@@ -5,10 +5,10 @@ use std::rc::Rc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use mainstay_json::Value;
-use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::release::Release;
 use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_machinery::{feature, object};
 use mainstay_net::pki::signing;
 
 use super::{Denial, WriteRequest, forbid};
@@ -69,6 +69,9 @@ pub(super) async fn token(
     }
     if object::text_at(&pod, &["spec", "nodeName"]) != node {
         return forbid("node requested token bound to a pod scheduled on a different node");
+    }
+    if !request.lister.catalog().gates.has(feature!(ServiceAccountNodeAudienceRestriction)) {
+        return Ok(());
     }
     let audience = match object::list_at(token_request, &["spec", "audiences"]) {
         [] => "",

@@ -6,6 +6,7 @@ use mainstay_machinery::status::ApiError;
 
 use crate::authn::token_request;
 use crate::handlers::ResourceRequest;
+use crate::metadata::new_object::check_namespace;
 use crate::response::HttpResponse;
 
 impl ResourceRequest<'_> {
@@ -14,6 +15,7 @@ impl ResourceRequest<'_> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         let mut request = self.decode_subresource(body, &context).await?;
+        check_namespace(&self.target, &mut request)?;
         let (reader, settings) = (&*self.kube.reader, &self.kube.authentication.settings);
         self.kube.admission.admit_unstored(&self.target, &mut request, &context).await?;
         let response = token_request::issue(
