@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use mainstay_tests::api::{ApiServer, Connection, Response};
+use mainstay_tests::kube::TestServer;
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::Value;
 
@@ -70,4 +71,12 @@ pub(crate) fn read_events(watch: &mut Connection, count: usize) -> Vec<Value> {
         .take(count)
         .map(Result::unwrap)
         .collect()
+}
+
+/// The values of a metric's series whose labels contain `labels`.
+pub(crate) fn samples(server: &TestServer, name: &str, labels: &str) -> Vec<f64> {
+    let page = server.get(server.admin(), "/metrics").text;
+    let series = page.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix('{'));
+    let matching = series.filter(|line| line.contains(labels));
+    matching.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
 }

@@ -21,6 +21,7 @@ mod order;
 pub mod plugins;
 pub mod pod_groups;
 mod pod_security;
+mod pod_security_metrics;
 mod pods;
 pub mod policy;
 mod priority;

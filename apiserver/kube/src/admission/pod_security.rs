@@ -13,6 +13,7 @@ use mainstay_podsecurity::{
 };
 
 use super::attempt::{WriteRequest, is_core, is_pod};
+use super::pod_security_metrics as metrics;
 use crate::catalog::Target;
 use crate::limits::{CHECKED_PODS, CHECKED_PODS_MS};
 use crate::write_context::WriteContext;
@@ -109,22 +110,31 @@ pub(super) async fn check(request: WriteRequest<'_>, new: &Object) -> Result<(),
         context.warnings.annotate(format!("{ANNOTATION}{name}"), value);
     };
     if let Some(reason) = settings.exemption(target, context, spec) {
+        metrics::exempted(request);
         annotate("exempt", reason.to_owned());
         return Ok(());
     }
     if old.is_some_and(|old| is_pod(target) && !is_significant(new, old)) {
         return Ok(());
     }
-    let policy = policy_of(request, &target.namespace).await?;
+    let policy = policy_of(request, &target.namespace).await;
+    let (policy, bad) = policy.inspect_err(|_| metrics::failed(request, true))?;
+    if let Some(BadLabel { label, value, why }) = bad.first() {
+        metrics::failed(request, false);
+        let error = format!("metadata.labels[{label}]: Invalid value: {value:?}: {why}");
+        annotate("error", format!("Failed to parse policy: {error}"));
+    }
     let violations = |level: LevelVersion| evaluate(in_release(request, level), metadata, spec);
     let found = violations(policy.audit);
     if !found.is_empty() {
         let text = format!("would violate PodSecurity \"{}\": {}", policy.audit, detailed(&found));
+        metrics::evaluated(request, "audit", policy.audit, false);
         annotate("audit-violations", text);
     }
     if is_pod(target) {
         annotate("enforce-policy", policy.enforce.to_string());
         let found = violations(policy.enforce);
+        metrics::evaluated(request, "enforce", policy.enforce, found.is_empty());
         if !found.is_empty() {
             let cause =
                 format!("violates PodSecurity \"{}\": {}", policy.enforce, detailed(&found));
@@ -134,6 +144,7 @@ pub(super) async fn check(request: WriteRequest<'_>, new: &Object) -> Result<(),
     let found = violations(policy.warn);
     if !found.is_empty() {
         let text = format!("would violate PodSecurity \"{}\": {}", policy.warn, detailed(&found));
+        metrics::evaluated(request, "warn", policy.warn, false);
         context.warnings.add(text);
     }
     Ok(())
@@ -180,12 +191,15 @@ fn is_significant(new: &Object, old: &Object) -> bool {
         || !ephemeral(new).is_subset(&ephemeral(old))
 }
 
-async fn policy_of(request: WriteRequest<'_>, namespace: &str) -> Result<Policy, ApiError> {
+async fn policy_of(
+    request: WriteRequest<'_>,
+    namespace: &str,
+) -> Result<(Policy, Vec<BadLabel>), ApiError> {
     let defaults = request.settings.pod_security.defaults;
     let Some(namespace) = request.lister.find("", "namespaces", "", namespace).await? else {
         return Err(ApiError::internal(format!("failed to lookup namespace \"{namespace}\"")));
     };
-    Ok(Policy::of_labels(object::labels(&namespace), defaults).0)
+    Ok(Policy::of_labels(object::labels(&namespace), defaults))
 }
 
 /// Validates a namespace's labels, and warns about existing pods that violate a stricter level.

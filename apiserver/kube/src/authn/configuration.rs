@@ -2,13 +2,17 @@
 
 use std::sync::Arc;
 
+use futures_util::future::try_join_all;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_gate::configuration::authentication;
 use mainstay_gate::configuration::authentication::Configuration;
 
 use super::Authentication;
+use super::oidc::Provider;
 use crate::config_file;
-use crate::config_file::{Shape, file_reload};
+use crate::config_file::Shape;
+use crate::config_file::file_reload::{self, Refusal};
+use crate::config_file::reload_metrics::Subject;
 use crate::egress::{Egress, IssuerSelections, Selection};
 
 /// Reads an `AuthenticationConfiguration`. `issuers` are those of service accounts.
@@ -59,11 +63,17 @@ pub(crate) async fn reload_with_egress(
 ) {
     let settings = &authentication.settings;
     let Some(path) = &settings.configuration else { return };
-    file_reload::run(path, shutdown, logs_changes, |content| {
-        let (read, selections) = read_with_egress(content, settings.issuer.names(), egress)?;
-        let providers: Vec<_> = read.authenticators.into_iter().map(Arc::new).collect();
-        authentication.set_providers_with_egress(&providers, &selections);
+    let apply = async |content: &[u8]| {
+        let (read, selections) =
+            read_with_egress(content, settings.issuer.names(), egress).map_err(Refusal::Invalid)?;
+        let authenticators: Vec<_> = read.authenticators.into_iter().map(Arc::new).collect();
+        let providers = authentication.providers_of(&authenticators, &selections);
+        // A mistyped URL or CA must not lock users out. The outage of an unchanged issuer blocks nothing.
+        let current = authentication.providers.borrow().clone();
+        let changed = providers.iter().filter(|new| !current.iter().any(|old| old.is_like(new)));
+        try_join_all(changed.map(Provider::discover)).await.map_err(Refusal::Unavailable)?;
+        authentication.install(providers);
         Ok(())
-    })
-    .await;
+    };
+    file_reload::follow(path, Some(Subject::Authentication), shutdown, logs_changes, apply).await;
 }

@@ -8,6 +8,7 @@ pub mod configuration;
 mod external_signer;
 mod impersonated;
 mod oidc;
+pub(crate) mod oidc_metrics;
 pub mod settings;
 pub mod token_request;
 pub mod token_review;
@@ -92,10 +93,24 @@ impl Authentication {
         providers: &[Arc<Authenticator>],
         selections: &IssuerSelections,
     ) {
+        self.install(self.providers_of(providers, selections));
+    }
+
+    fn providers_of(
+        &self,
+        authenticators: &[Arc<Authenticator>],
+        selections: &IssuerSelections,
+    ) -> Rc<[oidc::Provider]> {
         let provider = |one: &Arc<Authenticator>| {
-            oidc::Provider::new(one, self.http.of(selections.get(&one.issuer).copied()))
+            oidc::Provider::configured(one, self.http.of(selections.get(&one.issuer).copied()))
         };
-        self.providers.replace(providers.iter().map(provider).collect());
+        authenticators.iter().map(provider).collect()
+    }
+
+    fn install(&self, providers: Rc<[oidc::Provider]>) {
+        if !self.providers.replace(providers.clone()).is_empty() {
+            oidc_metrics::retain(|hash| providers.iter().any(|one| one.has_hash(hash)));
+        }
         self.reviewed.replace(ReviewCache::new(REVIEWED_TOKENS));
     }
 

@@ -21,6 +21,9 @@ use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_net::client::{Bounds, Client, Route, TlsOptions};
 
+use super::oidc_metrics;
+use crate::identity::hash_label;
+
 /// The minimum interval between key fetches, because any client can send such a token.
 const FETCH_INTERVAL_MS: u64 = 10_000;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
@@ -31,6 +34,8 @@ const OTHER_ISSUERS: usize = 16;
 /// One core's state for a provider.
 pub(super) struct Provider {
     authenticator: Arc<Authenticator>,
+    /// Its name in metrics. The issuers of distributed claims, which tokens choose, have none.
+    issuer_hash: Option<String>,
     client: Client,
     route: Route,
     keys: RefCell<Rc<[PublicKey]>>,
@@ -43,11 +48,17 @@ pub(super) struct Provider {
 }
 
 impl Provider {
-    pub(super) fn new(authenticator: &Arc<Authenticator>, client: &Client) -> Provider {
+    pub(super) fn configured(authenticator: &Arc<Authenticator>, client: &Client) -> Provider {
+        let issuer_hash = Some(hash_label(authenticator.issuer.as_bytes()));
+        Provider { issuer_hash, ..Provider::new(authenticator, client) }
+    }
+
+    fn new(authenticator: &Arc<Authenticator>, client: &Client) -> Provider {
         let authorities = authenticator.authorities.as_ref().map(|pem| pem.as_bytes().to_vec());
         let tls = TlsOptions { authorities, ..TlsOptions::default() };
         Provider {
             authenticator: authenticator.clone(),
+            issuer_hash: None,
             client: client.clone(),
             route: Route { address: None, tls: Arc::new(tls) },
             keys: RefCell::new(Rc::from([])),
@@ -57,13 +68,34 @@ impl Provider {
         }
     }
 
+    pub(super) fn has_hash(&self, hash: &str) -> bool {
+        self.issuer_hash.as_deref() == Some(hash)
+    }
+
+    /// Whether both reach the same issuer at the same URL with the same trust.
+    pub(super) fn is_like(&self, other: &Provider) -> bool {
+        let (one, other) = (&self.authenticator, &other.authenticator);
+        (&one.issuer, &one.discovery_url, &one.authorities)
+            == (&other.issuer, &other.discovery_url, &other.authorities)
+    }
+
     /// Authenticates a token; `None` if it is from another issuer.
     pub(super) async fn user(&self, token: &str, now: Now) -> Result<Option<User>, String> {
         let Some(token) = Unverified::read(token) else { return Ok(None) };
         if !self.authenticator.is_for(&token) {
             return Ok(None);
         }
-        let mut claims = self.claims(&token, now).await?;
+        let begun_us = timer::monotonic_us();
+        let user = self.own_user(&token, now).await;
+        if let Some(hash) = &self.issuer_hash {
+            let took_us = timer::monotonic_us().saturating_sub(begun_us);
+            oidc_metrics::authenticated(hash, user.is_ok(), took_us);
+        }
+        user.map(Some)
+    }
+
+    async fn own_user(&self, token: &Unverified<'_>, now: Now) -> Result<User, String> {
+        let mut claims = self.claims(token, now).await?;
         if let Some(name) = self.authenticator.groups_claim()
             && let Some(source) = distributed::claim_source(&claims, name)?
         {
@@ -71,7 +103,7 @@ impl Provider {
             claims[name] = found
                 .map_err(|reason| format!("oidc: could not expand distributed claims: {reason}"))?;
         }
-        self.authenticator.user(&claims).map(Some)
+        self.authenticator.user(&claims)
     }
 
     /// Verifies a token and returns its claims.
@@ -130,34 +162,45 @@ impl Provider {
         let is_early = |at: u64| now_ms.saturating_sub(at) < FETCH_INTERVAL_MS;
         if !self.fetched_at_ms.get().is_some_and(is_early) {
             self.fetched_at_ms.set(Some(now_ms));
-            let keys = self.fetch().await?;
-            self.keys.replace(keys.into());
+            let fetched = self.fetch().await;
+            if let Some(hash) = &self.issuer_hash {
+                oidc_metrics::fetched(hash, fetched.as_ref().ok().map(|(_, text)| &text[..]));
+            }
+            self.keys.replace(fetched?.0.into());
         }
         Ok(self.keys.borrow().clone())
     }
 
-    async fn fetch(&self) -> Result<Vec<PublicKey>, String> {
+    /// The URL of the provider's keys, from its discovery document.
+    pub(super) async fn discover(&self) -> Result<String, String> {
         let issuer = &self.authenticator.issuer;
-        let configuration = self.read(&self.authenticator.configuration_url()).await?;
+        let (configuration, _) = self.read(&self.authenticator.configuration_url()).await?;
         let discovered = configuration["issuer"].as_str().unwrap_or("");
         if discovered != issuer {
             return Err(format!(
                 "oidc: issuer did not match the issuer returned by provider, expected {issuer:?} got {discovered:?}"
             ));
         }
-        let url = configuration["jwks_uri"].as_str().unwrap_or("");
-        let keys = from_jwks(&self.read(url).await?);
+        Ok(configuration["jwks_uri"].as_str().unwrap_or("").to_owned())
+    }
+
+    /// The provider's keys, and their document.
+    async fn fetch(&self) -> Result<(Vec<PublicKey>, Bytes), String> {
+        let url = self.discover().await?;
+        let (key_set, text) = self.read(&url).await?;
+        let keys = from_jwks(&key_set);
         match keys.is_empty() {
             true => Err(format!("oidc: {url} has no key that can be used")),
-            false => Ok(keys),
+            false => Ok((keys, text)),
         }
     }
 
-    /// Fetches a JSON document from the provider.
-    async fn read(&self, url: &str) -> Result<Value, String> {
+    /// Fetches a JSON document from the provider, and returns its text too.
+    async fn read(&self, url: &str) -> Result<(Value, Bytes), String> {
         let refuse = |reason: String| format!("oidc: authenticator not initialized: {reason}");
         let document = self.get(url, "").await.map_err(refuse)?;
-        serde_json::from_slice(&document).map_err(|error| refuse(format!("{url}: {error}")))
+        let value = serde_json::from_slice(&document);
+        Ok((value.map_err(|error| refuse(format!("{url}: {error}")))?, document))
     }
 
     async fn get(&self, url: &str, token: &str) -> Result<Bytes, String> {

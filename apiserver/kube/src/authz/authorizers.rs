@@ -15,7 +15,7 @@ use super::node::Related;
 use super::node::volumes::VolumeSecrets;
 use super::rule::Rule;
 use super::webhook::{DecisionCache, Webhook};
-use super::{Attributes, Authorization, node};
+use super::{Attributes, Authorization, metrics, node};
 use crate::limits::{RELATED_OBJECTS, WEBHOOK_DECISIONS};
 use crate::webhook::ReviewCache;
 
@@ -173,6 +173,7 @@ impl Authorization {
                 other => other.decide(self, user, attributes),
             };
             if decision.verdict != Verdict::NoOpinion {
+                metrics::decided(authorizer, decision.verdict);
                 return decision;
             }
             undecided.add(decision);
@@ -198,6 +199,7 @@ impl Authorization {
                 other => other.decide(self, user, attributes),
             };
             if decision.verdict != Verdict::NoOpinion {
+                metrics::decided(authorizer, decision.verdict);
                 return Some(decision);
             }
             undecided.add(decision);

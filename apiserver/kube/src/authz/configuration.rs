@@ -15,7 +15,9 @@ use super::authorizers::{Authorizer, Verdict};
 use super::webhook::Webhook;
 use super::{Authorization, Settings};
 use crate::config_file;
-use crate::config_file::{Shape, file_reload};
+use crate::config_file::Shape;
+use crate::config_file::file_reload::{self, Refusal};
+use crate::config_file::reload_metrics::Subject;
 use crate::webhook::Reviewer;
 
 #[doc(hidden)]
@@ -60,12 +62,13 @@ impl Authorization {
         logs_changes: bool,
     ) {
         let Some(path) = &settings.file else { return };
-        file_reload::run(path, shutdown, logs_changes, |content| {
-            let authorizers = read(content, settings.policies.as_ref())?;
-            self.authorizers.replace(authorizers);
+        let apply = async |content: &[u8]| {
+            let authorizers = read(content, settings.policies.as_ref());
+            self.authorizers.replace(authorizers.map_err(Refusal::Invalid)?);
             Ok(())
-        })
-        .await;
+        };
+        file_reload::follow(path, Some(Subject::Authorization), shutdown, logs_changes, apply)
+            .await;
     }
 }
 

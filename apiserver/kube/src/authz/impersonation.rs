@@ -6,12 +6,13 @@
 
 use std::collections::BTreeMap;
 
+use mainstay_engine::runtime::timer;
 use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_gate::{User, account_of, names, node_named};
 use mainstay_machinery::feature;
 use mainstay_machinery::status::ApiError;
 
-use super::{Attributes, Authorization, refusal};
+use super::{Attributes, Authorization, metrics, refusal};
 
 #[doc(hidden)]
 pub use crate::compat::access::impersonate as become_user;
@@ -57,20 +58,28 @@ impl Authorization {
         attributes: &Attributes<'_>,
     ) -> Result<(User, &'static str), ApiError> {
         let attempt = Impersonation { authorization: self, user, requested, attributes };
-        let mut refused = None;
+        let (mut refused, begun_us) = (None, timer::monotonic_us());
         let constrains = self.lister.catalog().gates.has(feature!(ConstrainedImpersonation));
         let modes = MODES.iter().filter(|mode| constrains || !mode.is_constrained());
         for mode in modes.filter(|mode| mode.applies_to(user, requested)) {
             match attempt.authorize(mode).await {
-                Ok(user) => return Ok((user, if mode.is_constrained() { mode.verb } else { "" })),
+                Ok(user) => {
+                    metrics::impersonated(Some(mode.name()), begun_us);
+                    return Ok((user, if mode.is_constrained() { mode.verb } else { "" }));
+                }
                 Err(error) => refused = refused.or(Some(error)),
             }
         }
+        metrics::impersonated(None, begun_us);
         Err(refused.unwrap_or_else(|| refusal(user, attributes, "")))
     }
 }
 
 impl Mode {
+    fn name(&self) -> &'static str {
+        self.verb.strip_prefix("impersonate:").unwrap_or("legacy")
+    }
+
     fn is_constrained(&self) -> bool {
         !self.on.is_empty()
     }
@@ -98,20 +107,22 @@ impl Impersonation<'_> {
     async fn authorize(&self, mode: &Mode) -> Result<User, ApiError> {
         if mode.is_constrained() {
             let verb = format!("{}:{}", mode.on, self.attributes.verb);
-            self.require(&Attributes { verb: &verb, ..*self.attributes }).await?;
+            self.require(mode, &Attributes { verb: &verb, ..*self.attributes }).await?;
         }
         let groups = self.check_name(mode).await?;
         if !self.requested.uid.is_empty() {
             let uid = self.requested.uid.as_str();
-            self.require(&of_user(mode, AUTHENTICATION, "uids", uid)).await?;
+            self.require(mode, &of_user(mode, AUTHENTICATION, "uids", uid)).await?;
         }
         self.check_groups(mode).await?;
         self.check_extra(mode).await?;
         Ok(complete(User { groups, ..self.requested.clone() }))
     }
 
-    async fn require(&self, attributes: &Attributes<'_>) -> Result<(), ApiError> {
+    async fn require(&self, mode: &Mode, attributes: &Attributes<'_>) -> Result<(), ApiError> {
+        let begun_us = timer::monotonic_us();
         let decision = self.authorization.decide(self.user, attributes).await;
+        metrics::checked_impersonation(mode.name(), decision.is_allowed(), begun_us);
         match decision.is_allowed() {
             true => Ok(()),
             false => Err(refusal(self.user, attributes, &decision.reason())),
@@ -134,7 +145,7 @@ impl Impersonation<'_> {
                 groups = User::account_groups(namespace);
             }
         }
-        self.require(&attributes).await?;
+        self.require(mode, &attributes).await?;
         Ok(groups)
     }
 
@@ -153,13 +164,13 @@ impl Impersonation<'_> {
                 return Err(refusal(self.user, &attributes, reason));
             }
             if groups.len() >= MANY
-                && self.require(&Attributes { name: "*", ..attributes }).await.is_ok()
+                && self.require(mode, &Attributes { name: "*", ..attributes }).await.is_ok()
             {
                 return Ok(());
             }
         }
         for name in groups {
-            self.require(&Attributes { name, ..attributes }).await?;
+            self.require(mode, &Attributes { name, ..attributes }).await?;
         }
         Ok(())
     }
@@ -173,14 +184,14 @@ impl Impersonation<'_> {
             }
             let any = Attributes { subresource: "*", name: "*", ..attributes };
             if extra.values().map(Vec::len).sum::<usize>() >= MANY
-                && self.require(&any).await.is_ok()
+                && self.require(mode, &any).await.is_ok()
             {
                 return Ok(());
             }
         }
         for (subresource, values) in extra {
             for name in values {
-                self.require(&Attributes { subresource, name, ..attributes }).await?;
+                self.require(mode, &Attributes { subresource, name, ..attributes }).await?;
             }
         }
         Ok(())

@@ -8,6 +8,7 @@ mod connection_cache;
 mod coverage;
 pub mod escalation;
 pub mod impersonation;
+mod metrics;
 pub mod node;
 pub mod rbac;
 pub mod reconcile;

@@ -8,10 +8,11 @@ use mainstay_gate::expression::{Condition, all_hold};
 use mainstay_json::{Value, json};
 use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::label_selector::LabelSelector;
+use mainstay_net::client::Failure;
 use mainstay_net::metrics::{Counter, Histogram, REGISTRY};
 
 use super::authorizers::{Decision, Verdict};
-use super::{Attributes, Authorization, user_info};
+use super::{Attributes, Authorization, metrics, user_info};
 use crate::webhook::{ReviewCache, Reviewer};
 
 /// Larger reviews are not cached, so that clients cannot fill memory with them.
@@ -74,8 +75,14 @@ impl Webhook {
         let spec = spec(user, request);
         match all_hold(&self.conditions, &spec) {
             Ok(true) => {}
-            Ok(false) => return Decision::no_opinion(""),
-            Err(error) => return failed(error),
+            Ok(false) => {
+                metrics::EXCLUSIONS.add([&self.name, "Webhook"], 1);
+                return Decision::no_opinion("");
+            }
+            Err(error) => {
+                metrics::CONDITION_ERRORS.add([&self.name, "Webhook"], 1);
+                return failed(error);
+            }
         }
         let key = format!("{} {spec}", self.name);
         let cache = &authorization.authorizers.webhook_cache;
@@ -89,13 +96,20 @@ impl Webhook {
         });
         let begun_us = timer::monotonic_us();
         let result = self.reviewer.review(&authorization.http, &review).await;
-        let labels = [self.name.as_str(), if result.is_ok() { "success" } else { "error" }];
+        let outcome = match &result {
+            Ok(_) => "success",
+            Err(error) if error.ends_with(&Failure::Deadline.to_string()) => "timeout",
+            Err(_) => "error",
+        };
+        let labels = [self.name.as_str(), outcome];
         EVALUATIONS.add(labels, 1);
         DURATION.observe(labels, timer::monotonic_us().saturating_sub(begun_us) as f64 / 1e6);
         let response = match result {
             Ok(response) => response,
             Err(error) => {
-                FAILED_OPEN.add(labels, (self.on_failure == Verdict::NoOpinion).into());
+                if self.on_failure == Verdict::NoOpinion {
+                    FAILED_OPEN.add(labels, 1);
+                }
                 return failed(error);
             }
         };

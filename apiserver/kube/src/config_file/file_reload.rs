@@ -6,8 +6,19 @@ use std::time::Duration;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, timer};
 
+use super::reload_metrics::Subject;
+
 /// How often a file is reread. It is small and in the page cache.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// How often a file is tried again that names a service which did not respond.
+const RETRY_INTERVAL_MS: u64 = 5_000;
+
+/// Why a version of a file is not in effect.
+pub(crate) enum Refusal {
+    Invalid(String),
+    /// It may work later.
+    Unavailable(String),
+}
 
 /// Calls `apply` whenever the file's content changes. If it fails, the previous configuration stays
 /// in use. Every core runs its own copy; only the one with `logs` reports the outcome.
@@ -17,27 +28,52 @@ pub async fn run(
     logs: bool,
     mut apply: impl FnMut(&[u8]) -> Result<(), String>,
 ) {
+    let apply = async |content: &[u8]| apply(content).map_err(Refusal::Invalid);
+    follow(path, None, shutdown, logs, apply).await;
+}
+
+/// Like [`run`]. The core that `reports` also keeps the metrics of `subject`. Each version of the file
+/// is reported as failed once.
+pub(crate) async fn follow(
+    path: &Path,
+    subject: Option<Subject>,
+    shutdown: &Shutdown,
+    reports: bool,
+    mut apply: impl AsyncFnMut(&[u8]) -> Result<(), Refusal>,
+) {
+    let subject = subject.filter(|_| reports);
     let mut known = std::fs::read(path).ok();
+    if let Some((subject, content)) = subject.zip(known.as_ref()) {
+        subject.loaded(content);
+    }
+    let mut retry_at_ms = u64::MAX;
     while timer::timeout(CHECK_INTERVAL, shutdown.requested()).await.is_none() {
         let file = path.to_owned();
         // A file that is being replaced may be missing briefly.
         let Ok(content) = blocking(move || std::fs::read(file)).await else { continue };
-        if known.as_ref() == Some(&content) {
+        let is_new = known.as_ref() != Some(&content);
+        if !is_new && timer::monotonic_ms() < retry_at_ms {
             continue;
         }
-        let applied = apply(&content);
-        known = Some(content);
-        if !logs {
-            continue;
-        }
+        let applied = apply(&content).await;
+        retry_at_ms = match applied {
+            Err(Refusal::Unavailable(_)) => timer::monotonic_ms() + RETRY_INTERVAL_MS,
+            _ => u64::MAX,
+        };
         match applied {
-            Ok(()) => {
+            Ok(()) if reports => {
+                subject.inspect(|subject| subject.reloaded(&content));
                 tracing::info!("{}: configuration reloaded", path.display());
             }
-            Err(reason) => tracing::error!(
-                "{}: configuration reload failed, keeping the previous one: {reason}",
-                path.display()
-            ),
+            Err(Refusal::Invalid(reason) | Refusal::Unavailable(reason)) if reports && is_new => {
+                subject.inspect(|subject| subject.failed());
+                tracing::error!(
+                    "{}: configuration reload failed, keeping the previous one: {reason}",
+                    path.display()
+                );
+            }
+            _ => {}
         }
+        known = Some(content);
     }
 }

@@ -5,6 +5,7 @@
 //! otherwise turn a protection off. Only the audit policy and kubeconfigs are read leniently.
 
 pub mod file_reload;
+pub(crate) mod reload_metrics;
 
 use std::path::Path;
 

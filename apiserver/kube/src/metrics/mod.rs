@@ -19,6 +19,8 @@ pub fn render(kubernetes_version: &str) -> String {
     requests::initialize();
     REGISTRY.encode(&mut page);
     requests::encode(&mut page);
+    crate::config_file::reload_metrics::encode(&mut page);
+    crate::authn::oidc_metrics::encode(&mut page);
     // clusterloader2 selects its latency metric by the major and minor version.
     let mut numbers = kubernetes_version.trim_start_matches('v').split('.');
     let [major, minor] = [(); 2].map(|()| numbers.next().unwrap_or_default());

@@ -10,6 +10,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, timer};
 
 use super::{Encryption, kms};
+use crate::config_file::reload_metrics::Subject;
 use crate::config_file::{self, Shape};
 use crate::random::Random;
 
@@ -85,6 +86,7 @@ async fn probe_all(plan: &Plan, random: &Random) -> bool {
 pub async fn run(configured: &Configured, shutdown: &Shutdown) {
     let Configured { encryption, path, text, reloads } = configured;
     let mut known = text.clone();
+    Subject::Encryption.loaded(known.as_bytes());
     let random = Random::default();
     let (mut probe_at_ms, mut replace_at_ms) = (0, 0);
     // The last error logged, so that it is logged once.
@@ -100,15 +102,18 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
                         known = text;
                         reported.clear();
                         encryption.replace(plan);
+                        Subject::Encryption.reloaded(known.as_bytes());
                         let path = path.display();
                         tracing::info!("{path}: encryption configuration reloaded");
                     } else {
+                        Subject::Encryption.failed();
                         replace_at_ms = now_ms + UNHEALTHY_INTERVAL_MS;
                     }
                 }
                 Ok(_) => reported.clear(),
                 Err(reason) if reason != reported => {
                     tracing::error!("{reason}; reload failed, keeping the previous configuration");
+                    Subject::Encryption.failed();
                     reported = reason;
                 }
                 Err(_) => {}

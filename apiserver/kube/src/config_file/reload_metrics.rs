@@ -1,0 +1,82 @@
+//! Which version of a reloaded configuration file is in effect, and how its reloads went.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::UNIX_EPOCH;
+
+use mainstay_engine::runtime::timer;
+use mainstay_net::metrics::{Encoder, MetricType};
+
+use crate::identity::{SERVER_ID_HASH, hash_label};
+
+/// What a file configures.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Subject {
+    Authentication,
+    Authorization,
+    Encryption,
+}
+
+#[derive(Default)]
+struct File {
+    hash: String,
+    /// The number of reloads and the Unix time of the last, by status.
+    reloads: BTreeMap<&'static str, (u64, f64)>,
+}
+
+static FILES: Mutex<BTreeMap<Subject, File>> = Mutex::new(BTreeMap::new());
+
+fn files() -> MutexGuard<'static, BTreeMap<Subject, File>> {
+    FILES.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Subject {
+    /// Records the content that is in effect.
+    pub(crate) fn loaded(self, content: &[u8]) {
+        files().entry(self).or_default().hash = hash_label(content);
+    }
+
+    pub(crate) fn reloaded(self, content: &[u8]) {
+        self.count("success");
+        self.loaded(content);
+    }
+
+    pub(crate) fn failed(self) {
+        self.count("failure");
+    }
+
+    fn count(self, status: &'static str) {
+        let now = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let mut files = files();
+        let (count, last) = files.entry(self).or_default().reloads.entry(status).or_default();
+        (*count, *last) = (*count + 1, now.as_secs_f64());
+    }
+
+    fn metric(self, suffix: &str) -> String {
+        let subject = match self {
+            Subject::Authentication => "authentication",
+            Subject::Authorization => "authorization",
+            Subject::Encryption => "encryption",
+        };
+        format!("apiserver_{subject}_config_controller_{suffix}")
+    }
+}
+
+pub(crate) fn encode(page: &mut Encoder) {
+    let server = ("apiserver_id_hash", SERVER_ID_HASH.as_str());
+    for (subject, file) in files().iter() {
+        let name = subject.metric("last_config_info");
+        page.family(&name, MetricType::Gauge, "The hash of the file that is in effect.")
+            .sample(&[server, ("hash", &file.hash)], 1);
+        let name = subject.metric("automatic_reloads_total");
+        page.family(&name, MetricType::Counter, "Changes of the file, by outcome.");
+        for (status, (count, _)) in &file.reloads {
+            page.sample(&[server, ("status", status)], count);
+        }
+        let name = subject.metric("automatic_reload_last_timestamp_seconds");
+        page.family(&name, MetricType::Gauge, "The time of the last change, by outcome.");
+        for (status, (_, last)) in &file.reloads {
+            page.sample(&[server, ("status", status)], last);
+        }
+    }
+}
