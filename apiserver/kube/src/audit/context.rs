@@ -104,6 +104,14 @@ impl Record {
         }
     }
 
+    fn annotate(&mut self, notes: &Warnings) {
+        for (key, annotation) in notes.take_annotations() {
+            if !annotation.of_request || self.ruling.level >= Level::Request {
+                self.annotations.entry(key).or_insert(annotation.value);
+            }
+        }
+    }
+
     /// Records the response, with its body if that is known.
     fn record_response(&mut self, code: u16, body: Option<&[u8]>, headers: &HeaderMap) {
         let object = body.and_then(|body| read(body, headers));
@@ -263,13 +271,7 @@ impl AuditContext {
 
     /// Records the annotations that admission and the handlers have collected so far.
     pub(crate) fn annotate(&self, notes: &Warnings) {
-        self.change(|record| {
-            for (key, annotation) in notes.take_annotations() {
-                if !annotation.of_request || record.ruling.level >= Level::Request {
-                    record.annotations.entry(key).or_insert(annotation.value);
-                }
-            }
-        });
+        self.change(|record| record.annotate(notes));
     }
 
     /// Records the request object. `complete` applies its defaults.
@@ -326,6 +328,7 @@ impl AuditContext {
                 let ruling = auditor.policy.ruling(&User::default(), &call.info);
                 if ruling.level > Level::None {
                     let mut record = Record::new(auditor, ruling, call, audit_id, connection);
+                    record.annotate(&call.warnings);
                     record.record_response(code, response.body().whole_bytes(), response.headers());
                     record.ended.set(true);
                     record.write(Stage::ResponseStarted).await;
