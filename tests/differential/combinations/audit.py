@@ -36,6 +36,9 @@ class AuditLog:
                 time.sleep(0.002)
         for event in events:
             event["annotations"] = {key: value for key, value in event.get("annotations", {}).items() if not key.startswith(LATENCY)}
-            # kube-apiserver orders conflicts by map iteration.
-            event.get("responseStatus", {}).get("details", {}).get("causes", []).sort(key=lambda cause: sorted(cause.items()))
+            for status in (event.get("responseStatus", {}), event.get("responseObject", {})):
+                # kube-apiserver orders conflicts by map iteration. The message repeats them.
+                if causes := status.get("details", {}).get("causes"):
+                    causes.sort(key=lambda cause: sorted(cause.items()))
+                    del status["message"]
         return events

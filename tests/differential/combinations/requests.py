@@ -92,7 +92,7 @@ def write(random, subject, name, action, versions):
     if subresource == "scale":
         body = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": name}, "spec": {"replicas": random.randint(1, 4)}}
     elif len(versions) > 1:
-        # What a write cannot change takes fields from the managers of other versions in kube-apiserver, and not in Mainstay.
+        # In kube-apiserver, what a write cannot change may be taken from the managers of other versions.
         body.pop("spec" if subresource else "status", None)
     if action == "apply" and random.random() < 0.5:
         query += "&force=true"

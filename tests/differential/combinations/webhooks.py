@@ -16,7 +16,7 @@ V1_TO_V2 = {"size": "replicas", "colour": "color"}
 def convert(widget, api_version):
     """v1 has `spec.address` as `HOST:PORT`, and v2 has `spec.endpoint` with a field for each."""
     to_v2, result = api_version.endswith("v2"), {**copy.deepcopy(widget), "apiVersion": api_version}
-    spec = result.get("spec", {})
+    spec = result.get("spec") or {}
     for names in V1_TO_V2.items():
         old, new = names if to_v2 else names[::-1]
         if old in spec:

@@ -46,3 +46,23 @@ fn both_servers_read_what_the_other_stored() {
     let report = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{report}{}", String::from_utf8_lossy(&output.stderr));
 }
+
+#[test]
+fn versions_webhooks_policies_and_audit_combine_as_in_kube_apiserver() {
+    const WHAT: &str = "features in combination against kube-apiserver";
+    let Some(folder) = std::env::var_os("MAINSTAY_TEST_KUBE_BIN") else {
+        return skip(WHAT, "MAINSTAY_TEST_KUBE_BIN is not set");
+    };
+    if !etcd::is_present(WHAT) {
+        return;
+    }
+    let output = Command::new("python3")
+        .current_dir(env!("CARGO_MANIFEST_DIR"))
+        .args(["-B", "-m", "differential.combinations", "--seed=1", "--sequences=20"])
+        .arg(process::binary())
+        .arg(std::path::Path::new(&folder).join("kube-apiserver"))
+        .output()
+        .expect("python3 is on PATH");
+    let report = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{report}{}", String::from_utf8_lossy(&output.stderr));
+}
