@@ -39,6 +39,8 @@ pub(crate) const POD_LEVEL_RESIZE: Change = Change::since(35);
 pub(crate) const TOLERATION_COMPARISONS: Change = Change::since(35);
 /// A write to a ServiceCIDR's status does not own what it cannot change.
 pub(crate) const CIDR_STATUS_OWNERSHIP: Change = Change::since(35);
+/// A write to a custom object's status does not own the metadata that it sends.
+pub(crate) const CUSTOM_STATUS_OWNERSHIP: Change = Change::since(35);
 /// Tables show a node's architecture, and that a Job has met its success criteria.
 pub(crate) const TABLE_DETAILS: Change = Change::since(35);
 /// An update of a VolumeAttachment is checked for the form of its names, as a create is.

@@ -350,6 +350,7 @@ pub fn group_version(group: &str, version: &str) -> String {
 pub struct Catalog {
     pub schema: &'static Schema,
     pub(crate) gates: Gates,
+    features: Features,
     scale: Rc<Entry>,
     entries: Rc<ByPlural>,
     /// In discovery's order.
@@ -423,6 +424,7 @@ impl Catalog {
         Catalog {
             schema,
             gates: api.features.gates,
+            features: api.features,
             scale: Rc::new(scale::entry(schema)),
             entries,
             ordered,
@@ -542,7 +544,9 @@ impl Catalog {
             return;
         }
         let rows = rows().into_iter();
-        let entries: Vec<_> = rows.map(|row| Rc::new(Entry::of_custom(row))).collect();
+        let entries: Vec<_> = rows
+            .map(|row| Rc::new(Entry { features: self.features, ..Entry::of_custom(row) }))
+            .collect();
         self.remove_definition(name);
         let mut custom = self.custom.borrow_mut();
         entries.iter().for_each(|entry| custom.entries.add(entry));

@@ -27,6 +27,7 @@ use std::sync::LazyLock;
 use mainstay_machinery::metadata::{MetadataRules, finalizer_warnings};
 use mainstay_machinery::patch::apply::FieldFilter;
 
+use crate::changes;
 use crate::kind::{Generation, Kind, Protected, Status, Update};
 
 /// Every built-in kind that has rules of its own. One for a single version precedes the general one.
@@ -115,12 +116,15 @@ pub static CUSTOM: Kind = Kind {
     warnings: finalizer_warnings,
     update: Update { needs_version: true, ..Update::DEFAULT },
     status: Status { protected: Protected::Everything, ..Status::DEFAULT },
-    // As in kube-apiserver, a status write owns the metadata that it sends, although that is not stored.
-    field_filter: |subresource| (subresource == "status").then(|| &*NO_SPEC),
+    field_filter: custom_field_filter,
     ..Kind::new("", "")
 };
 
-static NO_SPEC: LazyLock<FieldFilter> = LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
+fn custom_field_filter(subresource: &str) -> Option<&'static FieldFilter> {
+    static NO_SPEC: LazyLock<FieldFilter> =
+        LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
+    (subresource == "status" && !changes::CUSTOM_STATUS_OWNERSHIP.applies()).then(|| &*NO_SPEC)
+}
 
 /// The kind of a built-in resource. `version` may be empty.
 pub fn find(group: &str, version: &str, plural: &str) -> &'static Kind {

@@ -295,21 +295,21 @@ fn defaults_of_embedded_resources_are_pruned_and_rules_see_their_declared_metada
 }
 
 #[test]
-fn a_status_write_owns_the_labels_that_it_sends_and_does_not_store_them() {
-    let server = Server::start(&["--cores=1"]);
-    let mut lamp = lamp(&server, [json!({}), json!({})], None);
-    ok(lamp.apply("v2", "a", json!({})));
-    lamp.merge("v2", "?fieldManager=b", json!({"metadata": {"labels": {"room": "1"}}}));
-    let body = json!({
-        "apiVersion": "example.com/v2", "kind": "Lamp",
-        "metadata": {"name": "x", "labels": {"room": "2"}}, "status": {"lit": true},
-    });
-    let path = lamp.path("v2") + "/status?fieldManager=c";
-    let conflict = patch(&mut lamp.0, &path, APPLY, &body);
-    assert!(conflict.text().contains(".metadata.labels.room"), "{}", conflict.text());
-    assert_eq!(conflict.status, 409);
-    let forced = ok(patch(&mut lamp.0, &(path + "&force=true"), APPLY, &body));
-    assert_eq!(forced["metadata"]["labels"]["room"], "1");
+fn the_labels_in_a_status_write_are_not_stored_and_conflict_only_in_1_34() {
+    for (release, status) in [("1.34", 409), ("1.36", 200)] {
+        let server = Server::start(&["--cores=1", "--emulated-version", release]);
+        let mut lamp = lamp(&server, [json!({}), json!({})], None);
+        ok(lamp.apply("v2", "a", json!({})));
+        lamp.merge("v2", "?fieldManager=b", json!({"metadata": {"labels": {"room": "1"}}}));
+        let body = json!({
+            "apiVersion": "example.com/v2", "kind": "Lamp",
+            "metadata": {"name": "x", "labels": {"room": "2"}}, "status": {"lit": true},
+        });
+        let path = lamp.path("v2") + "/status?fieldManager=c";
+        assert_eq!(patch(&mut lamp.0, &path, APPLY, &body).status, status, "{release}");
+        let forced = ok(patch(&mut lamp.0, &(path + "&force=true"), APPLY, &body));
+        assert_eq!(forced["metadata"]["labels"]["room"], "1");
+    }
 }
 
 #[test]
