@@ -20,6 +20,8 @@ pub(super) struct Commit<'a> {
     pub(super) old: Option<(&'a Object, i64)>,
     /// `None` for a deletion.
     pub(super) charge: Option<Charge<'a>>,
+    /// The managed fields stay even if the object is too large with them, since an apply depends on them.
+    pub(super) keeps_managers: bool,
 }
 
 /// The result of a [`Commit`].
@@ -40,8 +42,8 @@ impl GenericRegistry {
     ) -> Result<Committed, ApiError> {
         let outcome = self.commit_as_it_is(&commit, new.as_deref_mut()).await;
         if outcome.as_ref().is_err_and(size::is_too_large)
-            && let Some((new, charge)) = new.zip(commit.charge)
-            && size::drop_managed_fields(new, &charge.context.field_manager)
+            && let Some(new) = new.filter(|_| !commit.keeps_managers)
+            && mainstay_machinery::object::metadata_mut(new).remove("managedFields").is_some()
         {
             return Box::pin(self.commit_as_it_is(&commit, Some(new))).await;
         }

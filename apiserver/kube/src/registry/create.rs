@@ -192,7 +192,14 @@ impl GenericRegistry {
                 None => Ok(None),
             };
         }
-        let commit = Commit { entry, key: Bytes::from(key), old: None, charge: Some(charge) };
+        let keeps_managers = super::size::is_applied(object);
+        let commit = Commit {
+            entry,
+            key: Bytes::from(key),
+            old: None,
+            charge: Some(charge),
+            keeps_managers,
+        };
         match self.commit(commit, Some(object)).await? {
             Committed::Done(stored) => Ok(Some(stored)),
             Committed::Conflict(found) => {

@@ -116,7 +116,13 @@ impl GenericRegistry {
         stored: &Stored,
     ) -> Result<Option<Deleted>, ApiError> {
         let old = Some((&object, stored.revision));
-        let commit = Commit { entry: &target.entry, key: stored.key.clone(), old, charge: None };
+        let commit = Commit {
+            entry: &target.entry,
+            key: stored.key.clone(),
+            old,
+            charge: None,
+            keeps_managers: true,
+        };
         let Committed::Done(deleted) = self.commit(commit, None).await? else { return Ok(None) };
         value::set_revision(&mut object, deleted.revision);
         Ok(Some(Deleted::Gone(object)))

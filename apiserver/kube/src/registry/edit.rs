@@ -136,7 +136,11 @@ impl GenericRegistry {
             }
             _ => Box::pin(self.changed_across(target, &others, edit, old, context)).await?,
         };
-        let verb = if matches!(edit, Edit::Replace(_)) { "update" } else { "patch" };
+        let verb = match edit {
+            Edit::Replace(_) => "update",
+            Edit::Patch(_) => "patch",
+            Edit::Apply(_) => "apply",
+        };
         self.try_save(target, verb, change, old, stored, context).await
     }
 

@@ -52,10 +52,8 @@ pub(super) fn is_too_large(error: &ApiError) -> bool {
         && (message.contains(TOO_LARGE) || message.contains(TOO_LARGE_FOR_GRPC))
 }
 
-/// Removes `managedFields` to make an object smaller, unless `manager` applies it: an apply depends
-/// on them. Returns whether there were any to remove.
-pub(super) fn drop_managed_fields(object: &mut Object, manager: &str) -> bool {
-    let mut entries = object::list_at(object, &["metadata", "managedFields"]).iter();
-    !entries.any(|entry| entry["operation"] == "Apply" && entry["manager"] == manager)
-        && object::metadata_mut(object).remove("managedFields").is_some()
+/// Whether an apply is creating the object.
+pub(super) fn is_applied(new: &Object) -> bool {
+    let mut entries = object::list_at(new, &["metadata", "managedFields"]).iter();
+    entries.len() == 1 && entries.all(|entry| entry["operation"] == "Apply")
 }

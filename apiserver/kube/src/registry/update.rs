@@ -89,6 +89,7 @@ impl GenericRegistry {
             key: Bytes::from(target.key()),
             old: Some((old, stored.revision)),
             charge: Some(charge),
+            keeps_managers: verb == "apply",
         };
         let Committed::Done(stored) =
             self.commit(commit, (!is_removed).then_some(&mut new)).await?
@@ -171,6 +172,7 @@ impl GenericRegistry {
         }
         errors = self.check_rules(target, &new, Some(old), errors, context).await;
         if Admission::authorizes_parts(target) {
+            let verb = if verb == "apply" { "patch" } else { verb };
             let denied = self.admission.authorize_parts(target, verb, [&new, old], &context.user);
             errors = Box::pin(denied).await.into_iter().chain(errors).collect();
         }

@@ -65,8 +65,12 @@ fn managed_fields_give_way_except_in_an_apply() {
         assert_eq!(updated.status, 200, "{}", updated.text());
         assert_eq!(updated.json()["metadata"]["managedFields"], Value::Null);
 
-        let path = format!("{MAPS}/applied?fieldManager=m");
-        let refused = patch(&mut client, &path, APPLY, &map("applied", many_keys()));
-        assert!(refused.text().contains("request is too large"), "{}", refused.status);
+        // The first apply to an object gives all its fields a manager.
+        let nothing = json!({"apiVersion": "v1", "kind": "ConfigMap"});
+        for (name, body) in [("applied", map("applied", many_keys())), ("created", nothing)] {
+            let refused =
+                patch(&mut client, &format!("{MAPS}/{name}?fieldManager=m"), APPLY, &body);
+            assert!(refused.text().contains("request is too large"), "{name}: {}", refused.status);
+        }
     }
 }
