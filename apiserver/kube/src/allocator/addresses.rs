@@ -9,6 +9,7 @@ use mainstay_machinery::object::{self, Object, into_object};
 use mainstay_machinery::status::{ApiError, FieldError};
 use mainstay_machinery::value;
 use mainstay_resources::address_range::{AddressRange, family_of};
+use mainstay_resources::validation::addresses::parse_leniently;
 
 use super::{Allocator, SERVICE, ranges};
 use crate::catalog::Target;
@@ -31,7 +32,7 @@ pub(super) fn name_of(service: &Object) -> ServiceName {
 
 /// A Service's cluster IPs. A headless or ExternalName Service has none.
 pub(super) fn of(service: &Object) -> Vec<IpAddr> {
-    requested(service).iter().filter_map(|text| text.parse().ok()).collect()
+    requested(service).iter().filter_map(|text| parse_leniently(text)).collect()
 }
 
 /// `spec.clusterIPs`, or else `spec.clusterIP`.
@@ -162,8 +163,8 @@ async fn claim(
         let errors = [FieldError::invalid("spec.clusterIPs", json!([text]), reason)];
         ApiError::invalid(SERVICE, &service.1, &errors)
     };
-    let address =
-        text.parse().map_err(|_| invalid(format!("failed to parse service IP {text:?}")))?;
+    let address = parse_leniently(text)
+        .ok_or_else(|| invalid(format!("failed to parse service IP {text:?}")))?;
     if dry_run || held.contains(&address) {
         return Ok(None);
     }

@@ -196,7 +196,8 @@ impl Allocator {
         if !is_service(entry) {
             return Ok(());
         }
-        let mut errors = ip_families::resolve(object, old, &families(self).await?);
+        let families = families(self).await?;
+        let mut errors = entry.features.apply_to(|| ip_families::resolve(object, old, &families));
         let had_address = old.is_some_and(needs_address);
         let requested = addresses::of(object);
         if errors.is_empty() && !had_address && needs_address(object) && !requested.is_empty() {

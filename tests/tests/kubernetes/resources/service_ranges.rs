@@ -37,3 +37,14 @@ fn a_service_can_ask_for_the_last_address_of_a_large_range() {
     let spec = json!({"ports": [{"port": 80}], "clusterIP": "fd00::ffff:ffff:ffff:ffff"});
     server.api.connect().create(SERVICES, &json!({"metadata": {"name": "a"}, "spec": spec}));
 }
+
+#[test]
+fn an_address_with_leading_zeros_is_allocated_where_it_is_accepted() {
+    let server = Server::start(&["--cores=1", "--feature-gates=StrictIPCIDRValidation=false"]);
+    let mut client = server.api.connect();
+    for (name, address, status) in [("a", "10.0.0.011", 201), ("b", "10.0.0.11", 422)] {
+        let spec = json!({"ports": [{"port": 80}], "clusterIP": address});
+        let response = client.post(SERVICES, &json!({"metadata": {"name": name}, "spec": spec}));
+        assert_eq!(response.status, status, "{}", response.text());
+    }
+}
