@@ -24,6 +24,9 @@ const CHECK_INTERVAL_MS: u64 = 30_000;
 /// The interval for an unavailable one, whose Service may appear at any time.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(2);
 
+/// Definitions that are installed together are registered in one round.
+const DEFINITIONS_DELAY: Duration = Duration::from_millis(50);
+
 /// Concurrent availability checks.
 const AT_ONCE: usize = 16;
 
@@ -53,7 +56,7 @@ async fn work(
     // When each server last passed its check.
     let mut checked_ms: HashMap<String, u64> = HashMap::new();
     while !kube.shutdown.is_requested() {
-        let generation = client.catalog().generation();
+        let definitions = client.catalog().next_change();
         let services = objects::all(client, GROUP, PLURAL, "").await?;
         let wanted = register::desired(client.catalog());
         for step in registered.steps(&wanted, &services) {
@@ -65,12 +68,18 @@ async fn work(
         }
         let services = objects::all(client, GROUP, PLURAL, "").await?;
         check_all(kube, files, &services, &mut checked_ms).await?;
-        // Custom resources and Services change without any event on these objects.
-        let has_remotes = services.iter().any(informer::is_remote);
-        let is_idle = || !has_remotes && client.catalog().generation() == generation;
+        let redefined = pin!(async {
+            definitions.requested().await;
+            timer::sleep(DEFINITIONS_DELAY).await;
+        });
         let (changed, stopped) = (pin!(informer.changed()), pin!(kube.shutdown.requested()));
-        let mut woken = select(changed, stopped);
-        while timer::timeout(RECHECK_INTERVAL, &mut woken).await.is_none() && is_idle() {}
+        let woken = select(select(changed, stopped), redefined);
+        // Services change without any event on these objects.
+        if services.iter().any(informer::is_remote) {
+            timer::timeout(RECHECK_INTERVAL, woken).await;
+        } else {
+            woken.await;
+        }
     }
     Ok(())
 }

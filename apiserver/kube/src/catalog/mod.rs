@@ -367,6 +367,8 @@ struct Custom {
     /// By the definition's name.
     definitions: BTreeMap<String, Definition>,
     entries: ByPlural,
+    /// Requested, and replaced, when a definition changes.
+    change: Shutdown,
 }
 
 /// Finds resources without allocating a key. Hashed by plural alone, which few resources share.
@@ -554,6 +556,7 @@ impl Catalog {
             Definition { version: version.to_owned(), entries, replacement: Shutdown::default() };
         custom.definitions.insert(name.to_owned(), known);
         self.generation.set(self.generation.get() + 1);
+        std::mem::take(&mut custom.change).request();
     }
 
     /// Stops serving the named definition.
@@ -562,12 +565,18 @@ impl Catalog {
         let Some(known) = custom.definitions.remove(name) else { return };
         known.entries.iter().for_each(|entry| custom.entries.remove(entry));
         self.generation.set(self.generation.get() + 1);
+        std::mem::take(&mut custom.change).request();
         known.replacement.request();
     }
 
     /// The signal that the named definition has been changed or removed.
     pub(crate) fn replacement_of(&self, name: &str) -> Option<Shutdown> {
         Some(self.custom.borrow().definitions.get(name)?.replacement.clone())
+    }
+
+    /// The signal that [`generation`](Self::generation) has increased since this call.
+    pub(crate) fn next_change(&self) -> Shutdown {
+        self.custom.borrow().change.clone()
     }
 
     pub(crate) fn set_syncing(&self, is_syncing: bool) {
