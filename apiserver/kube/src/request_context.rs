@@ -100,8 +100,10 @@ impl RequestContext {
     pub(crate) fn error_representation(&self) -> Representation {
         let chosen = negotiation::representation(self.accept(), Offer::Resource, self.gates())
             .unwrap_or_default();
+        // kube-apiserver finds no format for a `Status` as a table, and falls back to JSON.
+        let is_table = matches!(chosen.shape, Shape::Table(_));
         Representation {
-            encoding: chosen.encoding,
+            encoding: if is_table { negotiation::Encoding::Json } else { chosen.encoding },
             pretty: self.wants_pretty(),
             ..Default::default()
         }

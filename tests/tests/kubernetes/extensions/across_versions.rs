@@ -349,9 +349,9 @@ fn unknown_fields_in_embedded_metadata_are_reported_last() {
     let expected = r#"unknown field "spec.b", unknown field "spec.a.metadata.odd""#;
     assert!(refused["message"].as_str().unwrap().ends_with(expected), "{refused}");
 
-    let watch =
-        lamp.0.ask("GET", &format!("{lamps}?watch=1"), "Accept: application/yaml\r\n", None);
-    assert!(watch.text().contains("only the following media types"), "{}", watch.text());
+    let accept = "Accept: application/yaml;as=Table;g=meta.k8s.io;v=v1\r\n";
+    let watch = lamp.0.ask("GET", &format!("{lamps}?watch=1"), accept, None).json();
+    assert!(watch["message"].as_str().unwrap().starts_with("only the following media"), "{watch}");
 }
 
 #[test]
