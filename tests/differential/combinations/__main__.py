@@ -85,11 +85,17 @@ def main():
         stack.callback(report.print)
         for number in range(options.sequences):
             subject = SUBJECTS[number % len(SUBJECTS)]
+            generation, last_write = None, ""
             for step, (action, request) in enumerate(life(random.Random(f"{options.seed}/{number}"), subject, f"o{number}")):
                 request = replace(request, headers={**request.headers, "Audit-ID": f"{number}-{step}"})
                 reference, ours = (observe(*target, webhooks, request) for target in targets)
                 found = list(differences(report.comparison, reference, ours))
                 context = {"request": f"{request.method} {request.path}", "body": request.body.decode()}
+                if action != "get":
+                    last_write = action
+                elif reference.response.code == 200:
+                    before, generation = generation, reference.response.json()["metadata"].get("generation")
+                    context["scaled_to_the_same"] = last_write.endswith("scale") and generation == before
                 report.record(number, f"{subject.plural} {action}", reference.response.code, found, context)
                 # The stored objects may differ from here on.
                 if any(not line.startswith(("audit", "reviews", "webhooks")) for line in found):
