@@ -12,6 +12,7 @@ use mainstay_machinery::status::ApiError;
 use crate::catalog::Entry;
 use crate::lister::Lister;
 use crate::slices::{Pace, is_wide};
+use crate::storage::followers::Followers;
 use crate::storage::{Change, Stored, informer};
 
 #[doc(hidden)]
@@ -33,15 +34,17 @@ pub enum Event<'a> {
 
 impl dyn Lister + '_ {
     /// Calls `apply` for every object of the given resources and for every change, until shutdown.
+    /// Reports its progress to `followers`.
     pub(crate) async fn inform(
         &self,
+        followers: &Followers,
         shutdown: &Shutdown,
         group: &str,
         plurals: &[&str],
         apply: impl Fn(&Entry, Event<'_>),
     ) {
         let entries = plurals.iter().filter_map(|plural| self.catalog().preferred(group, plural));
-        let informers = join_all(entries.map(|entry| follow(self, entry, &apply)));
+        let informers = join_all(entries.map(|entry| follow(self, followers, entry, &apply)));
         select(pin!(informers), pin!(shutdown.requested())).await;
     }
 
@@ -76,8 +79,14 @@ impl dyn Lister + '_ {
     }
 }
 
-async fn follow(lister: &dyn Lister, entry: &Entry, apply: &impl Fn(&Entry, Event<'_>)) {
-    let mut informer = lister.informer(&entry.directory(""));
+async fn follow(
+    lister: &dyn Lister,
+    followers: &Followers,
+    entry: &Entry,
+    apply: &impl Fn(&Entry, Event<'_>),
+) {
+    let directory = entry.directory("");
+    let (mut informer, follower) = (lister.informer(&directory), followers.follow(&directory));
     let mut names = Names::new();
     loop {
         let event = informer.next().await;
@@ -85,6 +94,7 @@ async fn follow(lister: &dyn Lister, entry: &Entry, apply: &impl Fn(&Entry, Even
         if let Err(error) = delivering.await {
             informer.relist(&error);
         }
+        follower.applied(informer.delivered_revision());
     }
 }
 

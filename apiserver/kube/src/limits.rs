@@ -108,6 +108,13 @@ pub(crate) const CREATE_RACES: usize = 16;
 /// in a few milliseconds. More is compiled on another thread.
 pub(crate) const INLINE_EXPRESSION_BYTES: usize = 8 << 10;
 
+/// The resources whose informers a write waits for: roles, admission configuration, volumes and CRDs.
+pub(crate) const FOLLOWED_DIRECTORIES: usize = 16;
+
+/// How long it waits. An informer takes microseconds, unless its core is held or a webhook delays the
+/// CRD controller.
+pub(crate) const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(10);
+
 // Lists and indexes
 
 /// Records read from the store at a time for a list: bounds the memory of a list to a chunk.

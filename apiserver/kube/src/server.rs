@@ -204,8 +204,10 @@ impl Kube {
             admission: options.admission.clone(),
             ..Setup::default()
         };
-        let generic_registry =
-            Rc::new(GenericRegistry::new(reader.clone(), setup).with_size_limit(api.object_bytes));
+        let generic_registry = GenericRegistry::new(reader.clone(), setup)
+            .with_size_limit(api.object_bytes)
+            .with_followers(&shared.followers);
+        let generic_registry = Rc::new(generic_registry);
         let feeds = Rc::new(Feeds::sharing(feeds, store.is_some()));
         let address = options.advertise_address.to_string();
         let gates = &api.features.gates;

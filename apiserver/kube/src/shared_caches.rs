@@ -10,6 +10,7 @@ use crate::controllers::crd::ParsedDefinitions;
 use crate::reader::form_cache::FormCache;
 use crate::reader::index::IndexTable;
 use crate::storage::cache::Versions;
+use crate::storage::followers::Followers;
 use crate::watch::FeedTable;
 
 #[derive(Clone, Default)]
@@ -22,6 +23,7 @@ pub(crate) struct SharedCaches {
     pub(crate) policy: Arc<Policy>,
     pub(crate) volume_secrets: Arc<VolumeSecrets>,
     pub(crate) extensions: Arc<SharedExtensions>,
+    pub(crate) followers: Arc<Followers>,
 }
 
 impl SharedCaches {

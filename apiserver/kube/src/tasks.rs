@@ -30,8 +30,9 @@ impl Kube {
             .catalog
             .set_syncing(kube.reader.catalog.entry(crd::GROUP, "v1", crd::PLURAL).is_some());
         spawn_local(async move {
-            let parsed = &kube.shared.definitions;
-            controllers::crd::run_sharing(kube.client(), parsed, &kube.shutdown, first).await;
+            let (parsed, followers) = (&kube.shared.definitions, &kube.shared.followers);
+            controllers::crd::run_sharing(kube.client(), parsed, followers, &kube.shutdown, first)
+                .await;
         });
         self.admission.extensions.expect_sync(!first);
         if first {
@@ -52,17 +53,21 @@ impl Kube {
         }
     }
 
-    /// Starts the informers whose results all cores read. The first core learns of a commit before any
-    /// other can respond to its write.
+    /// Starts the informers whose results all cores read. A write of their objects waits for them.
     fn start_shared_informers(self: &Rc<Self>) {
         let kube = self.clone();
-        spawn_local(async move { kube.authorization.sync_policy(&kube.shutdown).await });
+        spawn_local(async move {
+            kube.authorization.sync_policy(&kube.shared.followers, &kube.shutdown).await
+        });
         let kube = self.clone();
-        spawn_local(
-            async move { authz::node::volumes::run(&kube.authorization, &kube.shutdown).await },
-        );
+        spawn_local(async move {
+            authz::node::volumes::run(&kube.authorization, &kube.shared.followers, &kube.shutdown)
+                .await
+        });
         let kube = self.clone();
-        spawn_local(async move { kube.admission.sync_extensions(&kube.shutdown).await });
+        spawn_local(async move {
+            kube.admission.sync_extensions(&kube.shared.followers, &kube.shutdown).await
+        });
     }
 
     /// Starts this core's flow control tasks.

@@ -182,7 +182,8 @@ impl Policy {
     }
 
     /// Visits each rule that applies to a user in a namespace (empty: cluster scope only), until
-    /// the visitor, which must not use the policy, returns true. Returns an error for each bound role that does not exist.
+    /// the visitor, which must not use the policy, returns true. Returns an error for each bound role
+    /// that does not exist.
     pub fn visit(
         &self,
         user: &User,

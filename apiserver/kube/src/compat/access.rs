@@ -48,7 +48,7 @@ pub fn list_rules(registry: &Registry, user: &User, namespace: &str) -> Listing 
 }
 
 pub async fn sync_policy(registry: &Registry, shutdown: &Shutdown) {
-    registry.authorization().sync_policy(shutdown).await
+    registry.authorization().sync_policy(&Default::default(), shutdown).await
 }
 
 pub async fn reload(

@@ -100,7 +100,7 @@ pub async fn connect(
 }
 
 pub async fn sync_extensions(registry: &Registry, shutdown: &Shutdown) {
-    registry.generic().admission.sync_extensions(shutdown).await
+    registry.generic().admission.sync_extensions(&Default::default(), shutdown).await
 }
 
 /// The validating phase of a create. It charges the quotas at once.

@@ -68,7 +68,14 @@ pub async fn run_informers(
     plurals: &[&str],
     apply: impl Fn(&Entry, Event<'_>),
 ) {
-    registry.lister().inform(shutdown, group, plurals, apply).await
+    let lister = registry.lister();
+    let inform = async |plural| {
+        lister
+            .inform(&Default::default(), shutdown, group, std::slice::from_ref(plural), &apply)
+            .await;
+    };
+    futures_util::future::join_all(plurals.iter().map(|plural| inform(plural))).await;
+    shutdown.requested().await
 }
 
 pub async fn read_all(registry: &Registry, entry: &Entry) -> Result<Vec<Object>, ApiError> {

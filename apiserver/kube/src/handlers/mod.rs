@@ -37,6 +37,7 @@ use self::target::find_target;
 use self::update::Begun;
 use crate::authn::User;
 use crate::catalog::Target;
+use crate::limits::FOLLOWER_TIMEOUT;
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
@@ -99,6 +100,7 @@ pub(crate) async fn begin_write<G: 'static>(
     let (working, waiting) = detached::detach(async move {
         payer.resume();
         let (_guard, writer) = (guard, user.clone());
+        let followers = kube.generic_registry.followers_of(target.entry.directory("").as_bytes());
         let request = ResourceRequest { kube: &kube, call: &call, target, user };
         let writing = async {
             match update {
@@ -115,6 +117,13 @@ pub(crate) async fn begin_write<G: 'static>(
         let watched =
             poll_fn(|context| watchdog::attribute(|| writing.as_mut().poll(context), describe));
         let response = crate::storage::with_deadline(deadline_ms, pin!(watched)).await;
+        if let Some(followers) = followers
+            && Box::pin(timer::timeout(FOLLOWER_TIMEOUT, followers.applied())).await.is_none()
+        {
+            call.warnings.add(
+                "the server is busy, and the latest changes of this resource are not in effect yet",
+            );
+        }
         // A client that has disconnected gets no response, but its audit event is still complete.
         call.trail.annotate(&call.warnings);
         response

@@ -40,12 +40,17 @@ impl GenericRegistry {
         commit: Commit<'_>,
         mut new: Option<&mut Object>,
     ) -> Result<Committed, ApiError> {
-        let outcome = self.commit_as_it_is(&commit, new.as_deref_mut()).await;
+        let mut outcome = self.commit_as_it_is(&commit, new.as_deref_mut()).await;
         if outcome.as_ref().is_err_and(size::is_too_large)
             && let Some(new) = new.filter(|_| !commit.keeps_managers)
             && mainstay_machinery::object::metadata_mut(new).remove("managedFields").is_some()
         {
-            return Box::pin(self.commit_as_it_is(&commit, Some(new))).await;
+            outcome = Box::pin(self.commit_as_it_is(&commit, Some(new))).await;
+        }
+        if let Ok(Committed::Done(stored)) = &outcome
+            && let Some(followers) = self.followers_of(&stored.key)
+        {
+            followers.written(stored.revision);
         }
         outcome
     }

@@ -40,6 +40,7 @@ use crate::catalog::Entry;
 use crate::options::RegistryOptions;
 use crate::reader::ObjectReader;
 use crate::storage::Storage;
+use crate::storage::followers::{Followers, Progress};
 
 pub use self::heartbeat::{FastUpdate, ValidatedRevisions};
 #[doc(hidden)]
@@ -57,6 +58,7 @@ pub(crate) struct GenericRegistry {
     event_seconds: i64,
     /// The size limit of an object, unless the store has its own.
     object_bytes: Option<usize>,
+    followers: Option<Arc<Followers>>,
 }
 
 /// The settings and the per-core state of the registry and of the parts that it calls.
@@ -104,6 +106,7 @@ impl GenericRegistry {
             validated,
             event_seconds: options.event_seconds,
             object_bytes: None,
+            followers: None,
         }
     }
 
@@ -112,6 +115,16 @@ impl GenericRegistry {
             object_bytes: object_bytes.filter(|_| self.storage.is_embedded()),
             ..self
         }
+    }
+
+    /// Writes do not wait for the watches of an external etcd, which may lag by any time.
+    pub(crate) fn with_followers(self, followers: &Arc<Followers>) -> GenericRegistry {
+        GenericRegistry { followers: self.storage.is_embedded().then(|| followers.clone()), ..self }
+    }
+
+    /// The informers that a write of this key has to wait for, if any.
+    pub(crate) fn followers_of(&self, key: &[u8]) -> Option<&Progress> {
+        self.followers.as_ref()?.of(key)
     }
 
     /// The TTL of this resource's objects in seconds, or 0 for none.

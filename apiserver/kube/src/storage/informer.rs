@@ -71,6 +71,11 @@ impl Informer {
         Some(self.revision.max(changes.synced_revision().unwrap_or(0)))
     }
 
+    /// The revision of the last list or change that was delivered, or `None` while listing.
+    pub(crate) fn delivered_revision(&self) -> Option<i64> {
+        matches!(self.state, State::Watching(_)).then_some(self.revision)
+    }
+
     /// Logs an error and relists after a pause. Callers use it when they cannot process an event.
     pub(crate) fn relist(&mut self, error: &dyn Display) {
         tracing::warn!("relisting {} after an error: {error}", self.prefix);

@@ -10,6 +10,7 @@ pub mod continue_token;
 pub mod embedded;
 pub mod encryption;
 mod error;
+pub(crate) mod followers;
 pub(crate) mod informer;
 pub mod keys;
 mod leases;

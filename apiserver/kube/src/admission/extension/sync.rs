@@ -19,6 +19,7 @@ use crate::admission::policy::definition::Policy;
 use crate::admission::webhook::hook::Hook;
 use crate::informer::Event;
 use crate::limits::INLINE_EXPRESSION_BYTES;
+use crate::storage::followers::Followers;
 
 #[doc(hidden)]
 pub use crate::compat::admission::sync_extensions as run;
@@ -34,7 +35,7 @@ const PLURALS: [&str; 6] = [
 
 impl Admission {
     /// Watches the configuration until shutdown.
-    pub(crate) async fn sync_extensions(&self, shutdown: &Shutdown) {
+    pub(crate) async fn sync_extensions(&self, followers: &Followers, shutdown: &Shutdown) {
         // Requests must not wait for a resource that `--runtime-config` disables.
         for plural in
             PLURALS.iter().filter(|plural| self.lister.catalog().preferred(GROUP, plural).is_none())
@@ -48,20 +49,21 @@ impl Admission {
         let (queue, mut next) = mpsc::unbounded::<String>();
         let objects_of =
             |plural: &str| known.borrow()[plural].values().cloned().collect::<Vec<_>>();
-        let informing = self.lister.inform(shutdown, GROUP, &PLURALS, |entry, change| {
-            let plural = &entry.resource.plural;
-            if !apply(known.borrow_mut().entry(plural.clone()).or_default(), change) {
-                return;
-            }
-            let all = objects_of(plural);
-            let is_waiting =
-                queued.borrow().contains(plural) || compiling.borrow().as_ref() == Some(plural);
-            if !is_waiting && !is_slow_to_compile(&all) {
-                self.extensions.set(plural, &all);
-            } else if queued.borrow_mut().insert(plural.clone()) {
-                queue.unbounded_send(plural.clone()).expect("the receiver lives as long");
-            }
-        });
+        let informing =
+            self.lister.inform(followers, shutdown, GROUP, &PLURALS, |entry, change| {
+                let plural = &entry.resource.plural;
+                if !apply(known.borrow_mut().entry(plural.clone()).or_default(), change) {
+                    return;
+                }
+                let all = objects_of(plural);
+                let is_waiting =
+                    queued.borrow().contains(plural) || compiling.borrow().as_ref() == Some(plural);
+                if !is_waiting && !is_slow_to_compile(&all) {
+                    self.extensions.set(plural, &all);
+                } else if queued.borrow_mut().insert(plural.clone()) {
+                    queue.unbounded_send(plural.clone()).expect("the receiver lives as long");
+                }
+            });
         let compiler = async {
             while let Some(plural) = next.next().await {
                 queued.borrow_mut().remove(&plural);

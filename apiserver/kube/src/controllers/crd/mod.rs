@@ -21,6 +21,7 @@ pub(crate) use self::parsed::ParsedDefinitions;
 use crate::catalog::Entry;
 use crate::client::Client;
 use crate::crd::{GROUP, PLURAL, definition};
+use crate::storage::followers::Followers;
 use crate::storage::informer::Event;
 use crate::storage::{Change, Stored};
 
@@ -32,22 +33,31 @@ const IDLE: Duration = Duration::from_secs(60);
 /// Watches CRDs until shutdown. `reconciles` is set on the one core that writes their status and
 /// finalizes them.
 pub async fn run(client: &dyn Client, shutdown: &Shutdown, reconciles: bool) {
-    run_sharing(client, &ParsedDefinitions::default(), shutdown, reconciles).await;
+    run_sharing(client, &ParsedDefinitions::default(), &Followers::default(), shutdown, reconciles)
+        .await;
 }
 
 /// Like [`run`], as one of several cores.
 pub(crate) async fn run_sharing(
     client: &dyn Client,
     parsed: &ParsedDefinitions,
+    followers: &Followers,
     shutdown: &Shutdown,
     reconciles: bool,
 ) {
-    select(pin!(inform(client, parsed, reconciles)), pin!(shutdown.requested())).await;
+    select(pin!(inform(client, parsed, followers, reconciles)), pin!(shutdown.requested())).await;
 }
 
-async fn inform(client: &dyn Client, parsed: &ParsedDefinitions, reconciles: bool) {
+async fn inform(
+    client: &dyn Client,
+    parsed: &ParsedDefinitions,
+    followers: &Followers,
+    reconciles: bool,
+) {
     let Some(entry) = client.catalog().entry(GROUP, "v1", PLURAL).cloned() else { return };
-    let mut informer = client.lister().informer(&entry.directory(""));
+    let directory = entry.directory("");
+    let (mut informer, follower) =
+        (client.lister().informer(&directory), followers.follow(&directory));
     let controller = reconciles.then(|| CrdController::new(client, &entry));
     let (served, unlisted) = Default::default();
     let mut handler = Handler { client, entry, controller, parsed, served, unlisted };
@@ -70,6 +80,7 @@ async fn inform(client: &dyn Client, parsed: &ParsedDefinitions, reconciles: boo
         };
         if let Some(event) = timer::timeout(wait, next).await {
             handler.handle(event);
+            follower.applied(informer.delivered_revision());
         }
     }
 }
