@@ -24,6 +24,8 @@ pub(crate) struct SharedCaches {
     pub(crate) volume_secrets: Arc<VolumeSecrets>,
     pub(crate) extensions: Arc<SharedExtensions>,
     pub(crate) followers: Arc<Followers>,
+    /// Some core has ended its watches for lack of a leader.
+    pub(crate) is_leaderless: Arc<AtomicBool>,
 }
 
 impl SharedCaches {

@@ -2,6 +2,7 @@
 //! instead of believing that nothing changes.
 
 use std::rc::Rc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use mainstay_engine::runtime::signal::Shutdown;
@@ -22,7 +23,10 @@ impl Kube {
             let mut missed = 0;
             while timer::timeout(election_timeout, kube.shutdown.requested()).await.is_none() {
                 missed = if kube.has_leader() { 0 } else { missed + 1 };
-                if missed >= LEADERLESS_ELECTIONS {
+                if missed == 0 {
+                    kube.shared.is_leaderless.store(false, Ordering::Relaxed);
+                } else if missed >= LEADERLESS_ELECTIONS {
+                    kube.shared.is_leaderless.store(true, Ordering::Relaxed);
                     kube.end_of_watches.borrow().request();
                 }
             }
@@ -37,12 +41,16 @@ impl Kube {
     /// The signal at which a new watch ends, or its rejection.
     pub(crate) fn admit_watch(&self) -> Result<Shutdown, ApiError> {
         let mut end = self.end_of_watches.borrow_mut();
-        if end.is_requested() && !self.shutdown.is_requested() {
+        // The client of a watch that one core has ended may come back to another.
+        let was_leaderless = end.is_requested() || self.shared.is_leaderless.load(Ordering::Relaxed);
+        if was_leaderless && !self.shutdown.is_requested() {
             if !self.has_leader() {
                 let message = "this member has no leader and cannot see changes; connect to another member or try again later";
                 return Err(ApiError::too_many_requests(message, 1));
             }
-            *end = Shutdown::default();
+            if end.is_requested() {
+                *end = Shutdown::default();
+            }
         }
         Ok(end.clone())
     }
