@@ -152,6 +152,11 @@ pub(crate) const BY_NODE_TIMEOUT_MS: u64 = 1000;
 /// and spare a list of this size its second read.
 pub(crate) const LIST_SHARED_BYTES: usize = 16 << 20;
 
+/// One longer list at a time keeps its messages too, so that none is transcoded twice: up to this size,
+/// which holds 150,000 pods, and up to this part of the memory budget.
+pub(crate) const WHOLE_LIST_BYTES: usize = 512 << 20;
+pub(crate) const WHOLE_LIST_BUDGET_DIVISOR: u64 = 16;
+
 /// The most objects that a list takes from an index, at about 100 bytes each. A larger list scans the store.
 pub(crate) const INDEXED_OBJECTS: usize = 10_000;
 

@@ -10,6 +10,7 @@ use mainstay_machinery::codec::{cbor, yaml_text};
 use mainstay_machinery::request::negotiation::{Encoding, Representation, Shape};
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::metrics::{Counter, REGISTRY};
 
 use super::{Style, context};
 use crate::catalog::Entry;
@@ -26,6 +27,13 @@ use crate::storage::Stored;
 
 /// In indented JSON items lie two levels deep.
 const NEW_LINE: &[u8] = b"\n    ";
+
+static TRANSCODED: Counter<2> = Counter::new(
+    &REGISTRY,
+    "mainstay_list_transcodings_total",
+    "Objects that were transcoded to protobuf for a list.",
+    &["group", "resource"],
+);
 
 /// Writes the items of one list.
 pub(super) struct Items {
@@ -142,6 +150,7 @@ impl Items {
         if let Some(message) = self.forms.cached(&self.reader, Version::of(stored)) {
             return Ok((message, true));
         }
+        TRANSCODED.add([&self.entry.resource.group, &self.entry.resource.plural], 1);
         Ok((self.forms.make(&self.reader, &self.entry, &SelectableFields::of(stored))?, false))
     }
 

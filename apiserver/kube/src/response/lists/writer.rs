@@ -3,15 +3,18 @@
 //! The beginning is encoded before the response starts, so an undecodable object there still gives
 //! a `Status`. A later failure aborts the body. Protobuf starts with its length and CBOR with the
 //! number of items, so the rest is read twice at the same revision: to measure it and to write it.
+//! One protobuf list at a time keeps what it has measured instead, as far as memory allows.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::vec;
 
 use bytes::{Bytes, BytesMut};
+use futures_util::lock::OwnedMutexGuard;
 use futures_util::stream;
 use http::HeaderValue;
 use http::header::{CONTENT_ENCODING, VARY};
+use mainstay_engine::runtime::memory::{self, Level};
 use mainstay_json::Value;
 use mainstay_machinery::codec::protobuf::ListEncoder;
 use mainstay_machinery::request::negotiation::Encoding;
@@ -22,7 +25,7 @@ use mainstay_net::{BoxError, BoxedBody};
 use super::Style;
 use super::items::Items;
 use crate::limits::{
-    GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES,
+    GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES, WHOLE_LIST_BUDGET_DIVISOR, WHOLE_LIST_BYTES,
 };
 use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;
@@ -39,6 +42,8 @@ pub(super) struct ListWriter {
     chunks: ListReader,
     /// The messages that a protobuf list was measured by. They precede `rest`.
     messages: VecDeque<Arc<[u8]>>,
+    /// While `messages` may exceed the limits of other lists.
+    whole: Option<OwnedMutexGuard<()>>,
     /// The templates of the first items of `rest`.
     templates: VecDeque<Arc<[u8]>>,
     /// Accounts for the templates, or for the messages that were made for this list.
@@ -55,6 +60,7 @@ impl ListWriter {
             items,
             chunks,
             messages,
+            whole: None,
             templates,
             held: Held::connection(),
             rest,
@@ -132,13 +138,17 @@ impl ListWriter {
                 let (message, is_cached) =
                     self.items.compute(&mut pace, &stored, Items::message).await?;
                 bytes += ListEncoder::item_bytes(&message);
-                if !is_cached {
+                if !is_cached && self.whole.is_none() {
                     made_bytes += message.len();
                     self.held.set(made_bytes);
                 }
                 self.messages.push_back(message);
                 if is_repeatable && (made_bytes >= LIST_AHEAD_BYTES || bytes >= LIST_SHARED_BYTES) {
-                    return Ok(bytes);
+                    let turn = || reader.cache.forms.whole_list.try_lock_owned();
+                    self.whole = self.whole.take().or_else(turn);
+                    if self.whole.is_none() || bytes >= whole_list_bytes() {
+                        return Ok(bytes);
+                    }
                 }
             }
         }
@@ -234,9 +244,17 @@ impl ListWriter {
         }
         if self.messages.is_empty() && self.templates.is_empty() {
             self.held.set(0);
+            self.whole = None;
         }
         Ok(())
     }
+}
+
+/// How much the list that keeps its messages may hold now.
+fn whole_list_bytes() -> usize {
+    let budget = memory::budget_bytes().filter(|_| memory::level() == Level::Normal);
+    let share = budget.map_or(0, |bytes| bytes / WHOLE_LIST_BUDGET_DIVISOR);
+    share.min(WHOLE_LIST_BYTES as u64) as usize
 }
 
 /// Shrinks a mostly empty buffer. Only its length is accounted, and a table row is far shorter than

@@ -43,6 +43,8 @@ pub(crate) struct FormCache {
     shards: [Mutex<Shard>; SHARDS],
     shard_bytes: usize,
     hasher: RandomState,
+    /// Held by the one list that may keep many forms until it has sent them.
+    pub(crate) whole_list: Arc<futures_util::lock::Mutex<()>>,
 }
 
 #[derive(Default)]
@@ -78,8 +80,8 @@ impl Default for FormCache {
 
 impl FormCache {
     pub(super) fn new(bytes: usize) -> FormCache {
-        let (shards, hasher) = Default::default();
-        FormCache { shards, shard_bytes: bytes / SHARDS, hasher }
+        let (shards, hasher, whole_list) = Default::default();
+        FormCache { shards, shard_bytes: bytes / SHARDS, hasher, whole_list }
     }
 
     pub(crate) fn id_of(&self, form: impl Hash) -> FormId {
