@@ -15,7 +15,7 @@ const ORDER: &str = "
     authz authn admission allocator controllers endpoint_reconciler
     reader registry
     response request_context fairness audit metrics discovery
-    watch
+    watch handover
     shared_caches server
     proxy aggregation handlers filters
     bootstrap tasks";

@@ -28,6 +28,7 @@ mod endpoint_reconciler;
 pub mod fairness;
 pub mod filters;
 pub mod handlers;
+mod handover;
 mod identity;
 pub mod informer;
 mod kubelets;

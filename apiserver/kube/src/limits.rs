@@ -108,6 +108,21 @@ pub(crate) const CREATE_RACES: usize = 16;
 /// in a few milliseconds. More is compiled on another thread.
 pub(crate) const INLINE_EXPRESSION_BYTES: usize = 8 << 10;
 
+/// A core hands more of its writes to others after each window in which it was busier than the first
+/// percentage, and fewer below the second. A handover adds two wake-ups, so it is not worth it earlier.
+pub(crate) const HANDOVER_WINDOW_US: u64 = 10_000;
+pub(crate) const HANDOVER_BUSY_PERCENT: u64 = 80;
+pub(crate) const HANDOVER_IDLE_PERCENT: u64 = 60;
+
+/// With fewer writes in flight, their client would only wait longer.
+pub(crate) const HANDOVER_WRITES_MIN: usize = 4;
+
+/// The cores that help one. Its own part of a write saturates it before they are.
+pub(crate) const HANDOVER_HELPERS: usize = 4;
+
+/// Writes that wait for a helper to begin them. Further ones stay on their core.
+pub(crate) const HANDOVER_QUEUE: usize = 32;
+
 /// The resources whose informers a write waits for: roles, admission configuration, volumes and CRDs.
 pub(crate) const FOLLOWED_DIRECTORIES: usize = 16;
 

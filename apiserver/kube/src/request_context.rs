@@ -10,6 +10,7 @@ use mainstay_machinery::request::query::Query;
 use mainstay_machinery::request::{negotiation, path};
 use mainstay_machinery::status::{ApiError, quoted};
 use mainstay_net::ConnectionInfo;
+use mainstay_net::usage::{self, Labels};
 
 use super::audit::AuditContext;
 use super::fairness::Turn;
@@ -70,6 +71,17 @@ impl RequestContext {
         given.cloned().unwrap_or_else(|| {
             HeaderValue::from_bytes(&random.uuid_letters()).expect("a UUID is ASCII")
         })
+    }
+
+    /// Charges what the calling task does from now on to `user`, and to the request's agent and resource.
+    pub(crate) fn charge_to(&self, user: &str) {
+        let agent =
+            self.head.headers.get(http::header::USER_AGENT).map_or(&[][..], HeaderValue::as_bytes);
+        let (resource, group) = match self.info.is_resource {
+            true => (self.info.resource.as_bytes(), self.info.group.as_str()),
+            false => (usage::path_resource(&self.info.path), ""),
+        };
+        usage::charge(Labels { user, agent, resource, group });
     }
 
     /// A header's value, or an empty string if it is absent or not text.

@@ -35,6 +35,7 @@ use crate::discovery::Discovery;
 use crate::discovery::openapi::CustomOpenApi;
 use crate::egress::Clients;
 use crate::fairness::Fairness;
+use crate::handover::Handover;
 use crate::kubelets::{KubeletOptions, Kubelets};
 use crate::options::{ApiOptions, RegistryOptions, ServingOptions};
 use crate::random::Random;
@@ -110,6 +111,7 @@ pub struct Kube {
     /// The change feeds that all watches share.
     pub(crate) feeds: Rc<Feeds>,
     pub(crate) shared: SharedCaches,
+    pub(crate) handover: Handover,
     discovery: RefCell<Discovered>,
     pub kubelets: Kubelets,
     pub authentication: Authentication,
@@ -222,6 +224,7 @@ impl Kube {
             admission: generic_registry.admission.clone(),
             generic_registry,
             feeds,
+            handover: Handover::sharing(&shared.handover),
             shared,
             discovery,
             kubelets,

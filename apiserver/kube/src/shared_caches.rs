@@ -7,6 +7,7 @@ use crate::admission::extension::SharedExtensions;
 use crate::authz::node::volumes::VolumeSecrets;
 use crate::authz::rbac::Policy;
 use crate::controllers::crd::ParsedDefinitions;
+use crate::handover;
 use crate::reader::form_cache::FormCache;
 use crate::reader::index::IndexTable;
 use crate::storage::cache::Versions;
@@ -24,6 +25,7 @@ pub(crate) struct SharedCaches {
     pub(crate) volume_secrets: Arc<VolumeSecrets>,
     pub(crate) extensions: Arc<SharedExtensions>,
     pub(crate) followers: Arc<Followers>,
+    pub(crate) handover: Arc<handover::Queues>,
     /// Some core has ended its watches for lack of a leader.
     pub(crate) is_leaderless: Arc<AtomicBool>,
 }

@@ -114,6 +114,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             kube.require_keys(condition.clone());
         }
         kube.start_informers(core.number == 0);
+        kube.share_writes(core.number, core.cores);
         if core.number == 0 {
             kube.start_system_tasks();
         }

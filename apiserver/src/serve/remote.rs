@@ -227,6 +227,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
         config.port.deployment,
     );
     kube.start_informers(post.number == 0);
+    kube.share_writes(post.number, post.cores);
     if post.number == 0 {
         kube.start_background();
         super::memory::start(None);

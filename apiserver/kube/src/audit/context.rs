@@ -269,6 +269,25 @@ impl AuditContext {
         });
     }
 
+    /// A copy for a handler on another core, which sends no event.
+    pub(crate) fn fork(&self) -> AuditContext {
+        let copy = |record: &Record| Record {
+            auditor: record.auditor.clone(),
+            ruling: record.ruling.clone(),
+            event: record.event.clone(),
+            annotations: Annotations::default(),
+            ended: Cell::new(true),
+        };
+        AuditContext(RefCell::new(self.0.borrow().as_ref().map(copy)))
+    }
+
+    /// Takes what a handler has recorded in a [`fork`](Self::fork).
+    pub(crate) fn absorb(&self, fork: &AuditContext) {
+        self.change(|record| {
+            fork.change(|fork| std::mem::swap(&mut record.event, &mut fork.event))
+        });
+    }
+
     /// Records the annotations that admission and the handlers have collected so far.
     pub(crate) fn annotate(&self, notes: &Warnings) {
         self.change(|record| record.annotate(notes));

@@ -5,6 +5,7 @@ mod create;
 mod debug;
 mod delete;
 mod get;
+mod handover;
 pub mod health;
 mod kinds;
 mod list;
@@ -38,6 +39,7 @@ use self::update::Begun;
 use crate::authn::User;
 use crate::catalog::Target;
 use crate::limits::FOLLOWER_TIMEOUT;
+use crate::registry::update_request::GeneralUpdate;
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
@@ -64,7 +66,7 @@ pub async fn dispatch(
 /// ends.
 ///
 /// A heartbeat is one atomic write and runs in the returned future. Any other write runs in a task of its
-/// own, which completes it even if the client disconnects.
+/// own, which completes it even if the client disconnects, and on another core if this one is saturated.
 pub(crate) async fn begin_write<G: 'static>(
     kube: &Rc<Kube>,
     call: &Rc<RequestContext>,
@@ -78,8 +80,8 @@ pub(crate) async fn begin_write<G: 'static>(
     };
     let request = ResourceRequest { kube, call, target, user };
     request.check_accept()?;
-    let mut update = None;
-    if matches!(call.info.verb, "update" | "patch") {
+    let (handed, mut update) = (request.hand_over(&body, deadline_ms), None);
+    if handed.is_none() && matches!(call.info.verb, "update" | "patch") {
         request.warn_of_deprecation();
         match request.begin_update(&body).await? {
             Begun::General(general, context) => update = Some((general, context)),
@@ -99,31 +101,18 @@ pub(crate) async fn begin_write<G: 'static>(
     let payer = Payer::current();
     let (working, waiting) = detached::detach(async move {
         payer.resume();
-        let (_guard, writer) = (guard, user.clone());
-        let followers = kube.generic_registry.followers_of(target.entry.directory("").as_bytes());
-        let request = ResourceRequest { kube: &kube, call: &call, target, user };
-        let writing = async {
-            match update {
-                Some((update, context)) => request.finish_update(update, &body, context).await,
-                None => route(request, body).await,
+        let _guard = guard;
+        let elsewhere = match handed {
+            Some(handed) => handed.response(&call).await,
+            None => None,
+        };
+        let response = match elsewhere {
+            Some(response) => response,
+            None => {
+                let request = ResourceRequest { kube: &kube, call: &call, target, user };
+                trace.run(pin!(request.write(update, body, deadline_ms))).await
             }
         };
-        let writing = pin!(writing);
-        let mut writing = pin!(trace.run(writing));
-        let describe = || Activity {
-            route: format!("{} {}", call.head.method, call.info.path),
-            user: writer.name.clone(),
-        };
-        let watched =
-            poll_fn(|context| watchdog::attribute(|| writing.as_mut().poll(context), describe));
-        let response = crate::storage::with_deadline(deadline_ms, pin!(watched)).await;
-        if let Some(followers) = followers
-            && Box::pin(timer::timeout(FOLLOWER_TIMEOUT, followers.applied())).await.is_none()
-        {
-            call.warnings.add(
-                "the server is busy, and the latest changes of this resource are not in effect yet",
-            );
-        }
         // A client that has disconnected gets no response, but its audit event is still complete.
         call.trail.annotate(&call.warnings);
         response
@@ -181,6 +170,39 @@ struct ResourceRequest<'a> {
 }
 
 impl ResourceRequest<'_> {
+    /// Runs a write, or the rest of an `update`, until it is in effect on all cores.
+    async fn write(
+        self,
+        update: Option<(GeneralUpdate, WriteContext)>,
+        body: Bytes,
+        deadline_ms: u64,
+    ) -> Result<HttpResponse, ApiError> {
+        let (kube, call, user) = (self.kube, self.call, self.user.clone());
+        let followers =
+            kube.generic_registry.followers_of(self.target.entry.directory("").as_bytes());
+        let mut writing = pin!(async {
+            match update {
+                Some((update, context)) => self.finish_update(update, &body, context).await,
+                None => route(self, body).await,
+            }
+        });
+        let describe = || Activity {
+            route: format!("{} {}", call.head.method, call.info.path),
+            user: user.name.clone(),
+        };
+        let watched =
+            poll_fn(|context| watchdog::attribute(|| writing.as_mut().poll(context), describe));
+        let response = crate::storage::with_deadline(deadline_ms, pin!(watched)).await;
+        if let Some(followers) = followers
+            && Box::pin(timer::timeout(FOLLOWER_TIMEOUT, followers.applied())).await.is_none()
+        {
+            call.warnings.add(
+                "the server is busy, and the latest changes of this resource are not in effect yet",
+            );
+        }
+        response
+    }
+
     fn warn_of_deprecation(&self) {
         let ResourceRequest { call, target, .. } = self;
         let of_custom = || target.entry.custom.as_ref()?.deprecation.as_deref();

@@ -42,7 +42,8 @@ impl Kube {
     pub(crate) fn admit_watch(&self) -> Result<Shutdown, ApiError> {
         let mut end = self.end_of_watches.borrow_mut();
         // The client of a watch that one core has ended may come back to another.
-        let was_leaderless = end.is_requested() || self.shared.is_leaderless.load(Ordering::Relaxed);
+        let was_leaderless =
+            end.is_requested() || self.shared.is_leaderless.load(Ordering::Relaxed);
         if was_leaderless && !self.shutdown.is_requested() {
             if !self.has_leader() {
                 let message = "this member has no leader and cannot see changes; connect to another member or try again later";

@@ -25,7 +25,8 @@ use mainstay_net::{BoxError, BoxedBody};
 use super::Style;
 use super::items::Items;
 use crate::limits::{
-    GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES, WHOLE_LIST_BUDGET_DIVISOR, WHOLE_LIST_BYTES,
+    GZIP_MIN_BYTES, LIST_AHEAD_BYTES, LIST_CHUNK_BYTES, LIST_DECODED_AT_ONCE, LIST_SHARED_BYTES,
+    WHOLE_LIST_BUDGET_DIVISOR, WHOLE_LIST_BYTES,
 };
 use crate::reader::ObjectReader;
 use crate::reader::list::ListReader;

@@ -1,0 +1,130 @@
+//! Both ends of a write that runs on another core than its connection.
+
+use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::pin::pin;
+use std::rc::Rc;
+
+use bytes::Bytes;
+use futures_channel::oneshot;
+use futures_util::future::select;
+use futures_util::{FutureExt as _, StreamExt as _};
+use http::{Response, StatusCode};
+use http_body_util::BodyExt as _;
+use mainstay_engine::runtime::spawn_local;
+use mainstay_machinery::status::ApiError;
+use mainstay_net::BoxedBody;
+use mainstay_net::metrics::{Counter, REGISTRY};
+use mainstay_net::trace::Scope;
+
+use super::ResourceRequest;
+use super::target::find_target;
+use crate::authn::User;
+use crate::catalog::Target;
+use crate::handover::{Job, Outcome};
+use crate::request_context::RequestContext;
+use crate::response::HttpResponse;
+use crate::server::Kube;
+use crate::write_context::Warnings;
+
+static HANDED_OVER: Counter<2> = Counter::new(
+    &REGISTRY,
+    "mainstay_writes_handed_over_total",
+    "Writes that ran on another core than their connection, because that one was saturated.",
+    &["group", "resource"],
+);
+
+/// A write that another core has been given.
+pub(super) struct Handed(oneshot::Receiver<Option<Outcome>>);
+
+fn definition(target: &Target) -> Option<&(String, i64)> {
+    target.entry.custom.as_ref().map(|custom| custom.schema.spec_revision())
+}
+
+impl ResourceRequest<'_> {
+    /// Gives the write to another core, if this one is saturated.
+    pub(super) fn hand_over(&self, body: &Bytes, deadline_ms: u64) -> Option<Handed> {
+        let ResourceRequest { kube, call, target, user } = self;
+        // A heartbeat costs less than its handover.
+        if target.entry.pulse.is_some() && matches!(call.info.verb, "update" | "patch") {
+            return None;
+        }
+        let core = kube.handover.helper(kube.writes_in_flight.get())?;
+        // A span cannot leave its core.
+        if Scope::inherited().into_span().is_some_and(|span| span.is_sampled()) {
+            return None;
+        }
+        let (reply, outcome) = oneshot::channel();
+        let job = Job {
+            head: call.head.clone(),
+            info: call.info.clone(),
+            query: call.query.clone(),
+            trail: call.trail.fork(),
+            user: User::clone(user),
+            body: body.clone(),
+            deadline_ms,
+            definition: definition(target).cloned(),
+            reply,
+        };
+        kube.handover.send(core, Box::new(job)).then_some(Handed(outcome))
+    }
+}
+
+impl Handed {
+    /// The response, or `None` if the write is left to this core after all.
+    pub(super) async fn response(
+        self,
+        call: &RequestContext,
+    ) -> Option<Result<HttpResponse, ApiError>> {
+        let Ok(outcome) = self.0.await else {
+            let code = StatusCode::SERVICE_UNAVAILABLE;
+            let message = "apiserver is shutting down, and may have made the change";
+            return Some(Err(ApiError::new(code, "ServiceUnavailable", message)));
+        };
+        let Outcome { response, warnings, trail } = outcome?;
+        call.warnings.absorb(&warnings);
+        call.trail.absorb(&trail);
+        let response = response.unwrap_or_else(|panic| resume_unwind(panic));
+        Some(response.map(|response| response.map(BoxedBody::full)))
+    }
+}
+
+impl Kube {
+    /// Lets core `number` hand writes to others, and take theirs. Call it on each of the `cores`.
+    #[doc(hidden)]
+    pub fn share_writes(self: &Rc<Self>, number: usize, cores: usize) {
+        if cores == 1 {
+            return;
+        }
+        let (kube, mut jobs) = (self.clone(), self.handover.join(number));
+        spawn_local(async move {
+            let serving = async {
+                while let Some(job) = jobs.next().await {
+                    spawn_local(run(kube.clone(), job));
+                }
+            };
+            select(pin!(serving), pin!(kube.shutdown.requested())).await;
+        });
+    }
+}
+
+async fn run(kube: Rc<Kube>, job: Box<Job>) {
+    let Job { head, info, query, trail, user, body, deadline_ms, definition: served, reply } = *job;
+    let (warnings, turn) = Default::default();
+    let call = Rc::new(RequestContext { head, info, query, warnings, turn, trail, phase: 0 });
+    let target = find_target(&kube, &call).ok().flatten();
+    let Some(target) = target.filter(|target| definition(target) == served.as_ref()) else {
+        return drop(reply.send(None));
+    };
+    call.charge_to(&user.name);
+    HANDED_OVER.add([&target.entry.resource.group, &target.entry.resource.plural], 1);
+    let request = ResourceRequest { kube: &kube, call: &call, target, user: Rc::new(user) };
+    let responding = async {
+        let (head, body) = request.write(None, body, deadline_ms).await?.into_parts();
+        let body = body.collect().await.map_err(|error| ApiError::internal(error.to_string()))?;
+        Ok(Response::from_parts(head, body.to_bytes()))
+    };
+    let response = AssertUnwindSafe(responding).catch_unwind().await;
+    let (warnings, trail) = (Warnings::default(), call.trail.fork());
+    warnings.absorb(&call.warnings);
+    drop(reply.send(Some(Outcome { response, warnings, trail })));
+}
