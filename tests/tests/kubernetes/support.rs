@@ -37,6 +37,13 @@ pub(crate) fn patch(
     client.ask("PATCH", path, &format!("Content-Type: {content_type}\r\n"), Some(body.to_string()))
 }
 
+/// The values of the series whose name and labels contain both texts.
+pub(crate) fn metric(client: &mut Connection, name: &str, label: &str) -> Vec<usize> {
+    let page = client.get("/metrics").text();
+    let lines = page.lines().filter(|line| line.starts_with(name) && line.contains(label));
+    lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
+}
+
 /// Polls a condition for up to a minute.
 #[track_caller]
 pub(crate) fn until(what: &str, mut holds: impl FnMut() -> bool) {

@@ -8,6 +8,8 @@ use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
 use serde_json::json;
 
+use crate::support::{Server, metric};
+
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 
 #[test]
@@ -102,4 +104,20 @@ fn stalled_list_client_holds_bounded_memory() {
         let each = server.memory_bytes().saturating_sub(before) / CLIENTS;
         assert!(each < OBJECTS * OBJECT_BYTES / 4, "{each} bytes for a client of {accept} {query}");
     }
+}
+
+#[test]
+fn a_protobuf_list_that_exceeds_the_cache_is_transcoded_once() {
+    const OBJECTS: usize = 120;
+    // The cache then holds 12 MiB.
+    let server = Server::start(&["--cores=1", "--max-memory-bytes=536870912"]);
+    let mut client = server.api.connect();
+    for number in 0..OBJECTS {
+        let data = json!({"a": "x".repeat(200_000)});
+        client.create(MAPS, &json!({"metadata": {"name": format!("m{number}")}, "data": data}));
+    }
+    let accept = "Accept: application/vnd.kubernetes.protobuf\r\n";
+    let list = client.ask("GET", &format!("{MAPS}?fieldSelector=metadata.name!%3Dkube-root-ca.crt"), accept, None);
+    assert!(list.status == 200 && list.body.len() > OBJECTS * 200_000);
+    assert_eq!(metric(&mut client, "mainstay_list_transcodings_total", "configmaps"), [OBJECTS]);
 }

@@ -3,7 +3,7 @@
 use mainstay_tests::api::Connection;
 use serde_json::{Value, json};
 
-use crate::support::{MERGE, Server, patch, read_events, until};
+use crate::support::{MERGE, Server, metric, patch, read_events, until};
 
 const FLAGS: [&str; 2] = ["--cores=4", "--controllers=-*"];
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
@@ -11,18 +11,11 @@ const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 const WATCHES: usize = 24;
 const UPDATES: usize = 20;
 
-/// The values of the series whose name and labels contain both texts.
-fn samples(client: &mut Connection, name: &str, label: &str) -> Vec<usize> {
-    let page = client.get("/metrics").text();
-    let lines = page.lines().filter(|line| line.starts_with(name) && line.contains(label));
-    lines.map(|line| line.rsplit(' ').next().unwrap().parse().unwrap()).collect()
-}
-
 /// The changes, encodings and wake-ups of ConfigMaps.
 fn work(client: &mut Connection) -> [usize; 3] {
     ["changes", "encodings", "wakeups"].map(|name| {
         let name = format!("mainstay_watch_cache_{name}_total");
-        samples(client, &name, r#"resource="configmaps""#).iter().sum()
+        metric(client, &name, r#"resource="configmaps""#).iter().sum()
     })
 }
 
@@ -74,7 +67,7 @@ fn change_is_read_once_and_encoded_once_per_format_on_four_cores() {
     });
     watches.iter_mut().for_each(|watch| expect_updates(watch, 0));
     until("all events are sent", || {
-        let sent = samples(&mut client, "apiserver_watch_events_total", "configmaps");
+        let sent = metric(&mut client, "apiserver_watch_events_total", "configmaps");
         sent == [2 * WATCHES * UPDATES]
     });
     assert_eq!(work(&mut client)[..2], [UPDATES, 2 * UPDATES]);
@@ -97,7 +90,7 @@ fn resources_are_spread_over_the_cores_and_a_change_wakes_no_other_watch() {
     });
     until("all changes are read", || work(&mut client)[0] == UPDATES);
     assert_eq!(work(&mut client), [UPDATES, 0, 0]);
-    let mut sizes = || samples(&mut client, "mainstay_watch_cache_resources", "");
+    let mut sizes = || metric(&mut client, "mainstay_watch_cache_resources", "");
     until("each core has two resources", || sizes() == [2; 4]);
     drop(idle);
     // A feed without watches ends at its next change. Each kind ignores the fields of the others.

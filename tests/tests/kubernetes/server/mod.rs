@@ -1,6 +1,7 @@
 //! The server as a whole: configuration, connections, overload, monitoring, startup and shutdown.
 
 mod configuration_files;
+mod cores;
 mod fairness;
 mod in_process;
 mod introspection;
