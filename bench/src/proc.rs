@@ -26,8 +26,10 @@ pub struct Sample {
 pub fn sample(pid: u32) -> io::Result<Sample> {
     let read = |name: &str| std::fs::read_to_string(format!("/proc/{pid}/{name}"));
     let (stat, status, io) = (read("stat")?, read("status")?, read("io")?);
-    parse(&stat, &status, &io, sys::clock_ticks_per_second())
-        .ok_or_else(|| io::Error::other(format!("/proc/{pid} has an unknown form")))
+    let sample = parse(&stat, &status, &io, sys::clock_ticks_per_second())
+        .ok_or_else(|| io::Error::other(format!("/proc/{pid} has an unknown form")))?;
+    // The ticks of /proc are 10 ms, which is all that a light load may take.
+    Ok(Sample { cpu: sys::cpu_time(pid).unwrap_or(sample.cpu), ..sample })
 }
 
 /// Samples several processes and sums them.

@@ -27,6 +27,18 @@ pub fn timer_create() -> io::Result<AsyncFd<OwnedFd>> {
     Ok(unsafe { AsyncFd::register(timer) }?)
 }
 
+/// The CPU time of all threads of a process, past and present.
+pub(crate) fn cpu_time(pid: u32) -> Option<Duration> {
+    let (pid, mut clock) = (libc::pid_t::try_from(pid).ok()?, 0);
+    let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
+    // SAFETY: each call writes one value of the right type, which outlives it.
+    let is_read = unsafe {
+        libc::clock_getcpuclockid(pid, &raw mut clock) == 0
+            && libc::clock_gettime(clock, &raw mut time) == 0
+    };
+    is_read.then(|| Duration::new(time.tv_sec as u64, time.tv_nsec as u32))
+}
+
 /// Arms the timer once, `delay` from now (at least a nanosecond: zero would disarm it).
 pub fn timer_arm(timer: &OwnedFd, delay: Duration) -> io::Result<()> {
     let delay = delay.max(Duration::from_nanos(1));

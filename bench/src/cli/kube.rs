@@ -43,6 +43,9 @@ pub(crate) struct KubeArgs {
     /// HTTP/2 connections shared by the clients [default: as many as clients, at most 16].
     #[arg(long)]
     pub(crate) connections: Option<usize>,
+    /// Speak HTTP/1.1, on one connection for each client and each watch.
+    #[arg(long, conflicts_with = "connections")]
+    pub(crate) http1: bool,
     /// Load generator threads.
     #[arg(long, default_value_t = 1)]
     pub(crate) threads: usize,
@@ -83,13 +86,17 @@ impl KubeArgs {
 
     /// The job, without its server.
     pub(super) fn job(&self, given: &Given) -> Result<(Job, Ignored), String> {
-        let mut job = match ResourceLoad::find(&self.mix)? {
-            None => Job::of(&self.plan()?),
-            Some(load) => {
-                let plan = self.plan_of(load.mix.clone())?;
-                Job { driver: Driver::Kube(Arc::new(load), Scope::default()), ..Job::of(&plan) }
-            }
+        let mut load = match ResourceLoad::find(&self.mix)? {
+            None => ResourceLoad::of_mix(&Mix::find(&self.mix)?),
+            Some(load) => load,
         };
+        if self.http1 {
+            load.http1 = true;
+            load.mix.name += "-http1";
+        }
+        let plan = self.plan_of(load.mix.clone())?;
+        let mut job =
+            Job { driver: Driver::Kube(Arc::new(load), Scope::default()), ..Job::of(&plan) };
         let as_nodes = matches!(job.plan.kind, Kind::Kube(mix) if mix.as_nodes);
         if as_nodes && given.has("objects") {
             // Each client is one node; the other nodes are silent.
@@ -103,7 +110,7 @@ impl KubeArgs {
         // Leaked once per workload on the command line.
         let mix: &'static Mix = Box::leak(Box::new(mix));
         let shared = self.connections.unwrap_or(self.clients.min(16));
-        let connections = if mix.as_nodes { self.clients } else { shared };
+        let connections = if mix.as_nodes || self.http1 { self.clients } else { shared };
         super::within("clients", self.clients, limits::CLIENTS_MAX)?;
         super::within("connections", connections, limits::CONNECTIONS_MAX.min(self.clients))?;
         super::within("threads", self.threads, limits::THREADS_MAX.min(connections))?;

@@ -1,7 +1,7 @@
-//! Requests to an API server over HTTP/2.
+//! Requests to an API server over HTTP/2 or HTTP/1.1.
 
 use super::config::Target;
-use super::protobuf;
+use super::{http1, protobuf};
 use crate::limits;
 use crate::load::grpc::{CallError, Endpoint, error_text};
 use crate::load::link::{Link, StreamPermit};
@@ -72,6 +72,8 @@ impl<'a> ApiRequest<'a> {
 /// A client with one identity. Lives on one thread.
 pub struct Client {
     link: Rc<Link>,
+    /// Takes the place of the link's connections.
+    http1: Option<Rc<http1::Pool>>,
     accept: HeaderValue,
     /// The impersonated user, and its groups.
     impersonated: Option<(HeaderValue, Vec<HeaderValue>)>,
@@ -83,8 +85,12 @@ pub(crate) struct Response {
     pub(crate) is_protobuf: bool,
     /// In seconds.
     retry_after: Option<u16>,
-    body: RecvStream,
-    _permit: StreamPermit,
+    body: Body,
+}
+
+enum Body {
+    Http1(http1::Body),
+    Http2 { stream: RecvStream, _permit: StreamPermit },
 }
 
 impl Client {
@@ -95,7 +101,17 @@ impl Client {
     /// [`CallError::Connect`] with the system's reason, or a timeout.
     pub async fn open(target: &Target, accept: HeaderValue) -> Result<Self, CallError> {
         let link = Rc::new(Link::open(&target.endpoint, Some(&target.tls)).await?);
-        Ok(Self { link, accept, impersonated: None })
+        Ok(Self { link, http1: None, accept, impersonated: None })
+    }
+
+    /// Like [`Client::open`], over HTTP/1.1.
+    pub(crate) async fn open_http1(
+        target: &Target,
+        accept: HeaderValue,
+    ) -> Result<Self, CallError> {
+        let endpoint = target.at(&target.endpoint);
+        let http1 = Some(http1::Pool::open(endpoint.clone()).await?);
+        Ok(Self { link: Rc::new(Link::lazy(vec![endpoint])), http1, accept, impersonated: None })
     }
 
     /// A client that connects on first use. `members` are the endpoints of the target's cluster;
@@ -108,7 +124,7 @@ impl Client {
     ) -> Self {
         let mut endpoints: Vec<_> = members.iter().map(|member| target.at(member)).collect();
         endpoints.rotate_left(number % members.len());
-        Self { link: Rc::new(Link::lazy(endpoints)), accept, impersonated: None }
+        Self { link: Rc::new(Link::lazy(endpoints)), http1: None, accept, impersonated: None }
     }
 
     /// A client on the same connections that impersonates `user`.
@@ -120,7 +136,12 @@ impl Client {
     /// Like [`Client::impersonating`], for any user and groups.
     pub(crate) fn acting_as(&self, user: HeaderValue, groups: Vec<HeaderValue>) -> Self {
         let impersonated = Some((user, groups));
-        Self { link: self.link.clone(), accept: self.accept.clone(), impersonated }
+        Self {
+            link: self.link.clone(),
+            http1: self.http1.clone(),
+            accept: self.accept.clone(),
+            impersonated,
+        }
     }
 
     /// The underlying connections.
@@ -167,20 +188,29 @@ impl Client {
         &self,
         request: ApiRequest<'_>,
     ) -> Result<(StatusCode, RecvStream), CallError> {
-        let Response { status, body, .. } = self.send(&request).await?;
-        Ok((status, body))
+        match self.send(&request).await? {
+            Response { status, body: Body::Http2 { stream, .. }, .. } => Ok((status, stream)),
+            _ => Err(CallError::Protocol("only HTTP/2 has streams")),
+        }
     }
 
     /// Sends a request once.
     pub(crate) async fn send(&self, request: &ApiRequest<'_>) -> Result<Response, CallError> {
         let head = |authority: &Authority| self.head(request, authority);
-        let (response, permit) = self.link.send(head, request.body.clone()).await?;
-        let (head, body) = response.await?.into_parts();
+        let response = if let Some(pool) = &self.http1 {
+            let authority = self.link.endpoint().authority().parse();
+            let head = head(&authority.map_err(|_| CallError::Protocol("the host makes no URI"))?)?;
+            Box::pin(pool.send(head, request.body.clone())).await?.map(Body::Http1)
+        } else {
+            let (response, permit) = self.link.send(head, request.body.clone()).await?;
+            response.await?.map(|stream| Body::Http2 { stream, _permit: permit })
+        };
+        let (head, body) = response.into_parts();
         let seconds = head.headers.get(RETRY_AFTER).and_then(|value| value.to_str().ok());
         let retry_after = seconds.and_then(|text| text.parse().ok());
         let media_type = head.headers.get(CONTENT_TYPE).map_or(&[][..], HeaderValue::as_bytes);
         let is_protobuf = media_type.starts_with(b"application/vnd.kubernetes.protobuf");
-        Ok(Response { status: head.status, is_protobuf, retry_after, body, _permit: permit })
+        Ok(Response { status: head.status, is_protobuf, retry_after, body })
     }
 
     /// Sends a request, and again after each `Retry-After`, as client-go does. An error status is an
@@ -274,8 +304,12 @@ impl Response {
 
     /// The next part of the body, or `None` at its end.
     pub(crate) async fn chunk(&mut self) -> Result<Option<Bytes>, CallError> {
-        let Some(chunk) = self.body.data().await.transpose()? else { return Ok(None) };
-        self.body.flow_control().release_capacity(chunk.len())?;
+        let stream = match &mut self.body {
+            Body::Http1(body) => return body.chunk().await,
+            Body::Http2 { stream, .. } => stream,
+        };
+        let Some(chunk) = stream.data().await.transpose()? else { return Ok(None) };
+        stream.flow_control().release_capacity(chunk.len())?;
         Ok(Some(chunk))
     }
 

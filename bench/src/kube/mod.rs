@@ -1,4 +1,4 @@
-//! Load on an API server: connections (`config`, `nodes`, `client`), the request layer (`session`)
+//! Load on an API server: connections (`config`, `nodes`, `client`, `http1`), the request layer (`session`)
 //! and the generator of `mainstay-bench kube` (`resource_load`, `mix`). `api_server` starts the
 //! servers of a comparison, `claim` keeps generators apart, and `cleanup` removes what a load wrote.
 
@@ -11,6 +11,7 @@ pub(crate) mod discovery;
 pub(crate) mod encoder;
 pub(crate) mod events;
 mod exec_plugin;
+mod http1;
 pub mod mix;
 pub mod nodes;
 pub mod objects;

@@ -9,8 +9,8 @@ use crate::report::plot::{Axis, Plot, Series};
 use crate::result::summary::{grouped, printable};
 use serde::Serialize;
 
-const STEP_COLUMNS: [&str; 6] =
-    ["Executors", "Throughput", "CPU per operation", "Busiest thread", "p99", "Failed"];
+const STEP_COLUMNS: [&str; 7] =
+    ["Executors", "Throughput", "Speedup", "CPU per operation", "Busiest thread", "p99", "Failed"];
 const COUNT_COLUMNS: [&str; 6] = [
     "Executors",
     "Instructions per operation",
@@ -50,7 +50,7 @@ pub(super) struct Step {
     pub(super) failed: u64,
 }
 
-fn step_cells(step: &Step) -> Vec<Cell> {
+fn step_cells(step: &Step, first: &Step) -> Vec<Cell> {
     let cell = |unit: Unit, Spread { median, min, max }| {
         Cell::plain(format!(
             "{} ({} – {})",
@@ -62,11 +62,19 @@ fn step_cells(step: &Step) -> Vec<Cell> {
     vec![
         Cell::plain(step.cores.to_string()),
         cell(Unit::PerSecond, step.operations_per_second),
+        Cell::plain(format!(
+            "{:.2}×",
+            step.operations_per_second.median / first.operations_per_second.median
+        )),
         cell(Unit::Microseconds, step.cpu_us_per_operation),
         cell(Unit::Percent, step.busiest_thread_percent),
         cell(Unit::Microseconds, step.p99_us),
         Cell::bad_if(step.failed > 0, grouped(step.failed as f64, 0)),
     ]
+}
+
+fn step_rows(load: &LoadResult) -> impl Iterator<Item = Vec<Cell>> {
+    load.steps.iter().map(|step| step_cells(step, &load.steps[0]))
 }
 
 fn count_cells(count: &Count, first: &Count) -> Vec<Cell> {
@@ -92,7 +100,7 @@ pub(super) fn text(report: &Report) -> String {
     let mut lines = Vec::new();
     for load in &report.loads {
         lines.push(format!("{}, {} clients", load.name, report.clients));
-        lines.extend(html::text_table(&STEP_COLUMNS, load.steps.iter().map(step_cells)));
+        lines.extend(html::text_table(&STEP_COLUMNS, step_rows(load)));
         lines.extend(html::text_table(&COUNT_COLUMNS, count_rows(load)));
         lines.extend(load.instructions.first().map(|_| format!("  {PROJECTION}")));
         lines.extend(load.warnings.iter().map(|warning| format!("  warning: {warning}")));
@@ -131,7 +139,7 @@ pub(super) fn page(report: &Report) -> String {
         ];
         html::cards(&mut out, &cards);
         if !load.steps.is_empty() {
-            html::table(&mut out, &STEP_COLUMNS, load.steps.iter().map(step_cells));
+            html::table(&mut out, &STEP_COLUMNS, step_rows(load));
         }
         if !load.instructions.is_empty() {
             html::paragraph(&mut out, PROJECTION);

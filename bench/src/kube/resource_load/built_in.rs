@@ -85,7 +85,7 @@ impl ResourceLoad {
             }
             operations.push(operation);
         }
-        Self { mix: mix.clone(), setup: Vec::new(), sets, operations, watched }
+        Self { mix: mix.clone(), setup: Vec::new(), sets, operations, watched, http1: false }
     }
 }
 

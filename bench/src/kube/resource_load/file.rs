@@ -128,7 +128,8 @@ impl ResourceLoad {
         };
         let name = file.name.as_deref().unwrap_or(default_name);
         let mix = Mix { watchers: file.watchers, ..Mix::of(name, &[]) };
-        let load = Self { mix, setup: file.setup, sets: vec![set], operations, watched };
+        let load =
+            Self { mix, setup: file.setup, sets: vec![set], operations, watched, http1: false };
         load.validate().map(|()| load)
     }
 

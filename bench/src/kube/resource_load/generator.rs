@@ -6,6 +6,7 @@ use super::setup::Locations;
 use super::template::{GROUP_SIZE, Values};
 use super::worker::Worker;
 use crate::kube::client::{Client, JSON, PROTOBUF};
+use crate::kube::config::Target;
 use crate::kube::nodes::Authority;
 use crate::kube::objects::{self, LEASES};
 use crate::kube::scope::Scope;
@@ -16,7 +17,6 @@ use crate::load::random::Random;
 use crate::load::run::{Event, Plan};
 use crate::load::runtime::concurrently;
 use crate::load::worker::{Context, Shared, Start};
-use http::HeaderValue;
 use std::error::Error;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -67,8 +67,12 @@ pub(crate) async fn run(
     Ok(())
 }
 
-fn accept(load: &ResourceLoad) -> HeaderValue {
-    if load.mix.protobuf { PROTOBUF } else { JSON }
+async fn open(target: &Target, load: &ResourceLoad) -> Result<Client, CallError> {
+    let accept = if load.mix.protobuf { PROTOBUF } else { JSON };
+    match load.http1 {
+        true => Client::open_http1(target, accept).await,
+        false => Client::open(target, accept).await,
+    }
 }
 
 /// Opens this thread's share of the connections, which are spread over the members.
@@ -82,7 +86,7 @@ async fn connect(
     let mut connected = Vec::new();
     for connection in (thread..plan.connections.min(limit)).step_by(plan.threads) {
         let target = target.member(&plan.endpoints, connection);
-        connected.push(Rc::new(Client::open(&target, accept(load)).await?));
+        connected.push(Rc::new(open(&target, load).await?));
     }
     assert!(!connected.is_empty(), "a thread has at least one connection");
     Ok(connected)
@@ -100,7 +104,7 @@ async fn become_nodes(
         let member = target.member(&plan.endpoints, worker.number as usize);
         let user = format!("system:node:{}", scope.node_name(worker.number));
         let target = authority.sign_node(&member, &user)?;
-        worker.client = Rc::new(Client::open(&target, accept(load)).await?);
+        worker.client = Rc::new(open(&target, load).await?);
     }
     Ok(())
 }

@@ -17,6 +17,8 @@ pub(crate) struct ResourceLoad {
     pub(super) sets: Vec<ObjectSet>,
     pub(super) operations: Vec<Operation>,
     pub(super) watched: Watched,
+    /// The clients and watchers speak HTTP/1.1.
+    pub(crate) http1: bool,
 }
 
 /// What the measuring watchers receive.

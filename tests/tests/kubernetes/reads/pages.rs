@@ -117,7 +117,12 @@ fn a_protobuf_list_that_exceeds_the_cache_is_transcoded_once() {
         client.create(MAPS, &json!({"metadata": {"name": format!("m{number}")}, "data": data}));
     }
     let accept = "Accept: application/vnd.kubernetes.protobuf\r\n";
-    let list = client.ask("GET", &format!("{MAPS}?fieldSelector=metadata.name!%3Dkube-root-ca.crt"), accept, None);
+    let list = client.ask(
+        "GET",
+        &format!("{MAPS}?fieldSelector=metadata.name!%3Dkube-root-ca.crt"),
+        accept,
+        None,
+    );
     assert!(list.status == 200 && list.body.len() > OBJECTS * 200_000);
     assert_eq!(metric(&mut client, "mainstay_list_transcodings_total", "configmaps"), [OBJECTS]);
 }

@@ -48,7 +48,8 @@ fn an_acknowledged_grant_or_revocation_applies_on_every_core() {
     let mut administrator = server.api.connect();
     administrator.create(&format!("{RBAC}/clusterroles"), &role);
     // So many that the informer takes longer than the client's next request.
-    let subjects = Vec::from_iter((0..400).map(|n| json!({"kind": "User", "name": format!("u{n}")})));
+    let subjects =
+        Vec::from_iter((0..400).map(|n| json!({"kind": "User", "name": format!("u{n}")})));
     let reference = json!({"kind": "ClusterRole", "name": "r"});
     let binding = json!({"metadata": {"name": "b"}, "roleRef": reference, "subjects": subjects});
     let bindings = format!("{RBAC}/clusterrolebindings");
@@ -91,7 +92,8 @@ fn an_acknowledged_policy_or_definition_applies_on_every_core() {
         ("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "/apis/a.example/v1/things");
     let names = json!({"plural": "things", "kind": "Thing"});
     let spec = json!({"group": "a.example", "scope": "Cluster", "names": names, "versions": versions(&[])});
-    clients[0].create(definitions, &json!({"metadata": {"name": "things.a.example"}, "spec": spec}));
+    clients[0]
+        .create(definitions, &json!({"metadata": {"name": "things.a.example"}, "spec": spec}));
     until("it is established", || clients.iter_mut().all(|one| one.get(things).status == 200));
     let switch = |writer: &mut Connection, on| {
         let change = json!({"spec": {"versions": versions(if on { &["a"] } else { &[] })}});

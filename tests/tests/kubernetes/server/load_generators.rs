@@ -80,3 +80,16 @@ fn a_load_begins_at_the_given_time_and_never_after_it() {
         "{figures}"
     );
 }
+
+#[test]
+fn loads_run_over_http1() {
+    let directory = Directory::new();
+    let _server = Mainstay::serve(directory.path(), &["--cores=1"]);
+    for mix in ["pod-status", "pods-protobuf", "pod-watch"] {
+        let generator =
+            start(directory.path(), mix, &["--http1", "--mix", mix, "--duration=300ms"]);
+        let (code, figures) = finish(directory.path(), mix, generator);
+        assert_eq!(code, Some(0), "{figures}");
+        assert!(figures.to_string().contains(&format!("{mix}-http1")), "{figures}");
+    }
+}
