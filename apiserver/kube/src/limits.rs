@@ -114,6 +114,9 @@ pub(crate) const HANDOVER_WINDOW_US: u64 = 10_000;
 pub(crate) const HANDOVER_BUSY_PERCENT: u64 = 80;
 pub(crate) const HANDOVER_IDLE_PERCENT: u64 = 60;
 
+/// After so long without such writes, a core that has calmed down hands over none.
+pub(crate) const HANDOVER_PAUSE_US: u64 = 1_000_000;
+
 /// With fewer writes in flight, their client would only wait longer.
 pub(crate) const HANDOVER_WRITES_MIN: usize = 4;
 

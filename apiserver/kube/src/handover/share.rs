@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use crate::limits::{
-    HANDOVER_BUSY_PERCENT, HANDOVER_HELPERS, HANDOVER_IDLE_PERCENT, HANDOVER_WINDOW_US,
+    HANDOVER_BUSY_PERCENT, HANDOVER_HELPERS, HANDOVER_IDLE_PERCENT, HANDOVER_PAUSE_US,
+    HANDOVER_WINDOW_US,
 };
 
 /// The share moves by one part in this many per window.
@@ -18,6 +19,8 @@ pub(super) struct Share {
     /// When the window began, and each core's busy time then.
     begun_us: u64,
     busy: Vec<Duration>,
+    /// This core's busy time when the window was due to end.
+    counted_when_due: Option<Duration>,
     /// Of [`PARTS`].
     parts: u32,
     /// The parts that writes have earned and not used.
@@ -36,7 +39,14 @@ impl Share {
         busy: impl FnOnce() -> Vec<Duration>,
     ) -> Option<usize> {
         if now_us >= self.begun_us + HANDOVER_WINDOW_US {
-            self.adjust(own, now_us, busy());
+            // Busy time is counted between rounds of the scheduler, and a round may outlast a window.
+            // So a window ends with the first write of a round.
+            let busy = busy();
+            let counted = busy.get(own).copied().unwrap_or_default();
+            if *self.counted_when_due.get_or_insert(counted) != counted {
+                self.counted_when_due = None;
+                self.adjust(own, now_us, busy);
+            }
         }
         let helper = *self.helpers.first()?;
         self.credit += self.parts;
@@ -60,9 +70,8 @@ impl Share {
             .collect();
         let has_idle_helper = helpers.iter().any(|core| percent(*core) < HANDOVER_IDLE_PERCENT);
         if helpers.is_empty() || percent(own) < HANDOVER_IDLE_PERCENT {
-            // After a pause, the share is as if each window had been seen.
-            let windows = (window_us / HANDOVER_WINDOW_US).min(PARTS.into()) as u32;
-            self.parts = self.parts.saturating_sub(windows);
+            let has_paused = window_us >= HANDOVER_PAUSE_US;
+            self.parts = if has_paused { 0 } else { self.parts.saturating_sub(1) };
         } else if percent(own) >= HANDOVER_BUSY_PERCENT && has_idle_helper {
             self.parts = PARTS.min(self.parts + 1);
         }
@@ -74,7 +83,7 @@ impl Share {
 mod tests {
     use super::*;
 
-    /// Core 1, with 80 writes per window.
+    /// Core 1, with two rounds of 80 writes per window. Each is long enough for the window to be due.
     #[derive(Default)]
     struct Machine {
         share: Share,
@@ -83,11 +92,11 @@ mod tests {
     }
 
     impl Machine {
-        /// The writes that each core gets in the last of some windows with these loads.
+        /// The writes that each core gets in the last round of some windows with these loads.
         fn run(&mut self, windows: usize, percents: &[u64]) -> Vec<usize> {
             self.busy.resize(percents.len(), Duration::ZERO);
             let mut writes = Vec::new();
-            for _ in 0..windows {
+            for _ in 0..2 * windows {
                 self.now_us += HANDOVER_WINDOW_US;
                 for (busy, percent) in self.busy.iter_mut().zip(percents) {
                     *busy += Duration::from_micros(HANDOVER_WINDOW_US * percent / 100);

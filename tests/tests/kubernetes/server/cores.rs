@@ -108,26 +108,22 @@ fn an_acknowledged_policy_or_definition_applies_on_every_core() {
 fn the_writes_of_one_busy_connection_use_other_cores_and_are_audited_once() {
     let directory = Directory::new();
     let (policy, log) = (directory.path().join("policy.yaml"), directory.path().join("audit.log"));
-    let rules = "[{level: Request, verbs: [patch], resources: [{resources: [pods/status]}]}]";
+    let rules = "[{level: Request, verbs: [create], resources: [{resources: [pods]}]}]";
     let text = format!("{{apiVersion: audit.k8s.io/v1, kind: Policy, rules: {rules}}}");
     std::fs::write(&policy, text).unwrap();
     let audit = [("policy-file", &policy), ("log-path", &log)]
         .map(|(flag, path)| format!("--audit-{flag}={}", path.display()));
     let server = Server::start_in(directory, &[FLAGS[0], FLAGS[1], &audit[0], &audit[1]]);
     let mut client = server.api.connect();
-    let mut count = |name, labels| metric(&mut client, name, labels).iter().sum::<usize>();
-    // Creating and deleting the pods accounts for no more than this.
-    let mut others = 0;
-    until("status patches are handed over", || {
+    until("creations are handed over", || {
         let output = Command::new(mainstay_bench())
-            .args(["kube", "--quiet", "--mix=pod-status", "--connections=1", "--clients=64"])
-            .args(["--objects=64", "--warmup=0s", "--duration=500ms"])
+            .args(["kube", "--quiet", "--mix=pod-create", "--connections=1", "--clients=64"])
+            .args(["--objects=64", "--warmup=0s", "--duration=300ms", "--keep-data"])
             .env("KUBECONFIG", server.directory.path().join("admin.kubeconfig"))
             .output()
             .unwrap();
         assert!(output.status.success(), "{output:?}");
-        others += 2 * 64;
-        count("mainstay_writes_handed_over_total", r#"resource="pods""#) > others
+        !metric(&mut client, "mainstay_writes_handed_over_total", r#"resource="pods""#).is_empty()
     });
     let mut events: Vec<Value> = Vec::new();
     let is_complete = |event: &&Value| event["stage"] == "ResponseComplete";
@@ -140,7 +136,7 @@ fn the_writes_of_one_busy_connection_use_other_cores_and_are_audited_once() {
     for event in events.iter().filter(is_complete) {
         assert!(ids.insert(event["auditID"].as_str().unwrap()), "{event}");
         // The last requests of a load may be canceled.
-        let was_served = event["responseStatus"]["code"] == 200;
-        assert!(!was_served || event["requestObject"]["status"].is_object(), "{event}");
+        let was_served = event["responseStatus"]["code"] == 201;
+        assert!(!was_served || event["requestObject"]["spec"].is_object(), "{event}");
     }
 }
