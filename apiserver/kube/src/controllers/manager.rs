@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures_util::future::{Either, select};
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::readiness::Condition;
 
@@ -170,7 +170,9 @@ impl Manager {
                     self.notice_all(event.map_err(storage_error)?);
                     batch_at_ms = timer::monotonic_ms() + BATCH_INTERVAL_MS;
                 }
-                Some(Event::Worked) | None => {}
+                // Many tasks in a row may find all that they need in memory.
+                Some(Event::Worked) => yield_now().await,
+                None => {}
                 Some(Event::Stop) => return Ok(()),
             }
         }

@@ -3,7 +3,10 @@
 
 pub mod graph;
 
+use std::collections::HashSet;
+
 use futures_util::{StreamExt as _, stream};
+use mainstay_engine::runtime::yield_now;
 use mainstay_json::Value;
 use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 use mainstay_machinery::object;
@@ -136,21 +139,29 @@ async fn check_dependent(manager: &Manager, key: &str) -> Result<Next, ApiError>
     if metadata.is_terminating() || metadata.owners().is_empty() {
         return Ok(Next::Done);
     }
-    let (mut solid, mut gone, mut waiting) = (0, Vec::new(), 0);
-    for reference in metadata.owners() {
+    let (mut solid, mut gone, mut waiting) = (0, HashSet::new(), 0);
+    for (number, reference) in metadata.owners().iter().enumerate() {
+        if number > 0 {
+            // There may be thousands, all looked up in memory.
+            yield_now().await;
+        }
         match find_owner(client, reference, &target.namespace).await? {
             Owner::There => solid += 1,
             Owner::Waiting => {
                 waiting += 1;
-                gone.push(reference.uid.as_str());
+                gone.insert(reference.uid.as_str());
             }
-            Owner::Absent => gone.push(reference.uid.as_str()),
+            Owner::Absent => {
+                gone.insert(reference.uid.as_str());
+            }
         }
     }
     if solid > 0 {
         return match gone.is_empty() {
             true => Ok(Next::Done),
-            false => save_owners(client, &target, object, |owner| !names(owner, &gone)).await,
+            false => {
+                save_owners(client, &target, object, |owner| !gone.contains(uid_of(owner))).await
+            }
         };
     }
     let own = manager.graph.borrow().dependents_of(object::uid(&object));
@@ -189,7 +200,7 @@ async fn check_terminating(manager: &Manager, key: &str) -> Result<Next, ApiErro
         let (uid, dependents) = (uid.as_str(), stream::iter(dependents));
         let orphan = async |key: String| {
             if let Some((target, dependent)) = load(client, &key).await? {
-                save_owners(client, &target, dependent, |owner| !names(owner, &[uid])).await?;
+                save_owners(client, &target, dependent, |owner| uid_of(owner) != uid).await?;
             }
             Ok::<(), ApiError>(())
         };
@@ -214,8 +225,8 @@ async fn load(client: &dyn Client, key: &str) -> Result<Option<(Target, Object)>
     Ok(found.map(|(object, _)| (target, object)))
 }
 
-fn names(owner: &Value, uids: &[&str]) -> bool {
-    owner["uid"].as_str().is_some_and(|uid| uids.contains(&uid))
+fn uid_of(owner: &Value) -> &str {
+    owner["uid"].as_str().unwrap_or("")
 }
 
 fn blocks(object: &Object) -> bool {
