@@ -12,6 +12,7 @@ use crate::catalog::Entry;
 use crate::crd::conversion::Conversion;
 use crate::encoding;
 use crate::limits::{CONVERSION_BYTES, REMOTE_JSON_BYTES};
+use crate::slices::is_large;
 use crate::storage::Stored;
 
 impl ObjectReader {
@@ -85,20 +86,23 @@ impl ObjectReader {
     /// The bytes to store for an object of `entry`.
     pub(crate) async fn encode(&self, entry: &Entry, object: &Object) -> Result<Bytes, ApiError> {
         let stored_version = entry.stored_api_version();
-        if entry.api_version == stored_version {
-            let json = value::encode(object);
-            // JSON's escapes and base64 can exceed a limit that kube-apiserver's protobuf stays within.
-            if json.len() > REMOTE_JSON_BYTES && !self.storage.is_embedded() {
-                return Ok(encoding::smaller_as_protobuf(entry, object, json));
+        let converted;
+        let object = match entry.conversion().filter(|_| entry.api_version != stored_version) {
+            Some(conversion) => {
+                converted = convert_one(self, conversion, object.clone(), stored_version).await?;
+                &converted
             }
-            return Ok(json);
-        }
-        let object = object.clone();
-        let object = match entry.conversion() {
-            Some(conversion) => convert_one(self, conversion, object, stored_version).await?,
             None => object,
         };
-        Ok(value::encode(&entry.to_stored(object)))
+        let is_embedded = self.storage.is_embedded();
+        if !is_large(object) {
+            return Ok(encode_converted(entry, object, is_embedded));
+        }
+        let object = object.clone();
+        let encoding = self.compute_elsewhere(entry, move |_, entry| {
+            encode_converted(entry, &object, is_embedded)
+        });
+        Ok(Box::pin(encoding).await)
     }
 
     /// Converts an object between two versions of its resource. A webhook's result gets no defaults.
@@ -167,4 +171,17 @@ fn is_in_other_version(entry: &Entry, value: &[u8]) -> bool {
     let text = glance_at_text(value, ["apiVersion"]);
     let name = text.and_then(|text| text.strip_prefix(b"\"")?.strip_suffix(b"\""));
     name.is_some_and(|name| name != entry.stored_api_version().as_bytes())
+}
+
+/// The bytes to store for an object that needs no conversion webhook.
+fn encode_converted(entry: &Entry, object: &Object, is_embedded: bool) -> Bytes {
+    if entry.api_version != entry.stored_api_version() {
+        return value::encode(&entry.to_stored(object.clone()));
+    }
+    let json = value::encode(object);
+    // JSON's escapes and base64 can exceed a limit that kube-apiserver's protobuf stays within.
+    if json.len() > REMOTE_JSON_BYTES && !is_embedded {
+        return encoding::smaller_as_protobuf(entry, object, json);
+    }
+    json
 }

@@ -117,14 +117,7 @@ impl GenericRegistry {
         if entry.generation().starts_at_one {
             object::metadata_mut(&mut object).insert("generation", 1.into());
         }
-        entry.drop_disabled(&mut object, None);
-        entry.features.apply_to(|| (entry.kind.create.prepare)(&mut object));
-        for warning in (entry.kind.create.finish)(&mut object, context.now) {
-            context.warnings.add(warning);
-        }
-        // kube-apiserver applies defaults again when it decodes what it stored.
-        entry.set_defaults(&mut object);
-        entry.canonicalize_to_store(&mut object);
+        let mut object = self.reader.slices.compute_on(target, context, object, prepare).await;
         self.allocator.prepare(entry, &mut object, None).await?;
         let mut errors = Vec::new();
         if let Some(label) = (entry.kind.create.namespace_label)(&object) {
@@ -154,9 +147,15 @@ impl GenericRegistry {
             return Err(ApiError::invalid(entry.named_kind_of(&object), &name, &errors));
         }
         check_custom(target, &object)?;
-        for warning in entry.warnings(&object, None) {
-            context.warnings.add(warning);
-        }
+        let warning =
+            self.compute(target, context, false, [&object], |target, context, [object]| {
+                target
+                    .entry
+                    .warnings(object, None)
+                    .into_iter()
+                    .for_each(|one| context.warnings.add(one));
+            });
+        warning.await;
         let quotas = self.admission.validate_create(target, &object, context).await?;
         if !context.options.dry_run {
             refuse_version(version.as_ref())?;
@@ -208,6 +207,19 @@ impl GenericRegistry {
             }
         }
     }
+}
+
+fn prepare(target: &Target, context: &WriteContext, mut object: Object) -> Object {
+    let entry = &target.entry;
+    entry.drop_disabled(&mut object, None);
+    entry.features.apply_to(|| (entry.kind.create.prepare)(&mut object));
+    for warning in (entry.kind.create.finish)(&mut object, context.now) {
+        context.warnings.add(warning);
+    }
+    // kube-apiserver applies defaults again when it decodes what it stored.
+    entry.set_defaults(&mut object);
+    entry.canonicalize_to_store(&mut object);
+    object
 }
 
 fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<FieldError> {

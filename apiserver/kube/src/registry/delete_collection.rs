@@ -31,7 +31,7 @@ impl GenericRegistry {
         while let Some(chunk) = reader.next_chunk().await? {
             self.delete_chunk(target, &chunk, options, deletion, now).await?;
             for stored in &chunk {
-                deleted(self.reader.decode(&target.entry, stored)?);
+                deleted(self.reader.decode_for_write(&target.entry, stored).await?);
             }
         }
         Ok(reader.revision())

@@ -59,7 +59,11 @@ impl GenericRegistry {
         object: Object,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        self.modify(target, &Edit::replace(target, object, context)?, context).await
+        let edit =
+            self.reader.slices.compute_on(target, context, object, |target, context, object| {
+                Edit::replace(target, object, context)
+            });
+        self.modify(target, &edit.await?, context).await
     }
 
     /// Makes one attempt to write. `None` means a conflict: read the object again.
@@ -187,12 +191,7 @@ impl GenericRegistry {
             entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
         }
-        let warnings = match target.subresource.as_str() {
-            "" | "scale" => entry.warnings(&new, Some(old)),
-            "status" => entry.status_warnings(&new),
-            _ => Vec::new(),
-        };
-        warnings.into_iter().for_each(|warning| context.warnings.add(warning));
+        self.compute(target, context, false, [&new, old], GenericRegistry::warn).await;
         if let Some(warning) = entry.removal_warning(&new, old) {
             if !context.options.dry_run {
                 tracing::warn!(key = target.key(), user = context.user.name, "{warning}");
@@ -227,6 +226,15 @@ impl GenericRegistry {
         }
         entry.canonicalize_to_store(&mut new);
         new
+    }
+
+    fn warn(target: &Target, context: &WriteContext, [new, old]: [&Object; 2]) {
+        let warnings = match target.subresource.as_str() {
+            "" | "scale" => target.entry.warnings(new, Some(old)),
+            "status" => target.entry.status_warnings(new),
+            _ => Vec::new(),
+        };
+        warnings.into_iter().for_each(|warning| context.warnings.add(warning));
     }
 
     pub(super) fn validate_update(
