@@ -1,5 +1,6 @@
 //! The KV service: Range, Put, DeleteRange, Txn and Compact.
 
+use std::any::Any;
 use std::rc::Rc;
 
 use mainstay_engine::StoreError;
@@ -8,7 +9,8 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_net::usage::{self, Cost};
 use mainstay_proto::kv::{
     CompactionRequest, CompactionResponse, DeleteRangeRequest, DeleteRangeResponse, PutRequest,
-    PutResponse, RangeRequest, RangeResponse, Request, RequestOp, TxnRequest, TxnResponse,
+    PutResponse, RangeRequest, RangeResponse, Request, RequestOp, Response, ResponseOp, TxnRequest,
+    TxnResponse,
 };
 
 use super::convert::KeysOnly;
@@ -128,6 +130,23 @@ fn items(response: &TransactionResponse) -> usize {
         OperationResponse::Transaction(nested) => 1 + items(nested),
     };
     response.responses.iter().map(count).sum()
+}
+
+/// Whether a response of any method has too many keys to encode on the executor.
+#[inline]
+pub(super) fn is_wide(response: &dyn Any) -> bool {
+    fn keys(response: &TxnResponse) -> usize {
+        let count = |operation: &ResponseOp| match &operation.response {
+            Some(Response::Range(range)) => range.kvs.len(),
+            Some(Response::DeleteRange(deletion)) => deletion.prev_kvs.len(),
+            Some(Response::Txn(nested)) => keys(nested),
+            _ => 1,
+        };
+        response.responses.iter().map(count).sum()
+    }
+    let range = response.downcast_ref().map(|range: &RangeResponse| range.kvs.len());
+    let deletion = response.downcast_ref().map(|one: &DeleteRangeResponse| one.prev_kvs.len());
+    range.or(deletion).or_else(|| response.downcast_ref().map(keys)) > Some(INLINE_ITEMS)
 }
 
 /// The keys and values that a branch puts. A nested transaction counts as successful.

@@ -444,7 +444,15 @@ impl Unary {
         let response = async move |bytes: Bytes| {
             let size = bytes.len();
             let is_large = Q::HAS_OPERATIONS && size > limits::INLINE_REQUEST_BYTES;
-            let request: Q = offload_if(is_large, move || grpc::decode(bytes)).await?;
+            let allowed = server.options.transaction_operations;
+            let decode = move || {
+                let request: Q = grpc::decode(bytes)?;
+                if is_large {
+                    request.check_operations(allowed)?;
+                }
+                Ok::<_, Status>(request)
+            };
+            let request = offload_if(is_large, decode).await?;
             let service = || received.method().service().as_bytes();
             server.auth.charge(&caller, request.first_key().map_or_else(service, key_prefix));
             received.received(size);
@@ -464,11 +472,13 @@ impl Unary {
         };
         let most = limits::message_bytes(request_bytes);
         let result = grpc::unary_undecoded(body, timeout, most, response).await;
-        let bytes = result.as_ref().map_or(0, Message::encoded_len);
+        let is_wide = result.as_ref().is_ok_and(|message| kv::is_wide(message));
+        let measure = move || (result.as_ref().map_or(0, Message::encoded_len), result);
+        let (bytes, result) = offload_if(is_wide, measure).await;
         call.sent(bytes);
         call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
         match result {
-            Ok(message) if bytes > limits::INLINE_RESPONSE_BYTES => {
+            Ok(message) if is_wide || bytes > limits::INLINE_RESPONSE_BYTES => {
                 let encoded = offload(move || grpc::encode(&message));
                 Box::pin(grpc::large_response(bytes, Q::READS, encoded)).await
             }

@@ -25,6 +25,11 @@ pub(crate) trait Guarded {
     /// The request may hold very many nested messages, so decoding a large one is slow.
     const HAS_OPERATIONS: bool = false;
 
+    /// Refuses a request that has too many of them, before any is looked at on the executor.
+    fn check_operations(&self, _allowed: usize) -> Result<(), Status> {
+        Ok(())
+    }
+
     /// Whether a learner serves the request, which is true if it reads only local state.
     fn is_served_by_learners(&self) -> bool {
         false

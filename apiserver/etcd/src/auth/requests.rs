@@ -59,6 +59,10 @@ impl Guarded for DeleteRangeRequest {
 impl Guarded for TxnRequest {
     const HAS_OPERATIONS: bool = true;
 
+    fn check_operations(&self, allowed: usize) -> Result<(), Status> {
+        Ok(validate::transaction(self, allowed)?)
+    }
+
     fn first_key(&self) -> Option<&[u8]> {
         let of_operation = || match self.success.first()?.request.as_ref()? {
             Request::Range(request) => request.first_key(),
