@@ -49,6 +49,7 @@ fn the_rules_of_1_37_hold_only_there() {
         certificate_signers(&server, minor == 37);
         definitions_table(&server, minor == 37);
         reviews(&server, minor == 37);
+        type_checks(&server, minor == 37);
 
         let image = template(json!({"volumes": [{"name": "v", "image": {}}]}), json!({}));
         assert_eq!(send(&server, "POST", TEMPLATES, &image).0, if minor == 37 { 422 } else { 201 });
@@ -175,6 +176,17 @@ fn reviews(server: &TestServer, is_new: bool) {
     let review = json!({"spec": {"token": "a"}});
     let (code, _) = send(server, "POST", "/apis/authentication.k8s.io/v1/tokenreviews", &review);
     assert_eq!(code == 201, is_new, "{code}");
+}
+
+fn type_checks(server: &TestServer, is_new: bool) {
+    let rule = json!({"apiGroups": [""], "apiVersions": ["v1"], "operations": ["*"], "resources": ["pods"]});
+    let validation = json!({"expression": "has(object.spec.evictionResponders)"});
+    let spec = json!({"matchConstraints": {"resourceRules": [rule]}, "validations": [validation]});
+    let path = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
+    server.create(path, json!({"metadata": {"name": "a"}, "spec": spec}));
+    let status = || server.get(server.admin(), &format!("{path}/a")).json()["status"].take();
+    until("the policy is checked", || status()["observedGeneration"] == 1);
+    assert_eq!(status()["typeChecking"]["expressionWarnings"].is_null(), is_new);
 }
 
 #[test]

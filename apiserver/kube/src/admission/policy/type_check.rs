@@ -20,14 +20,14 @@ const OBJECT_META: &str = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
 /// `status.typeChecking.expressionWarnings`.
 pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
-    let empty = Object::new();
+    let (empty, builtin) = (Object::new(), Schema::described(&catalog.gates));
     let spec = object::map(policy, "spec").unwrap_or(&empty);
     let params = object::map(spec, "paramKind").map(|kind| {
         let text = |field: &str| object::text(kind, field);
         let is_it = |entry: &&Rc<Entry>| {
             entry.api_version == text("apiVersion") && entry.resource.kind == text("kind")
         };
-        catalog.all().iter().find(is_it).and_then(|entry| declared(entry))
+        catalog.all().iter().find(is_it).and_then(|entry| declared(&builtin, entry))
     });
     let kinds: Vec<(String, CelEnvironment)> = kinds(catalog, spec)
         .iter()
@@ -35,7 +35,7 @@ pub fn warnings(catalog: &Catalog, policy: &Object) -> Vec<Value> {
             let row = &entry.resource;
             let group = if row.group.is_empty() { "" } else { row.group.as_str() };
             let name = format!("{group}/{}, Kind={}", row.version, row.kind);
-            let language = CelEnvironment::typed(declared(entry)?, params.clone());
+            let language = CelEnvironment::typed(declared(&builtin, entry)?, params.clone());
             Some((name, with_variables(language, spec)))
         })
         .collect();
@@ -102,9 +102,8 @@ fn kinds(catalog: &Catalog, spec: &Object) -> Vec<Rc<Entry>> {
     found.into_values().take(MAX_KINDS).collect()
 }
 
-/// The CEL type of a resource's objects.
-fn declared(entry: &Entry) -> Option<Arc<Declared>> {
-    let builtin = Schema::builtin();
+/// The CEL type of a resource's objects. `builtin` has the fields of the server's release.
+fn declared(builtin: &Schema, entry: &Entry) -> Option<Arc<Declared>> {
     let schema = match &entry.custom {
         None => of_type(builtin, entry.resource.type_id, &mut Vec::new()),
         Some(custom) => {
