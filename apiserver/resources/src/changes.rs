@@ -6,6 +6,7 @@ use mainstay_machinery::release::Release;
 use mainstay_machinery::status::FieldError;
 
 use crate::Features;
+use crate::kind::Kind;
 
 /// A behaviour, with the first release that has it.
 #[derive(Debug, Clone, Copy)]
@@ -74,10 +75,6 @@ const WARNING_WORDING: [(Change, &str, &str); 1] = [(
     "\" will be considered invalid in a future Kubernetes release: use \"",
 )];
 
-/// Fields of `spec` that were written as null when absent: the first release that omits them, the kind
-/// and the field.
-const NULL_FIELDS: [(Change, &str, &str); 1] = [(Change::since(35), "ResourceSlice", "devices")];
-
 /// Go's errors for a value of the wrong type name the embedded structures in its path.
 const EMBEDDED_NAMES: Change = Change::since(35);
 
@@ -110,22 +107,22 @@ impl Features {
         format!("{head}{BEFORE_PATH}{} {tail}", path.join("."))
     }
 
-    /// Adds to a normalized built-in object what this server's release writes although it is absent.
-    pub fn add_nulls(&self, kind: &str, object: &mut Object) {
-        for (since, of_kind, field) in NULL_FIELDS {
-            if self.lacks(since) && kind == of_kind {
-                object::map_mut(object, "spec").entry(field).or_insert(Value::Null);
-            }
+    fn null_field(&self, kind: &Kind) -> Option<&'static str> {
+        let (since, field) = kind.storage.null_in_spec?;
+        self.lacks(Change(since)).then_some(field)
+    }
+
+    /// Adds to a normalized object what this server's release writes although it is absent.
+    pub fn add_nulls(&self, kind: &Kind, object: &mut Object) {
+        if let Some(field) = self.null_field(kind) {
+            object::map_mut(object, "spec").entry(field).or_insert(Value::Null);
         }
     }
 
     /// Undoes [`add_nulls`](Self::add_nulls).
-    pub fn remove_nulls(&self, kind: &str, object: &mut Object) {
-        for (since, of_kind, field) in NULL_FIELDS {
-            if self.lacks(since) && kind == of_kind {
-                let spec = object::map_mut(object, "spec");
-                spec.retain(|name, value| name != field || !value.is_null());
-            }
+    pub fn remove_nulls(&self, kind: &Kind, object: &mut Object) {
+        if let Some(field) = self.null_field(kind) {
+            object::map_mut(object, "spec").retain(|name, value| name != field || !value.is_null());
         }
     }
 

@@ -6,6 +6,7 @@ use mainstay_machinery::metadata::MetadataRules;
 use mainstay_machinery::names::NameRule;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
+use mainstay_machinery::release::Release;
 use mainstay_machinery::request::options::DeleteOptions;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{names, object};
@@ -208,6 +209,8 @@ pub struct Storage {
     pub complete: fn(&mut Object, &'static str),
     /// Objects have a TTL, and cannot own others.
     pub expires: bool,
+    /// A field of `spec` that is written as null when it is absent, before this release.
+    pub null_in_spec: Option<(Release, &'static str)>,
 }
 
 impl Kind {
@@ -389,6 +392,11 @@ impl Heartbeat {
 }
 
 impl Storage {
-    pub const DEFAULT: Storage =
-        Storage { convert: |_, _, _| {}, upgrade: None, complete: |_, _| {}, expires: false };
+    pub const DEFAULT: Storage = Storage {
+        convert: |_, _, _| {},
+        upgrade: None,
+        complete: |_, _| {},
+        expires: false,
+        null_in_spec: None,
+    };
 }

@@ -185,7 +185,7 @@ impl Entry {
             Some(custom) => custom.complete(object),
             None => {
                 codec::canonicalize(Schema::builtin(), self.resource.type_id, object);
-                self.features.add_nulls(&self.resource.kind, object);
+                self.features.add_nulls(self.kind, object);
             }
         }
     }
@@ -254,7 +254,7 @@ impl Entry {
             None => {
                 let (schema, type_id) = (Schema::builtin(), self.resource.type_id);
                 mainstay_machinery::codec::canonicalize_to_store(schema, type_id, object);
-                self.features.add_nulls(&self.resource.kind, object);
+                self.features.add_nulls(self.kind, object);
             }
         }
     }

@@ -63,14 +63,13 @@ pub fn track_update(
     new: &mut Object,
     context: &WriteContext,
 ) {
-    let (features, kind) = (&target.entry.features, &target.entry.resource.kind);
+    let (features, kind) = (&target.entry.features, target.entry.kind);
     // The empty object that a create starts from has these nulls, too.
-    let has_nulls = old.is_none() && target.entry.custom.is_none();
-    if has_nulls {
+    if old.is_none() {
         features.remove_nulls(kind, new);
     }
     with_request(schema, target, context, |request| update_managed_fields(request, old, new));
-    if has_nulls {
+    if old.is_none() {
         features.add_nulls(kind, new);
     }
 }

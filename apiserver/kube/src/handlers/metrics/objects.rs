@@ -60,7 +60,7 @@ async fn count(reader: &ObjectReader) -> Sizes {
     for entry in reader.catalog.all().iter().filter(|entry| entry.resource.stored) {
         let name = (entry.resource.plural.to_string(), entry.resource.group.to_string());
         // Events are served in two groups, and some resources in several versions.
-        if name.1 == "events.k8s.io" || sizes.contains_key(&name) {
+        if entry.resource.stored_as.group != name.1 || sizes.contains_key(&name) {
             continue;
         }
         let directory = entry.directory("");

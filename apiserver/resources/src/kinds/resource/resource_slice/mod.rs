@@ -7,6 +7,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
+use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
 
 use super::v1beta1;
@@ -22,7 +23,11 @@ pub(crate) static KIND: Kind = Kind {
     create: Create { validate: validation::validate_new, ..Create::DEFAULT },
     update: Update { validate: validation::validate_update, ..Update::DEFAULT },
     delete: Delete { returns_object: true, ..Delete::DEFAULT },
-    storage: Storage { convert: v1beta1::convert, ..Storage::DEFAULT },
+    storage: Storage {
+        convert: v1beta1::convert,
+        null_in_spec: Some((Release::new(35), "devices")),
+        ..Storage::DEFAULT
+    },
     unknown_field: |field, api_version| {
         format!("field label not supported for {api_version}, Kind=ResourceSlice: {field}")
     },
