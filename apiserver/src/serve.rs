@@ -234,7 +234,7 @@ fn run(
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
     let banner = config.banner.clone();
-    recovered.run(move |core| open(core, config.clone())).map_err(failed)?;
+    recovered.serve(move |core| open(core, config.clone())).map_err(failed)?;
     match banner.failure.get() {
         Some(failure) => Err(ServeError::Door(failure.clone())),
         None => Ok(()),

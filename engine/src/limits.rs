@@ -158,6 +158,10 @@ pub const DEFERRED_REQUESTS: usize = 1024;
 /// mainly add wake-ups and memory.
 pub(crate) const DEFAULT_CORES_MAX: usize = 8;
 
+/// From this many cores up, core 0 owns no keys and serves no clients. With fewer, it would be idle
+/// most of the time while the others lack a third or half of the CPUs.
+pub(crate) const SERIAL_CORE_FROM: usize = 4;
+
 /// Bytes of a log segment. A few seconds of a busy store: small enough to free space soon after a
 /// snapshot, large enough that changing segments costs nothing.
 pub const LOG_SEGMENT_BYTES: u64 = 64 << 20;

@@ -5,14 +5,17 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering}
 use crate::alarms::Alarms;
 use crate::durations::{DurationCounts, Durations};
 use crate::limits;
+use crate::log::replay::Reached;
 use crate::memory_quota::{MemoryQuota, SharedQuota};
 use crate::mvcc::Usage;
+use crate::placement::Placement;
 use crate::record::Revision;
 use crate::watch::{PrefixFilter, SharedFilter, Summary};
 
 /// Counters of one store. Everything else travels in messages.
 #[derive(Debug)]
 pub struct Shared {
+    placement: Placement,
     /// The newest revision that an evaluation has taken.
     taken: AtomicI64,
     /// Everything up to here is committed, and visible to reads.
@@ -20,6 +23,8 @@ pub struct Shared {
     /// Raft's index of the newest committed batch.
     committed_index: AtomicU64,
     committed_term: AtomicU64,
+    /// Odd while core 0 changes the three counters above.
+    commit_version: AtomicU64,
     /// The index of the newest snapshot installed from another member.
     installed_index: AtomicU64,
     compacted: AtomicI64,
@@ -91,6 +96,8 @@ impl Shared {
     /// Counters for `cores` cores, continuing from the recovered state.
     pub fn new(cores: usize, revision: Revision, compacted: Revision, index: u64) -> Shared {
         Shared {
+            placement: Placement::on_all(cores),
+            commit_version: AtomicU64::new(0),
             taken: AtomicI64::new(revision),
             committed: AtomicI64::new(revision),
             committed_index: AtomicU64::new(index),
@@ -119,8 +126,18 @@ impl Shared {
         }
     }
 
+    /// Replaces the default, in which every core owns keys.
+    pub(crate) fn with_placement(self, placement: Placement) -> Shared {
+        assert_eq!(placement.cores(), self.cores());
+        Shared { placement, ..self }
+    }
+
     pub fn cores(&self) -> usize {
-        self.facts.len()
+        self.placement.cores()
+    }
+
+    pub(crate) fn placement(&self) -> Placement {
+        self.placement
     }
 
     /// Raises the newest assigned revision to `revision`.
@@ -156,10 +173,28 @@ impl Shared {
     /// Publishes a committed batch. Called before any core is notified, so that a read after a
     /// response includes the write.
     pub fn set_committed(&self, revision: Revision, index: u64, term: u64) {
+        self.commit_version.fetch_add(1, Ordering::SeqCst);
         let before = self.committed.swap(revision, Ordering::SeqCst);
         assert!(before <= revision && revision <= self.taken_revision());
         self.committed_index.store(index, Ordering::SeqCst);
-        self.committed_term.store(term, Ordering::Relaxed);
+        self.committed_term.store(term, Ordering::SeqCst);
+        self.commit_version.fetch_add(1, Ordering::SeqCst);
+    }
+
+    /// The index, term and revision of one and the same commit, the newest.
+    pub(crate) fn newest_commit(&self) -> Reached {
+        loop {
+            let version = self.commit_version.load(Ordering::SeqCst);
+            let reached = Reached {
+                index: self.committed_index(),
+                term: self.committed_term.load(Ordering::SeqCst),
+                revision: self.committed_revision(),
+            };
+            if version.is_multiple_of(2) && version == self.commit_version.load(Ordering::SeqCst) {
+                return reached;
+            }
+            std::hint::spin_loop();
+        }
     }
 
     pub fn set_compacted(&self, revision: Revision) {
@@ -426,6 +461,20 @@ mod tests {
         assert_eq!(woken("/registry/pods/default/web"), [true, false]);
         assert_eq!(woken("/registry/leases/default/node"), [false, false]);
         assert!(shared.is_interested(1) && !shared.is_interested(2));
+    }
+
+    #[test]
+    fn another_core_reads_whole_commits() {
+        const COMMITS: u64 = 100_000;
+        let shared = Shared::new(2, 0, 0, 0);
+        shared.skip_to(COMMITS as Revision);
+        std::thread::scope(|scope| {
+            scope.spawn(|| (1..=COMMITS).for_each(|n| shared.set_committed(n as Revision, n, n)));
+            for _ in 0..COMMITS {
+                let Reached { index, term, revision } = shared.newest_commit();
+                assert_eq!((term, revision), (index, index as Revision));
+            }
+        });
     }
 
     #[test]

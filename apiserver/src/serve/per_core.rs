@@ -1,4 +1,5 @@
-//! What runs on each core: the listeners and, on some, the background tasks.
+//! What runs on each core that serves clients: the listeners and, on some, the background tasks.
+//! The engine's serial core is not among these, and is not counted in their numbers.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -118,7 +119,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         if core.number == 0 {
             kube.start_system_tasks();
         }
-        // Core 0 orders every write, so the controllers run on another core if there is one.
+        // Core 0 has the other background tasks, so the controllers run on another core if there is one.
         if core.number == core.cores - 1 {
             kube.start_controllers();
         }

@@ -13,6 +13,7 @@ use super::{Outbox, Output, Ticket};
 use crate::durability::{self, CEILING, Classes, read_ceiling};
 use crate::lease::LeaseTable;
 use crate::limits;
+use crate::placement::Placement;
 use crate::record::Revision;
 use crate::sequencer::{Committed, Progress, Sequencer};
 use crate::shared::Shared;
@@ -73,7 +74,7 @@ impl Member {
         Member {
             cluster,
             sequencer,
-            coordinator: Coordinator::new(cores),
+            coordinator: Coordinator::new(Placement::on_all(cores)),
             leases,
             documents,
             ordered_documents: HashMap::new(),

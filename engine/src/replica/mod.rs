@@ -38,12 +38,14 @@ use read::serializable::{is_counting, is_serializable};
 pub(crate) use read::state_hash::StateHash;
 use read::usage::UsageByPrefix;
 use write::collect::Collecting;
+use write::coordinator::Coordinator;
 pub use write::offloaded::{Heavy, HeavyDone};
 use write::responses::PendingResponse;
 
 use crate::effect::{Control, Deleted, Item, SharedBatch};
 use crate::error::StoreError;
 use crate::message::{ByToken, Gather, LeadershipEpoch, Message, Request, Response, Token};
+use crate::placement::Placement;
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{Transaction, WatchRequest};
 use crate::sequencer::Committed;
@@ -58,7 +60,7 @@ const EVICTIONS_MIN: usize = 64;
 /// One core's share of the store.
 pub struct Replica {
     core: usize,
-    cores: usize,
+    placement: Placement,
     shared: Arc<Shared>,
     shard: Shard,
     hub: WatchHub,
@@ -115,18 +117,20 @@ impl Replica {
         shared: Arc<Shared>,
         shard: Shard,
         hub: WatchHub,
-        member: Option<Member>,
+        mut member: Option<Member>,
         applied_index: u64,
     ) -> Replica {
-        assert!(core < cores);
+        let placement = shared.placement();
+        assert!(core < cores && cores == placement.cores());
         assert_eq!(member.is_some(), core == 0);
-        if let Some(member) = &member {
+        if let Some(member) = &mut member {
+            member.coordinator = Coordinator::new(placement);
             member.introduce(&shared);
         }
         let epoch = LeadershipEpoch::from(!shared.is_clustered());
         Replica {
             core,
-            cores,
+            placement,
             shared,
             shard,
             hub,
@@ -226,8 +230,11 @@ impl Replica {
                 self.transact(token, transaction, out);
             }
             Request::SnapshotSlice(part) => {
-                let shard = if let Part::Entries { shard, .. } = &part { *shard } else { 0 };
-                self.send(shard, Message::TakeSlice { token, part }, out);
+                let core = match &part {
+                    Part::Entries { shard, .. } => self.placement.owner_of_shard(*shard),
+                    Part::Leases { .. } | Part::Documents { .. } => 0,
+                };
+                self.send(core, Message::TakeSlice { token, part }, out);
             }
             Request::Confirm if !self.shared.is_clustered() => {
                 self.respond(token, Ok(Response::Done), out);
@@ -420,7 +427,7 @@ impl Replica {
 
     /// A transaction that reads no older revision, or has done so.
     fn transact_now(&mut self, token: Token, transaction: Transaction, out: &mut Output) {
-        match owner::of_transaction(&transaction, self.cores) {
+        match owner::of_transaction(&transaction, self.placement) {
             Owner::One(core) if core == self.core && !self.is_large(&transaction) => {
                 self.evaluate(Ticket { core, token }, transaction, out);
             }

@@ -1,6 +1,6 @@
 //! Which cores a request concerns.
 
-use crate::placement;
+use crate::placement::Placement;
 use crate::request::{KeyRange, Operation, Transaction};
 
 /// The owners of a transaction's keys.
@@ -11,13 +11,9 @@ pub(super) enum Owner {
     Many,
 }
 
-pub(super) fn of_key(key: &[u8], cores: usize) -> usize {
-    placement::shard_of(placement::hash(key), cores)
-}
-
-/// The core that can evaluate `transaction` alone; core 0 for one that names no key.
-pub(super) fn of_transaction(transaction: &Transaction, cores: usize) -> Owner {
-    if cores == 1 {
+/// The core that can evaluate `transaction` alone; the first owner for one that names no key.
+pub(super) fn of_transaction(transaction: &Transaction, placement: Placement) -> Owner {
+    if placement.cores() == 1 {
         return Owner::One(0);
     }
     let mut owner = None;
@@ -27,10 +23,10 @@ pub(super) fn of_transaction(transaction: &Transaction, cores: usize) -> Owner {
             one = false;
             return;
         };
-        let core = of_key(key, cores);
+        let core = placement.owner_of(key);
         one &= *owner.get_or_insert(core) == core;
     });
-    if one { Owner::One(owner.unwrap_or(0)) } else { Owner::Many }
+    if one { Owner::One(owner.unwrap_or(placement.owner_of_shard(0))) } else { Owner::Many }
 }
 
 /// Every set of keys that a transaction looks at or changes, both branches.
@@ -79,27 +75,38 @@ mod tests {
     #[test]
     fn one_key_has_one_owner_and_a_range_has_many() {
         let one = Transaction::of(single("a"));
-        assert_eq!(of_transaction(&one, 4), Owner::One(of_key(b"a", 4)));
+        assert_eq!(
+            of_transaction(&one, Placement::of(4)),
+            Owner::One(Placement::of(4).owner_of(b"a"))
+        );
         let twice = Transaction { success: vec![single("a"), single("a")], ..one.clone() };
-        assert_eq!(of_transaction(&twice, 4), Owner::One(of_key(b"a", 4)));
+        assert_eq!(
+            of_transaction(&twice, Placement::of(4)),
+            Owner::One(Placement::of(4).owner_of(b"a"))
+        );
         let range = Operation::Range(RangeRequest::new(KeyRange::prefix(b"a")));
         assert!(!adds(&one) && writes(&one));
-        assert_eq!(of_transaction(&Transaction::of(range.clone()), 4), Owner::Many);
-        assert_eq!(of_transaction(&Transaction::of(range), 1), Owner::One(0));
+        assert_eq!(of_transaction(&Transaction::of(range.clone()), Placement::of(4)), Owner::Many);
+        assert_eq!(of_transaction(&Transaction::of(range), Placement::of(1)), Owner::One(0));
         let nested = Transaction::of(Operation::Transaction(twice));
-        assert_eq!(of_transaction(&nested, 4), Owner::One(of_key(b"a", 4)));
-        assert_eq!(of_transaction(&Transaction::default(), 4), Owner::One(0));
+        assert_eq!(
+            of_transaction(&nested, Placement::of(4)),
+            Owner::One(Placement::of(4).owner_of(b"a"))
+        );
+        assert_eq!(of_transaction(&Transaction::default(), Placement::of(4)), Owner::One(1));
     }
 
     #[test]
     fn keys_of_two_owners_need_coordination() {
         let other = ["b", "c", "d", "e", "f", "g"]
             .into_iter()
-            .find(|key| of_key(key.as_bytes(), 2) != of_key(b"a", 2))
+            .find(|key| {
+                Placement::of(2).owner_of(key.as_bytes()) != Placement::of(2).owner_of(b"a")
+            })
             .expect("some key of the other core");
         let success = vec![single("a"), single(other)];
         let transaction = Transaction { success, ..Transaction::default() };
-        assert_eq!(of_transaction(&transaction, 2), Owner::Many);
+        assert_eq!(of_transaction(&transaction, Placement::of(2)), Owner::Many);
         assert!(writes(&transaction));
     }
 }

@@ -19,7 +19,7 @@ impl Replica {
             term: shared.committed_term(),
             revision: shared.committed_revision(),
             compacted: shared.compacted_revision(),
-            runs: self.cores as u32,
+            runs: self.placement.shards() as u32,
             ..Header::default()
         })
     }

@@ -24,13 +24,9 @@ impl ArchiveSource {
         ArchiveSource { history: core.history.clone(), shared: core.shared_handle() }
     }
 
-    /// The newest committed entry. Its fields agree only on core 0, which sets them.
+    /// The newest committed entry.
     pub fn committed(&self) -> Reached {
-        Reached {
-            index: self.shared.committed_index(),
-            term: self.shared.committed_term(),
-            revision: self.shared.committed_revision(),
-        }
+        self.shared.newest_commit()
     }
 
     /// Reads durable entries from `from` up to `to`: at least one, and about `max_bytes`. Blocks.

@@ -4,7 +4,7 @@ use std::future::Future;
 use std::path::PathBuf;
 use std::sync::mpsc;
 
-use mainstay_runtime::standby;
+use mainstay_runtime::{standby, watchdog};
 
 use super::cluster_config::ClusterConfig;
 use super::cpus::CpuPlan;
@@ -19,6 +19,7 @@ use super::{affinity, recycling, scheduler};
 #[doc(hidden)]
 pub use crate::compat::runtime_executor::*;
 use crate::durability::Classes;
+use crate::placement::Placement;
 use crate::snapshot::policy::Pace;
 
 /// Options for starting a store.
@@ -198,16 +199,43 @@ impl Recovered {
         D: Fn(Core) -> F + Clone + Send + 'static,
         F: Future<Output = ()> + 'static,
     {
+        let servers = Placement::on_all(self.setups.len());
+        self.run_on(servers, server)
+    }
+
+    /// Like [`run`](Self::run), but only on the cores that own keys, which [`Core`] then counts and
+    /// numbers. `server` must not return before shutdown is requested.
+    #[doc(hidden)]
+    pub fn serve<D, F>(self, server: D) -> Result<(), StartError>
+    where
+        D: Fn(Core) -> F + Clone + Send + 'static,
+        F: Future<Output = ()> + 'static,
+    {
+        let servers = Placement::of(self.setups.len());
+        self.run_on(servers, server)
+    }
+
+    fn run_on<D, F>(self, servers: Placement, server: D) -> Result<(), StartError>
+    where
+        D: Fn(Core) -> F + Clone + Send + 'static,
+        F: Future<Output = ()> + 'static,
+    {
         let Recovered { cpus, setups, .. } = self;
         let shutdown = Shutdown::default();
         let removed = setups.first().map(CoreSetup::removed).unwrap_or_default();
-        let cores = setups.len();
-        let result = run_executors(&cpus, setups, move |number, setup| {
+        let result = run_executors(&cpus, setups, move |core, setup| {
             let (server, shutdown) = (server.clone(), shutdown.clone());
             async move {
                 let store = start::start_core(setup, &shutdown).await?;
-                standby::serve(server(Core { number, cores, store: store.clone(), shutdown }))
-                    .await;
+                if let Some(number) = servers.shard_of_core(core) {
+                    let (cores, store) = (servers.shards(), store.clone());
+                    scheduler::set_position(number, cores);
+                    standby::serve(server(Core { number, cores, store, shutdown })).await;
+                } else {
+                    watchdog::start();
+                    shutdown.requested().await;
+                    stop::wait_for_other_servers(&store).await;
+                }
                 stop::stop_core(store).await
             }
         });
@@ -239,6 +267,7 @@ where
     run_executors(&cpus, vec![(); cores], move |number, ()| {
         let (server, shutdown) = (server.clone(), shutdown.clone());
         async move {
+            scheduler::set_position(number, cores);
             if number == 0 {
                 signal::handle_signals(&shutdown);
             }
@@ -258,8 +287,7 @@ where
 {
     let backend = io_backend::current();
     let (sender, results) = mpsc::channel();
-    let cores = setups.len();
-    let mut threads = Vec::with_capacity(cores);
+    let mut threads = Vec::with_capacity(setups.len());
     for (core, setup) in setups.into_iter().enumerate() {
         let (body, sender, cpu) = (body.clone(), sender.clone(), cpus.cpu_of(core));
         let failed =
@@ -269,7 +297,6 @@ where
             let _guard = AbortOnPanic;
             // The CPU may have left the process's cpuset. The core then runs unpinned.
             let _pinned = cpu.map(affinity::pin);
-            scheduler::set_position(core, cores);
             recycling::begin_on_this_thread();
             let result = scheduler::run(backend, Some(core), move || body(core, setup));
             let _ = sender.send(result.unwrap_or_else(|error| Err(failed(error))));

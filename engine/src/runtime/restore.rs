@@ -18,6 +18,7 @@ use crate::log::HardState;
 use crate::log::raw::RawBatch;
 use crate::log::replay::{Behind, Commitment, Reached, Replayed, Voter};
 use crate::log::terms::Terms;
+use crate::placement::Placement;
 use crate::restored::{Portion, Restart, State, follow};
 
 use super::executor::StartError;
@@ -70,11 +71,7 @@ impl Restored {
         let file = folder.read(index)?;
         if self.retained.is_empty() {
             huge_pages::allow_for(file.layout().footer.live_bytes, self.state.shards.len());
-            let mut state = State::new(self.state.shards.len());
-            let threads = std::thread::available_parallelism().map_or(1, usize::from);
-            load(&file, &mut state.shards, threads)?;
-            state.load_rest(file.layout(), &file)?;
-            self.state = state;
+            self.state = load_state(&file, self.state.shards.len())?;
         }
         Ok(file)
     }
@@ -303,6 +300,15 @@ impl Restored {
     }
 }
 
+/// Loads a snapshot for `cores` cores. Blocks and uses all CPUs.
+fn load_state(file: &SnapshotFile, cores: usize) -> Result<State, SnapshotError> {
+    let mut state = State::new(cores);
+    let threads = std::thread::available_parallelism().map_or(1, usize::from);
+    load(file, &mut state.shards[Placement::of(cores).owners()], threads)?;
+    state.load_rest(file.layout(), file)?;
+    Ok(state)
+}
+
 /// A snapshot's start position, after which the WAL is replayed.
 fn begin_of(file: &SnapshotFile) -> Behind {
     let header = file.layout().header;
@@ -315,10 +321,13 @@ fn replay_on_shards<E>(
     mut next: impl FnMut() -> Result<Option<RawBatch>, E>,
 ) -> Result<(), E> {
     let State { shards, rest } = state;
-    let count = shards.len();
+    let placement = Placement::of(shards.len());
+    let count = placement.shards();
     std::thread::scope(|scope| {
         let mut shard_senders = Vec::with_capacity(count);
-        for (number, shard) in shards.iter_mut().enumerate() {
+        for (core, shard) in shards.iter_mut().enumerate() {
+            // No key is in shard `count`, so the serial core gets only the controls.
+            let number = placement.shard_of_core(core).unwrap_or(count);
             let (sender, portions) = sync_channel::<Portion>(PORTIONS_READY);
             scope.spawn(move || follow(shard, (number, count), portions));
             shard_senders.push(sender);
@@ -346,10 +355,7 @@ pub(super) fn load_incoming(
     file: &SnapshotFile,
     cores: usize,
 ) -> io::Result<(State, Reached)> {
-    let mut state = State::new(cores);
-    let threads = std::thread::available_parallelism().map_or(1, usize::from);
-    load(file, &mut state.shards, threads).map_err(io::Error::other)?;
-    state.load_rest(file.layout(), file).map_err(io::Error::other)?;
+    let mut state = load_state(file, cores).map_err(io::Error::other)?;
     let header = file.layout().header;
     let begins_with = Reached { index: header.index, term: header.term, revision: header.revision };
     let reached = replay_incoming(&mut state, incoming, begins_with)?;

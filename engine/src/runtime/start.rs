@@ -32,6 +32,7 @@ use crate::limits::{RELAXED_BYTES, UNCOMMITTED_BYTES, WATCH_RING_BYTES};
 use crate::log;
 use crate::log::replay::{Commitment, Reached};
 use crate::message::Request;
+use crate::placement::Placement;
 use crate::record::Revision;
 use crate::replica::{Member, Replica};
 use crate::restored::{Rest, State};
@@ -217,7 +218,8 @@ pub(super) fn replay(
         log_bytes,
     };
     let State { shards, rest } = restored.state;
-    let shared = Shared::new(cores, applied.revision, rest.compacted, applied.index);
+    let shared = Shared::new(cores, applied.revision, rest.compacted, applied.index)
+        .with_placement(Placement::of(cores));
     shared.set_committed(applied.revision, applied.index, applied.term);
     let mut leader = match restart {
         None => rest.into_lone_member(cores, recovered_state, reached),

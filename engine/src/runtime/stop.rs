@@ -30,6 +30,11 @@ impl StopProgress {
     }
 }
 
+/// For a core without a server, which keeps the leadership while the others finish their requests.
+pub(super) async fn wait_for_other_servers(store: &Store) {
+    wait_until(|| store.stop_progress().serving.load(Ordering::SeqCst) == 1).await;
+}
+
 /// Stops this core, after all servers have returned and pending requests have finished.
 pub(super) async fn stop_core(store: Store) -> Result<(), StartError> {
     let until_ms = timer::monotonic_ms() + STOP_WAIT.as_millis() as u64;

@@ -139,7 +139,7 @@ impl Store {
         expect_response!(self.core().submit(request).await, Response::HashKv(hash) => hash)
     }
 
-    /// Like [`hash_kv`](Store::hash_kv), for the keys of the other member `id`. Core 0 only.
+    /// Like [`hash_kv`](Store::hash_kv), for the keys of the other member `id`.
     ///
     /// # Errors
     /// Those of `hash_kv`, `NoLeader` if that member is not connected, and `TimedOut`.

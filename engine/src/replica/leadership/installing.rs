@@ -78,7 +78,7 @@ impl Replica {
     /// Replaces the state with the durably installed snapshot.
     pub fn snapshot_installed(&mut self, installed: Installed, now_ms: u64, out: &mut Output) {
         let Installed { state: State { shards, rest }, reached } = installed;
-        assert_eq!(shards.len(), self.cores, "a shard for each core");
+        assert_eq!(shards.len(), self.placement.cores(), "a shard for each core");
         let member = self.member.as_mut().expect("only core 0 has raft");
         member.install(rest, reached, now_ms);
         if let Some(name) = self.shared.alarms().name() {

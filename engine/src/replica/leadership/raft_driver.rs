@@ -10,6 +10,7 @@ use super::stopping::Stopping;
 use crate::cluster::MemberInfo;
 use crate::message::{LeadershipEpoch, Message, Response};
 use crate::peer::PeerMessage;
+use crate::placement::Placement;
 use crate::replica::membership::MembershipChanges;
 use crate::replica::read::index::ReadIndexRequests;
 use crate::replica::write::applying::{Applied, Applying};
@@ -227,7 +228,7 @@ impl Member {
     }
 
     /// Starts applying committed entries, up to the in-progress limit.
-    fn begin_applying(&mut self, mail: &mut Outbox<'_>) {
+    fn begin_applying(&mut self, placement: Placement, mail: &mut Outbox<'_>) {
         let may_apply = matches!(self.cluster.phase, Phase::Following | Phase::Leading { .. });
         if !may_apply || self.cluster.installing {
             return;
@@ -237,7 +238,7 @@ impl Member {
         {
             match next {
                 Next::Own(own) => self.cluster.applying.begin_own(own),
-                Next::Entry(entry) => self.cluster.applying.begin_foreign(&entry, self.cores, mail),
+                Next::Entry(entry) => self.cluster.applying.begin_foreign(&entry, placement, mail),
             }
         }
     }
@@ -444,7 +445,7 @@ impl Replica {
         let mut any = false;
         for _ in 0..APPLIED_AT_ONCE {
             let member = self.member.as_mut().expect("core 0 applies");
-            member.begin_applying(&mut Outbox { own: &mut self.own, out });
+            member.begin_applying(self.placement, &mut Outbox { own: &mut self.own, out });
             let Some(applied) = member.cluster.applying.take_applied() else { return any };
             let Applied { batch, tickets, bytes } = applied;
             let index = batch.index;
@@ -467,14 +468,14 @@ impl Replica {
                 if (!leads || term != led) && member.cluster.applying.is_empty() =>
             {
                 let epoch = member.step_down(now_ms, &mut Outbox { own: &mut self.own, out });
-                (0..self.cores)
+                (0..self.placement.cores())
                     .for_each(|core| self.send(core, Message::StepDown { reign: epoch }, out));
                 true
             }
             Phase::Following if member.may_take_lead() => {
                 let epoch = member.take_lead(now_ms, &self.shared);
                 out.pump |= member.has_work();
-                (0..self.cores)
+                (0..self.placement.cores())
                     .for_each(|core| self.send(core, Message::TakeLead { reign: epoch }, out));
                 true
             }

@@ -3,15 +3,10 @@
 use super::merging::{SLICE_STEPS, read_revision};
 use crate::error::StoreError;
 use crate::message::{Message, Slice};
-use crate::replica::{Output, Replica, owner};
+use crate::replica::{Output, Replica};
 use crate::request::{KeyRange, RangeRequest, RangeResponse};
 
 impl Replica {
-    /// The core whose shard holds `key`.
-    pub(crate) fn owner_of(key: &[u8], cores: usize) -> usize {
-        owner::of_key(key, cores)
-    }
-
     /// Whether a message asks for a slice of a shard.
     pub(crate) fn is_shard_read(message: &Message) -> bool {
         matches!(message, Message::ReadSlice { .. } | Message::Count { .. })

@@ -9,7 +9,7 @@ use crate::limits;
 use crate::message::{Message, Response, Slice, Token};
 use crate::mvcc::{Lookup, Visible, range};
 use crate::record::{Record, Revision};
-use crate::replica::{Output, Replica, owner};
+use crate::replica::{Output, Replica};
 use crate::request::{HashKv, KeyRange, RangeRequest, RangeResponse};
 
 /// A pending log lookup.
@@ -36,7 +36,7 @@ impl Replica {
             Err(error) => return self.read_done(token, past, Err(error), out),
         };
         let owner = match &request.range {
-            KeyRange::Single(key) => Some(owner::of_key(key, self.cores)),
+            KeyRange::Single(key) => Some(self.placement.owner_of(key)),
             _ => None,
         };
         if let KeyRange::Single(key) = &request.range
@@ -45,7 +45,7 @@ impl Replica {
         {
             return self.read_done(token, past, outcome, out);
         }
-        let shards = owner.map_or(0..self.cores, |owner| owner..owner + 1);
+        let shards = owner.map_or(self.placement.owners(), |owner| owner..owner + 1);
         let mut read = Gathering::new((token, attempt), request, revision, committed, shards);
         read.past = past;
         self.begin_read(read, out);
@@ -123,7 +123,7 @@ impl Replica {
         };
         let mut request = RangeRequest::new(KeyRange::prefix(b""));
         request.revision = requested;
-        let shards = 0..self.cores;
+        let shards = self.placement.owners();
         let mut read = Gathering::new((token, attempt), request, revision, committed, shards);
         read.sum = Some(sum);
         self.begin_read(read, out);
@@ -133,7 +133,7 @@ impl Replica {
     /// needs another core, another member or the log.
     pub fn at_hand(&self, key: &[u8], serializable: bool) -> Option<(Option<Record>, Revision)> {
         let needs_confirmation = !serializable && self.shared.is_clustered();
-        if needs_confirmation || owner::of_key(key, self.cores) != self.core {
+        if needs_confirmation || self.placement.owner_of(key) != self.core {
             return None;
         }
         let committed = self.shared.committed_revision();

@@ -11,9 +11,10 @@ use std::sync::Arc;
 
 use crate::effect::{Batch, Change, Control, Deleted, Deletion, Item, SharedBatch};
 use crate::message::Message;
+use crate::placement::Placement;
 use crate::record::Record;
+use crate::replica::Outbox;
 use crate::replica::thresholds::Threshold;
-use crate::replica::{Outbox, owner};
 use crate::sequencer::{LogEntry, Own};
 
 /// Entries in progress at once: enough to keep all shards busy.
@@ -86,7 +87,12 @@ impl Applying {
     }
 
     /// An entry of another leader, or of raft itself, is committed.
-    pub(crate) fn begin_foreign(&mut self, entry: &LogEntry, cores: usize, mail: &mut Outbox<'_>) {
+    pub(crate) fn begin_foreign(
+        &mut self,
+        entry: &LogEntry,
+        placement: Placement,
+        mail: &mut Outbox<'_>,
+    ) {
         let (index, term) = (entry.index, entry.term);
         // The entry is committed, so this member cannot continue without it.
         let batch = entry.batch();
@@ -95,7 +101,7 @@ impl Applying {
         for (item, content) in batch.items.iter().enumerate() {
             let Item::Effect(effect) = content else { continue };
             for (change, content) in effect.changes.iter().enumerate() {
-                let shard = owner::of_key(content.record.key(), cores);
+                let shard = placement.owner_of(content.record.key());
                 let position = (item as u32, change as u32);
                 match parts.iter_mut().find(|part| part.shard == shard) {
                     Some(part) => part.positions.push(position),

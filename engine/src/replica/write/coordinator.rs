@@ -17,6 +17,7 @@ use crate::lease::LeaseTable;
 use crate::limits;
 use crate::message::{Ended, Gather, Gathered, Message, Outcome, Response};
 use crate::mvcc::{self, Evaluation};
+use crate::placement::Placement;
 use crate::record::{LeaseId, Record, Revision};
 use crate::replica::thresholds::Threshold;
 use crate::replica::{Outbox, Ticket, owner};
@@ -86,7 +87,7 @@ struct Job {
 
 #[derive(Debug)]
 pub(crate) struct Coordinator {
-    cores: usize,
+    placement: Placement,
     waiting: VecDeque<Work>,
     /// Revocations run one job at a time, each until it is committed.
     waiting_revocations: VecDeque<Work>,
@@ -105,9 +106,9 @@ const JOBS_MAX: usize = 64;
 const RECORDS_HERE: Threshold = Threshold { normal: 1024, small: 3 };
 
 impl Coordinator {
-    pub(crate) fn new(cores: usize) -> Coordinator {
+    pub(crate) fn new(placement: Placement) -> Coordinator {
         Coordinator {
-            cores,
+            placement,
             waiting: VecDeque::new(),
             waiting_revocations: VecDeque::new(),
             revoking: false,
@@ -191,7 +192,7 @@ impl Coordinator {
 
     fn lease_gathers(&self, job: u64, hold: bool, leases: &[LeaseId]) -> Vec<(usize, Gather)> {
         let gather = Gather { job, hold, leases: leases.to_vec(), ..Gather::default() };
-        (0..self.cores).map(|core| (core, gather.clone())).collect()
+        self.placement.owners().map(|core| (core, gather.clone())).collect()
     }
 
     fn transaction_gathers(&self, job: u64, transaction: &Transaction) -> Vec<(usize, Gather)> {
@@ -200,10 +201,10 @@ impl Coordinator {
         let mut add_to_shards = |range: &KeyRange, add: &dyn Fn(&mut Gather)| {
             let shards = match range {
                 KeyRange::Single(key) => {
-                    let shard = owner::of_key(key, self.cores);
+                    let shard = self.placement.owner_of(key);
                     shard..shard + 1
                 }
-                _ => 0..self.cores,
+                _ => self.placement.owners(),
             };
             for shard in shards {
                 let attaching = footprint.leases.clone();
@@ -343,7 +344,7 @@ impl Coordinator {
         let mut by_shard: BTreeMap<usize, Vec<Change>> =
             current.shards.iter().map(|&shard| (shard, Vec::new())).collect();
         for change in current.results.effects.iter().flat_map(|effect| &effect.changes) {
-            let shard = owner::of_key(change.record.key(), self.cores);
+            let shard = self.placement.owner_of(change.record.key());
             by_shard.get_mut(&shard).expect("its key was gathered").push(change.clone());
         }
         current.missing = by_shard.len();

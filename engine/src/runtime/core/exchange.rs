@@ -14,14 +14,15 @@ use std::sync::Arc;
 use std::sync::atomic::{Ordering, fence};
 
 use super::CoreState;
+use super::peer_hashes::HashRequest;
 use crate::effect::SharedBatch;
 use crate::limits::RING_SLOTS;
 use crate::message::Message;
 use crate::record::Revision;
 use crate::replica::Replica;
 use crate::runtime::mesh::cores_in;
-use crate::runtime::simulated;
 use crate::runtime::timer::monotonic_ms;
+use crate::runtime::{simulated, spawn_local};
 use crate::watch::Summary;
 
 /// Messages received from one ring before yielding to other tasks.
@@ -35,6 +36,7 @@ pub(in crate::runtime) enum Envelope {
     Message(Message),
     /// [`Message::Committed`], with the summary that all cores share.
     Committed(SharedBatch, Arc<Summary>),
+    PeerHash(HashRequest),
 }
 
 impl CoreState {
@@ -138,7 +140,7 @@ impl CoreState {
         let mut left = max;
         let mut is_empty = false;
         while left > 0 && !is_empty {
-            let mut steps_down = false;
+            let (mut steps_down, mut hash_request) = (false, None);
             self.drive(|replica, out| {
                 for _ in 0..left.min(MESSAGES_PER_STEP) {
                     let sent = out.messages.len();
@@ -150,6 +152,7 @@ impl CoreState {
                         Some(Envelope::Committed(batch, summary)) => {
                             replica.receive_committed(&batch, &summary, now_ms, out);
                         }
+                        Some(Envelope::PeerHash(request)) => return hash_request = Some(request),
                         None => return is_empty = true,
                     }
                     left -= 1;
@@ -161,6 +164,9 @@ impl CoreState {
             });
             if steps_down {
                 self.wake_others();
+            }
+            if let Some(request) = hash_request {
+                spawn_local(Rc::clone(self).relay_hash_request(request));
             }
         }
         if !is_empty {

@@ -7,7 +7,9 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use super::CoreState;
+use futures_channel::oneshot;
+
+use super::{CoreState, Envelope};
 use crate::error::StoreError;
 use crate::limits::{PEER_HASH_TIMEOUT, PEER_HASHES};
 use crate::message::{Outcome, Request, Response};
@@ -29,6 +31,13 @@ pub(super) struct PeerHashes {
     computing: Cell<usize>,
 }
 
+/// Another core's request to core 0 for the hash of member `id`.
+pub(in crate::runtime) struct HashRequest {
+    id: u64,
+    revision: Revision,
+    reply: oneshot::Sender<Result<HashKv, StoreError>>,
+}
+
 #[derive(Default)]
 struct Asked {
     outcome: RefCell<Option<Outcome>>,
@@ -36,12 +45,27 @@ struct Asked {
 }
 
 impl CoreState {
-    /// The hash of member `id` at `revision`.
+    /// The hash of member `id` at `revision`. Any core may ask.
     pub(in crate::runtime) async fn peer_hash(
         &self,
         id: u64,
         revision: Revision,
     ) -> Result<HashKv, StoreError> {
+        if self.number == 0 {
+            return self.request_hash(id, revision).await;
+        }
+        let (reply, hash) = oneshot::channel();
+        self.mesh.send_quietly(0, Envelope::PeerHash(HashRequest { id, revision, reply }));
+        self.mesh.wake(0);
+        hash.await.unwrap_or(Err(StoreError::Stopped))
+    }
+
+    pub(super) async fn relay_hash_request(self: Rc<Self>, request: HashRequest) {
+        let HashRequest { id, revision, reply } = request;
+        let _nobody_waits = reply.send(self.request_hash(id, revision).await);
+    }
+
+    async fn request_hash(&self, id: u64, revision: Revision) -> Result<HashKv, StoreError> {
         // Random, so that a response to an earlier process cannot match.
         let number = NUMBER_TAG | random().map_err(|_| StoreError::TooManyRequests)?;
         let asked = Rc::new(Asked::default());

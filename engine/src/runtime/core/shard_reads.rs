@@ -69,7 +69,7 @@ impl CoreState {
         key: &[u8],
         serializable: bool,
     ) -> Option<(Option<Record>, Revision)> {
-        let owner = Replica::owner_of(key, self.shared.cores());
+        let owner = self.shared.placement().owner_of(key);
         self.with_replica_of(owner, |owner| owner.at_hand(key, serializable))
     }
 
@@ -79,7 +79,7 @@ impl CoreState {
         request: &RangeRequest,
     ) -> Option<Result<RangeResponse, StoreError>> {
         let KeyRange::Single(key) = &request.range else { return None };
-        let owner = Replica::owner_of(key, self.shared.cores());
+        let owner = self.shared.placement().owner_of(key);
         self.with_replica_of(owner, |owner| owner.range_at_hand(request))
     }
 }
