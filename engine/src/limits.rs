@@ -34,6 +34,10 @@ pub const RING_SLOTS: usize = 512;
 /// take 270 MiB.
 pub(crate) const RING_SLOTS_PER_CORE: usize = 2048;
 
+/// Commits after which a core is woken although it waits for none of them, so that they can be
+/// freed.
+pub(crate) const UNREAD_COMMITS: u64 = 256;
+
 /// Bytes of recent committed batches held in memory, so that watchers can catch up without reading
 /// the log.
 pub const WATCH_RING_BYTES: usize = 64 << 20;

@@ -3,13 +3,19 @@
 //! A sender makes a system call only if the receiver has announced that it sleeps. If a ring is
 //! full the sender queues messages locally, in order, so nothing blocks or is dropped. The limit on
 //! uncommitted data bounds those queues (see [`limits`]).
+//!
+//! Core 0 also publishes items, once for all cores. A core receives them and core 0's messages in
+//! the order in which they were sent.
+
+mod broadcast;
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering, fence};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering, fence};
 use std::task::{Poll, Waker};
 
+use broadcast::{Cursor, Published};
 use futures_util::task::AtomicWaker;
 use rtrb::{Consumer, Producer, PushError, RingBuffer};
 
@@ -17,6 +23,7 @@ use crate::limits;
 
 /// Wakes one core's receiver task.
 #[derive(Default)]
+#[repr(align(128))]
 struct WakeFlag {
     /// The receiver found all its rings empty and is waiting.
     asleep: AtomicBool,
@@ -34,12 +41,24 @@ impl WakeFlag {
     }
 }
 
+/// A message, after the number of items that core 0 had published before it; 0 from other cores.
+type Numbered<T> = (u64, T);
+
+pub(super) enum Received<T, P> {
+    Message(T),
+    Published(Published<P>),
+}
+
 /// One core's ends of all its rings.
-pub(super) struct Mesh<T> {
+pub(super) struct Mesh<T, P> {
+    core: usize,
     /// Indexed by destination; `None` for this core.
-    senders: Vec<Option<Sender<T>>>,
+    senders: Vec<Option<Sender<Numbered<T>>>>,
     /// Indexed by origin; `None` for this core.
-    receivers: RefCell<Vec<Option<Consumer<T>>>>,
+    receivers: RefCell<Vec<Option<Consumer<Numbered<T>>>>>,
+    published: RefCell<Cursor<P>>,
+    /// A bit for each core for which core 0 has overflow messages. Later items must wait for them.
+    held_back: Arc<AtomicU64>,
     own_flag: Arc<WakeFlag>,
     /// Whether any sender has overflow messages.
     is_overflowing: Cell<bool>,
@@ -53,11 +72,15 @@ struct Sender<T> {
 }
 
 /// Creates the meshes of `cores` cores.
-pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
+pub(super) fn mesh<T, P>(cores: usize) -> Vec<Mesh<T, P>> {
     assert!((1..=limits::CORES).contains(&cores));
     let wake_flags: Vec<Arc<WakeFlag>> = (0..cores).map(|_| Arc::default()).collect();
-    let mut meshes: Vec<Mesh<T>> = (0..cores)
+    let (published, held_back) = (Cursor::new(), Arc::new(AtomicU64::new(0)));
+    let mut meshes: Vec<Mesh<T, P>> = (0..cores)
         .map(|core| Mesh {
+            core,
+            published: RefCell::new(published.clone()),
+            held_back: Arc::clone(&held_back),
             senders: Vec::with_capacity(cores),
             receivers: RefCell::new((0..cores).map(|_| None).collect()),
             own_flag: Arc::clone(&wake_flags[core]),
@@ -82,7 +105,7 @@ pub(super) fn mesh<T>(cores: usize) -> Vec<Mesh<T>> {
     meshes
 }
 
-/// The capacity of a ring. All effects go to core 0, and all commits come from it.
+/// The capacity of a ring. All effects go to core 0, and it coordinates all cores.
 fn slots(from: usize, to: usize, cores: usize) -> usize {
     match from == 0 || to == 0 {
         true => limits::RING_SLOTS,
@@ -119,16 +142,29 @@ impl<T> Sender<T> {
     }
 }
 
-impl<T> Mesh<T> {
+impl<T, P> Mesh<T, P> {
     /// Sends without waking the receiver.
     pub(super) fn send_quietly(&self, to: usize, message: T) {
         let sender = self.senders[to].as_ref().expect("a core has no ring to itself");
-        if !sender.push(message) {
+        let published = if self.core == 0 { self.published.borrow().passed() } else { 0 };
+        if !sender.push((published, message)) {
+            if self.core == 0 {
+                self.held_back.fetch_or(1 << to, Ordering::SeqCst);
+            }
             // This core must flush the overflow, and the receiver must drain the ring.
             self.is_overflowing.set(true);
             self.own_flag.ring();
             sender.wake_flag.ring();
         }
+    }
+
+    /// Sends an item from core 0 to all other cores, without waking them. Returns how many have been
+    /// published.
+    pub(super) fn publish(&self, item: P) -> u64 {
+        assert_eq!(self.core, 0);
+        let mut published = self.published.borrow_mut();
+        published.append(item);
+        published.passed()
     }
 
     /// Wakes the receiver task of core `to`.
@@ -153,28 +189,52 @@ impl<T> Mesh<T> {
         if !self.is_overflowing.take() {
             return;
         }
-        for sender in self.senders.iter().flatten() {
-            if !sender.overflow.borrow().is_empty() {
+        for (to, sender) in self.senders.iter().enumerate() {
+            if let Some(sender) = sender
+                && !sender.overflow.borrow().is_empty()
+            {
                 if sender.flush() {
                     self.is_overflowing.set(true);
+                } else if self.core == 0 {
+                    self.held_back.fetch_and(!(1 << to), Ordering::SeqCst);
                 }
                 sender.wake_flag.ring();
             }
         }
     }
 
-    /// A bit for each core whose ring to this one holds messages.
+    /// A bit for each core from which there is something to receive.
     pub(super) fn origins(&self) -> u64 {
         const _: () = assert!(limits::CORES <= u64::BITS as usize);
         let receivers = self.receivers.borrow();
         let has_messages =
-            |ring: &Option<Consumer<T>>| ring.as_ref().is_some_and(|ring| !ring.is_empty());
-        receivers.iter().rev().fold(0, |bits, ring| bits << 1 | u64::from(has_messages(ring)))
+            |ring: &Option<Consumer<_>>| ring.as_ref().is_some_and(|ring| !ring.is_empty());
+        let with_messages = |bits: u64, ring| bits << 1 | u64::from(has_messages(ring));
+        receivers.iter().rev().fold(0, with_messages) | u64::from(self.has_published_item())
     }
 
-    /// Takes the oldest message from core `from`.
-    pub(super) fn pop(&self, from: usize) -> Option<T> {
-        self.receivers.borrow_mut()[from].as_mut()?.pop().ok()
+    /// Whether there is a published item, and all messages before it are in the ring.
+    fn has_published_item(&self) -> bool {
+        self.published.borrow().has_next()
+            && self.held_back.load(Ordering::SeqCst) & 1 << self.core == 0
+    }
+
+    /// Takes the oldest of what core `from` has sent.
+    pub(super) fn pop(&self, from: usize) -> Option<Received<T, P>> {
+        let mut receivers = self.receivers.borrow_mut();
+        let ring = receivers[from].as_mut()?;
+        if from == 0 {
+            // This comes first: an item that is published later may follow a message that the ring
+            // does not show yet.
+            let has_item = self.has_published_item();
+            let mut published = self.published.borrow_mut();
+            match ring.peek() {
+                Ok((before, _)) if *before <= published.passed() => {}
+                Err(_) if !has_item => return None,
+                _ => return published.advance().map(Received::Published),
+            }
+        }
+        ring.pop().ok().map(|(_, message)| Received::Message(message))
     }
 
     /// Asks senders to wake `waker`. Returns false if there is work already.
@@ -217,15 +277,55 @@ pub(super) fn cores_in(mut bits: u64) -> impl Iterator<Item = usize> {
 mod tests {
     use super::*;
 
-    fn receive(mesh: &Mesh<usize>, mut take: impl FnMut(usize, usize)) {
+    fn receive(mesh: &Mesh<usize, usize>, mut take: impl FnMut(usize, usize)) {
         for from in cores_in(mesh.origins()) {
-            std::iter::from_fn(|| mesh.pop(from)).for_each(|message| take(from, message));
+            std::iter::from_fn(|| mesh.pop(from)).for_each(|received| match received {
+                Received::Message(message) => take(from, message),
+                Received::Published(item) => take(from, *item),
+            });
         }
     }
 
     #[test]
+    fn published_items_and_messages_keep_their_order_on_every_core() {
+        const COUNT: usize = 100 * limits::RING_SLOTS;
+        let mut meshes = mesh::<usize, usize>(3);
+        let first = meshes.remove(0);
+        // Core 2 gets no messages. Those to core 1 overflow at first, when nobody reads.
+        let is_published = |number: &usize| number % 7 < 3;
+        let send = |number| match is_published(&number) {
+            true => drop(first.publish(number)),
+            false => first.send_quietly(1, number),
+        };
+        (0..4 * limits::RING_SLOTS).for_each(send);
+        assert!(first.is_overflowing.get());
+        let expected: [Vec<usize>; 2] =
+            [(0..COUNT).collect(), (0..COUNT).filter(is_published).collect()];
+        std::thread::scope(|scope| {
+            for (mesh, expected) in meshes.into_iter().zip(expected) {
+                scope.spawn(move || {
+                    let mut received = Vec::new();
+                    while received.len() < expected.len() {
+                        receive(&mesh, |_, number| received.push(number));
+                        std::thread::yield_now();
+                    }
+                    assert!(received == expected, "core {}", mesh.core);
+                });
+            }
+            for number in 4 * limits::RING_SLOTS..COUNT {
+                send(number);
+                first.flush();
+            }
+            while first.is_overflowing.get() {
+                std::thread::yield_now();
+                first.flush();
+            }
+        });
+    }
+
+    #[test]
     fn messages_arrive_in_order_even_beyond_a_full_ring() {
-        let meshes = mesh::<usize>(2);
+        let meshes = mesh::<usize, usize>(2);
         let count = limits::RING_SLOTS * 2 + 10;
         for message in 0..count {
             meshes[0].send_quietly(1, message);
@@ -248,7 +348,7 @@ mod tests {
     #[test]
     fn the_rings_of_a_core_do_not_grow_with_the_number_of_cores() {
         for cores in [3, 16, limits::CORES] {
-            let meshes = mesh::<usize>(cores);
+            let meshes = mesh::<usize, usize>(cores);
             let rings = meshes[1].senders.iter().flatten();
             let capacity: usize = rings.map(|sender| sender.ring.borrow().slots()).sum();
             assert!(capacity <= limits::RING_SLOTS + limits::RING_SLOTS_PER_CORE, "{cores}");
@@ -262,8 +362,8 @@ mod tests {
 
     #[test]
     fn a_core_with_an_overflow_does_not_sleep() {
-        let meshes = mesh::<usize>(2);
-        let sleeps = |mesh: &Mesh<usize>| mesh.announce_sleep(Waker::noop());
+        let meshes = mesh::<usize, usize>(2);
+        let sleeps = |mesh: &Mesh<usize, usize>| mesh.announce_sleep(Waker::noop());
         assert!(sleeps(&meshes[0]));
         for message in 0..=limits::RING_SLOTS {
             meshes[0].send_quietly(1, message);
@@ -277,7 +377,7 @@ mod tests {
     #[test]
     fn a_sleeper_is_woken_over_and_over() {
         const ROUNDS: usize = 20_000;
-        let mut meshes = mesh::<usize>(2);
+        let mut meshes = mesh::<usize, usize>(2);
         let right = meshes.pop().expect("two");
         let left = meshes.pop().expect("two");
         // Each side sleeps between messages, so a lost wake-up hangs the test.

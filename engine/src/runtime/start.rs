@@ -10,13 +10,13 @@ use bytes::Bytes;
 use mainstay_raft::Membership;
 
 use super::cluster_config::{ClusterConfig, Removed};
-use super::core::{CoreState, Envelope};
+use super::core::{CoreMesh, CoreState};
 use super::disk::{
     self, DataDirectory, DirectoryFormat, DurableFile, HistoryReader, IdentityFile, LogWriter,
     Partial, SetAside, SnapshotFile, SnapshotFolder,
 };
 use super::executor::{Settings, StartError, Tuning};
-use super::mesh::{Mesh, mesh};
+use super::mesh::mesh;
 use super::peers::transport::Transport;
 use super::replicas::Replicas;
 use super::restore::Restored;
@@ -47,7 +47,7 @@ pub(super) struct CoreSetup {
     shard: Shard,
     /// The recovered position. Other cores may already be ahead when this one starts.
     reached: Reached,
-    mesh: Mesh<Envelope>,
+    mesh: CoreMesh,
     replicas: Replicas,
     history: HistoryReader,
     shared: Arc<Shared>,

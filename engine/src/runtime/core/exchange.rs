@@ -7,7 +7,7 @@
 //! * A response that waits for a commit leaves the wake-up to that commit.
 //! * While the log is full, neither that nor an effect wakes core 0: the next completed write does.
 //!
-//! Every core also reads its rings at each tick.
+//! Every core also reads its rings at each tick, and after [`UNREAD_COMMITS`] commits.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -16,11 +16,11 @@ use std::sync::atomic::{Ordering, fence};
 use super::CoreState;
 use super::peer_hashes::HashRequest;
 use crate::effect::SharedBatch;
-use crate::limits::RING_SLOTS;
+use crate::limits::{RING_SLOTS, UNREAD_COMMITS};
 use crate::message::Message;
 use crate::record::Revision;
 use crate::replica::Replica;
-use crate::runtime::mesh::cores_in;
+use crate::runtime::mesh::{Mesh, Received, cores_in};
 use crate::runtime::timer::monotonic_ms;
 use crate::runtime::{simulated, spawn_local};
 use crate::watch::Summary;
@@ -34,28 +34,32 @@ const MESSAGES_PER_STEP: usize = 16;
 /// What travels through the rings.
 pub(in crate::runtime) enum Envelope {
     Message(Message),
-    /// [`Message::Committed`], with the summary that all cores share.
-    Committed(SharedBatch, Arc<Summary>),
     PeerHash(HashRequest),
 }
 
+/// What core 0 publishes: [`Message::Committed`], with the summary that all cores share.
+pub(in crate::runtime) struct Commit {
+    batch: SharedBatch,
+    summary: Arc<Summary>,
+}
+
+pub(in crate::runtime) type CoreMesh = Mesh<Envelope, Commit>;
+
 impl CoreState {
-    /// Sends a committed batch to all other cores.
-    pub(super) fn broadcast(&self, batch: &SharedBatch) {
+    /// Publishes a committed batch for all other cores.
+    pub(super) fn broadcast(&self, batch: SharedBatch) {
         let others = 1..self.shared.cores();
         if others.is_empty() {
             return;
         }
-        let summary = self.replica.borrow().summary_of(batch);
-        for core in others.clone() {
-            let envelope = Envelope::Committed(Arc::clone(batch), Arc::clone(&summary));
-            self.mesh.send_quietly(core, envelope);
-        }
-        // A core publishes a new interest and then reads its ring: either it finds the batch, or
+        let summary = self.replica.borrow().summary_of(&batch);
+        let number = self.mesh.publish(Commit { batch, summary: Arc::clone(&summary) });
+        // A core publishes a new interest and then reads the commits: either it finds the batch, or
         // this finds the interest.
         fence(Ordering::SeqCst);
         for core in others {
-            if self.shared.take_wake_up(core, &summary) || self.mesh.is_crowded(core) {
+            let has_turn = (number + core as u64).is_multiple_of(UNREAD_COMMITS);
+            if self.shared.take_wake_up(core, &summary) || has_turn {
                 self.wake_soon(core);
             }
         }
@@ -145,14 +149,16 @@ impl CoreState {
                 for _ in 0..left.min(MESSAGES_PER_STEP) {
                     let sent = out.messages.len();
                     match self.mesh.pop(from) {
-                        Some(Envelope::Message(message)) => {
+                        Some(Received::Message(Envelope::Message(message))) => {
                             steps_down |= matches!(message, Message::StepDown { .. });
                             replica.receive(from, message, now_ms, out);
                         }
-                        Some(Envelope::Committed(batch, summary)) => {
-                            replica.receive_committed(&batch, &summary, now_ms, out);
+                        Some(Received::Published(commit)) => {
+                            replica.receive_committed(&commit.batch, &commit.summary, now_ms, out);
                         }
-                        Some(Envelope::PeerHash(request)) => return hash_request = Some(request),
+                        Some(Received::Message(Envelope::PeerHash(request))) => {
+                            return hash_request = Some(request);
+                        }
                         None => return is_empty = true,
                     }
                     left -= 1;

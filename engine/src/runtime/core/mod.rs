@@ -20,7 +20,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub(super) use exchange::Envelope;
+pub(super) use exchange::CoreMesh;
+use exchange::Envelope;
 use mainstay_raft::{EntriesWanted, Install, SnapshotWanted};
 use peer_hashes::PeerHashes;
 use requests::Slot;
@@ -29,7 +30,6 @@ use watchers::WatcherTask;
 use super::cluster_config::Connected;
 use super::disk::HistoryReader;
 use super::local::{AbortOnPanic, Flag};
-use super::mesh::Mesh;
 use super::replicas::Replicas;
 use super::wal::WalHandle;
 use super::{simulated, spawn_local};
@@ -67,7 +67,7 @@ pub(super) struct CoreState {
     /// An empty `Output`, reused to avoid allocations.
     spare_output: Cell<Option<Box<Output>>>,
     shared: Arc<Shared>,
-    mesh: Mesh<Envelope>,
+    mesh: CoreMesh,
     /// A bit for each core that has messages and has not been woken for them yet.
     cores_to_wake: Cell<u64>,
     has_cores_to_wake: Flag,
@@ -109,7 +109,7 @@ impl CoreState {
     pub(super) fn new(
         number: usize,
         replica: Replicas,
-        mesh: Mesh<Envelope>,
+        mesh: CoreMesh,
         wal: Option<WalHandle>,
         history: HistoryReader,
     ) -> Rc<CoreState> {
@@ -250,7 +250,7 @@ impl CoreState {
         // Most steps fill one or two of the vectors, and draining an empty one is not free.
         if let Some(last) = out.commits.last() {
             self.wal.iter().for_each(|wal| wal.committed(last.index));
-            out.commits.drain(..).for_each(|batch| self.broadcast(&batch));
+            out.commits.drain(..).for_each(|batch| self.broadcast(batch));
         }
         if !out.messages.is_empty() {
             out.messages.drain(..).for_each(|(core, message)| self.route(core, message));
