@@ -34,6 +34,10 @@ pub const RING_SLOTS: usize = 512;
 /// take 270 MiB.
 pub(crate) const RING_SLOTS_PER_CORE: usize = 2048;
 
+/// By how much a core overstates its live bytes for the quick check of the quotas. Only within twice
+/// this per core of a quota does every write add up the exact sizes.
+pub(crate) const RESERVED_BYTES: u64 = 256 << 10;
+
 /// Commits after which a core is woken although it waits for none of them, so that they can be
 /// freed.
 pub(crate) const UNREAD_COMMITS: u64 = 256;

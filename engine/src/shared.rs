@@ -1,6 +1,7 @@
 //! The atomic counters that all cores of one store share.
 
-use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering};
+use std::ops::Deref;
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering, fence};
 
 use crate::alarms::Alarms;
 use crate::durations::{DurationCounts, Durations};
@@ -13,18 +14,14 @@ use crate::record::Revision;
 use crate::watch::{PrefixFilter, SharedFilter, Summary};
 
 /// Counters of one store. Everything else travels in messages.
+///
+/// Those that change with each write or batch are grouped by their writers, on cache lines of their
+/// own. The rest stays in every core's cache.
 #[derive(Debug)]
 pub struct Shared {
     placement: Placement,
-    /// The newest revision that an evaluation has taken.
-    taken: AtomicI64,
-    /// Everything up to here is committed, and visible to reads.
-    committed: AtomicI64,
-    /// Raft's index of the newest committed batch.
-    committed_index: AtomicU64,
-    committed_term: AtomicU64,
-    /// Odd while core 0 changes the three counters above.
-    commit_version: AtomicU64,
+    uncommitted: CacheLine<Uncommitted>,
+    committed: CacheLine<Committed>,
     /// The index of the newest snapshot installed from another member.
     installed_index: AtomicU64,
     compacted: AtomicI64,
@@ -32,8 +29,6 @@ pub struct Shared {
     archive_needs_from: AtomicU64,
     /// Counts document changes, so that an API layer can cache a decoded document.
     documents_version: AtomicU64,
-    /// Bytes of effects taken and not yet committed.
-    uncommitted_bytes: AtomicUsize,
     /// There is no room for another segment of the log.
     disk_is_full: AtomicBool,
     /// A WAL write has been pending for two election timeouts.
@@ -41,7 +36,11 @@ pub struct Shared {
     /// The quota on bytes of live keys and values; 0 for none.
     quota_bytes: AtomicU64,
     memory_quota: SharedQuota,
-    /// The limit on `uncommitted_bytes`.
+    /// The sum of all `reserved_bytes`, and so at least the live bytes.
+    live_bytes_max: AtomicU64,
+    /// By core: a little more than its live bytes, so that it seldom changes.
+    reserved_bytes: Vec<AtomicU64>,
+    /// The limit on [`Uncommitted::bytes`].
     uncommitted_bytes_max: AtomicUsize,
     alarms: Alarms,
     /// The member that leads, as far as this one knows; 0 for none.
@@ -53,15 +52,48 @@ pub struct Shared {
     /// There are other members, or were since the start.
     is_clustered: AtomicBool,
     /// How long batches take from being handed to the log until they are durable.
-    log_times: Durations,
+    log_times: CacheLine<Durations>,
     /// Bytes of batches handed to the log.
-    logged_bytes: AtomicU64,
+    logged_bytes: CacheLine<AtomicU64>,
     /// By core: the committed batches that it must be woken for.
     interests: Vec<Interest>,
     /// Core 0 can take no further batch before a write of the log completes.
-    log_is_full: AtomicBool,
+    log_is_full: CacheLine<AtomicBool>,
     /// By core: statistics for status pages, refreshed lazily.
     facts: Vec<CoreFacts>,
+}
+
+/// Keeps a value's cache line, and the adjacent one that processors fetch with it, to itself.
+#[derive(Debug, Default)]
+#[repr(align(128))]
+struct CacheLine<T>(T);
+
+impl<T> Deref for CacheLine<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.0
+    }
+}
+
+/// What every write changes, on whichever core.
+#[derive(Debug)]
+struct Uncommitted {
+    /// The newest revision that an evaluation has taken.
+    revision: AtomicI64,
+    /// Bytes of effects taken and not yet committed.
+    bytes: AtomicUsize,
+}
+
+/// The newest committed batch. Only core 0 writes it.
+#[derive(Debug, Default)]
+struct Committed {
+    /// Everything up to here is committed, and visible to reads.
+    revision: AtomicI64,
+    index: AtomicU64,
+    term: AtomicU64,
+    /// Odd while the other fields change.
+    version: AtomicU64,
 }
 
 /// What one core waits for. Aligned so that cores do not share cache lines.
@@ -77,6 +109,7 @@ struct Interest {
 
 /// What one core contributes to the store's status.
 #[derive(Debug, Default)]
+#[repr(align(128))]
 pub struct CoreFacts {
     pub keys: AtomicU64,
     pub live_bytes: AtomicU64,
@@ -97,20 +130,22 @@ impl Shared {
     pub fn new(cores: usize, revision: Revision, compacted: Revision, index: u64) -> Shared {
         Shared {
             placement: Placement::on_all(cores),
-            commit_version: AtomicU64::new(0),
-            taken: AtomicI64::new(revision),
-            committed: AtomicI64::new(revision),
-            committed_index: AtomicU64::new(index),
-            committed_term: AtomicU64::new(0),
+            uncommitted: CacheLine(Uncommitted { revision: revision.into(), bytes: 0.into() }),
+            committed: CacheLine(Committed {
+                revision: revision.into(),
+                index: index.into(),
+                ..Committed::default()
+            }),
             installed_index: AtomicU64::new(0),
             compacted: AtomicI64::new(compacted),
             archive_needs_from: AtomicU64::new(u64::MAX),
             documents_version: AtomicU64::new(0),
-            uncommitted_bytes: AtomicUsize::new(0),
             disk_is_full: AtomicBool::new(false),
             disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
             memory_quota: SharedQuota::none(),
+            live_bytes_max: AtomicU64::new(0),
+            reserved_bytes: (0..cores).map(|_| AtomicU64::new(0)).collect(),
             uncommitted_bytes_max: AtomicUsize::new(limits::UNCOMMITTED_BYTES),
             alarms: Alarms::default(),
             leader: AtomicU64::new(0),
@@ -118,10 +153,10 @@ impl Shared {
             member: AtomicU64::new(0),
             is_learner: AtomicBool::new(false),
             is_clustered: AtomicBool::new(false),
-            log_times: Durations::new(),
-            logged_bytes: AtomicU64::new(0),
+            log_times: CacheLine(Durations::new()),
+            logged_bytes: CacheLine::default(),
             interests: (0..cores).map(|_| Interest::default()).collect(),
-            log_is_full: AtomicBool::new(false),
+            log_is_full: CacheLine::default(),
             facts: (0..cores).map(|_| CoreFacts::default()).collect(),
         }
     }
@@ -142,28 +177,28 @@ impl Shared {
 
     /// Raises the newest assigned revision to `revision`.
     pub fn skip_to(&self, revision: Revision) {
-        self.taken.fetch_max(revision, Ordering::SeqCst);
+        self.uncommitted.revision.fetch_max(revision, Ordering::SeqCst);
     }
 
     /// Takes the next revision. Called while evaluating, when there is a change to give it to.
     pub fn take_revision(&self) -> Revision {
-        self.taken.fetch_add(1, Ordering::SeqCst) + 1
+        self.uncommitted.revision.fetch_add(1, Ordering::SeqCst) + 1
     }
 
     pub fn taken_revision(&self) -> Revision {
-        self.taken.load(Ordering::SeqCst)
+        self.uncommitted.revision.load(Ordering::SeqCst)
     }
 
     pub fn committed_revision(&self) -> Revision {
-        self.committed.load(Ordering::SeqCst)
+        self.committed.revision.load(Ordering::SeqCst)
     }
 
     pub fn committed_index(&self) -> u64 {
-        self.committed_index.load(Ordering::SeqCst)
+        self.committed.index.load(Ordering::SeqCst)
     }
 
     pub fn committed_term(&self) -> u64 {
-        self.committed_term.load(Ordering::Relaxed)
+        self.committed.term.load(Ordering::Relaxed)
     }
 
     pub fn compacted_revision(&self) -> Revision {
@@ -173,24 +208,25 @@ impl Shared {
     /// Publishes a committed batch. Called before any core is notified, so that a read after a
     /// response includes the write.
     pub fn set_committed(&self, revision: Revision, index: u64, term: u64) {
-        self.commit_version.fetch_add(1, Ordering::SeqCst);
-        let before = self.committed.swap(revision, Ordering::SeqCst);
+        self.committed.version.fetch_add(1, Ordering::SeqCst);
+        let before = self.committed.revision.swap(revision, Ordering::SeqCst);
         assert!(before <= revision && revision <= self.taken_revision());
-        self.committed_index.store(index, Ordering::SeqCst);
-        self.committed_term.store(term, Ordering::SeqCst);
-        self.commit_version.fetch_add(1, Ordering::SeqCst);
+        self.committed.index.store(index, Ordering::SeqCst);
+        self.committed.term.store(term, Ordering::SeqCst);
+        self.committed.version.fetch_add(1, Ordering::SeqCst);
     }
 
     /// The index, term and revision of one and the same commit, the newest.
     pub(crate) fn newest_commit(&self) -> Reached {
         loop {
-            let version = self.commit_version.load(Ordering::SeqCst);
+            let version = self.committed.version.load(Ordering::SeqCst);
             let reached = Reached {
                 index: self.committed_index(),
-                term: self.committed_term.load(Ordering::SeqCst),
+                term: self.committed.term.load(Ordering::SeqCst),
                 revision: self.committed_revision(),
             };
-            if version.is_multiple_of(2) && version == self.commit_version.load(Ordering::SeqCst) {
+            if version.is_multiple_of(2) && version == self.committed.version.load(Ordering::SeqCst)
+            {
                 return reached;
             }
             std::hint::spin_loop();
@@ -231,20 +267,21 @@ impl Shared {
     }
 
     pub fn add_uncommitted(&self, bytes: usize) {
-        self.uncommitted_bytes.fetch_add(bytes, Ordering::Relaxed);
+        self.uncommitted.bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
     pub fn remove_uncommitted(&self, bytes: usize) {
-        let before = self.uncommitted_bytes.fetch_sub(bytes, Ordering::Relaxed);
+        let before = self.uncommitted.bytes.fetch_sub(bytes, Ordering::Relaxed);
         assert!(before >= bytes, "committed more than was taken");
     }
 
     /// Whether so much waits for the disk that new writes have to be refused.
     pub fn is_overloaded(&self) -> bool {
-        let open = self.taken.load(Ordering::Relaxed) - self.committed.load(Ordering::Relaxed);
+        let open = self.uncommitted.revision.load(Ordering::Relaxed)
+            - self.committed.revision.load(Ordering::Relaxed);
         let max_bytes = self.uncommitted_bytes_max.load(Ordering::Relaxed);
         open > limits::UNCOMMITTED_REVISIONS
-            || self.uncommitted_bytes.load(Ordering::Relaxed) > max_bytes
+            || self.uncommitted.bytes.load(Ordering::Relaxed) > max_bytes
     }
 
     pub(crate) fn set_uncommitted_bytes_max(&self, bytes: usize) {
@@ -348,13 +385,31 @@ impl Shared {
 
     /// Resets the revision counter after all cores have rolled back and stopped evaluating.
     pub(crate) fn reset_uncommitted(&self) {
-        self.taken.store(self.committed_revision(), Ordering::SeqCst);
-        self.uncommitted_bytes.store(0, Ordering::Relaxed);
+        self.uncommitted.revision.store(self.committed_revision(), Ordering::SeqCst);
+        self.uncommitted.bytes.store(0, Ordering::Relaxed);
     }
 
     /// Bytes of live keys and values, committed or not, on all cores.
     pub fn live_bytes(&self) -> u64 {
         self.facts.iter().map(|facts| facts.live_bytes.load(Ordering::Relaxed)).sum()
+    }
+
+    /// Publishes the live bytes of `core`, which alone calls this once it runs.
+    pub(crate) fn set_live_bytes(&self, core: usize, bytes: u64) {
+        let reserved = self.reserved_bytes[core].load(Ordering::Relaxed);
+        if !(bytes..=bytes + 2 * limits::RESERVED_BYTES).contains(&reserved) {
+            let wanted = bytes + limits::RESERVED_BYTES;
+            self.reserved_bytes[core].store(wanted, Ordering::Relaxed);
+            self.live_bytes_max.fetch_add(wanted.wrapping_sub(reserved), Ordering::Relaxed);
+        }
+        self.facts[core].live_bytes.store(bytes, Ordering::Relaxed);
+    }
+
+    /// False if there is certainly space, in memory too. Unlike the exact checks, this reads nothing
+    /// that the other cores change with each write.
+    pub(crate) fn may_lack_space(&self) -> bool {
+        let (most, quota) = (self.live_bytes_max.load(Ordering::Relaxed), self.quota_bytes());
+        self.disk_is_full() || (quota > 0 && most >= quota) || most >= self.memory_quota.get().bytes
     }
 
     /// Whether the disk or the quota is full. It clears as soon as keys are deleted or the quota is
@@ -385,7 +440,12 @@ impl Shared {
     /// Leaves the wake-up of `core`, to which a response has just been sent, to the next commit.
     /// Returns false if the response is already visible, so that the caller must wake the core.
     pub(crate) fn defer_wake_up(&self, core: usize, visible_at: Revision) -> bool {
-        self.interests[core].has_unread_response.store(true, Ordering::SeqCst);
+        // If the flag is set already, the wake-up that clears it comes after the response.
+        fence(Ordering::SeqCst);
+        let flag = &self.interests[core].has_unread_response;
+        if !flag.load(Ordering::SeqCst) {
+            flag.store(true, Ordering::SeqCst);
+        }
         visible_at > self.committed_revision()
     }
 
@@ -407,6 +467,10 @@ impl Shared {
 
     /// Returns the previous value.
     pub(crate) fn set_log_is_full(&self, is_full: bool) -> bool {
+        // An unchanged flag stays in the readers' caches.
+        if self.log_is_full() == is_full {
+            return is_full;
+        }
         self.log_is_full.swap(is_full, Ordering::SeqCst)
     }
 
@@ -461,6 +525,19 @@ mod tests {
         assert_eq!(woken("/registry/pods/default/web"), [true, false]);
         assert_eq!(woken("/registry/leases/default/node"), [false, false]);
         assert!(shared.is_interested(1) && !shared.is_interested(2));
+    }
+
+    #[test]
+    fn the_quick_check_of_space_never_misses_the_quota() {
+        const STEP: u64 = limits::RESERVED_BYTES / 3;
+        let shared = Shared::new(2, 1, 0, 0);
+        shared.set_quota_bytes(100 * STEP);
+        for steps in (0..80).chain((0..80).rev()) {
+            (0..2).for_each(|core| shared.set_live_bytes(core, steps * STEP));
+            assert_eq!(shared.no_space(), steps >= 50);
+            assert!(shared.may_lack_space() || steps < 50, "{steps}");
+            assert!(!shared.may_lack_space() || steps > 40, "{steps}");
+        }
     }
 
     #[test]

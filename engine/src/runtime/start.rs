@@ -297,8 +297,10 @@ fn core_setups(
 ) -> Vec<CoreSetup> {
     let cores = shards.len();
     // Publish usage before any core runs: quota checks and the snapshot policy read it.
-    for (facts, shard) in shared.facts().iter().zip(&shards) {
-        facts.note(shard.mvcc().usage());
+    for (core, shard) in shards.iter().enumerate() {
+        let usage = shard.mvcc().usage();
+        shared.facts()[core].note(usage);
+        shared.set_live_bytes(core, usage.live_bytes as u64);
     }
     let shared = Arc::new(shared);
     let stop_progress = Arc::new(StopProgress::new(cores));

@@ -32,10 +32,7 @@ impl Replica {
             let done = Done { result: Err(error), effect: None, visible_at: 0 };
             return self.finish_done(ticket, done, out);
         }
-        let outgrows_memory = self.shared.reached_memory_quota().is_some_and(|quota| {
-            !quota.allows(self.shared.live_bytes(), &transaction, &self.shard)
-        });
-        if outgrows_memory || (self.shared.no_space() && owner::adds(&transaction)) {
+        if self.shared.may_lack_space() && self.lacks_space(&transaction) {
             return self.finish(ticket, shard::Outcome::Refused(StoreError::NoSpace), out);
         }
         let committed = self.shared.committed_revision();
@@ -43,6 +40,12 @@ impl Replica {
         let mut take = || shared.take_revision();
         let outcome = self.shard.evaluate(ticket.pack(), transaction, committed, &mut take);
         self.finish(ticket, outcome, out);
+    }
+
+    fn lacks_space(&self, transaction: &Transaction) -> bool {
+        let quota = self.shared.reached_memory_quota();
+        quota.is_some_and(|quota| !quota.allows(self.shared.live_bytes(), transaction, &self.shard))
+            || (self.shared.no_space() && owner::adds(transaction))
     }
 
     pub(crate) fn finish(&mut self, ticket: Ticket, outcome: shard::Outcome, out: &mut Output) {

@@ -2,7 +2,6 @@
 //! other work done in slices.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use super::collect::Collecting;
 use super::offloaded::HeavyDone;
@@ -92,7 +91,7 @@ impl Replica {
     /// Publishes this shard's size, for the quota.
     pub(crate) fn note_usage(&self) {
         let live_bytes = self.shard.mvcc().usage().live_bytes as u64;
-        self.shared.facts()[self.core].live_bytes.store(live_bytes, Ordering::Relaxed);
+        self.shared.set_live_bytes(self.core, live_bytes);
     }
 
     /// Collects one slice, and sends the result to the coordinator when it is complete.

@@ -85,6 +85,7 @@ impl CoreState {
     pub(in crate::runtime) fn refresh_facts(&self) {
         let mut replica = self.replica.borrow_mut();
         let facts = &self.shared.facts()[self.number];
+        replica.note_usage();
         facts.note(replica.shard().mvcc().usage());
         facts.watchers.store(replica.hub().len() as u64, Ordering::Relaxed);
         let leases = replica.member().map_or(0, Member::lease_count);
