@@ -25,6 +25,10 @@ pub const UNCOMMITTED_BYTES: usize = 256 << 20;
 /// an entry of its own.
 pub const ENTRY_BYTES: usize = 1 << 20;
 
+/// Entries whose changed keys and summaries the sequencer keeps for the WAL and the watchers. They are
+/// taken when the entry is written or committed, so this is far more than a pipeline holds.
+pub(crate) const DERIVED_ENTRIES: usize = 1024;
+
 /// The largest capacity of a ring between two cores, which those to and from core 0 have; further
 /// messages queue at the sender. Such a ring takes about 70 KB.
 pub const RING_SLOTS: usize = 512;

@@ -6,9 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use mainstay_raft::{Config, HardState, Node, Snapshot};
 
-use crate::effect::{Batch, Control};
+use crate::effect::Control;
 use crate::lease::LeaseTable;
-use crate::log::encode::encode;
 use crate::log::raw::RawBatch;
 use crate::log::replay::{Reached, Replayed};
 use crate::record::Revision;
@@ -141,8 +140,7 @@ impl Rest {
         let damaged: Vec<u64> = config.damaged.iter().map(|damage| damage.index).collect();
         let node = Node::new(config);
         let alone = node.is_single_node();
-        let encode = |batch: &Batch| encode(batch).payload.into();
-        let mut sequencer = Sequencer::new(node, revision, encode);
+        let mut sequencer = Sequencer::after(node, revision);
         if !alone {
             sequencer = sequencer.into_clustered(applied, revision, pending, &damaged);
         } else {

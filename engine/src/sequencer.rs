@@ -4,7 +4,9 @@
 //! slightly out of order. The sequencer restores the order without gaps, packs queued effects into
 //! batches, and reports committed batches in order.
 
+mod by_entry;
 mod clustered;
+mod packing;
 mod single_node;
 mod tail;
 #[cfg(test)]
@@ -12,9 +14,13 @@ mod tests;
 mod write;
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
+use by_entry::ByEntry;
 use bytes::Bytes;
 use mainstay_raft::Node;
+pub(crate) use packing::EncodedEffect;
+use packing::{Packed, Packing};
 use tail::Tail;
 pub(crate) use tail::{Next, Own};
 pub use write::{LogEntry, LogWrite};
@@ -22,7 +28,12 @@ pub use write::{LogEntry, LogWrite};
 use crate::durability::{Class, Classes, ceiling};
 use crate::effect::{Batch, Control, Deletion, Effect, Item, SharedBatch};
 use crate::limits;
+use crate::log::key_index::ChangedKey;
 use crate::record::Revision;
+use crate::watch::Summary;
+
+/// The most items for which a batch is given room at once.
+const PREALLOCATED_ITEMS: usize = 64;
 
 /// A batch's log payload, encoded in advance.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,6 +67,8 @@ struct InFlight {
     tickets: Vec<u64>,
     /// What its commit waits for.
     class: Class,
+    /// Its share of the uncommitted bytes.
+    effect_bytes: usize,
     /// Bytes that it keeps in memory until it is durable.
     weight: usize,
     /// The ceiling that it sets.
@@ -85,7 +98,7 @@ pub struct Committed {
 /// An item that consumed a revision.
 #[derive(Debug)]
 enum Queued {
-    Effect(Effect),
+    Effect(Effect, Option<EncodedEffect>),
     /// With its encoded log payload.
     Deletion(Deletion, Payload),
 }
@@ -94,8 +107,11 @@ enum Queued {
 #[derive(Debug)]
 pub struct Sequencer {
     node: Node,
-    /// Encodes a batch's log payload.
-    encode: fn(&Batch) -> Bytes,
+    /// Replaces the log's encoding of a batch.
+    encode: Option<fn(&Batch) -> Bytes>,
+    /// For the WAL's key index.
+    changed_keys: ByEntry<Vec<ChangedKey>>,
+    summaries: ByEntry<Summary>,
     /// The first revision that is not in a batch yet.
     next_revision: Revision,
     /// Effects from `next_revision` on; `None` where one is still on its way.
@@ -128,11 +144,18 @@ pub struct Sequencer {
 }
 
 impl Sequencer {
-    /// Continues after `revision`, the newest in the log.
+    /// Continues after `revision`, the newest in the log, with the payloads that `encode` makes.
     pub fn new(node: Node, revision: Revision, encode: fn(&Batch) -> Bytes) -> Sequencer {
+        Sequencer { encode: Some(encode), ..Sequencer::after(node, revision) }
+    }
+
+    /// Continues after `revision`, the newest in the log.
+    pub(crate) fn after(node: Node, revision: Revision) -> Sequencer {
         Sequencer {
             node,
-            encode,
+            encode: None,
+            changed_keys: ByEntry::default(),
+            summaries: ByEntry::default(),
             next_revision: revision + 1,
             effects: VecDeque::new(),
             controls: VecDeque::new(),
@@ -223,7 +246,22 @@ impl Sequencer {
 
     /// Queues an effect at its revision.
     pub fn effect(&mut self, effect: Effect) {
-        self.queue(effect.revision, Queued::Effect(effect));
+        self.queue(effect.revision, Queued::Effect(effect, None));
+    }
+
+    /// Queues an effect that its owner has encoded.
+    pub(crate) fn encoded_effect(&mut self, effect: Effect, encoded: EncodedEffect) {
+        self.queue(effect.revision, Queued::Effect(effect, Some(encoded)));
+    }
+
+    /// The keys that an entry changes, if they are known without parsing it.
+    pub(crate) fn take_changed_keys(&mut self, entry: &LogEntry) -> Option<Vec<ChangedKey>> {
+        self.changed_keys.take(entry.index, entry.term)
+    }
+
+    /// The summary of a committed batch that was packed here.
+    pub(crate) fn take_summary(&mut self, batch: &Batch) -> Option<Summary> {
+        self.summaries.take(batch.index, batch.term)
     }
 
     /// Queues a deletion with its [payload](crate::log::encode::encode_deletion).
@@ -237,7 +275,8 @@ impl Sequencer {
         // Revisions are taken under a limit, so this window is bounded by it.
         assert!(position <= 2 * limits::UNCOMMITTED_REVISIONS as usize);
         if self.effects.len() <= position {
-            self.effects.resize_with(position + 1, || None);
+            self.effects.resize_with(position, || None);
+            return self.effects.push_back(Some(queued));
         }
         let slot = &mut self.effects[position];
         assert!(slot.is_none(), "a revision is used once");
@@ -265,13 +304,12 @@ impl Sequencer {
         if let Some(append) = self.term_start() {
             return Some(append);
         }
-        let revision_before = self.next_revision - 1;
-        let (contents, payload) = self.take_batch()?;
-        Some(self.append_batch(revision_before, contents, payload))
+        let contents = self.take_batch()?;
+        Some(self.append_batch(contents))
     }
 
-    /// Takes the contents of the next batch.
-    fn take_batch(&mut self) -> Option<(Contents, Option<Payload>)> {
+    /// Takes the batch of the log's next entry.
+    fn take_batch(&mut self) -> Option<Contents> {
         if self.held && !self.ceiling_closes {
             return None;
         }
@@ -279,47 +317,77 @@ impl Sequencer {
             && let Some(Some(Queued::Deletion(deletion, payload))) = self.effects.pop_front()
         {
             self.next_revision += 1;
-            let items = vec![Item::Deletion(deletion)];
-            return Some((Contents { items, ..Contents::default() }, Some(payload)));
+            let batch = self.next_batch(deletion.revision - 1, vec![Item::Deletion(deletion)]);
+            let (tickets, class) = (Vec::new(), Class::Fsync);
+            return Some(Contents {
+                batch,
+                payload,
+                tickets,
+                class,
+                ceiling: None,
+                effect_bytes: 0,
+            });
         }
-        let (mut items, mut tickets) = (Vec::new(), Vec::new());
-        let mut bytes = 0;
-        self.take_controls(&mut items, &mut tickets, &mut bytes);
+        let revision_before = self.next_revision - 1;
+        let (packing, tickets, class, ceiling) = self.take_items();
+        if packing.is_empty() {
+            return None;
+        }
+        let Packed { items, payload, keys, summary, effect_bytes } = packing.finish();
+        let batch = self.next_batch(revision_before, items);
+        self.changed_keys.push(batch.index, batch.term, keys);
+        self.summaries.push(batch.index, batch.term, summary);
+        let data = self.encode.map_or(payload, |encode| encode(&batch));
+        let payload = Payload { data, staged: None };
+        Some(Contents { batch, payload, tickets, class, ceiling, effect_bytes })
+    }
+
+    fn next_batch(&self, revision_before: Revision, items: Vec<Item>) -> SharedBatch {
+        let (index, term) = (self.node.last_index() + 1, self.node.term());
+        let revision_after = self.next_revision - 1;
+        Arc::new(Batch { index, term, revision_before, revision_after, items })
+    }
+
+    /// Takes effects and controls, with the tickets of the latter, their strictest class, and the
+    /// ceiling that they set.
+    fn take_items(&mut self) -> (Packing, Vec<u64>, Class, Option<Revision>) {
+        // The batch stays in the watch ring, so its capacity must not be that of a whole backlog.
+        let ready = self.effects.iter().take(PREALLOCATED_ITEMS).take_while(|slot| slot.is_some());
+        let (mut packing, mut tickets) = (Packing::with_capacity(ready.count()), Vec::new());
+        self.take_controls(&mut packing, &mut tickets);
         // If no batch is pending, relaxed effects get a batch of their own ahead of stricter ones.
-        let relaxed_first = items.is_empty() && self.in_flight.len() == self.committed;
-        let mut strictest = if items.is_empty() { Class::Memory } else { Class::Fsync };
-        while let Some(Some(Queued::Effect(_))) = self.effects.front()
-            && let Some(Some(Queued::Effect(effect))) = self.effects.pop_front()
-        {
+        let relaxed_first = packing.is_empty() && self.in_flight.len() == self.committed;
+        let mut strictest = if packing.is_empty() { Class::Memory } else { Class::Fsync };
+        while let Some(Some(Queued::Effect(effect, _))) = self.effects.front() {
             assert_eq!(effect.revision, self.next_revision);
-            let of_effect = self.classes.of_effect(&effect);
-            if relaxed_first && of_effect > strictest && !items.is_empty() {
-                self.effects.push_front(Some(Queued::Effect(effect)));
+            let of_effect = self.classes.of_effect(effect);
+            if relaxed_first && of_effect > strictest && !packing.is_empty() {
                 break;
             }
             strictest = strictest.max(of_effect);
+            let Some(Some(Queued::Effect(effect, encoded))) = self.effects.pop_front() else {
+                unreachable!("just seen")
+            };
             self.next_revision += 1;
-            bytes += effect.bytes();
-            items.push(Item::Effect(effect));
-            let effects = items.len();
-            self.take_controls(&mut items, &mut tickets, &mut bytes);
-            if items.len() > effects {
-                strictest = Class::Fsync;
+            packing.add_effect(effect, encoded);
+            if !self.controls.is_empty() {
+                let effects = packing.len();
+                self.take_controls(&mut packing, &mut tickets);
+                if packing.len() > effects {
+                    strictest = Class::Fsync;
+                }
             }
-            if bytes >= limits::ENTRY_BYTES {
+            if packing.bytes() >= limits::ENTRY_BYTES {
                 break;
             }
         }
-        let ceiling = self.next_ceiling(!items.is_empty() && strictest < Class::Fsync);
+        let ceiling = self.next_ceiling(!packing.is_empty() && strictest < Class::Fsync);
         if let Some(revision) = ceiling {
-            items.push(Item::Control(self::ceiling(revision)));
+            packing.add_control(self::ceiling(revision));
             tickets.push(NOBODY);
             strictest = Class::Fsync;
         }
-        if items.is_empty() {
-            return None;
-        }
-        Some((Contents { items, tickets, class: strictest, ceiling }, None))
+        (packing, tickets, strictest, ceiling)
     }
 
     /// The ceiling that the present batch has to set, if any.
@@ -343,27 +411,22 @@ impl Sequencer {
         None
     }
 
-    fn take_controls(&mut self, items: &mut Vec<Item>, tickets: &mut Vec<u64>, bytes: &mut usize) {
-        while *bytes < limits::ENTRY_BYTES
-            && self.controls.front().is_some_and(|control| control.after < self.next_revision)
+    fn take_controls(&mut self, packing: &mut Packing, tickets: &mut Vec<u64>) {
+        while packing.bytes() < limits::ENTRY_BYTES
+            && let Some(queued) = self.controls.pop_front_if(|next| next.after < self.next_revision)
         {
-            let queued = self.controls.pop_front().expect("just seen");
-            *bytes += queued.control.bytes();
-            items.push(Item::Control(queued.control));
+            packing.add_control(queued.control);
             tickets.push(queued.ticket);
         }
     }
 }
 
+/// A batch that is about to be proposed.
 struct Contents {
-    items: Vec<Item>,
+    batch: SharedBatch,
+    payload: Payload,
     tickets: Vec<u64>,
     class: Class,
     ceiling: Option<Revision>,
-}
-
-impl Default for Contents {
-    fn default() -> Contents {
-        Contents { items: Vec::new(), tickets: Vec::new(), class: Class::Fsync, ceiling: None }
-    }
+    effect_bytes: usize,
 }

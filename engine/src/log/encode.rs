@@ -94,6 +94,14 @@ pub fn encode_deletion(records: &[Record]) -> Vec<u8> {
     payload
 }
 
+/// Encodes an effect as the item that follows the revision before its own, as in every batch that the
+/// sequencer packs.
+pub(crate) fn encode_effect(effect: &Effect) -> Vec<u8> {
+    let mut item = Vec::with_capacity(effect_size_hint(effect));
+    put_effect(&mut item, effect, effect.revision - 1);
+    item
+}
+
 /// Encodes an effect that deletes `records` at the next revision.
 fn put_deleted(payload: &mut Vec<u8>, records: &[Record]) {
     payload.push(ITEM_EFFECT);
@@ -108,11 +116,7 @@ fn put_deleted(payload: &mut Vec<u8>, records: &[Record]) {
 /// Estimates an item's encoded size, for preallocation.
 fn size_hint(item: &Item) -> usize {
     match item {
-        Item::Effect(effect) => effect
-            .changes
-            .iter()
-            .map(|change| change.record.key().len() + change.record.value().len() + 32)
-            .sum(),
+        Item::Effect(effect) => effect_size_hint(effect),
         Item::Deletion(deletion) => deletion.deleted.bytes(),
         Item::Control(Control::LeaseCheckpoint { remaining }) => 12 + remaining.len() * 20,
         Item::Control(Control::Document { name, content }) => name.len() + content.len() + 16,
@@ -120,7 +124,11 @@ fn size_hint(item: &Item) -> usize {
     }
 }
 
-fn put_effect(payload: &mut Vec<u8>, effect: &Effect, revision_before: Revision) {
+fn effect_size_hint(effect: &Effect) -> usize {
+    effect.changes.iter().map(|change| change.record.key_and_value().len() + 32).sum()
+}
+
+pub(crate) fn put_effect(payload: &mut Vec<u8>, effect: &Effect, revision_before: Revision) {
     payload.push(ITEM_EFFECT);
     put_varint(payload, (effect.revision - revision_before) as u64);
     put_varint(payload, effect.changes.len() as u64);
@@ -141,7 +149,7 @@ fn put_effect(payload: &mut Vec<u8>, effect: &Effect, revision_before: Revision)
     }
 }
 
-fn put_control(payload: &mut Vec<u8>, control: &Control) {
+pub(crate) fn put_control(payload: &mut Vec<u8>, control: &Control) {
     match control {
         Control::LeaseGrant { id, ttl } => {
             payload.push(ITEM_LEASE_GRANT);
@@ -172,7 +180,7 @@ fn put_control(payload: &mut Vec<u8>, control: &Control) {
     }
 }
 
-fn put_varint(payload: &mut Vec<u8>, mut value: u64) {
+pub(crate) fn put_varint(payload: &mut Vec<u8>, mut value: u64) {
     while value >= 0x80 {
         payload.push(value as u8 | 0x80);
         value >>= 7;

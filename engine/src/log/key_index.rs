@@ -8,6 +8,9 @@ use super::frame::seed;
 pub use crate::compat::log_key_index::*;
 use crate::record::Revision;
 
+/// A change in an entry: the key's hash and the revision.
+pub(crate) type ChangedKey = (u64, Revision);
+
 /// The only supported file version. Files of other versions are rebuilt.
 pub const KEY_INDEX_VERSION: u32 = 1;
 

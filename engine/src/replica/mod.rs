@@ -42,13 +42,14 @@ use write::coordinator::Coordinator;
 pub use write::offloaded::{Heavy, HeavyDone};
 use write::responses::PendingResponse;
 
-use crate::effect::{Control, Deleted, Item, SharedBatch};
+use crate::effect::{Control, Deleted, Effect, Item, SharedBatch};
 use crate::error::StoreError;
+use crate::log::key_index::ChangedKey;
 use crate::message::{ByToken, Gather, LeadershipEpoch, Message, Request, Response, Token};
 use crate::placement::Placement;
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{Transaction, WatchRequest};
-use crate::sequencer::Committed;
+use crate::sequencer::{Committed, EncodedEffect, LogEntry};
 use crate::shard::{self, Shard};
 use crate::shared::Shared;
 use crate::snapshot::Part;
@@ -105,8 +106,8 @@ pub struct Replica {
     interested: bool,
     /// Set since the last call of [`take_interest_rose`](Replica::take_interest_rose).
     interest_rose: bool,
-    /// On core 0: the summary of the newest committed batch.
-    summary: Option<Arc<Summary>>,
+    /// On core 0: the summaries of the batches in [`Output::commits`].
+    summaries: Vec<Summary>,
 }
 
 impl Replica {
@@ -159,7 +160,7 @@ impl Replica {
             stepping_down: None,
             interested: false,
             interest_rose: false,
-            summary: None,
+            summaries: Vec::new(),
         }
     }
 
@@ -268,17 +269,35 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
+    /// Handles [`Message::Effect`] with the encoding that its owner has made.
+    pub(crate) fn receive_effect(
+        &mut self,
+        effect: Effect,
+        encoded: EncodedEffect,
+        epoch: LeadershipEpoch,
+        out: &mut Output,
+    ) {
+        let member = self.member.as_mut().expect("only sent to core 0");
+        // An effect of an earlier leadership epoch has been rolled back.
+        if epoch == member.cluster.epoch {
+            member.sequencer.encoded_effect(effect, encoded);
+            out.pump = out.pump || member.has_work();
+        }
+    }
+
     /// The index of the newest batch applied here.
     pub(crate) fn applied_index(&self) -> u64 {
         self.applied_index
     }
 
-    /// The summary of a batch in [`Output::commits`].
-    pub(crate) fn summary_of(&self, batch: &SharedBatch) -> Arc<Summary> {
-        match &self.summary {
-            Some(newest) if batch.index == self.applied_index => Arc::clone(newest),
-            _ => Arc::new(Summary::of(batch)),
-        }
+    /// The summaries of the batches in [`Output::commits`], in their order.
+    pub(crate) fn take_summaries(&mut self) -> Vec<Summary> {
+        std::mem::take(&mut self.summaries)
+    }
+
+    /// The keys that an entry in [`Output::writes`] changes, if they are known without parsing it.
+    pub(crate) fn take_changed_keys(&mut self, entry: &LogEntry) -> Option<Vec<ChangedKey>> {
+        self.member.as_mut()?.sequencer.take_changed_keys(entry)
     }
 
     /// Whether a single node can take no further batch before a write of its log completes.
@@ -371,14 +390,18 @@ impl Replica {
         for committed in committed {
             let batch = committed.batch;
             self.shared.set_committed(batch.revision_after, batch.index, batch.term);
+            let member = self.member.as_mut().expect("only core 0 commits");
+            let summary = member.sequencer.take_summary(&batch);
+            let summary = summary.unwrap_or_else(|| Summary::of(&batch));
+            // Whoever has emptied the output may have left the summaries.
+            self.summaries.truncate(out.commits.len());
             out.commits.push(Arc::clone(&batch));
-            let summary = Arc::new(Summary::of(&batch));
             self.committed(&batch, &summary, out);
             let member = self.member.as_mut().expect("checked");
             if summary.has_controls {
                 member.apply_controls(&batch, &self.shared, now_ms);
             }
-            self.summary = Some(summary);
+            self.summaries.push(summary);
             for ticket in committed.tickets {
                 let mut mail = Outbox { own: &mut self.own, out };
                 member.ticket_committed(ticket, &self.shared, &mut mail);

@@ -21,6 +21,7 @@ use super::timer::{monotonic_us, sleep};
 use super::{blocking, scheduler, spawn_local};
 use crate::limits;
 use crate::log::frame::frame_bytes;
+use crate::log::key_index::ChangedKey;
 use crate::log::replay::Reached;
 use crate::log::{HardState, Membership};
 use crate::sequencer::{LogEntry, LogWrite};
@@ -178,8 +179,8 @@ impl WalHandle {
     }
 
     /// Submits a write. A failed WAL drops it, and [`durable`](WalHandle::durable) reports the
-    /// failure.
-    pub(super) fn write(&self, write: LogWrite) {
+    /// failure. `keys` has the changed keys of each entry for which they are known.
+    pub(super) fn write(&self, write: LogWrite, keys: Vec<Option<Vec<ChangedKey>>>) {
         let mut writer = self.writer.borrow_mut();
         // After close nothing is logged, so nothing is acknowledged.
         let Some(writer) = writer.as_mut() else { return };
@@ -188,7 +189,8 @@ impl WalHandle {
         let (first, last) = (write.entries.first(), write.entries.last());
         let entries = first.zip(last).map(|(first, last)| (first.index, last.index));
         let bytes = write.entries.iter().map(|entry| frame_bytes(entry.payload.len()) as u64).sum();
-        let Ok(number) = writer.append_together(hard_state, write.entries) else { return };
+        let with_keys = write.entries.into_iter().zip(keys);
+        let Ok(number) = writer.append_with_keys(hard_state, with_keys) else { return };
         if let Some((_, last)) = entries
             && self.shared.is_clustered()
             && self.shared.is_leader()

@@ -1,14 +1,11 @@
 //! Commitment in a cluster: an entry commits when a quorum holds it.
 
-use std::sync::Arc;
-
 use bytes::{BufMut, Bytes};
 use mainstay_raft::{Body, Entry, EntryKind, Message, Node, Ready, RepairResult};
 
 use super::tail::{Own, Tail};
 use super::write::{LogEntry, LogWrite, revisions};
 use super::{Contents, Next, Payload, Sequencer};
-use crate::effect::{Batch, Effect, Item};
 use crate::record::Revision;
 
 impl Sequencer {
@@ -95,18 +92,9 @@ impl Sequencer {
         if self.node.may_propose().is_err() {
             return false;
         }
-        let revision_before = self.next_revision - 1;
-        let Some((contents, payload)) = self.take_batch() else { return false };
-        let Contents { items, tickets, .. } = contents;
-        let batch = Arc::new(Batch {
-            index: self.node.last_index() + 1,
-            term: self.node.term(),
-            revision_before,
-            revision_after: self.next_revision - 1,
-            items,
-        });
-        let encoded = || Payload { data: (self.encode)(&batch), staged: None };
-        let Payload { data, staged } = payload.unwrap_or_else(encoded);
+        let Some(contents) = self.take_batch() else { return false };
+        let Contents { batch, payload, tickets, effect_bytes, .. } = contents;
+        let Payload { data, staged } = payload;
         let length = data.len();
         let data = add_trailer(data, batch.revision_before, batch.revision_after);
         let entry = LogEntry {
@@ -120,8 +108,7 @@ impl Sequencer {
         };
         let index = self.node.propose(data).expect("it may propose");
         assert_eq!(index, batch.index);
-        let bytes = batch.items.iter().map(bytes_of).sum();
-        self.tail_mut().push(entry, Some(Own { batch, tickets, bytes }));
+        self.tail_mut().push(entry, Some(Own { batch, tickets, bytes: effect_bytes }));
         true
     }
 
@@ -169,14 +156,6 @@ fn repair(tail: &mut Tail, entry: &Entry) -> LogEntry {
         .or_else(|| tail.get(entry.index).map(|known| known.revision_before));
     let fits = LogEntry::of(entry, before.unwrap_or(0));
     fits.unwrap_or_else(|| panic!("the copy of entry {} is malformed", entry.index))
-}
-
-/// The item's share of the uncommitted bytes.
-fn bytes_of(item: &Item) -> usize {
-    match item {
-        Item::Effect(effect) => Effect::bytes(effect),
-        Item::Deletion(_) | Item::Control(_) => 0,
-    }
 }
 
 /// [`with_trailer`](super::write::with_trailer), in place if nobody else has the payload.

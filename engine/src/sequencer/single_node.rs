@@ -10,26 +10,14 @@ use super::{Append, Committed, Contents, InFlight, NOBODY, Payload, Progress, Se
 use crate::durability::{Class, ceiling};
 use crate::effect::{Batch, Control, Effect, Item, SharedBatch};
 use crate::limits;
+use crate::log::encode::encode;
 use crate::record::Revision;
 
 impl Sequencer {
     /// The next batch becomes an entry.
-    pub(super) fn append_batch(
-        &mut self,
-        revision_before: Revision,
-        contents: Contents,
-        payload: Option<Payload>,
-    ) -> Append {
-        let Contents { items, tickets, class, ceiling } = contents;
-        let batch = Arc::new(Batch {
-            index: self.node.last_index() + 1,
-            term: self.node.term(),
-            revision_before,
-            revision_after: self.next_revision - 1,
-            items,
-        });
-        let encoded = || Payload { data: (self.encode)(&batch), staged: None };
-        let Payload { data, staged } = payload.unwrap_or_else(encoded);
+    pub(super) fn append_batch(&mut self, contents: Contents) -> Append {
+        let Contents { batch, payload, tickets, class, ceiling, effect_bytes } = contents;
+        let Payload { data, staged } = payload;
         let index = self.node.propose(data).expect("a sole member leads");
         assert_eq!(index, batch.index);
         let weight = match class {
@@ -39,7 +27,15 @@ impl Sequencer {
         };
         let append = self.append(batch, staged);
         let (batch, write) = (Arc::clone(&append.batch), append.write.number);
-        self.in_flight.push_back(InFlight { batch, write, tickets, class, weight, ceiling });
+        self.in_flight.push_back(InFlight {
+            batch,
+            write,
+            tickets,
+            class,
+            effect_bytes,
+            weight,
+            ceiling,
+        });
         append
     }
 
@@ -67,8 +63,16 @@ impl Sequencer {
         });
         let append = self.append(batch, None);
         let (batch, write) = (Arc::clone(&append.batch), append.write.number);
-        let (class, weight, ceiling) = (Class::Fsync, 0, None);
-        self.in_flight.push_back(InFlight { batch, write, tickets, class, weight, ceiling });
+        let (class, effect_bytes, weight, ceiling) = (Class::Fsync, 0, 0, None);
+        self.in_flight.push_back(InFlight {
+            batch,
+            write,
+            tickets,
+            class,
+            effect_bytes,
+            weight,
+            ceiling,
+        });
         Some(append)
     }
 
@@ -76,8 +80,11 @@ impl Sequencer {
         let ready = self.node.ready();
         let [entry] = &ready.entries[..] else { panic!("one entry is proposed at a time") };
         assert_eq!((entry.index, entry.term), (batch.index, batch.term));
-        let payload =
-            if entry.data.is_empty() { (self.encode)(&batch) } else { entry.data.clone() };
+        let payload = match self.encode {
+            _ if !entry.data.is_empty() => entry.data.clone(),
+            Some(encode) => encode(&batch),
+            None => encode(&batch).payload.into(),
+        };
         let entry = LogEntry {
             index: batch.index,
             term: batch.term,
@@ -114,7 +121,7 @@ impl Sequencer {
             assert!(self.committed > 0, "what is durable is committed");
             self.committed -= 1;
             self.relaxed_bytes -= first.weight;
-            durable_bytes += first.batch.effects().map(Effect::bytes).sum::<usize>();
+            durable_bytes += first.effect_bytes;
             if first.ceiling == Some(self.ceiling_ordered) {
                 self.ceiling_durable = self.ceiling_ordered;
             }

@@ -13,7 +13,7 @@ use crate::log::frame::{FrameHeader, FrameKind};
 use crate::record::Revision;
 
 /// Bytes of revisions behind the payload in an entry of raft.
-const TRAILER_BYTES: usize = 16;
+pub(super) const TRAILER_BYTES: usize = 16;
 
 /// One write: all of it durable, in this order, before its number is reported.
 #[derive(Debug, Default)]

@@ -15,4 +15,4 @@ mod tests;
 pub use hub::{FromLog, Step, WatchHub, WatcherId};
 pub(crate) use page::Page;
 pub(crate) use prefix_filter::{PrefixFilter, SharedFilter};
-pub(crate) use summary::Summary;
+pub(crate) use summary::{ChangeSummary, Summary};

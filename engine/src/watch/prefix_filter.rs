@@ -23,25 +23,33 @@ const DIRECTORY_BYTES: usize = 96;
 /// The bit of every key, for ranges that lie within no directory.
 const ROOT: usize = 0;
 
+/// The bits of one key's directories; [`ROOT`] for those that it lacks.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct KeyBits([u16; LEVELS]);
+
+impl KeyBits {
+    pub(super) fn of(key: &[u8]) -> KeyBits {
+        let mut bits = [ROOT as u16; LEVELS];
+        for (bit, directory) in bits.iter_mut().zip(directories(key)) {
+            *bit = bit_of(directory) as u16;
+        }
+        KeyBits(bits)
+    }
+}
+
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PrefixFilter([u64; WORDS]);
 
 impl PrefixFilter {
     pub(super) const EVERYTHING: PrefixFilter = PrefixFilter([u64::MAX; WORDS]);
 
-    pub(super) fn of_keys<'a>(keys: impl Iterator<Item = &'a [u8]>) -> PrefixFilter {
-        let mut filter = PrefixFilter::default();
-        let mut previous: [&[u8]; LEVELS] = Default::default();
-        for key in keys {
-            filter.set(ROOT, true);
-            for (directory, previous) in directories(key).zip(&mut previous) {
-                if directory != *previous {
-                    filter.set(bit_of(directory), true);
-                    *previous = directory;
-                }
-            }
-        }
-        filter
+    pub(super) fn add(&mut self, KeyBits(bits): KeyBits) {
+        self.set(ROOT, true);
+        bits.into_iter().for_each(|bit| self.set(usize::from(bit) % BITS, true));
+    }
+
+    pub(super) fn merge(&mut self, other: &PrefixFilter) {
+        self.0.iter_mut().zip(&other.0).for_each(|(word, other)| *word |= other);
     }
 
     fn set(&mut self, bit: usize, value: bool) {
@@ -138,8 +146,14 @@ mod tests {
 
     use super::*;
 
+    fn of_keys(keys: &[&[u8]]) -> PrefixFilter {
+        let mut filter = PrefixFilter::default();
+        keys.iter().for_each(|key| filter.add(KeyBits::of(key)));
+        filter
+    }
+
     fn may_match(ranges: &RangeFilter, key: &[u8]) -> bool {
-        ranges.filter().intersects(&PrefixFilter::of_keys([key].into_iter()))
+        ranges.filter().intersects(&of_keys(&[key]))
     }
 
     #[test]
@@ -180,7 +194,7 @@ mod tests {
             for tail in &tails {
                 for length in 0..=range.start().len() {
                     let key = [&range.start()[..length], tail].concat();
-                    let keys = PrefixFilter::of_keys([&tails[0][..], &key].into_iter());
+                    let keys = of_keys(&[&tails[0][..], &key]);
                     let matches = ranges.filter().intersects(&keys) && shared.intersects(&keys);
                     prop_assert!(matches || !range.contains(&key), "{key:?}");
                 }

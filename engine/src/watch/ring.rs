@@ -39,6 +39,7 @@ impl Ring {
         if batch.revision_before == batch.revision_after {
             return gone;
         }
+        let bytes = size_of::<Batch>() + bytes;
         self.bytes += bytes;
         self.oversized_ms = None;
         self.batches.push_back((batch, bytes));
@@ -144,11 +145,6 @@ fn deleted(batch: &Batch) -> Option<&Arc<Deleted>> {
 fn records_of(batch: &Batch) -> impl Iterator<Item = &Record> {
     let changes = batch.effects().flat_map(|effect| &effect.changes);
     changes.flat_map(|change| std::iter::once(&change.record).chain(&change.previous))
-}
-
-pub(super) fn bytes_of(batch: &Batch) -> usize {
-    let deleted = deleted(batch).map_or(0, |deleted| deleted.bytes());
-    size_of::<Batch>() + deleted + records_of(batch).map(bytes_of_record).sum::<usize>()
 }
 
 /// A record's approximate size in memory or on the wire.

@@ -1,13 +1,13 @@
 //! What every core needs to know of a committed batch. It is computed once, so that a core without
 //! matching watchers spends constant time on a batch.
 
-use super::prefix_filter::PrefixFilter;
-use super::ring::bytes_of;
-use crate::effect::{Batch, Control, Item};
+use super::prefix_filter::{KeyBits, PrefixFilter};
+use super::ring::bytes_of_record;
+use crate::effect::{Batch, Change, Control, Item};
 
-#[derive(Debug)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Summary {
-    /// The approximate size in memory, previous versions included.
+    /// The approximate size of its records in memory, previous versions included.
     pub(super) bytes: usize,
     /// The changes of its effects; a bulk deletion counts for none.
     pub(crate) changes: usize,
@@ -16,24 +16,55 @@ pub(crate) struct Summary {
     pub(crate) prefixes: PrefixFilter,
 }
 
+/// One change's part of a [`Summary`], which the key's owner can compute.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ChangeSummary {
+    bytes: usize,
+    directories: KeyBits,
+}
+
+impl ChangeSummary {
+    pub(crate) fn of(Change { record, previous }: &Change) -> ChangeSummary {
+        let bytes = bytes_of_record(record) + previous.as_ref().map_or(0, bytes_of_record);
+        ChangeSummary { bytes, directories: KeyBits::of(record.key()) }
+    }
+}
+
 impl Summary {
     pub(crate) fn of(batch: &Batch) -> Summary {
-        let (mut changes, mut has_controls, mut compacts, mut deletes) = (0, false, false, false);
+        let mut summary = Summary::default();
         for item in &batch.items {
             match item {
-                Item::Effect(effect) => changes += effect.changes.len(),
-                Item::Deletion(_) => deletes = true,
-                Item::Control(control) => {
-                    has_controls = true;
-                    compacts |= matches!(control, Control::Compact { .. });
+                Item::Effect(effect) => {
+                    effect.changes.iter().for_each(|change| summary.add(ChangeSummary::of(change)));
                 }
+                Item::Deletion(deletion) => {
+                    summary.bytes += deletion.deleted.bytes();
+                    summary.prefixes = PrefixFilter::EVERYTHING;
+                }
+                Item::Control(control) => summary.add_control(control),
             }
         }
-        let keys = batch.effects().flat_map(|effect| &effect.changes);
-        let prefixes = match deletes {
-            true => PrefixFilter::EVERYTHING,
-            false => PrefixFilter::of_keys(keys.map(|change| change.record.key())),
-        };
-        Summary { bytes: bytes_of(batch), changes, has_controls, compacts, prefixes }
+        summary
+    }
+
+    pub(crate) fn add(&mut self, change: ChangeSummary) {
+        self.bytes += change.bytes;
+        self.changes += 1;
+        self.prefixes.add(change.directories);
+    }
+
+    pub(crate) fn add_control(&mut self, control: &Control) {
+        self.has_controls = true;
+        self.compacts |= matches!(control, Control::Compact { .. });
+    }
+
+    /// Adds the summary of another part of the batch.
+    pub(crate) fn merge(&mut self, other: &Summary) {
+        self.bytes += other.bytes;
+        self.changes += other.changes;
+        self.has_controls |= other.has_controls;
+        self.compacts |= other.compacts;
+        self.prefixes.merge(&other.prefixes);
     }
 }

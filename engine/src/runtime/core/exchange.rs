@@ -10,19 +10,19 @@
 //! Every core also reads its rings at each tick, and after [`UNREAD_COMMITS`] commits.
 
 use std::rc::Rc;
-use std::sync::Arc;
 use std::sync::atomic::{Ordering, fence};
 
 use super::CoreState;
 use super::peer_hashes::HashRequest;
-use crate::effect::SharedBatch;
+use crate::effect::{Effect, SharedBatch};
 use crate::limits::{RING_SLOTS, UNREAD_COMMITS};
-use crate::message::Message;
+use crate::message::{LeadershipEpoch, Message};
 use crate::record::Revision;
-use crate::replica::Replica;
+use crate::replica::{Output, Replica};
 use crate::runtime::mesh::{Mesh, Received, cores_in};
 use crate::runtime::timer::monotonic_ms;
 use crate::runtime::{simulated, spawn_local};
+use crate::sequencer::EncodedEffect;
 use crate::watch::Summary;
 
 /// Messages received from one ring before yielding to other tasks.
@@ -34,26 +34,27 @@ const MESSAGES_PER_STEP: usize = 16;
 /// What travels through the rings.
 pub(in crate::runtime) enum Envelope {
     Message(Message),
+    /// [`Message::Effect`], encoded by its owner.
+    Effect(Effect, EncodedEffect, LeadershipEpoch),
     PeerHash(HashRequest),
 }
 
 /// What core 0 publishes: [`Message::Committed`], with the summary that all cores share.
 pub(in crate::runtime) struct Commit {
     batch: SharedBatch,
-    summary: Arc<Summary>,
+    summary: Summary,
 }
 
 pub(in crate::runtime) type CoreMesh = Mesh<Envelope, Commit>;
 
 impl CoreState {
     /// Publishes a committed batch for all other cores.
-    pub(super) fn broadcast(&self, batch: SharedBatch) {
+    pub(super) fn broadcast(&self, batch: SharedBatch, summary: Summary) {
         let others = 1..self.shared.cores();
         if others.is_empty() {
             return;
         }
-        let summary = self.replica.borrow().summary_of(&batch);
-        let number = self.mesh.publish(Commit { batch, summary: Arc::clone(&summary) });
+        let number = self.mesh.publish(Commit { batch, summary: summary.clone() });
         // A core publishes a new interest and then reads the commits: either it finds the batch, or
         // this finds the interest.
         fence(Ordering::SeqCst);
@@ -81,7 +82,14 @@ impl CoreState {
             Message::Evaluated { due, .. } => due.visible_at,
             _ => 0,
         };
-        self.mesh.send_quietly(core, Envelope::Message(message));
+        let envelope = match message {
+            Message::Effect { effect, reign } => {
+                let encoded = EncodedEffect::of(&effect);
+                Envelope::Effect(effect, encoded, reign)
+            }
+            message => Envelope::Message(message),
+        };
+        self.mesh.send_quietly(core, envelope);
         let can_wait = if core != 0 {
             visible_at > 0 && self.shared.defer_wake_up(core, visible_at)
         } else if is_effect || visible_at > self.shared.committed_revision() {
@@ -121,16 +129,14 @@ impl CoreState {
     pub(super) fn receive_messages(self: &Rc<Self>) {
         let origins = self.mesh.origins();
         if origins != 0 {
-            let now_ms = monotonic_ms();
-            let most = simulated::at_most(MESSAGES_AT_ONCE);
-            cores_in(origins).for_each(|from| self.receive_from(from, most, now_ms));
+            self.receive_from(origins, simulated::at_most(MESSAGES_AT_ONCE));
         }
     }
 
     /// Applies the committed batches that this core was not woken for.
     pub(in crate::runtime) fn receive_commits(self: &Rc<Self>) {
         if self.replica.borrow().applied_index() < self.shared.committed_index() {
-            self.receive_from(0, RING_SLOTS, monotonic_ms());
+            self.receive_from(1, RING_SLOTS);
         }
     }
 
@@ -140,51 +146,94 @@ impl CoreState {
         self.with_hub(|hub| hub.revision())
     }
 
-    fn receive_from(self: &Rc<Self>, from: usize, max: usize, now_ms: u64) {
-        let mut left = max;
-        let mut is_empty = false;
-        while left > 0 && !is_empty {
-            let (mut steps_down, mut hash_request) = (false, None);
-            self.drive(|replica, out| {
-                for _ in 0..left.min(MESSAGES_PER_STEP) {
-                    let sent = out.messages.len();
-                    match self.mesh.pop(from) {
-                        Some(Received::Message(Envelope::Message(message))) => {
-                            steps_down |= matches!(message, Message::StepDown { .. });
-                            replica.receive(from, message, now_ms, out);
-                        }
-                        Some(Received::Published(commit)) => {
-                            replica.receive_committed(&commit.batch, &commit.summary, now_ms, out);
-                        }
-                        Some(Received::Message(Envelope::PeerHash(request))) => {
-                            return hash_request = Some(request);
-                        }
-                        None => return is_empty = true,
-                    }
-                    left -= 1;
-                    let mut messages = out.messages[sent..].iter();
-                    if out.resume || !messages.all(|(_, message)| may_follow_commits(message)) {
-                        return;
-                    }
+    /// Handles up to `max` messages from each core whose bit is set in `cores`.
+    fn receive_from(self: &Rc<Self>, cores: u64, max: usize) {
+        let (mut origins, now_ms) =
+            (Origins { cores, max, taken: 0, has_more: false }, monotonic_ms());
+        while origins.cores != 0 {
+            match self.drive(|replica, out| self.receive_step(&mut origins, replica, now_ms, out)) {
+                Some(AfterStep::WakeOthers) => {
+                    let others = (0..self.shared.cores()).filter(|&core| core != self.number);
+                    others.for_each(|core| self.wake_soon(core));
                 }
-            });
-            if steps_down {
-                self.wake_others();
-            }
-            if let Some(request) = hash_request {
-                spawn_local(Rc::clone(self).relay_hash_request(request));
+                Some(AfterStep::Relay(request)) => {
+                    spawn_local(Rc::clone(self).relay_hash_request(request));
+                }
+                None => {}
             }
         }
-        if !is_empty {
+        if origins.has_more {
             self.mesh.wake_self();
         }
     }
 
-    /// Responses that this core has sent may wait for a commit that never comes.
-    fn wake_others(&self) {
-        let others = (0..self.shared.cores()).filter(|&core| core != self.number);
-        others.for_each(|core| self.wake_soon(core));
+    fn receive_step(
+        &self,
+        origins: &mut Origins,
+        replica: &mut Replica,
+        now_ms: u64,
+        out: &mut Output,
+    ) -> Option<AfterStep> {
+        for _ in 0..MESSAGES_PER_STEP {
+            let sent = out.messages.len();
+            match origins.pop(&self.mesh)? {
+                (_, Received::Message(Envelope::Effect(effect, encoded, epoch))) => {
+                    replica.receive_effect(effect, encoded, epoch, out);
+                }
+                (from, Received::Message(Envelope::Message(message))) => {
+                    let steps_down = matches!(message, Message::StepDown { .. });
+                    replica.receive(from, message, now_ms, out);
+                    if steps_down {
+                        return Some(AfterStep::WakeOthers);
+                    }
+                }
+                (_, Received::Published(commit)) => {
+                    replica.receive_committed(&commit.batch, &commit.summary, now_ms, out);
+                }
+                (_, Received::Message(Envelope::PeerHash(request))) => {
+                    return Some(AfterStep::Relay(request));
+                }
+            }
+            let mut messages = out.messages[sent..].iter();
+            if out.resume || !messages.all(|(_, message)| may_follow_commits(message)) {
+                break;
+            }
+        }
+        None
     }
+}
+
+/// The cores that there is something to receive from, in turn.
+struct Origins {
+    /// A bit for each core; the lowest is being received from.
+    cores: u64,
+    /// The limit for each core, and what has been taken from the present one.
+    max: usize,
+    taken: usize,
+    /// A core's turn ended at the limit.
+    has_more: bool,
+}
+
+impl Origins {
+    fn pop(&mut self, mesh: &CoreMesh) -> Option<(usize, Received<Envelope, Commit>)> {
+        loop {
+            let from = cores_in(self.cores).next()?;
+            if self.taken == self.max {
+                self.has_more = true;
+            } else if let Some(received) = mesh.pop(from) {
+                self.taken += 1;
+                return Some((from, received));
+            }
+            (self.cores, self.taken) = (self.cores & !(1 << from), 0);
+        }
+    }
+}
+
+/// What is left to do after a step.
+enum AfterStep {
+    /// Responses that this core has sent may wait for a commit that never comes.
+    WakeOthers,
+    Relay(HashRequest),
 }
 
 /// Whether the commits of a later step may overtake `message`, as they do in a shared output.

@@ -250,7 +250,10 @@ impl CoreState {
         // Most steps fill one or two of the vectors, and draining an empty one is not free.
         if let Some(last) = out.commits.last() {
             self.wal.iter().for_each(|wal| wal.committed(last.index));
-            out.commits.drain(..).for_each(|batch| self.broadcast(batch));
+            let summaries = self.replica.borrow_mut().take_summaries();
+            assert_eq!(summaries.len(), out.commits.len());
+            let commits = out.commits.drain(..).zip(summaries);
+            commits.for_each(|(batch, summary)| self.broadcast(batch, summary));
         }
         if !out.messages.is_empty() {
             out.messages.drain(..).for_each(|(core, message)| self.route(core, message));
@@ -261,7 +264,13 @@ impl CoreState {
         }
         if !out.writes.is_empty() {
             let wal = self.wal.as_ref().expect("only core 0 has the log");
-            out.writes.drain(..).for_each(|write| wal.write(write));
+            for write in out.writes.drain(..) {
+                let mut replica = self.replica.borrow_mut();
+                let keys = write.entries.iter().map(|entry| replica.take_changed_keys(entry));
+                let keys = keys.collect();
+                drop(replica);
+                wal.write(write, keys);
+            }
         }
         if !out.entries_wanted.is_empty()
             || !out.snapshots_wanted.is_empty()

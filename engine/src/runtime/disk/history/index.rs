@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use super::HistoryError;
 use super::deleted_keys::DeletedKeys;
-use super::keys::{ChangedKey, OpenKeys};
+use super::keys::OpenKeys;
 use super::lookup::Base;
 use crate::limits;
 use crate::log::frame::{FrameHeader, FrameKind};
+use crate::log::key_index::ChangedKey;
 use crate::log::key_index::KeyPosition;
 use crate::log::replay::FramePosition;
 use crate::record::Revision;

@@ -12,15 +12,13 @@ use crate::limits::LOG_KEYS_AT_ONCE;
 use crate::log::decode::visit_changes;
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
 use crate::log::key_index::{
-    Block, Header, INDEX_BLOCK_BYTES, KeyIndexDefect, KeyPosition, encode, find_before, find_last,
+    Block, ChangedKey, Header, INDEX_BLOCK_BYTES, KeyIndexDefect, KeyPosition, encode, find_before,
+    find_last,
 };
 use crate::placement;
 use crate::record::Revision;
 use crate::runtime::disk::file::SegmentFile;
 use crate::runtime::disk::fs::{self, Access, File};
-
-/// A durable change: the key's hash and the revision.
-pub(crate) type ChangedKey = (u64, Revision);
 
 /// The changes in an entry's payload.
 pub(crate) fn changed_keys(before: Revision, after: Revision, payload: &[u8]) -> Vec<ChangedKey> {

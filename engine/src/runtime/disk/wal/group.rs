@@ -6,10 +6,11 @@ use bytes::Bytes;
 
 use crate::limits;
 use crate::log::frame::{FrameKind, HEADER_BYTES, frame_bytes};
+use crate::log::key_index::ChangedKey;
 use crate::log::replay::FramePosition;
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::file::SegmentFile;
-use crate::runtime::disk::history::keys::{ChangedKey, changed_keys};
+use crate::runtime::disk::history::keys::changed_keys;
 
 /// A frame that has its position in the WAL.
 pub(super) struct Frame {
@@ -20,6 +21,8 @@ pub(super) struct Frame {
     /// The append number; 0 for a segment start.
     pub(super) number: u64,
     pub(super) is_staged: bool,
+    /// The keys that it changes, if they are known without parsing it.
+    pub(super) keys: Option<Vec<ChangedKey>>,
 }
 
 impl Frame {
@@ -29,12 +32,15 @@ impl Frame {
     }
 
     /// The keys that the frame changes.
-    pub(super) fn changed_keys(&self) -> Vec<ChangedKey> {
+    pub(super) fn take_changed_keys(&mut self) -> Vec<ChangedKey> {
         // A staged frame has many keys; they are indexed on demand.
         if self.position.kind != FrameKind::Entry || self.is_staged {
             return Vec::new();
         }
-        changed_keys(self.position.revision_before, self.position.revision_after, &self.payload)
+        let FramePosition { revision_before, revision_after, .. } = self.position;
+        let parse = || changed_keys(revision_before, revision_after, &self.payload);
+        debug_assert!(self.keys.as_ref().is_none_or(|keys| *keys == parse()));
+        self.keys.take().unwrap_or_else(parse)
     }
 }
 

@@ -19,6 +19,7 @@ use crate::limits;
 use crate::log::HardState;
 use crate::log::append::{Appender, EntryMeta, FrameMeta};
 use crate::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes, payload_crc};
+use crate::log::key_index::ChangedKey;
 use crate::log::replay::Reached;
 use crate::log::scan::{KnownEnd, LogEnd};
 use crate::log::segment::{FORMAT_VERSION, Restart, SegmentStart};
@@ -27,12 +28,12 @@ use crate::runtime::disk::error::LogFailure;
 use crate::runtime::disk::file::SegmentFile;
 use crate::runtime::disk::format::DirectoryFormat;
 use crate::runtime::disk::history::index::HistoryIndex;
-use crate::runtime::disk::history::keys::ChangedKey;
 
 /// A frame that has not been assigned a position.
 pub(crate) struct Waiting {
     meta: FrameMeta,
     contents: Contents,
+    keys: Option<Vec<ChangedKey>>,
 }
 
 enum Contents {
@@ -52,7 +53,12 @@ impl Waiting {
             payload_crc: payload_crc(&payload),
             entry,
         };
-        Waiting { meta, contents: Contents::Payload(payload) }
+        Waiting { meta, contents: Contents::Payload(payload), keys: None }
+    }
+
+    /// See [`Frame::keys`].
+    pub(crate) fn with_keys(self, keys: Option<Vec<ChangedKey>>) -> Waiting {
+        Waiting { keys, ..self }
     }
 
     /// A frame that restarts the log in a new segment.
@@ -68,7 +74,7 @@ impl Waiting {
             payload_crc: 0,
             entry: Some(EntryMeta { revision_before: reached.revision, reached }),
         };
-        Waiting { meta, contents: Contents::Restart(hard_state, membership) }
+        Waiting { meta, contents: Contents::Restart(hard_state, membership), keys: None }
     }
 
     /// An entry whose payload was staged under `number`.
@@ -81,7 +87,7 @@ impl Waiting {
             payload_crc: 0,
             entry: Some(entry),
         };
-        Waiting { meta, contents: Contents::Staged(number, payload) }
+        Waiting { meta, contents: Contents::Staged(number, payload), keys: None }
     }
 }
 
@@ -171,7 +177,7 @@ impl Shared {
     }
 
     /// Records the completion of a write and wakes its waiters.
-    pub(super) fn complete(&self, group: Group, elapsed_us: u64, result: io::Result<()>) {
+    pub(super) fn complete(&self, mut group: Group, elapsed_us: u64, result: io::Result<()>) {
         self.write_us.store(elapsed_us, Ordering::Relaxed);
         if let Err(error) = result {
             let (path, offset) = (&group.file.path, group.offset());
@@ -179,7 +185,7 @@ impl Shared {
             return self.update(|state| state.fail(failure));
         }
         // Index the keys outside the lock.
-        let keys = group.frames.iter().map(Frame::changed_keys).collect();
+        let keys = group.frames.iter_mut().map(Frame::take_changed_keys).collect();
         self.update(|state| {
             state.is_slow = elapsed_us >= limits::LOG_SLOW_WRITE_US;
             state.written(group, keys, &self.history);
@@ -463,7 +469,7 @@ impl State {
         let mut header = [0; HEADER_BYTES];
         let position =
             self.appender.place_beginning(&waiting.meta, self.durable_position, &mut header);
-        Frame { header, payload, position, number, is_staged }
+        Frame { header, payload, position, number, is_staged, keys: waiting.keys }
     }
 
     fn written(&mut self, group: Group, keys: Vec<Vec<ChangedKey>>, history: &Mutex<HistoryIndex>) {

@@ -19,6 +19,7 @@ use crate::limits;
 use crate::log::append::EntryMeta;
 use crate::log::encode::{EncodedEntry, HardState};
 use crate::log::frame::FrameKind;
+use crate::log::key_index::ChangedKey;
 use crate::log::replay::{EMPTY_BATCH, Reached};
 use crate::record::Revision;
 use crate::runtime::disk::block_on::block_on;
@@ -135,15 +136,29 @@ impl LogWriter {
         hard_state: Option<HardState>,
         entries: impl IntoIterator<Item = LogEntry>,
     ) -> Result<u64, LogFailure> {
+        self.append_with_keys(hard_state, entries.into_iter().map(|entry| (entry, None)))
+    }
+
+    /// Like [`append_together`](Self::append_together). An entry that comes with its changed keys is
+    /// not parsed for the key index.
+    pub(in crate::runtime) fn append_with_keys(
+        &mut self,
+        hard_state: Option<HardState>,
+        entries: impl Iterator<Item = (LogEntry, Option<Vec<ChangedKey>>)>,
+    ) -> Result<u64, LogFailure> {
         let mut number = hard_state.map(|state| self.queue_hard_state(state)).transpose()?;
-        for entry in entries {
-            number = Some(self.queue_entry(entry)?);
+        for (entry, keys) in entries {
+            number = Some(self.queue_entry(entry, keys)?);
         }
         self.wake_writer();
         Ok(number.unwrap_or_else(|| self.appended()))
     }
 
-    fn queue_entry(&mut self, entry: LogEntry) -> Result<u64, LogFailure> {
+    fn queue_entry(
+        &mut self,
+        entry: LogEntry,
+        keys: Option<Vec<ChangedKey>>,
+    ) -> Result<u64, LogFailure> {
         let (index, term, revision) = (entry.index, entry.term, entry.revision_after);
         let reached = Reached { index, term, revision };
         let meta = EntryMeta { revision_before: entry.revision_before, reached };
@@ -159,7 +174,9 @@ impl LogWriter {
             (EntryKind::Normal, None) if entry.payload.is_empty() => {
                 Waiting::new(FrameKind::Entry, Bytes::from_static(&EMPTY_BATCH), Some(meta))
             }
-            (EntryKind::Normal, None) => Waiting::new(FrameKind::Entry, entry.payload, Some(meta)),
+            (EntryKind::Normal, None) => {
+                Waiting::new(FrameKind::Entry, entry.payload, Some(meta)).with_keys(keys)
+            }
         })
     }
 
