@@ -32,6 +32,7 @@ pub mod runtime;
 pub mod sequencer;
 pub mod shard;
 pub mod shared;
+mod shares;
 mod slab;
 pub mod snapshot;
 pub mod watch;

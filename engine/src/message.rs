@@ -293,13 +293,13 @@ pub enum Message {
         revision: Revision,
     },
 
-    /// To a shard: its records from a committed entry of another leader. They become visible with
-    /// their batch.
+    /// To a shard: install its next share of a committed entry of another leader, and then `records`.
+    /// They become visible with their batch.
     Replicate {
         job: u64,
         records: Vec<Record>,
     },
-    /// The previous version of each of those records.
+    /// The share is installed. `previous` has the previous version of each of `records`.
     Replicated {
         job: u64,
         previous: Vec<Option<Record>>,

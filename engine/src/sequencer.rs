@@ -29,6 +29,7 @@ use crate::durability::{Class, Classes, ceiling};
 use crate::effect::{Batch, Control, Deletion, Effect, Item, SharedBatch};
 use crate::limits;
 use crate::log::key_index::ChangedKey;
+use crate::log::raw::RawBatch;
 use crate::record::Revision;
 use crate::watch::Summary;
 
@@ -111,7 +112,10 @@ pub struct Sequencer {
     encode: Option<fn(&Batch) -> Bytes>,
     /// For the WAL's key index.
     changed_keys: ByEntry<Vec<ChangedKey>>,
+    /// Of the batches that were packed here.
     summaries: ByEntry<Summary>,
+    /// The entries of other leaders, which are parsed once, when they are appended.
+    parsed: ByEntry<RawBatch>,
     /// The first revision that is not in a batch yet.
     next_revision: Revision,
     /// Effects from `next_revision` on; `None` where one is still on its way.
@@ -156,6 +160,7 @@ impl Sequencer {
             encode: None,
             changed_keys: ByEntry::default(),
             summaries: ByEntry::default(),
+            parsed: ByEntry::default(),
             next_revision: revision + 1,
             effects: VecDeque::new(),
             controls: VecDeque::new(),

@@ -11,6 +11,7 @@ use crate::memory_quota::{MemoryQuota, SharedQuota};
 use crate::mvcc::Usage;
 use crate::placement::Placement;
 use crate::record::Revision;
+use crate::shares::Mailbox;
 use crate::watch::{PrefixFilter, SharedFilter, Summary};
 
 /// Counters of one store. Everything else travels in messages.
@@ -61,6 +62,8 @@ pub struct Shared {
     log_is_full: CacheLine<AtomicBool>,
     /// By core: statistics for status pages, refreshed lazily.
     facts: Vec<CoreFacts>,
+    /// By core.
+    mailboxes: Vec<Mailbox>,
 }
 
 /// Keeps a value's cache line, and the adjacent one that processors fetch with it, to itself.
@@ -158,6 +161,7 @@ impl Shared {
             interests: (0..cores).map(|_| Interest::default()).collect(),
             log_is_full: CacheLine::default(),
             facts: (0..cores).map(|_| CoreFacts::default()).collect(),
+            mailboxes: (0..cores).map(|_| Mailbox::default()).collect(),
         }
     }
 
@@ -486,6 +490,10 @@ impl Shared {
 
     pub fn logged_bytes(&self) -> u64 {
         self.logged_bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn mailbox(&self, core: usize) -> &Mailbox {
+        &self.mailboxes[core]
     }
 
     pub fn facts(&self) -> &[CoreFacts] {

@@ -1,8 +1,14 @@
 //! A validated batch that still borrows from its encoded payload. Recovery reads millions of
 //! records but keeps only each key's last, and each shard materializes its own.
 
+use std::ops::Range;
+
+use bytes::Bytes;
+use mainstay_raft::EntryKind;
+
 use super::decode::{self, DecodeError, RawChange, Walked};
 use super::frame::{FrameHeader, FrameKind};
+use super::key_index::ChangedKey;
 use super::replay::EMPTY_BATCH;
 use crate::effect::{Batch, Control};
 use crate::record::Revision;
@@ -17,7 +23,7 @@ const HEAD_BYTES: usize = 128;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RawBatch {
     header: FrameHeader,
-    payload: Vec<u8>,
+    payload: Bytes,
     changes: Vec<ChangePosition>,
     /// Each with the number of changes before it.
     controls: Vec<(usize, Control)>,
@@ -44,6 +50,10 @@ pub enum Step<'a> {
 impl RawBatch {
     /// Validates an entry frame's payload. Fails exactly when [`decode`](decode::decode) does.
     pub fn read(header: FrameHeader, payload: Vec<u8>) -> Result<RawBatch, DecodeError> {
+        RawBatch::read_shared(header, payload.into())
+    }
+
+    fn read_shared(header: FrameHeader, payload: Bytes) -> Result<RawBatch, DecodeError> {
         let (mut changes, mut controls) = (Vec::new(), Vec::new());
         decode::walk(&header, &payload, |walked| match walked {
             Walked::Effect { .. } => {}
@@ -57,9 +67,12 @@ impl RawBatch {
         Ok(RawBatch { header, payload, changes, controls })
     }
 
-    /// The batch of a Raft entry.
+    /// The batch of a Raft entry; an empty one if the entry is Raft's own.
     pub fn of(entry: &LogEntry) -> Result<RawBatch, DecodeError> {
-        let payload = if entry.payload.is_empty() { &EMPTY_BATCH[..] } else { &entry.payload };
+        let payload = match entry.kind == EntryKind::Normal && !entry.payload.is_empty() {
+            true => entry.payload.clone(),
+            false => Bytes::from_static(&EMPTY_BATCH),
+        };
         let header = FrameHeader {
             kind: FrameKind::Entry,
             payload_length: payload.len() as u32,
@@ -72,7 +85,7 @@ impl RawBatch {
             revision_before: entry.revision_before,
             revision_after: entry.revision_after,
         };
-        RawBatch::read(header, payload.to_vec())
+        RawBatch::read_shared(header, payload)
     }
 
     pub fn index(&self) -> u64 {
@@ -93,7 +106,7 @@ impl RawBatch {
 
     /// The payload that it was read from.
     pub fn into_payload(self) -> Vec<u8> {
-        self.payload
+        self.payload.into()
     }
 
     /// Its approximate size in memory.
@@ -110,6 +123,36 @@ impl RawBatch {
         self.changes.iter().map(|position| position.hash)
     }
 
+    /// The number of changes.
+    pub(crate) fn change_count(&self) -> usize {
+        self.changes.len()
+    }
+
+    /// The keys of the changes from number `first` on.
+    pub(crate) fn changed_keys(&self, first: usize) -> impl Iterator<Item = ChangedKey> {
+        self.changes[first..].iter().map(|position| (position.hash, position.revision))
+    }
+
+    /// The controls, each with the number of changes before it.
+    pub(crate) fn placed_controls(&self) -> &[(usize, Control)] {
+        &self.controls
+    }
+
+    /// The changes with these numbers whose key hash is `wanted`.
+    pub(crate) fn changes_in(
+        &self,
+        numbers: Range<usize>,
+        wanted: impl Fn(u64) -> bool,
+    ) -> impl Iterator<Item = RawChange<'_>> {
+        let positions = self.changes[numbers].iter().filter(move |position| wanted(position.hash));
+        positions.map(|position| self.change_at(position))
+    }
+
+    fn change_at(&self, position: &ChangePosition) -> RawChange<'_> {
+        let change = decode::change_at(&self.payload, position.offset as usize, position.revision);
+        change.expect("it was read there before")
+    }
+
     /// Visits, in order, all controls and the changes whose key hash is `wanted`.
     pub fn steps<'a>(&'a self, wanted: impl Fn(u64) -> bool, mut visit: impl FnMut(Step<'a>)) {
         let mut controls = self.controls.iter().peekable();
@@ -121,9 +164,7 @@ impl RawBatch {
                 prefetch::from(self.payload[soon.offset as usize..].as_ptr(), HEAD_BYTES);
             }
             if wanted(position.hash) {
-                let change =
-                    decode::change_at(&self.payload, position.offset as usize, position.revision);
-                visit(Step::Change(position.hash, change.expect("it was read there before")));
+                visit(Step::Change(position.hash, self.change_at(position)));
             }
         }
         controls.for_each(|(_, control)| visit(Step::Control(control)));

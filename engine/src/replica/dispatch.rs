@@ -63,8 +63,8 @@ impl Member {
                 self.forwarded(Ticket { core: from, token }, request, now_ms, shared, mail);
             }
             Message::Confirm { number } => self.confirm((from, number), now_ms, mail),
-            Message::Replicated { job, previous } => {
-                self.cluster.applying.replicated(from, job, previous, mail);
+            Message::Replicated { job, .. } => {
+                self.cluster.applying.replicated(from, job, shared, mail);
             }
             Message::SteppedDown { reign } => self.stepped_down(reign, shared),
             Message::Gathered { job, gathered } => {

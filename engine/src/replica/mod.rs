@@ -387,25 +387,33 @@ impl Replica {
     }
 
     fn commit(&mut self, committed: Vec<Committed>, now_ms: u64, out: &mut Output) {
-        for committed in committed {
-            let batch = committed.batch;
-            self.shared.set_committed(batch.revision_after, batch.index, batch.term);
-            let member = self.member.as_mut().expect("only core 0 commits");
-            let summary = member.sequencer.take_summary(&batch);
-            let summary = summary.unwrap_or_else(|| Summary::of(&batch));
-            // Whoever has emptied the output may have left the summaries.
-            self.summaries.truncate(out.commits.len());
-            out.commits.push(Arc::clone(&batch));
-            self.committed(&batch, &summary, out);
-            let member = self.member.as_mut().expect("checked");
-            if summary.has_controls {
-                member.apply_controls(&batch, &self.shared, now_ms);
-            }
-            self.summaries.push(summary);
-            for ticket in committed.tickets {
-                let mut mail = Outbox { own: &mut self.own, out };
-                member.ticket_committed(ticket, &self.shared, &mut mail);
-            }
+        committed.into_iter().for_each(|batch| self.commit_batch(batch, None, now_ms, out));
+    }
+
+    fn commit_batch(
+        &mut self,
+        Committed { batch, tickets }: Committed,
+        summary: Option<Summary>,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
+        self.shared.set_committed(batch.revision_after, batch.index, batch.term);
+        let member = self.member.as_mut().expect("only core 0 commits");
+        let summary = summary.or_else(|| member.sequencer.take_summary(&batch));
+        let summary = summary.unwrap_or_else(|| Summary::of(&batch));
+        debug_assert_eq!(summary, Summary::of(&batch));
+        // Whoever has emptied the output may have left the summaries.
+        self.summaries.truncate(out.commits.len());
+        out.commits.push(Arc::clone(&batch));
+        self.committed(&batch, &summary, out);
+        let member = self.member.as_mut().expect("checked");
+        if summary.has_controls {
+            member.apply_controls(&batch, &self.shared, now_ms);
+        }
+        self.summaries.push(summary);
+        for ticket in tickets {
+            let mut mail = Outbox { own: &mut self.own, out };
+            member.ticket_committed(ticket, &self.shared, &mut mail);
         }
     }
 

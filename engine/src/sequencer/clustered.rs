@@ -6,6 +6,7 @@ use mainstay_raft::{Body, Entry, EntryKind, Message, Node, Ready, RepairResult};
 use super::tail::{Own, Tail};
 use super::write::{LogEntry, LogWrite, revisions};
 use super::{Contents, Next, Payload, Sequencer};
+use crate::log::raw::RawBatch;
 use crate::record::Revision;
 
 impl Sequencer {
@@ -120,9 +121,9 @@ impl Sequencer {
             true => self.node.ready_before_proposal(),
             false => self.node.ready(),
         };
-        let tail = self.tail.as_mut().expect("the member is clustered");
         let entries = std::mem::take(&mut ready.entries);
-        let entries: Vec<LogEntry> = entries.iter().map(|entry| tail.append(entry)).collect();
+        let entries: Vec<LogEntry> = entries.iter().map(|entry| self.append_entry(entry)).collect();
+        let tail = self.tail_mut();
         if ready.write == 0 {
             return (None, ready);
         }
@@ -136,6 +137,26 @@ impl Sequencer {
             snapshot_parts: std::mem::take(&mut ready.snapshot_parts),
         };
         (Some(write), ready)
+    }
+
+    /// Takes an entry that Raft wants written, and returns its log form.
+    fn append_entry(&mut self, entry: &Entry) -> LogEntry {
+        let (index, term) = (entry.index, entry.term);
+        let is_known = self.tail().get(index).is_some_and(|known| known.term == term);
+        let entry = self.tail_mut().append(entry);
+        if !is_known && let Ok(batch) = RawBatch::of(&entry) {
+            self.changed_keys.push(index, term, batch.changed_keys(0).collect());
+            self.parsed.push(index, term, batch);
+        }
+        entry
+    }
+
+    /// The batch of a committed entry that was not evaluated here.
+    pub(crate) fn take_parsed(&mut self, entry: &LogEntry) -> RawBatch {
+        let (index, term) = (entry.index, entry.term);
+        let batch = self.parsed.take(index, term).map_or_else(|| RawBatch::of(entry), Ok);
+        // The entry is committed, so this member cannot continue without it.
+        batch.unwrap_or_else(|error| panic!("entry {index} of term {term}: {error}"))
     }
 
     /// The next batch or entry to be applied, up to `commit`.

@@ -8,6 +8,7 @@ use mainstay_engine::mvcc::SettledChunk;
 use mainstay_engine::replica::Output;
 use mainstay_engine::request::KeyRange;
 use mainstay_engine::restored::State;
+use mainstay_engine::runtime::simulated::last_record_to_install;
 use mainstay_engine::shard::Shard;
 use mainstay_engine::shared::Shared;
 use mainstay_engine::snapshot::Slice;
@@ -180,7 +181,7 @@ impl Planter {
     pub(crate) fn in_output(&mut self, shared: &Shared, out: &mut Output) -> Vec<Message> {
         let Some(plant) = self.plant else { return Vec::new() };
         let mut forged = Vec::new();
-        out.messages.retain_mut(|(_, message)| {
+        out.messages.retain_mut(|(to, message)| {
             match (plant, message) {
                 (Plant::ConfirmSkipped, Message::Confirm { number }) => {
                     forged.push(Message::Confirmed { number: *number, result: Ok(()) });
@@ -195,8 +196,9 @@ impl Planter {
                     Message::Evaluated { due, .. } | Message::Forwarded { due, .. },
                 ) => due.visible_at = 0,
                 (Plant::ChangeNotReplicated, Message::Replicate { records, .. }) => {
-                    if let Some(last) = records.last_mut().filter(|_| self.random.chance(10)) {
-                        *last = Record::tombstone(last.key(), last.mod_revision());
+                    let last = last_record_to_install(shared, *to);
+                    if let Some(last) = last.filter(|_| self.random.chance(10)) {
+                        records.push(Record::tombstone(last.key(), last.mod_revision()));
                     }
                 }
                 _ => {}

@@ -8,9 +8,13 @@ pub(super) mod raft_driver;
 pub(super) mod stopping;
 
 use super::{Output, Replica, Ticket};
+use crate::effect::Change;
 use crate::error::StoreError;
 use crate::message::{LeadershipEpoch, Message};
+use crate::record::Record;
 use crate::shard::RequestId;
+use crate::shares::InstalledShare;
+use crate::watch::ChangeSummary;
 
 impl Replica {
     /// Whether requests are evaluated here.
@@ -59,14 +63,20 @@ impl Replica {
         }
     }
 
-    /// Installs records from another leader's entry and sends the previous versions to core 0.
-    pub(super) fn replicate(
-        &mut self,
-        job: u64,
-        records: Vec<crate::record::Record>,
-        out: &mut Output,
-    ) {
+    /// Handles [`Message::Replicate`].
+    pub(super) fn replicate(&mut self, job: u64, records: Vec<Record>, out: &mut Output) {
         assert!(!self.leads() && self.stepping_down.is_none(), "nobody else changes anything");
+        let mailbox = self.shared.mailbox(self.core);
+        let share = mailbox.lock().to_install.pop_front();
+        if let Some(share) = share {
+            let mut installed = InstalledShare::default();
+            for record in share.records(self.placement, self.core) {
+                let change = Change { previous: self.shard.install(record.clone()), record };
+                installed.summary.add(ChangeSummary::of(&change));
+                installed.changes.push(change);
+            }
+            mailbox.lock().installed.push_back(installed);
+        }
         let previous = records.into_iter().map(|record| self.shard.install(record)).collect();
         self.note_usage();
         self.send(0, Message::Replicated { job, previous }, out);

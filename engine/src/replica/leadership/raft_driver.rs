@@ -10,7 +10,6 @@ use super::stopping::Stopping;
 use crate::cluster::MemberInfo;
 use crate::message::{LeadershipEpoch, Message, Response};
 use crate::peer::PeerMessage;
-use crate::placement::Placement;
 use crate::replica::membership::MembershipChanges;
 use crate::replica::read::index::ReadIndexRequests;
 use crate::replica::write::applying::{Applied, Applying};
@@ -228,7 +227,7 @@ impl Member {
     }
 
     /// Starts applying committed entries, up to the in-progress limit.
-    fn begin_applying(&mut self, placement: Placement, mail: &mut Outbox<'_>) {
+    fn begin_applying(&mut self, shared: &Shared, mail: &mut Outbox<'_>) {
         let may_apply = matches!(self.cluster.phase, Phase::Following | Phase::Leading { .. });
         if !may_apply || self.cluster.installing {
             return;
@@ -238,7 +237,10 @@ impl Member {
         {
             match next {
                 Next::Own(own) => self.cluster.applying.begin_own(own),
-                Next::Entry(entry) => self.cluster.applying.begin_foreign(&entry, placement, mail),
+                Next::Entry(entry) => {
+                    let batch = self.sequencer.take_parsed(&entry);
+                    self.cluster.applying.begin_foreign(batch, shared, mail);
+                }
             }
         }
     }
@@ -445,13 +447,15 @@ impl Replica {
         let mut any = false;
         for _ in 0..APPLIED_AT_ONCE {
             let member = self.member.as_mut().expect("core 0 applies");
-            member.begin_applying(self.placement, &mut Outbox { own: &mut self.own, out });
-            let Some(applied) = member.cluster.applying.take_applied() else { return any };
-            let Applied { batch, tickets, bytes } = applied;
+            member.begin_applying(&self.shared, &mut Outbox { own: &mut self.own, out });
+            let Some(applied) = member.cluster.applying.take_applied(self.placement) else {
+                return any;
+            };
+            let Applied { batch, tickets, bytes, summary } = applied;
             let index = batch.index;
             self.shared.skip_to(batch.revision_after);
             self.shared.remove_uncommitted(bytes);
-            self.commit(vec![Committed { batch, tickets }], now_ms, out);
+            self.commit_batch(Committed { batch, tickets }, summary, now_ms, out);
             self.member.as_mut().expect("core 0 applies").entry_applied(index);
             any = true;
         }

@@ -1,6 +1,6 @@
-//! Applies committed entries that were evaluated elsewhere. Shards install their records and return
-//! the previous versions, which watchers need. The batch is then published to all cores like a
-//! local one.
+//! Applies committed entries that were evaluated elsewhere. The owners decode and install their
+//! [shares](crate::shares), and return the changes with the previous versions, which watchers need.
+//! Core 0 puts those in order, and publishes the batch to all cores like a local one.
 //!
 //! Several entries are in progress at once, and each shard takes them in order. An entry that
 //! grants or revokes a lease is published before the next begins, which may attach keys to that
@@ -9,18 +9,21 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use crate::effect::{Batch, Change, Control, Deleted, Deletion, Item, SharedBatch};
+use crate::effect::{Batch, Change, Control, Deleted, Deletion, Effect, Item, SharedBatch};
+use crate::log::raw::RawBatch;
 use crate::message::Message;
 use crate::placement::Placement;
-use crate::record::Record;
 use crate::replica::Outbox;
 use crate::replica::thresholds::Threshold;
-use crate::sequencer::{LogEntry, Own};
+use crate::sequencer::Own;
+use crate::shared::Shared;
+use crate::shares::Share;
+use crate::watch::Summary;
 
 /// Entries in progress at once: enough to keep all shards busy.
 const JOBS_MAX: usize = 64;
 
-/// Records in one message to a shard: some hundred microseconds' worth.
+/// The most records of one owner in a share: some hundred microseconds' worth.
 const SLICE_RECORDS: Threshold = Threshold { normal: 512, small: 2 };
 
 /// Deletions of more keys than this are published as one bulk deletion.
@@ -33,6 +36,8 @@ pub(crate) struct Applied {
     pub(crate) tickets: Vec<u64>,
     /// Bytes that no longer wait for their commit.
     pub(crate) bytes: usize,
+    /// If the owners have computed it.
+    pub(crate) summary: Option<Summary>,
 }
 
 #[derive(Debug, Default)]
@@ -46,9 +51,6 @@ pub(crate) struct Applying {
 struct Job {
     number: u64,
     content: Content,
-    parts: Vec<Part>,
-    /// Shards that have not installed everything.
-    missing: usize,
     /// Shards must receive its batch before the next entry begins.
     is_barrier: bool,
 }
@@ -57,17 +59,19 @@ struct Job {
 enum Content {
     /// It was evaluated here.
     Own(Own),
-    Foreign(Batch),
+    Foreign(Box<Foreign>),
 }
 
-/// A shard's share of an entry.
 #[derive(Debug)]
-struct Part {
-    shard: usize,
-    /// Positions of its changes: the item in the batch, and the change in the item.
-    positions: Vec<(u32, u32)>,
+struct Foreign {
+    batch: Arc<RawBatch>,
+    /// The changes that have been sent to their owners.
     sent: usize,
-    installed: usize,
+    /// Owners that have not installed the newest share. The next one waits for them.
+    missing: usize,
+    /// By core.
+    installed: Vec<VecDeque<Change>>,
+    summary: Summary,
 }
 
 impl Applying {
@@ -77,122 +81,141 @@ impl Applying {
 
     /// Whether the next entry may begin.
     pub(crate) fn has_room(&self) -> bool {
-        let last_sent = self.jobs.back().is_none_or(Job::is_sent);
+        let last_sent = self.jobs.back().and_then(Job::foreign).is_none_or(Foreign::is_sent);
         self.jobs.len() < JOBS_MAX && last_sent && !self.jobs.iter().any(|job| job.is_barrier)
     }
 
     /// A batch that was evaluated here is committed.
     pub(crate) fn begin_own(&mut self, own: Own) {
-        self.begin(Content::Own(own), Vec::new());
+        self.next_number += 1;
+        let (number, content) = (self.next_number, Content::Own(own));
+        self.jobs.push_back(Job { number, content, is_barrier: false });
     }
 
     /// An entry of another leader, or of raft itself, is committed.
     pub(crate) fn begin_foreign(
         &mut self,
-        entry: &LogEntry,
-        placement: Placement,
+        batch: RawBatch,
+        shared: &Shared,
         mail: &mut Outbox<'_>,
     ) {
-        let (index, term) = (entry.index, entry.term);
-        // The entry is committed, so this member cannot continue without it.
-        let batch = entry.batch();
-        let batch = batch.unwrap_or_else(|error| panic!("entry {index} of term {term}: {error}"));
-        let mut parts: Vec<Part> = Vec::new();
-        for (item, content) in batch.items.iter().enumerate() {
-            let Item::Effect(effect) = content else { continue };
-            for (change, content) in effect.changes.iter().enumerate() {
-                let shard = placement.owner_of(content.record.key());
-                let position = (item as u32, change as u32);
-                match parts.iter_mut().find(|part| part.shard == shard) {
-                    Some(part) => part.positions.push(position),
-                    None => {
-                        let positions = vec![position];
-                        parts.push(Part { shard, positions, sent: 0, installed: 0 });
-                    }
-                }
-            }
-        }
-        self.begin(Content::Foreign(batch), parts);
-        let job = self.jobs.back_mut().expect("just begun");
-        (0..job.parts.len()).for_each(|part| job.send_slice(part, mail));
-    }
-
-    fn begin(&mut self, content: Content, parts: Vec<Part>) {
+        use Control::{LeaseGrant, LeaseRevoke};
         self.next_number += 1;
-        let (number, missing) = (self.next_number, parts.len());
-        let is_barrier = content.changes_leases();
-        self.jobs.push_back(Job { number, content, parts, missing, is_barrier });
+        let number = self.next_number;
+        let is_barrier = batch
+            .controls()
+            .any(|control| matches!(control, LeaseGrant { .. } | LeaseRevoke { .. }));
+        let mut foreign = Box::new(Foreign {
+            batch: Arc::new(batch),
+            sent: 0,
+            missing: 0,
+            installed: vec![VecDeque::new(); shared.cores()],
+            summary: Summary::default(),
+        });
+        foreign.send_share(number, shared, mail);
+        self.jobs.push_back(Job { number, content: Content::Foreign(foreign), is_barrier });
     }
 
-    /// A shard has installed a slice.
+    /// An owner has installed a share.
     pub(crate) fn replicated(
         &mut self,
-        shard: usize,
+        core: usize,
         number: u64,
-        previous: Vec<Option<Record>>,
+        shared: &Shared,
         mail: &mut Outbox<'_>,
     ) {
         let first = self.jobs.front().map_or(0, |first| first.number);
         let position = usize::try_from(number - first).expect("jobs end in order");
-        let job = &mut self.jobs[position];
-        let index = job.parts.iter().position(|part| part.shard == shard);
-        let index = index.expect("only a shard of this job responds");
-        let part = &mut job.parts[index];
-        let Content::Foreign(batch) = &mut job.content else {
+        let Content::Foreign(foreign) = &mut self.jobs[position].content else {
             unreachable!("own batches are installed already")
         };
-        for previous in previous {
-            let (item, change) = part.positions[part.installed];
-            part.installed += 1;
-            let Item::Effect(effect) = &mut batch.items[item as usize] else { unreachable!() };
-            effect.changes[change as usize].previous = previous;
+        let share = shared.mailbox(core).lock().installed.pop_front();
+        let share = share.expect("it is there before its message");
+        foreign.summary.merge(&share.summary);
+        match &mut foreign.installed[core] {
+            changes if changes.is_empty() => *changes = share.changes.into(),
+            changes => changes.extend(share.changes),
         }
-        if part.installed == part.positions.len() {
-            job.missing -= 1;
-        } else if part.installed == part.sent {
-            job.send_slice(index, mail);
+        foreign.missing -= 1;
+        if foreign.missing == 0 && !foreign.is_sent() {
+            foreign.send_share(number, shared, mail);
         }
     }
 
     /// The oldest entry, once it is installed everywhere.
-    pub(crate) fn take_applied(&mut self) -> Option<Applied> {
-        let job = self.jobs.pop_front_if(|job| job.missing == 0)?;
-        Some(match job.content {
-            Content::Own(Own { batch, tickets, bytes }) => Applied { batch, tickets, bytes },
-            Content::Foreign(batch) => {
-                let batch = Arc::new(with_deletion(batch));
-                Applied { batch, tickets: Vec::new(), bytes: 0 }
+    pub(crate) fn take_applied(&mut self, placement: Placement) -> Option<Applied> {
+        let is_installed = |job: &mut Job| job.foreign().is_none_or(|entry| entry.missing == 0);
+        Some(match self.jobs.pop_front_if(is_installed)?.content {
+            Content::Own(Own { batch, tickets, bytes }) => {
+                Applied { batch, tickets, bytes, summary: None }
+            }
+            Content::Foreign(mut foreign) => {
+                let batch = Arc::new(with_deletion(foreign.assemble(placement)));
+                let is_deletion = matches!(batch.items[..], [Item::Deletion(_)]);
+                let summary = (!is_deletion).then_some(foreign.summary);
+                Applied { batch, tickets: Vec::new(), bytes: 0, summary }
             }
         })
     }
 }
 
-impl Content {
-    fn changes_leases(&self) -> bool {
-        use Control::{LeaseGrant, LeaseRevoke};
-        let Content::Foreign(batch) = self else { return false };
-        let of_lease =
-            |item: &Item| matches!(item, Item::Control(LeaseGrant { .. } | LeaseRevoke { .. }));
-        batch.items.iter().any(of_lease)
+impl Job {
+    fn foreign(&self) -> Option<&Foreign> {
+        match &self.content {
+            Content::Own(_) => None,
+            Content::Foreign(foreign) => Some(foreign),
+        }
     }
 }
 
-impl Job {
+impl Foreign {
     fn is_sent(&self) -> bool {
-        self.parts.iter().all(|part| part.sent == part.positions.len())
+        self.sent == self.batch.change_count()
     }
 
-    fn send_slice(&mut self, part: usize, mail: &mut Outbox<'_>) {
-        let Content::Foreign(batch) = &self.content else { return };
-        let part = &mut self.parts[part];
-        let end = (part.sent + SLICE_RECORDS.get()).min(part.positions.len());
-        let record = |&(item, change): &(u32, u32)| match &batch.items[item as usize] {
-            Item::Effect(effect) => effect.changes[change as usize].record.clone(),
-            Item::Deletion(_) | Item::Control(_) => unreachable!("positions refer to changes"),
-        };
-        let records = part.positions[part.sent..end].iter().map(record).collect();
-        part.sent = end;
-        mail.send(part.shard, Message::Replicate { job: self.number, records });
+    /// Sends the next changes to the cores that own any of them.
+    fn send_share(&mut self, job: u64, shared: &Shared, mail: &mut Outbox<'_>) {
+        let (placement, first, most) = (shared.placement(), self.sent, SLICE_RECORDS.get());
+        let mut counts = vec![0; placement.cores()];
+        for (hash, _) in self.batch.changed_keys(first) {
+            let count = &mut counts[placement.owner_of_hash(hash)];
+            if *count == most {
+                break;
+            }
+            *count += 1;
+            self.sent += 1;
+        }
+        for core in placement.owners().filter(|&core| counts[core] > 0) {
+            let share = Share { batch: Arc::clone(&self.batch), numbers: first..self.sent };
+            shared.mailbox(core).lock().to_install.push_back(share);
+            mail.send(core, Message::Replicate { job, records: Vec::new() });
+            self.missing += 1;
+        }
+    }
+
+    /// Puts the installed changes and the controls in the order of the entry. It reads no record.
+    fn assemble(&mut self, placement: Placement) -> Batch {
+        let Foreign { batch, installed, summary, .. } = self;
+        let (revision_before, revision_after) = (batch.revision_before(), batch.revision_after());
+        let effects = batch.change_count().min((revision_after - revision_before) as usize);
+        let mut items = Vec::with_capacity(effects + batch.placed_controls().len());
+        let mut controls = batch.placed_controls().iter().peekable();
+        for (number, (hash, revision)) in batch.changed_keys(0).enumerate() {
+            while let Some((_, control)) = controls.next_if(|(before, _)| *before <= number) {
+                items.push(Item::Control(control.clone()));
+            }
+            let change = installed[placement.owner_of_hash(hash)].pop_front();
+            let change = change.expect("every owner has returned its changes");
+            match items.last_mut() {
+                Some(Item::Effect(effect)) if effect.revision == revision => {
+                    effect.changes.push(change);
+                }
+                _ => items.push(Item::Effect(Effect { revision, changes: vec![change] })),
+            }
+        }
+        items.extend(controls.map(|(_, control)| Item::Control(control.clone())));
+        batch.controls().for_each(|control| summary.add_control(control));
+        Batch { index: batch.index(), term: batch.term(), revision_before, revision_after, items }
     }
 }
 
@@ -217,7 +240,7 @@ fn with_deletion(mut batch: Batch) -> Batch {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::effect::Effect;
+    use crate::record::Record;
 
     #[test]
     fn only_changes_in_key_order_become_a_bulk_deletion() {

@@ -103,6 +103,13 @@ impl Core {
     }
 }
 
+/// For a planted bug: the last record of the shares that `core` has yet to install.
+#[doc(hidden)]
+pub fn last_record_to_install(shared: &Shared, core: usize) -> Option<Record> {
+    let share = shared.mailbox(core).lock().to_install.back()?.clone();
+    share.records(shared.placement(), core).last()
+}
+
 /// The hash that a store reports for these live records, which are in key order.
 pub fn state_hash(records: &[Record]) -> u64 {
     let mut hash = StateHash::default();

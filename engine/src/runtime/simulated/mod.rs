@@ -15,6 +15,8 @@ use std::time::SystemTime;
 pub use mainstay_runtime::simulated::JobKind;
 pub(super) use mainstay_runtime::simulated::is_entered;
 use mainstay_runtime::simulated::{System, system};
+#[doc(hidden)]
+pub use member::last_record_to_install;
 pub use member::{Core, CoreStart, recover, state_hash};
 
 pub use super::disk::fs::{Access, FileHandle, FileSystem, Metadata};
