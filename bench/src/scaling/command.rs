@@ -107,7 +107,12 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
         measure_steps(options, &peer, &job, &cores, &mut load)?;
         for &executors in &options.instructions {
             eprintln!("{}: counting instructions with --cores {executors}", job.name);
-            let peer = with_cores(&peer, executors);
+            let (peer, mut job) = (with_cores(&peer, executors), job.clone());
+            let serving = usize::from(instructions::serving(executors));
+            if !sets_connections && job.plan.connections >= serving {
+                // One more connection would make an executor the busiest.
+                job.plan.connections -= job.plan.connections % serving;
+            }
             let threads =
                 instructions::per_operation(&peer, &job, options.operations, &options.dir)?;
             load.instructions.push(instructions::Count::new(executors, threads));

@@ -21,16 +21,36 @@ pub(super) struct Count {
     /// Of each thread, the busiest first.
     pub(super) threads: Vec<f64>,
     pub(super) total: f64,
-    /// What the busiest thread does beyond the mean of the other executors. Unevenly spread
-    /// connections add to it, so it is an upper bound. Unknown with one executor.
+    /// All that the serial core does. Without one, what the busiest thread does beyond the mean of
+    /// the other executors, which unevenly spread connections add to. Unknown with one executor.
     pub(super) serial: Option<f64>,
 }
 
+/// The instructions of one thread.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Thread {
+    instructions: f64,
+    /// Whether it packs the batches of the log.
+    orders_writes: bool,
+}
+
+/// The executors that serve clients. From four up, one is the serial core.
+pub(super) fn serving(cores: u16) -> u16 {
+    cores - u16::from(cores >= 4)
+}
+
 impl Count {
-    pub(super) fn new(cores: u16, mut threads: Vec<f64>) -> Self {
-        threads.sort_by(|one, other| other.total_cmp(one));
-        let others = threads.iter().take(cores.into()).skip(1).sum::<f64>() / f64::from(cores - 1);
-        let serial = threads.first().filter(|_| cores > 1).map(|busiest| busiest - others);
+    pub(super) fn new(cores: u16, mut threads: Vec<Thread>) -> Self {
+        threads.sort_by(|one, other| other.instructions.total_cmp(&one.instructions));
+        let ordering = threads.iter().find(|thread| thread.orders_writes).copied();
+        let threads: Vec<f64> = threads.iter().map(|thread| thread.instructions).collect();
+        let serial = if serving(cores) < cores {
+            ordering.map(|thread| thread.instructions)
+        } else {
+            let others = threads.iter().take(cores.into()).skip(1).sum::<f64>();
+            let excess = |busiest| busiest - others / f64::from(cores - 1);
+            threads.first().filter(|_| cores > 1).map(excess)
+        };
         Self { cores, total: threads.iter().sum(), serial, threads }
     }
 
@@ -46,12 +66,13 @@ pub(super) fn per_operation(
     job: &Job,
     operations: u64,
     parent: &Path,
-) -> Result<Vec<f64>, String> {
+) -> Result<Vec<Thread>, String> {
     let (baseline, few) = count(peer, job, 1, parent)?;
     let (loaded, many) = count(peer, job, operations + 1, parent)?;
-    let own = |(thread, total): (&String, &u64)| {
-        let baseline = baseline.get(thread).copied().unwrap_or_default();
-        total.saturating_sub(baseline) as f64 / many.saturating_sub(few).max(1) as f64
+    let own = |(name, thread): (&String, &Thread)| {
+        let baseline = baseline.get(name).map_or(0.0, |thread| thread.instructions);
+        let added = (thread.instructions - baseline).max(0.0);
+        Thread { instructions: added / many.saturating_sub(few).max(1) as f64, ..*thread }
     };
     Ok(loaded.iter().map(own).collect())
 }
@@ -62,7 +83,7 @@ fn count(
     job: &Job,
     total: u64,
     parent: &Path,
-) -> Result<(BTreeMap<String, u64>, u64), String> {
+) -> Result<(BTreeMap<String, Thread>, u64), String> {
     let valgrind = find(Path::new("valgrind")).ok_or("--instructions needs valgrind in PATH")?;
     let directory = ScratchDirectory::create(parent, "callgrind")?;
     let (script, counts) = (directory.path().join("server"), directory.path().join("counts"));
@@ -103,7 +124,7 @@ fn count(
         let path = entry.map_err(failed)?.path();
         let text = String::from_utf8_lossy(&std::fs::read(&path).map_err(failed)?).into_owned();
         let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        threads.extend(summary(&text).map(|instructions| (name, instructions)));
+        threads.extend(summary(&text).map(|thread| (name, thread)));
     }
     if threads.is_empty() {
         return Err("callgrind wrote no counts: the server did not stop in time".to_owned());
@@ -111,19 +132,40 @@ fn count(
     Ok((threads, finished.measures.operations()))
 }
 
-fn summary(profile: &str) -> Option<u64> {
-    profile.lines().find_map(|line| line.strip_prefix("totals: ")?.trim().parse().ok())
+fn summary(profile: &str) -> Option<Thread> {
+    let total = |line: &str| line.strip_prefix("totals: ")?.trim().parse().ok();
+    let orders_writes = profile.contains("sequencer::Sequencer::");
+    Some(Thread { instructions: profile.lines().find_map(total)?, orders_writes })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// The first thread orders the writes.
+    fn count_of(cores: u16, threads: &[f64]) -> Count {
+        let thread = |(number, &instructions)| Thread { instructions, orders_writes: number == 0 };
+        Count::new(cores, threads.iter().enumerate().map(thread).collect())
+    }
+
     #[test]
     fn the_serial_part_is_the_busiest_executors_excess() {
-        let count = Count::new(4, vec![100.0, 5.0, 160.0, 110.0, 90.0]);
-        assert_eq!((count.total, count.busiest(), count.serial), (465.0, 160.0, Some(60.0)));
-        assert_eq!(Count::new(1, vec![400.0, 5.0]).serial, None);
-        assert_eq!(summary("events: Ir\nsummary: 7\n\ntotals: 7\n"), Some(7));
+        let count = count_of(3, &[160.0, 5.0, 110.0, 90.0]);
+        assert_eq!((count.total, count.busiest(), count.serial), (365.0, 160.0, Some(60.0)));
+        assert_eq!(count_of(1, &[400.0, 5.0]).serial, None);
+    }
+
+    #[test]
+    fn all_of_a_serial_core_counts_although_others_are_busier() {
+        let count = count_of(4, &[20.0, 5.0, 100.0, 110.0, 90.0]);
+        assert_eq!((count.total, count.busiest(), count.serial), (325.0, 110.0, Some(20.0)));
+    }
+
+    #[test]
+    fn a_profile_tells_whether_its_thread_orders_writes() {
+        for (function, orders_writes) in [("sequencer::Sequencer::pack", true), ("main", false)] {
+            let profile = format!("events: Ir\nsummary: 7\nfn=(1) {function}\n\ntotals: 7\n");
+            assert_eq!(summary(&profile), Some(Thread { instructions: 7.0, orders_writes }));
+        }
     }
 }
