@@ -86,7 +86,13 @@ struct Uncommitted {
     revision: AtomicI64,
     /// Bytes of effects taken and not yet committed.
     bytes: AtomicUsize,
+    /// A bit for each other core that has writes to evaluate or to send in its present round, and
+    /// [`GATHERS`]. It only decides when a batch is packed, so it need not be exact.
+    busy_cores: AtomicU64,
 }
+
+/// Core 0's bit in [`Uncommitted::busy_cores`]: it holds a batch back for the other bits.
+const GATHERS: u64 = 1;
 
 /// The newest committed batch. Only core 0 writes it.
 #[derive(Debug, Default)]
@@ -133,7 +139,11 @@ impl Shared {
     pub fn new(cores: usize, revision: Revision, compacted: Revision, index: u64) -> Shared {
         Shared {
             placement: Placement::on_all(cores),
-            uncommitted: CacheLine(Uncommitted { revision: revision.into(), bytes: 0.into() }),
+            uncommitted: CacheLine(Uncommitted {
+                revision: revision.into(),
+                bytes: 0.into(),
+                busy_cores: 0.into(),
+            }),
             committed: CacheLine(Committed {
                 revision: revision.into(),
                 index: index.into(),
@@ -463,6 +473,39 @@ impl Shared {
             || watched.intersects(&batch.prefixes)
     }
 
+    /// Notes that `core` has writes that the next batch should wait for.
+    pub(crate) fn set_busy(&self, core: usize) {
+        let (busy, bit) = (&self.uncommitted.busy_cores, 1 << core);
+        if core != 0 && busy.load(Ordering::Relaxed) & bit == 0 {
+            busy.fetch_or(bit, Ordering::SeqCst);
+        }
+    }
+
+    /// Notes that `core` has sent all its effects. Returns whether it must wake core 0, which has
+    /// waited for nothing else.
+    pub(crate) fn clear_busy(&self, core: usize) -> bool {
+        let bit = 1 << core;
+        core != 0 && self.uncommitted.busy_cores.fetch_and(!bit, Ordering::SeqCst) == bit | GATHERS
+    }
+
+    pub(crate) fn has_busy_cores(&self) -> bool {
+        self.uncommitted.busy_cores.load(Ordering::SeqCst) & !GATHERS != 0
+    }
+
+    /// Core 0 waits until no core is busy, or for a limited time. Then it reads its messages.
+    pub(crate) fn begin_gathering(&self) {
+        self.uncommitted.busy_cores.fetch_or(GATHERS, Ordering::SeqCst);
+    }
+
+    /// Also forgets the cores that are still busy, so that one that is held delays one batch only.
+    pub(crate) fn end_gathering(&self) {
+        self.uncommitted.busy_cores.store(0, Ordering::SeqCst);
+    }
+
+    pub(crate) fn is_gathering(&self) -> bool {
+        self.uncommitted.busy_cores.load(Ordering::SeqCst) & GATHERS != 0
+    }
+
     /// Whether core 0 waits for a write of the log, after which it reads its messages. Effects then
     /// need not wake it.
     pub(crate) fn log_is_full(&self) -> bool {
@@ -560,6 +603,22 @@ mod tests {
                 assert_eq!((term, revision), (index, index as Revision));
             }
         });
+    }
+
+    #[test]
+    fn the_last_busy_core_ends_the_gathering() {
+        let shared = Shared::new(4, 1, 0, 0);
+        (0..4).for_each(|core| shared.set_busy(core));
+        assert!(!shared.clear_busy(1) && !shared.is_gathering());
+        shared.begin_gathering();
+        assert_eq!(
+            [0, 1, 2, 3, 3].map(|core| shared.clear_busy(core)),
+            [false, false, false, true, false]
+        );
+        assert!(shared.is_gathering() && !shared.has_busy_cores());
+        shared.set_busy(2);
+        shared.end_gathering();
+        assert!(!shared.is_gathering() && !shared.has_busy_cores());
     }
 
     #[test]

@@ -6,6 +6,7 @@
 //! * A committed batch wakes the cores that have a request waiting or a watcher that may match.
 //! * A response that waits for a commit leaves the wake-up to that commit.
 //! * While the log is full, neither that nor an effect wakes core 0: the next completed write does.
+//! * While core 0 holds a batch back for busy cores, only the last of them wakes it.
 //!
 //! Every core also reads its rings at each tick, and after [`UNREAD_COMMITS`] commits.
 
@@ -82,6 +83,13 @@ impl CoreState {
             Message::Evaluated { due, .. } => due.visible_at,
             _ => 0,
         };
+        if let Message::Evaluate { .. } = message {
+            self.shared.set_busy(core);
+        }
+        if is_part_of_write(&message) && !self.is_busy.replace(true) {
+            self.shared.set_busy(self.number);
+            self.has_cores_to_wake.raise();
+        }
         let envelope = match message {
             Message::Effect { effect, reign } => {
                 let encoded = EncodedEffect::of(&effect);
@@ -93,9 +101,9 @@ impl CoreState {
         let can_wait = if core != 0 {
             visible_at > 0 && self.shared.defer_wake_up(core, visible_at)
         } else if is_effect || visible_at > self.shared.committed_revision() {
-            // Pairs with the fence of `wake_self` in `drive_log`.
+            // Pairs with the fences of `wake_self` in `drive_log` and `gather_from_cores`.
             fence(Ordering::SeqCst);
-            self.shared.log_is_full()
+            self.shared.log_is_full() || self.shared.is_gathering()
         } else {
             false
         };
@@ -113,13 +121,16 @@ impl CoreState {
     pub(super) async fn wake_cores(self: Rc<Self>) {
         loop {
             self.has_cores_to_wake.lowered().await;
-            cores_in(self.cores_to_wake.take()).for_each(|core| self.mesh.wake(core));
+            let ends_gathering = self.is_busy.take() && self.shared.clear_busy(self.number);
+            let cores = self.cores_to_wake.take() | u64::from(ends_gathering);
+            cores_in(cores).for_each(|core| self.mesh.wake(core));
         }
     }
 
     pub(super) async fn exchange_messages(self: Rc<Self>) {
         loop {
             self.receive_messages();
+            self.has_received.raise();
             self.mesh.flush();
             self.mesh.sleep().await;
         }
@@ -234,6 +245,10 @@ enum AfterStep {
     /// Responses that this core has sent may wait for a commit that never comes.
     WakeOthers,
     Relay(HashRequest),
+}
+
+fn is_part_of_write(message: &Message) -> bool {
+    matches!(message, Message::Evaluate { .. } | Message::Evaluated { .. } | Message::Effect { .. })
 }
 
 /// Whether the commits of a later step may overtake `message`, as they do in a shared output.

@@ -7,7 +7,7 @@ use super::CoreState;
 use crate::replica::{Output, Replica};
 use crate::runtime::cluster_config::Connected;
 use crate::runtime::pipeline::{DEPTH, PACED_DEPTH};
-use crate::runtime::timer::{monotonic_ms, sleep};
+use crate::runtime::timer::{monotonic_ms, monotonic_us, sleep, timeout};
 use crate::runtime::wal::WalHandle;
 use crate::runtime::{poller, yield_now};
 
@@ -35,7 +35,9 @@ impl CoreState {
             yield_now().await;
             // A single client has no further request to gather, and looking costs a system call.
             if !was_alone || uncommitted() > 1 {
+                let until_us = monotonic_us() + wal.gathering_us();
                 poller::gather(wal.gathering_us(), || self.shared.taken_revision()).await;
+                self.gather_from_cores(until_us).await;
             }
             was_alone = uncommitted() <= 1;
             self.drive_log(wal, |replica, out| replica.pump(wal.depth(), out));
@@ -46,6 +48,28 @@ impl CoreState {
                 self.drive_log(wal, |replica, out| replica.pump(PACED_DEPTH, out));
             }
         }
+    }
+
+    /// Waits for the effects of writes that have already arrived at other cores, at most until
+    /// `until_us`. Without them a batch would have only those of the first core to finish its round.
+    async fn gather_from_cores(self: &Rc<Self>, until_us: u64) {
+        if self.shared.cores() == 1 {
+            return;
+        }
+        let left_us = until_us.saturating_sub(monotonic_us());
+        if left_us > 0 && self.shared.has_busy_cores() {
+            self.shared.begin_gathering();
+            let all_sent = async {
+                while self.shared.has_busy_cores() {
+                    self.has_received.lowered().await;
+                }
+            };
+            timeout(Duration::from_micros(left_us), all_sent).await;
+            self.shared.end_gathering();
+            // Effects have arrived without a wake-up. This has the fence that pairs with `send`.
+            self.mesh.wake_self();
+        }
+        self.receive_messages();
     }
 
     pub(super) async fn track_durable_writes(self: Rc<Self>) {

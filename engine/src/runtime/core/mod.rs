@@ -71,6 +71,10 @@ pub(super) struct CoreState {
     /// A bit for each core that has messages and has not been woken for them yet.
     cores_to_wake: Cell<u64>,
     has_cores_to_wake: Flag,
+    /// This core has sent a message about a write since it last woke the others.
+    is_busy: Cell<bool>,
+    /// Raised whenever this core has been woken to read its rings.
+    has_received: Flag,
     /// Slices to read from other cores' shards. The limit on reads in progress bounds them.
     shard_reads: RefCell<VecDeque<(usize, Message)>>,
     has_shard_reads: Flag,
@@ -122,6 +126,8 @@ impl CoreState {
             mesh,
             cores_to_wake: Cell::new(0),
             has_cores_to_wake: Flag::default(),
+            is_busy: Cell::new(false),
+            has_received: Flag::default(),
             shard_reads: RefCell::default(),
             has_shard_reads: Flag::default(),
             snapshots_stop: Cell::new(false),
