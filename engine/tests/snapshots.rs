@@ -162,7 +162,7 @@ fn a_store_comes_back_from_its_snapshot_on_any_number_of_cores() {
             std::mem::forget(directory);
         }
     });
-    for cores in [2, 1, 2, 2, 1] {
+    for cores in [2, 4, 1, 5, 4, 3] {
         let path = directory.0.clone();
         on_core_0(&directory, cores, EAGER, move |store| {
             let path = path.clone();

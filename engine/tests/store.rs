@@ -108,6 +108,32 @@ fn single(key: &str) -> KeyRange {
 }
 
 #[test]
+fn the_serial_core_runs_no_server() {
+    let directory = Scratch::new("serial-core");
+    for (cores, first) in [(3, 0), (4, 1)] {
+        let (sender, served) = std::sync::mpsc::channel();
+        let done = Arc::new(AtomicUsize::new(0));
+        let server = move |core: Core| {
+            let (sender, done) = (sender.clone(), Arc::clone(&done));
+            async move {
+                write(&core.store, &format!("/{cores}/{}", core.number), "").await;
+                let thread = std::thread::current().name().map(str::to_owned);
+                sender.send((core.number, core.cores, thread)).expect("the test is waiting");
+                if done.fetch_add(1, Ordering::SeqCst) + 1 == core.cores {
+                    core.shutdown.request();
+                }
+                core.shutdown.requested().await;
+            }
+        };
+        recover(&directory, cores, Settings::default()).serve(server).expect("it stops cleanly");
+        let mut served: Vec<_> = served.try_iter().collect();
+        served.sort();
+        let expected = |number| (number, 3, Some(format!("mainstay-{}", first + number)));
+        assert_eq!(served, [0, 1, 2].map(expected), "{cores} cores");
+    }
+}
+
+#[test]
 fn what_was_written_is_there_after_a_restart_with_other_cores() {
     let directory = Scratch::new("restart");
     on_core_0(&directory, 2, |store| async move {
@@ -127,7 +153,7 @@ fn what_was_written_is_there_after_a_restart_with_other_cores() {
             [OperationResponse::DeleteRange { deleted: 100, .. }]
         ));
     });
-    for cores in [1, 2] {
+    for cores in [1, 4, 2, 5] {
         on_core_0(&directory, cores, |store| async move {
             assert_eq!(store.revision(), 202);
             let found = read(&store, KeyRange::prefix(b"/a/")).await;

@@ -50,10 +50,13 @@ impl World {
     pub(crate) fn check_running(&mut self, id: u64) {
         let (revision, rest) = self.truth.after(self.truth.model.index);
         let (everything, mut records) = (KeyRange::prefix(b""), Vec::<Record>::new());
-        for core in self.machine(id).expect("it is up").cores.iter().flatten() {
+        let cores = &self.machine(id).expect("it is up").cores;
+        for (number, core) in cores.iter().flatten().enumerate() {
             core.inspect(|replica| {
                 records.extend(replica.shard().mvcc().newest_in(&everything).cloned());
             });
+            let is_serial = number == 0 && cores.len() >= 4;
+            assert!(!is_serial || records.is_empty(), "the serial core of member {id} has keys");
         }
         self.truth.check_state(id, records, revision);
         let Slice::Documents(documents) = self.slice(id, Part::Documents { after: None }) else {
