@@ -9,7 +9,8 @@ use super::kernel::{Unsupported, check_io_uring, check_memlock};
 /// How the server performs I/O.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum IoBackend {
-    /// glommio executors. Core 0 writes the WAL through io_uring, and socket I/O is batched.
+    /// glommio executors, each with one io_uring for its sockets, timers, wake-ups and WAL writes.
+    /// Before Linux 6.1, only the WAL uses io_uring.
     IoUring,
     /// No io_uring at all. Threads write the WAL with `pwrite`, and sockets use plain system calls.
     Threads,
@@ -57,6 +58,8 @@ pub struct IoOptions {
     pub sqpoll: bool,
     /// WAL completions are polled from the device. Requires io_uring and device poll queues.
     pub iopoll: bool,
+    /// Cores spin for a while before they sleep, and the kernel polls what it can.
+    pub polling: bool,
 }
 
 impl IoOptions {
@@ -99,6 +102,8 @@ fn selected() -> MutexGuard<'static, Option<(IoOptions, IoBackend)>> {
 #[doc(hidden)]
 pub fn select(options: IoOptions) -> Result<IoBackend, Unsupported> {
     let backend = resolve_and_log(options)?;
+    // Counted here, because executors are pinned.
+    crate::polling::usable_cpus();
     *selected() = Some((options, backend));
     Ok(backend)
 }
@@ -164,7 +169,8 @@ mod tests {
             ("threads", false, true, Some((Threads, false))),
             ("threads", true, true, None),
         ] {
-            let options = IoOptions { backend: backend.parse().unwrap(), sqpoll, iopoll: false };
+            let backend = backend.parse().unwrap();
+            let options = IoOptions { backend, sqpoll, ..IoOptions::default() };
             let check = || allowed.then_some(()).ok_or(Unsupported("refused".to_owned()));
             let resolved = options.resolve(check).ok();
             let resolved = resolved.map(|(backend, refusal)| (backend, refusal.is_some()));

@@ -2,6 +2,9 @@
 
 use std::{fs, io};
 
+use crate::polling::Polling;
+use crate::ring::Ring;
+
 /// The kernel or its configuration lacks something that the runtime needs.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
@@ -23,18 +26,42 @@ pub fn check_io_uring() -> Result<(), Unsupported> {
 }
 
 fn try_io_uring() -> io::Result<()> {
-    use io_uring::opcode::{Fsync, Recv, Send, Statx, Write, WriteFixed};
+    use io_uring::opcode::{Fsync, Statx, Write, WriteFixed};
     let ring = io_uring::IoUring::new(8)?;
     ring.submit()?;
     let mut probe = io_uring::Probe::new();
     ring.submitter().register_probe(&mut probe)?;
-    let needed = [Fsync::CODE, Recv::CODE, Send::CODE, Statx::CODE, Write::CODE, WriteFixed::CODE];
+    let needed = [Fsync::CODE, Statx::CODE, Write::CODE, WriteFixed::CODE];
     // The extended argument stands for Linux 5.11.
     if ring.params().is_feature_ext_arg() && needed.into_iter().all(|code| probe.is_supported(code))
     {
         return Ok(());
     }
     Err(io::Error::from_raw_os_error(libc::ENOSYS))
+}
+
+/// Checks that a core can wait in its own ring, for sockets too.
+pub fn check_core_ring() -> Result<(), Unsupported> {
+    Ring::new(Polling::Off).map(drop).map_err(|error| core_ring_refusal(&error))
+}
+
+pub(crate) fn core_ring_refusal(error: &io::Error) -> Unsupported {
+    Unsupported(match error.raw_os_error() {
+        Some(libc::EINVAL) => "multishot receives and deferred completions need Linux 6.1".into(),
+        _ => io_uring_text(error, None),
+    })
+}
+
+/// Checks that a kernel thread may serve a core's ring (`SQPOLL`).
+pub fn check_submission_thread() -> Result<(), Unsupported> {
+    Ring::new(Polling::WithThread).map(drop).map_err(|error| core_ring_refusal(&error))
+}
+
+/// Checks that a ring can poll network devices.
+pub fn check_busy_polling() -> Result<(), Unsupported> {
+    let ring = Ring::new(Polling::Off).map_err(|error| core_ring_refusal(&error))?;
+    let refusal = |_| Unsupported("it needs Linux 6.9 with CONFIG_NET_RX_BUSY_POLL".to_owned());
+    ring.busy_poll_network().map_err(refusal)
 }
 
 fn io_uring_text(error: &io::Error, setting: Option<&str>) -> String {

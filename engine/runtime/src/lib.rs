@@ -1,7 +1,8 @@
 //! The thread-per-core runtime beneath the storage engine and the network layer: tasks, timers,
 //! sockets, signals and thread pools. It knows neither the store nor HTTP.
 //!
-//! `scheduler` runs a core on a thread, and the `poller` waits when none of its tasks is runnable.
+//! `scheduler` runs a core on a thread, and the `poller` waits when none of its tasks is runnable,
+//! in the core's `ring` or in epoll.
 //! [`io_backend`] chooses between io_uring and threads, and `simulated` lets a simulator take the
 //! place of both. Modules that are hidden from the documentation serve only this project's crates.
 
@@ -25,7 +26,11 @@ pub mod net;
 pub mod peer;
 #[doc(hidden)]
 pub mod poller;
+#[doc(hidden)]
+pub mod polling;
 pub mod recycling;
+#[doc(hidden)]
+pub mod ring;
 mod run_queue;
 #[doc(hidden)]
 pub mod scheduler;

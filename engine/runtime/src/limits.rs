@@ -1,5 +1,6 @@
 //! The runtime's bounds, with their reasons.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Cores that one store may use. The mesh between them is quadratic.
@@ -23,7 +24,44 @@ pub const SOCKETS_AT_ONCE: usize = 128;
 /// Connections whose staged writes are sent in one system call. The first waits for the work of all
 /// others, and 128 were no cheaper.
 pub const SENDS_AT_ONCE: usize = 32;
-const _: () = assert!(SENDS_AT_ONCE <= SOCKETS_AT_ONCE);
+
+/// Staged writes that share the system call of a core's wait. Each then needs a second entry, so more
+/// are cheaper in a call of their own.
+pub(crate) const SENDS_WITH_WAIT: usize = 4;
+
+/// Entries that a core's ring queues before it needs a system call: the sends and receives of a round.
+pub(crate) const RING_SUBMISSIONS: u32 = 128;
+
+/// Completions that a core's ring holds; the kernel keeps more elsewhere. It also sizes the table in
+/// which a cancellation looks for a receive, at one list for every 32.
+pub(crate) const RING_COMPLETIONS: u32 = 4096;
+
+/// The size of a buffer that the kernel receives into. Most requests fit into one.
+pub(crate) const RECEIVE_BUFFER_BYTES: usize = 4 << 10;
+
+/// The receive buffers of all cores together, with a full memory budget.
+pub(crate) const RECEIVE_POOLS_BYTES: usize = 4 << 20;
+
+/// Receive buffers per core. They are free again after each wait. A socket that finds none is read
+/// with a system call.
+pub(crate) const RECEIVE_BUFFERS: RangeInclusive<usize> = 16..=SOCKETS_AT_ONCE;
+
+/// Received bytes that a core's tasks may leave unread, per receive buffer: 2 MiB with all of them.
+pub(crate) const UNREAD_BYTES_PER_BUFFER: usize = 4 * RECEIVE_BUFFER_BYTES;
+
+/// Received bytes that one task may leave unread. Later ones stay in its socket, so that TCP slows the
+/// sender.
+pub(crate) const UNREAD_BYTES: usize = 64 << 10;
+
+/// How long a core spins after an event in the polling mode: a flush of a fast disk, or a local
+/// client's time between two requests, several times over.
+pub(crate) const SPIN_US: u64 = 500;
+
+/// How long the kernel thread of a polled ring spins without work. The kernel rounds it up to a tick.
+pub const SUBMISSION_THREAD_IDLE_MS: u32 = 2;
+
+/// How long the kernel polls the network devices before a core sleeps in the polling mode.
+pub(crate) const BUSY_POLL_NETWORK_US: u32 = 50;
 
 /// Bytes read ahead for a connection, or staged by it. Copying more costs as much as a separate
 /// system call.

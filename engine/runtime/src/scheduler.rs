@@ -6,12 +6,14 @@
 
 use std::cell::Cell;
 use std::io;
+use std::sync::Once;
 use std::time::Duration;
 
 use super::io_backend::{self, IoBackend};
-use super::net::ring::Ring;
 use super::poller::Poller;
-use super::{run_queue, tasks, timer_queue};
+use super::polling::Polling;
+use super::ring::Ring;
+use super::{kernel, run_queue, tasks, timer_queue};
 
 /// glommio's preemption timer must never fire. The poller handles all events, and glommio 0.12
 /// parks with runnable tasks if the timer expires while its thread is descheduled.
@@ -39,14 +41,26 @@ pub fn run<F: Future>(
     core: Option<usize>,
     first: impl FnOnce() -> F,
 ) -> io::Result<F::Output> {
+    // Only a server's cores poll.
+    let cores = core.map(|_| position().map_or(1, |(_, cores)| cores));
+    let polling = cores.map_or(Polling::Off, |cores| Polling::of(&io_backend::options(), cores));
+    run_with(backend, polling, core, first)
+}
+
+fn run_with<F: Future>(
+    backend: IoBackend,
+    polling: Polling,
+    core: Option<usize>,
+    first: impl FnOnce() -> F,
+) -> io::Result<F::Output> {
     let (executor, ring) = match backend {
-        IoBackend::Threads => (None, Ring::plain()),
-        IoBackend::IoUring => match open_io_uring() {
+        IoBackend::Threads => (None, None),
+        IoBackend::IoUring => match open_io_uring(polling) {
             Ok((executor, ring)) => (Some(executor), ring),
-            Err(error) => io_backend::fall_back(error).map(|()| (None, Ring::plain()))?,
+            Err(error) => io_backend::fall_back(error).map(|()| (None, None))?,
         },
     };
-    let poller = Poller::install(ring, core)?;
+    let poller = Poller::install(ring, polling, core)?;
     let main = async move {
         spawn(poller.run());
         let output = tasks::task(async { first().await }).await;
@@ -63,15 +77,21 @@ pub fn run<F: Future>(
     })
 }
 
-fn open_io_uring() -> io::Result<(glommio::LocalExecutor, Ring)> {
-    let failed = |error: &dyn std::fmt::Display| {
-        io::Error::other(format!("cannot set up io_uring: {error}"))
-    };
-    let ring = Ring::io_uring().map_err(|error| failed(&error))?;
-    // Sockets and the WAL have their own rings and buffers, so glommio's are as small as possible.
+fn open_io_uring(polling: Polling) -> io::Result<(glommio::LocalExecutor, Option<Ring>)> {
+    // The ring comes first: glommio takes what locked memory it can get, and works without.
+    let ring = Ring::new(polling);
+    // glommio only schedules. It gets no thread for blocking work, and the smallest rings.
     let builder = glommio::LocalExecutorBuilder::default().io_memory(0).ring_depth(8);
-    let executor = builder.preempt_timer(PREEMPT_NEVER).make().map_err(|error| failed(&error))?;
-    Ok((executor, ring))
+    let builder = builder.blocking_thread_pool_placement(glommio::PoolPlacement::Custom(vec![]));
+    let executor = builder.preempt_timer(PREEMPT_NEVER).make();
+    let executor =
+        executor.map_err(|error| io::Error::other(format!("cannot set up io_uring: {error}")))?;
+    if let Err(error) = &ring {
+        static LOGGED: Once = Once::new();
+        let reason = kernel::core_ring_refusal(error);
+        LOGGED.call_once(|| tracing::info!("sockets use epoll instead of io_uring: {reason}"));
+    }
+    Ok((executor, ring.ok()))
 }
 
 /// The back end of the calling core.
@@ -87,16 +107,28 @@ pub(crate) fn spawn(task: impl Future<Output = ()> + 'static) {
     }
 }
 
-/// Runs a test on a new core with each back end.
+/// Runs a test on a new core with each back end, sleeping and polling.
 #[cfg(test)]
 pub(crate) fn on_each_backend<F: Future<Output = ()> + 'static>(test: fn() -> F) {
-    for backend in [IoBackend::Threads, io_backend::current()] {
-        let (sender, ended) = std::sync::mpsc::channel();
-        std::thread::spawn(move || sender.send(run(backend, None, test)));
-        // The timeout is on this thread: a timer on the core would mask a lost wake-up.
-        match ended.recv_timeout(Duration::from_secs(120)) {
-            Ok(result) => result.expect("the core starts"),
-            Err(error) => panic!("the test hung or panicked on {}: {error}", backend.name()),
-        }
+    let (threads, best) = (IoBackend::Threads, io_backend::current());
+    on_core(threads, Polling::Off, test);
+    on_core(threads, Polling::Yielding, test);
+    for polling in [Polling::Off, Polling::Yielding, Polling::WithThread] {
+        on_core(best, polling, test);
+    }
+}
+
+#[cfg(test)]
+pub(crate) fn on_core<F: Future<Output = ()> + 'static>(
+    backend: IoBackend,
+    polling: Polling,
+    test: fn() -> F,
+) {
+    let (sender, ended) = std::sync::mpsc::channel();
+    std::thread::spawn(move || sender.send(run_with(backend, polling, None, test)));
+    // The timeout is on this thread: a timer on the core would mask a lost wake-up.
+    match ended.recv_timeout(Duration::from_secs(120)) {
+        Ok(result) => result.expect("the core starts"),
+        Err(error) => panic!("the test hung or panicked on {backend:?}, {polling:?}: {error}"),
     }
 }

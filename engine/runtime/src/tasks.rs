@@ -22,6 +22,7 @@ thread_local! {
     /// The inbox's address, only for comparison. It stays readable during thread exit.
     static HOME: Cell<*const Inbox> = const { Cell::new(ptr::null()) };
     static WAKE_UPS: Cell<u64> = const { Cell::new(0) };
+    static DELIVERIES: Cell<u64> = const { Cell::new(0) };
     static IS_STOPPED: Cell<bool> = const { Cell::new(false) };
 }
 
@@ -99,6 +100,7 @@ impl Inbox {
             let tasks = take(&mut woken.tasks);
             drop(woken);
             count_wake_up();
+            DELIVERIES.set(DELIVERIES.get() + 1);
             tasks.into_iter().for_each(Waker::wake);
         }
     }
@@ -180,6 +182,11 @@ pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
         let _owner = standby::enter(is_serving);
         watchdog::watch(|| meter::poll_task(&mut own_meter, poll))
     })
+}
+
+/// A counter that changes whenever other threads have woken tasks on this core.
+pub(crate) fn deliveries() -> u64 {
+    DELIVERIES.get()
 }
 
 /// Stops polling this core's tasks, so that its scheduler runs out of work.

@@ -1,29 +1,26 @@
-//! Batches small reads and writes of many connections into one system call.
+//! Batches the small reads and writes of many connections.
 //!
 //! Each node sends small requests on its own connection. Serving them one by one makes kernel and
 //! user code evict each other from the CPU caches. So all ready sockets are read before their tasks
 //! run, and writes are staged until all those tasks have run.
 
 use std::io::{self, IoSlice, Read as _};
-use std::mem::take;
+use std::mem::{replace, take};
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
 use socket2::Socket;
 
-use super::readiness::{Direction, Side, Sockets, Watched};
-use super::ring::Transfer;
+use super::readiness::{Direction, Side, Sockets, State, Watched};
 use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE};
 
 impl Side {
-    /// Takes back the buffer of a completed transfer.
-    fn transferred(&mut self, Transfer { bytes, error, .. }: Transfer) {
-        // An idle connection holds no buffer.
-        self.bytes = if bytes.is_empty() { BytesMut::new() } else { bytes };
-        match error {
-            None | Some(libc::EINTR) => {}
-            Some(libc::EAGAIN) => self.is_exhausted = true,
-            Some(error) => (self.failure, self.bytes) = (Some(error), BytesMut::new()),
+    fn failed(&mut self, errno: i32) {
+        match errno {
+            libc::EINTR => {}
+            libc::EAGAIN => self.is_exhausted = true,
+            _ => (self.failure, self.bytes) = (Some(errno), BytesMut::new()),
         }
     }
 
@@ -31,32 +28,61 @@ impl Side {
         self.failure.map_or(Ok(()), |error| Err(io::Error::from_raw_os_error(error)))
     }
 
-    fn consume(&mut self, bytes: usize) {
+    /// Returns the charge that has ended.
+    pub(super) fn consume(&mut self, bytes: usize) -> usize {
         self.bytes.advance(bytes);
-        if self.bytes.is_empty() {
-            self.bytes = BytesMut::new();
+        if !self.bytes.is_empty() {
+            return 0;
         }
+        // An idle connection holds no buffer.
+        self.bytes = BytesMut::new();
+        take(&mut self.charged_bytes)
+    }
+}
+
+impl State {
+    /// Reads for a task that is being woken.
+    pub(super) fn read_ahead(&mut self) {
+        let mut room = [std::mem::MaybeUninit::uninit(); BATCHED_BYTES];
+        let read = rustix::io::read(&*self.socket, &mut room);
+        let side = self.side(Direction::Read);
+        match read {
+            Ok((bytes, _)) => {
+                side.has_read(bytes.len(), BATCHED_BYTES);
+                side.bytes.extend_from_slice(bytes);
+            }
+            Err(error) => side.failed(error.raw_os_error()),
+        }
+    }
+
+    /// The bytes to send, for a number from the list of staged sockets. The number may be there
+    /// twice, or belong to another socket by now.
+    pub(super) fn unstage(&mut self) -> Option<&[u8]> {
+        let was_staged = take(&mut self.is_staged);
+        Some(&self.side(Direction::Write).bytes[..]).filter(|bytes| was_staged && !bytes.is_empty())
     }
 }
 
 impl Sockets {
-    /// Reads for the tasks that were just woken. A single task is faster reading by itself.
-    pub(super) fn read_ahead(&self, numbers: &[usize]) {
-        if numbers.len() < 2 {
-            return;
+    /// Adds a socket to the next batch if it has bytes to send.
+    pub(super) fn restage(&self, state: &mut State, number: usize) {
+        if !state.side(Direction::Write).bytes.is_empty() && !replace(&mut state.is_staged, true) {
+            self.staged.borrow_mut().push(number);
         }
-        let mut all = self.all.borrow_mut();
-        let transfer = |&number: &usize| {
-            let socket = all.get(number)?.socket;
-            let bytes = BytesMut::with_capacity(BATCHED_BYTES);
-            Some(Transfer { number, socket, bytes, error: None })
-        };
-        let mut transfers: Vec<Transfer> = numbers.iter().filter_map(transfer).collect();
-        self.ring.borrow_mut().transfer(Direction::Read, &mut transfers);
-        for transfer in transfers {
-            let side = all[transfer.number].side(Direction::Read);
-            side.has_read(transfer.bytes.len(), transfer.bytes.capacity());
-            side.transferred(transfer);
+    }
+
+    /// Takes the length or the errno of a staged send.
+    pub(super) fn sent(&self, state: &mut State, number: usize, result: Result<usize, i32>) {
+        let side = state.side(Direction::Write);
+        match result {
+            Ok(bytes) => _ = side.consume(bytes),
+            Err(errno) => side.failed(errno),
+        }
+        if !side.is_exhausted {
+            self.restage(state, number);
+        } else if let Err(error) = self.add_to_epoll(state, number) {
+            let side = state.side(Direction::Write);
+            side.failed(errno_of(&error));
         }
     }
 
@@ -66,35 +92,35 @@ impl Sockets {
     }
 
     /// Disables staging and sends what is staged.
-    pub(crate) fn end_staging(&self) {
+    pub(super) fn end_staging(&self) {
         self.is_staging.set(false);
         self.send_staged();
     }
 
     /// Sends the staged writes. What does not fit in a socket is sent when it becomes writable.
-    pub(crate) fn send_staged(&self) {
-        let (mut all, mut staged) = (self.all.borrow_mut(), self.staged.borrow_mut());
-        while !staged.is_empty() {
-            // A number may appear twice, or belong to another socket by now.
-            let transfer = |number| {
-                let state = all.get_mut(number)?;
-                let bytes = take(&mut state.side(Direction::Write).bytes);
-                let socket = state.socket;
-                (!bytes.is_empty()).then_some(Transfer { number, socket, bytes, error: None })
-            };
-            let count = staged.len().min(SENDS_AT_ONCE);
-            let mut transfers: Vec<Transfer> = staged.drain(..count).filter_map(transfer).collect();
-            self.ring.borrow_mut().transfer(Direction::Write, &mut transfers);
-            for transfer in transfers {
-                let number = transfer.number;
-                let side = all[number].side(Direction::Write);
-                side.transferred(transfer);
-                if !side.bytes.is_empty() && !side.is_exhausted {
-                    staged.push(number);
-                }
+    pub(super) fn send_staged(&self) {
+        while !self.staged.borrow().is_empty() {
+            match &self.ring {
+                Some(ring) => self.exchange(ring, Some(Duration::ZERO)),
+                None => self.send_each(),
             }
         }
     }
+
+    fn send_each(&self) {
+        let mut all = self.all.borrow_mut();
+        for number in self.staged.take() {
+            let Some(state) = all.get_mut(number) else { continue };
+            let socket = state.socket.clone();
+            let Some(bytes) = state.unstage() else { continue };
+            let result = send(&socket, &[IoSlice::new(bytes)]).map_err(|error| errno_of(&error));
+            self.sent(state, number, result);
+        }
+    }
+}
+
+fn errno_of(error: &io::Error) -> i32 {
+    error.raw_os_error().unwrap_or(libc::EIO)
 }
 
 impl Watched {
@@ -108,8 +134,10 @@ impl Watched {
             side.is_stream = true;
             let bytes = side.bytes.len().min(buffer.len());
             buffer[..bytes].copy_from_slice(&side.bytes[..bytes]);
-            side.consume(bytes);
-            side.check().map(|()| bytes)
+            let released = side.consume(bytes);
+            self.sockets.ring.iter().for_each(|ring| ring.buffers.release(released));
+            // What arrived before a failure is still read.
+            if bytes > 0 { Ok(bytes) } else { side.check().map(|()| 0) }
         })?;
         if ahead > 0 || buffer.is_empty() {
             return Poll::Ready(Ok(ahead));
@@ -124,20 +152,18 @@ impl Watched {
     pub(super) fn stage(&self, buffers: &[IoSlice<'_>]) -> Option<usize> {
         let bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
         let should_stage = self.sockets.is_staging.get() && bytes > 0;
-        let count = self.with(Direction::Write, |side| {
+        self.with_state(|state| {
+            let side = state.side(Direction::Write);
             let is_open = !side.is_exhausted && !side.has_ended && side.failure.is_none();
             if !should_stage || !is_open || side.bytes.len() + bytes > BATCHED_BYTES {
                 return None;
             }
-            let mut staged = self.sockets.staged.borrow_mut();
-            if side.bytes.is_empty() {
-                staged.push(self.number);
-            }
             side.bytes.reserve(bytes);
             buffers.iter().for_each(|buffer| side.bytes.extend_from_slice(buffer));
-            Some(staged.len())
+            self.sockets.restage(state, self.number);
+            Some(())
         })?;
-        if count >= SENDS_AT_ONCE {
+        if self.sockets.staged.borrow().len() >= SENDS_AT_ONCE {
             self.sockets.send_staged();
         }
         Some(bytes)

@@ -1,16 +1,16 @@
 //! Per-core TCP and Unix domain sockets.
 //!
 //! `ports` checks whether a TCP port is in use, `unix` manages socket files, `balancer` spreads
-//! connections over the cores, `readiness` tracks which sockets are ready, and `batches` transfers
-//! on many at once through a `ring`. `spare` accepts for a core that is held.
+//! connections over the cores, `readiness` tracks which sockets are ready, `batches` collects small
+//! transfers, and `completions` makes them on the core's ring. `spare` accepts for a core that is held.
 
 mod balancer;
 mod batches;
+mod completions;
 mod listeners;
 mod ports;
 pub(super) mod readiness;
 mod resolver;
-pub(super) mod ring;
 mod spare;
 #[cfg(test)]
 mod tests;
@@ -124,7 +124,8 @@ impl Stream {
             // Nagle's algorithm would delay small responses.
             socket.set_tcp_nodelay(true)?;
         }
-        Ok(Stream { socket: Watched::new(socket)?, batching: Batching::default(), _counted: None })
+        let socket = Watched::connection(socket, is_unix)?;
+        Ok(Stream { socket, batching: Batching::default(), _counted: None })
     }
 
     async fn connect_to(address: SocketAddr) -> io::Result<Stream> {

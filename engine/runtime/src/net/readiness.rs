@@ -1,12 +1,12 @@
-//! Tracks which of this core's sockets are readable or writable.
+//! A core's sockets, and which of them are readable or writable.
 //!
-//! Each socket is registered once with an edge-triggered epoll, so a busy core collects all events
-//! in one call instead of rearming an io_uring poll after every read.
+//! Without a ring, each socket is registered once with an edge-triggered epoll, in which the core
+//! waits. With one, connections are served by [`completions`](super::completions).
 
 use std::cell::{Cell, RefCell};
 use std::io;
-use std::mem::MaybeUninit;
-use std::os::fd::{AsRawFd, BorrowedFd, OwnedFd, RawFd};
+use std::mem::{MaybeUninit, take};
+use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
@@ -17,9 +17,10 @@ use rustix::event::{PollFd, PollFlags, Timespec};
 use slab::Slab;
 use socket2::Socket;
 
-use super::ring::Ring;
+use super::completions::Receive;
 use crate::limits::SOCKETS_AT_ONCE;
 use crate::poller;
+use crate::ring::{Ring, Source};
 
 /// The epoll token of descriptors that only end the wait.
 const WAKE_TOKEN: u64 = u64::MAX;
@@ -30,17 +31,33 @@ const WAIT_MAX: Duration = Duration::from_secs(3600);
 /// All connections of a core.
 pub(crate) struct Sockets {
     epoll: OwnedFd,
+    pub(super) ring: Option<Rc<Ring>>,
+    /// The ring has reported events of the epoll, and not all have been taken.
+    pub(super) epoll_has_events: Cell<bool>,
+    /// The events that were taken from the epoll so far.
+    epoll_events: Cell<u64>,
     pub(super) all: RefCell<Slab<State>>,
-    pub(super) ring: RefCell<Ring>,
     /// The sockets with bytes staged for the next batch.
     pub(super) staged: RefCell<Vec<usize>>,
     pub(super) is_staging: Cell<bool>,
+    /// An empty vector, kept for its capacity.
+    pub(super) woken: Cell<Vec<Waker>>,
+    is_stopped: Cell<bool>,
 }
 
 /// The state of an open socket.
 pub(super) struct State {
-    pub(super) socket: RawFd,
+    pub(super) socket: Rc<Socket>,
     sides: [Side; 2],
+    pub(super) is_unix: bool,
+    /// Whether it is read through the ring. It then joins the epoll only when it is first full.
+    is_on_ring: bool,
+    is_in_epoll: bool,
+    /// Whether it is in the list of sockets with staged bytes.
+    pub(super) is_staged: bool,
+    pub(super) receive: Receive,
+    /// Its owner is gone. It is closed when its receive has ended.
+    pub(super) is_dropped: bool,
 }
 
 impl State {
@@ -62,16 +79,25 @@ pub(super) struct Side {
     pub(super) is_exhausted: bool,
     /// The kernel reported a hang-up or error, which it does only once.
     pub(super) has_ended: bool,
-    waker: Option<Waker>,
+    pub(super) waker: Option<Waker>,
     /// The waiter reads bytes, as opposed to accepting connections.
     pub(super) is_stream: bool,
     /// Bytes read ahead, or staged for sending.
     pub(super) bytes: BytesMut,
+    /// What the ring has received since `bytes` was last empty.
+    pub(super) charged_bytes: usize,
     /// The errno of a failed batched transfer. Sticky, because the kernel reports it once.
     pub(super) failure: Option<i32>,
 }
 
 impl Side {
+    /// Returns the waker of the task that waits.
+    fn became_ready(&mut self, has_ended: bool) -> Option<Waker> {
+        self.is_exhausted = false;
+        self.has_ended |= has_ended;
+        self.waker.take()
+    }
+
     /// A short read means that the socket is drained (epoll(7)), which saves a system call. An end
     /// of stream that arrived with the last bytes must still be read.
     pub(super) fn has_read(&mut self, bytes: usize, room: usize) {
@@ -85,20 +111,75 @@ fn ignore_interruption(error: &io::Error) {
 }
 
 impl Sockets {
-    pub(crate) fn new(ring: Ring) -> io::Result<Sockets> {
+    pub(crate) fn new(ring: Option<Rc<Ring>>) -> io::Result<Sockets> {
+        let epoll = epoll::create(CreateFlags::CLOEXEC)?;
+        if let Some(ring) = &ring {
+            ring.watch(Source::Epoll, epoll.as_fd())?;
+        }
         Ok(Sockets {
-            epoll: epoll::create(CreateFlags::CLOEXEC)?,
+            epoll,
+            ring,
+            epoll_has_events: Cell::new(false),
+            epoll_events: Cell::new(0),
             all: RefCell::default(),
-            ring: RefCell::new(ring),
             staged: RefCell::default(),
             is_staging: Cell::new(false),
+            woken: Cell::default(),
+            is_stopped: Cell::new(false),
         })
     }
 
     /// Makes each new event on `descriptor` end a [`wait`](Sockets::wait).
-    pub(crate) fn wake_on(&self, descriptor: BorrowedFd<'_>) -> io::Result<()> {
+    pub(crate) fn wake_on(&self, source: Source, descriptor: BorrowedFd<'_>) -> io::Result<()> {
+        if let Some(ring) = &self.ring {
+            return ring.watch(source, descriptor);
+        }
         let interest = EventFlags::IN | EventFlags::ET;
         Ok(epoll::add(&self.epoll, descriptor, EventData::new_u64(WAKE_TOKEN), interest)?)
+    }
+
+    /// Sends the staged writes and wakes the tasks of ready sockets. Blocks until the first event,
+    /// for at most `timeout`.
+    pub(crate) fn wait(&self, timeout: Option<Duration>) {
+        if let Some(ring) = &self.ring {
+            return self.wait_in_ring(ring, timeout);
+        }
+        self.send_staged();
+        self.wait_in_epoll(timeout);
+    }
+
+    /// Passes all that is staged or queued to the kernel, and looks for the end of a disk write.
+    pub(crate) fn submit(&self) {
+        match self.ring.as_ref().filter(|ring| ring.has_submissions() || ring.awaits_disk()) {
+            Some(ring) if self.staged.borrow().is_empty() => {
+                self.exchange(ring, Some(Duration::ZERO));
+            }
+            _ => self.send_staged(),
+        }
+    }
+
+    /// A counter that changes whenever the kernel has reported an event.
+    pub(crate) fn events(&self) -> u64 {
+        self.epoll_events.get() + self.ring.as_ref().map_or(0, |ring| ring.events())
+    }
+
+    /// Ends the use of the sockets. What is dropped afterwards is closed with the ring.
+    pub(crate) fn stop(&self) {
+        self.end_staging();
+        self.submit();
+        self.is_stopped.set(true);
+    }
+
+    /// Adds a socket to the epoll, unless it is there.
+    pub(super) fn add_to_epoll(&self, state: &mut State, number: usize) -> io::Result<()> {
+        if !state.is_in_epoll {
+            let reading = EventFlags::IN | EventFlags::RDHUP;
+            let reading = if state.is_on_ring { EventFlags::empty() } else { reading };
+            let interest = reading | EventFlags::OUT | EventFlags::ET;
+            epoll::add(&self.epoll, &*state.socket, EventData::new_u64(number as u64), interest)?;
+            state.is_in_epoll = true;
+        }
+        Ok(())
     }
 
     /// Returns the timeout for epoll, which counts whole milliseconds. A longer one is rounded down,
@@ -118,77 +199,78 @@ impl Sockets {
         timespec(whole)
     }
 
-    /// Wakes the tasks of ready sockets. Blocks until the first event, for at most `timeout`.
-    pub(crate) fn wait(&self, timeout: Option<Duration>) {
+    /// Wakes the tasks of ready sockets. Returns the number of events, or `None` after a signal.
+    pub(super) fn wait_in_epoll(&self, timeout: Option<Duration>) -> Option<usize> {
         let mut room = [MaybeUninit::uninit(); SOCKETS_AT_ONCE];
         let timeout = timeout.map(|timeout| self.epoll_timeout(timeout));
-        let events = match epoll::wait(&self.epoll, &mut room, timeout.as_ref()) {
-            Ok((events, _)) => events,
-            Err(error) => return ignore_interruption(&error.into()),
-        };
-        let (mut readers, mut resumes) = (Vec::with_capacity(events.len()), false);
+        let waited = epoll::wait(&self.epoll, &mut room, timeout.as_ref());
+        let (events, _) = waited.map_err(|error| ignore_interruption(&error.into())).ok()?;
+        self.epoll_events.set(self.epoll_events.get() + events.len() as u64);
+        let (mut readers, mut woken) = (Vec::new(), self.woken.take());
+        let mut all = self.all.borrow_mut();
         for &epoll::Event { flags, data, .. } in &*events {
             let number = data.u64() as usize;
+            let Some(state) = all.get_mut(number) else { continue };
             let is_broken = flags.intersects(EventFlags::HUP | EventFlags::ERR);
             let is_closed = is_broken || flags.contains(EventFlags::RDHUP);
-            if is_closed || flags.contains(EventFlags::IN) {
-                self.wake(number, Direction::Read, is_closed, |side| {
-                    if side.is_stream && side.waker.is_some() && side.bytes.is_empty() {
-                        readers.push(number);
-                    }
-                });
+            if (is_closed || flags.contains(EventFlags::IN)) && !state.is_on_ring {
+                let side = state.side(Direction::Read);
+                if side.is_stream && side.waker.is_some() && side.bytes.is_empty() {
+                    readers.push(number);
+                }
+                woken.extend(side.became_ready(is_closed));
             }
             if is_broken || flags.contains(EventFlags::OUT) {
-                self.wake(number, Direction::Write, is_broken, |side| {
-                    if side.is_exhausted && !side.bytes.is_empty() {
-                        self.staged.borrow_mut().push(number);
-                        resumes = true;
-                    }
-                });
+                woken.extend(state.side(Direction::Write).became_ready(is_broken));
+                self.restage(state, number);
             }
         }
-        self.read_ahead(&readers);
-        if resumes {
-            self.send_staged();
+        // A single task is faster reading by itself.
+        if readers.len() > 1 {
+            readers.into_iter().for_each(|number| all[number].read_ahead());
         }
-    }
-
-    /// `inspect` sees the side before the update.
-    fn wake(
-        &self,
-        number: usize,
-        direction: Direction,
-        has_ended: bool,
-        inspect: impl FnOnce(&Side),
-    ) {
-        let waker = self.all.borrow_mut().get_mut(number).and_then(|state| {
-            let side = state.side(direction);
-            inspect(side);
-            side.is_exhausted = false;
-            side.has_ended |= has_ended;
-            side.waker.take()
-        });
-        waker.into_iter().for_each(Waker::wake);
+        drop(all);
+        woken.drain(..).for_each(Waker::wake);
+        self.woken.set(woken);
+        Some(events.len())
     }
 }
 
 /// A non-blocking socket, registered with this core until it is dropped.
 pub(super) struct Watched {
-    socket: Socket,
+    socket: Rc<Socket>,
     pub(super) sockets: Rc<Sockets>,
     pub(super) number: usize,
 }
 
 impl Watched {
+    /// A listener, or another descriptor that is no connection.
     pub(super) fn new(socket: Socket) -> io::Result<Watched> {
+        Watched::register(socket, false, false)
+    }
+
+    pub(super) fn connection(socket: Socket, is_unix: bool) -> io::Result<Watched> {
+        Watched::register(socket, true, is_unix)
+    }
+
+    fn register(socket: Socket, is_connection: bool, is_unix: bool) -> io::Result<Watched> {
         socket.set_nonblocking(true)?;
-        let sockets = poller::sockets();
-        let state = State { socket: socket.as_raw_fd(), sides: Default::default() };
-        let number = sockets.all.borrow_mut().insert(state);
+        let (socket, sockets) = (Rc::new(socket), poller::sockets());
+        let is_on_ring = is_connection && sockets.ring.is_some();
+        let number = sockets.all.borrow_mut().insert(State {
+            socket: socket.clone(),
+            sides: Default::default(),
+            is_unix,
+            is_on_ring,
+            is_in_epoll: false,
+            is_staged: false,
+            receive: Receive::Idle,
+            is_dropped: false,
+        });
         let watched = Watched { socket, sockets, number };
-        let interest = EventFlags::IN | EventFlags::OUT | EventFlags::RDHUP | EventFlags::ET;
-        let name = EventData::new_u64(number as u64);
-        epoll::add(&watched.sockets.epoll, &watched.socket, name, interest)?;
+        if !is_on_ring {
+            watched.with_state(|state| watched.sockets.add_to_epoll(state, number))?;
+        }
         Ok(watched)
     }
 
@@ -211,24 +293,49 @@ impl Watched {
         }
         // Drop the old waker outside the borrow: it may own the last reference to a task with other
         // sockets.
-        let _replaced = self.with(direction, |side| {
+        let _replaced = self.with_state(|state| {
+            match (&self.sockets.ring, direction) {
+                (Some(ring), Direction::Read) if state.is_on_ring => {
+                    state.arm_receive(ring, self.number);
+                }
+                _ => self.sockets.add_to_epoll(state, self.number)?,
+            }
+            let side = state.side(direction);
             side.is_exhausted = true;
-            side.waker.replace(context.waker().clone())
-        });
+            io::Result::Ok(side.waker.replace(context.waker().clone()))
+        })?;
         Poll::Pending
     }
 
+    pub(super) fn with_state<T>(&self, inspect: impl FnOnce(&mut State) -> T) -> T {
+        inspect(&mut self.sockets.all.borrow_mut()[self.number])
+    }
+
     pub(super) fn with<T>(&self, direction: Direction, inspect: impl FnOnce(&mut Side) -> T) -> T {
-        inspect(self.sockets.all.borrow_mut()[self.number].side(direction))
+        self.with_state(|state| inspect(state.side(direction)))
     }
 }
 
 impl Drop for Watched {
     fn drop(&mut self) {
         let _no_room_or_nobody = self.send_own();
-        // Closing does not deregister the socket while a child process has a copy.
-        let _never_added = epoll::delete(&self.sockets.epoll, &self.socket);
-        let _wakers = self.sockets.all.borrow_mut().remove(self.number);
+        let mut all = self.sockets.all.borrow_mut();
+        let state = &mut all[self.number];
+        if state.is_in_epoll {
+            // Closing does not deregister the socket while a child process has a copy.
+            let _cannot_fail = epoll::delete(&self.sockets.epoll, &*self.socket);
+        }
+        let sides = take(&mut state.sides);
+        if let Some(ring) = &self.sockets.ring {
+            ring.buffers.release(sides[Direction::Read as usize].charged_bytes);
+            state.cancel_receive(ring, self.number);
+        }
+        state.is_dropped = true;
+        if state.receive == Receive::Idle || self.sockets.is_stopped.get() {
+            all.remove(self.number);
+        }
+        // The wakers are dropped outside the borrow.
+        drop(all);
     }
 }
 

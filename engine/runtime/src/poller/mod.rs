@@ -1,8 +1,8 @@
 //! The poller: the one place where a core waits, for sockets, the disk, timers and other threads.
 //!
 //! It is a task that runs once per round of the scheduler. If no other task is runnable it blocks
-//! in the core's epoll, which holds the sockets, the inbox's eventfd and, on core 0, the WAL's
-//! io_uring. The next timer sets the timeout.
+//! in the core's ring, or in its epoll if it has no ring. The next timer sets the timeout. In the
+//! polling mode it first spins, until [`SPIN_US`] have passed without an event.
 
 #[cfg(test)]
 mod tests;
@@ -14,8 +14,10 @@ use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::limits::SPIN_US;
 use super::net::readiness::Sockets;
-use super::net::ring::Ring;
+use super::polling::Polling;
+use super::ring::{Ring, Source};
 use super::standby::Monitor;
 use super::tasks::{self, Inbox, yield_now};
 use super::timer::monotonic_us;
@@ -36,6 +38,9 @@ pub(crate) struct Poller {
     check_ring: RefCell<Option<Box<dyn Fn()>>>,
     /// When the sockets were last polled.
     polled_us: Cell<u64>,
+    polling: Polling,
+    /// The count of events that was last seen, and until when the core spins because of them.
+    spin: Cell<(u64, u64)>,
     /// The index under which the busy time is reported.
     core: Option<usize>,
     monitor: Monitor,
@@ -43,14 +48,23 @@ pub(crate) struct Poller {
 
 impl Poller {
     /// Creates the poller of the calling thread.
-    pub(crate) fn install(ring: Ring, core: Option<usize>) -> io::Result<Rc<Poller>> {
+    pub(crate) fn install(
+        ring: Option<Ring>,
+        polling: Polling,
+        core: Option<usize>,
+    ) -> io::Result<Rc<Poller>> {
+        let polling = match polling {
+            Polling::WithThread if ring.is_none() => Polling::Yielding,
+            polling => polling,
+        };
         let inbox = Inbox::install()?;
-        let sockets = Rc::new(Sockets::new(ring)?);
-        sockets.wake_on(std::os::fd::AsFd::as_fd(&inbox.wake_fd))?;
-        let (check_ring, polled_us) = Default::default();
+        let sockets = Rc::new(Sockets::new(ring.map(Ring::install))?);
+        sockets.wake_on(Source::Inbox, std::os::fd::AsFd::as_fd(&inbox.wake_fd))?;
+        let (check_ring, polled_us, spin) = Default::default();
         let monitor = Monitor::current();
         monitor.begin_round(monotonic_us());
-        let poller = Rc::new(Poller { sockets, inbox, check_ring, polled_us, core, monitor });
+        let poller = Poller { sockets, inbox, check_ring, polled_us, polling, spin, core, monitor };
+        let poller = Rc::new(poller);
         CURRENT.set(Rc::downgrade(&poller));
         Ok(poller)
     }
@@ -63,30 +77,61 @@ impl Poller {
             // Tasks that are woken from here on are queued behind this one.
             let wake_ups = tasks::wake_ups();
             yield_now().await;
-            self.sockets.send_staged();
-            let now_us = monotonic_us();
+            let mut now_us = monotonic_us();
             busy_time::add(self.core, now_us - counted_us);
             counted_us = now_us;
             self.wake_ready_tasks(now_us);
-            if tasks::wake_ups() == wake_ups && !tasks::is_stopped() {
-                let timeout =
-                    timer_queue::next_due_us().map(|due_us| due_us.saturating_sub(now_us));
-                self.inbox.sleep(|| self.sockets.wait(timeout.map(Duration::from_micros)));
-                counted_us = monotonic_us();
-                self.polled_us.set(counted_us);
-                self.wake_ready_tasks(counted_us);
-            } else if now_us - self.polled_us.get() >= BUSY_POLL_INTERVAL_US {
-                self.poll_sockets(now_us);
+            let is_idle = || tasks::wake_ups() == wake_ups && !tasks::is_stopped();
+            if !is_idle() {
+                if now_us - self.polled_us.get() >= BUSY_POLL_INTERVAL_US {
+                    self.poll_sockets(now_us);
+                } else {
+                    self.sockets.submit();
+                }
+                self.check_disk();
+                continue;
+            }
+            while is_idle() {
+                self.wait(now_us);
+                now_us = monotonic_us();
+                self.wake_ready_tasks(now_us);
+            }
+            self.polled_us.set(now_us);
+            counted_us = now_us;
+        }
+        self.sockets.stop();
+        self.inbox.close();
+    }
+
+    /// Sends what is staged, and waits for an event or the next timer. May return without one.
+    fn wait(&self, now_us: u64) {
+        if self.polling != Polling::Off {
+            // Timers do not count, so that an idle server does not spin.
+            let events = self.sockets.events() + tasks::deliveries();
+            if events != self.spin.get().0 {
+                self.spin.set((events, now_us + SPIN_US));
+            }
+            if now_us < self.spin.get().1 {
+                let before = self.sockets.events();
+                self.sockets.wait(Some(Duration::ZERO));
+                if self.sockets.events() == before {
+                    self.polling.pause();
+                }
+                return;
             }
         }
-        self.sockets.end_staging();
-        self.inbox.close();
+        let timeout = timer_queue::next_due_us().map(|due_us| due_us.saturating_sub(now_us));
+        self.inbox.sleep(|| self.sockets.wait(timeout.map(Duration::from_micros)));
+    }
+
+    fn check_disk(&self) {
+        self.check_ring.borrow().iter().for_each(|check| check());
     }
 
     /// Handles the events that need no system call.
     fn wake_ready_tasks(&self, now_us: u64) {
         self.monitor.begin_round(now_us);
-        self.check_ring.borrow().iter().for_each(|check| check());
+        self.check_disk();
         self.inbox.deliver();
         timer_queue::wake_due(now_us);
     }
@@ -106,12 +151,12 @@ pub(crate) fn sockets() -> Rc<Sockets> {
     current().sockets.clone()
 }
 
-/// Makes completions on `ring` end this core's wait, and calls `check` once per round and after
-/// each wait. `check` must wake the task that reaps the ring if there are completions. A core
-/// watches one ring; a new one replaces it.
-pub fn watch_ring(ring: BorrowedFd<'_>, check: impl Fn() + 'static) -> io::Result<()> {
+/// Calls `check` once per round and after each wait. It must wake the task that reaps the WAL's
+/// completions if there are any. If the WAL has its `own_ring`, completions there end this core's
+/// wait too. A core watches one WAL; a new one replaces it.
+pub fn watch_ring(own_ring: Option<BorrowedFd<'_>>, check: impl Fn() + 'static) -> io::Result<()> {
     let poller = current();
-    poller.sockets.wake_on(ring)?;
+    own_ring.map(|ring| poller.sockets.wake_on(Source::Log, ring)).transpose()?;
     poller.check_ring.replace(Some(Box::new(check)));
     Ok(())
 }

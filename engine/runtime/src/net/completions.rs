@@ -1,0 +1,206 @@
+//! Drives a core's sockets through its [`Ring`].
+//!
+//! A connection whose task waits for bytes has one multishot receive, which lasts until the
+//! connection ends or its task falls behind. Staged sends never block, and have completed before any
+//! task runs again, so none has to be cancelled.
+//!
+//! Listeners and full sockets are in the epoll, which the ring watches. An accept on the ring would
+//! keep the port of a killed server bound for some milliseconds, and a poll on the ring ends at once,
+//! every time, if the peer has closed its half of the connection.
+
+#![allow(unsafe_code)] // io_uring takes addresses
+
+use std::os::fd::AsRawFd;
+use std::task::Waker;
+use std::time::Duration;
+
+use io_uring::{opcode, squeue, types};
+
+use super::readiness::{Direction, Sockets, State};
+use crate::limits::{SENDS_AT_ONCE, SENDS_WITH_WAIT, SOCKETS_AT_ONCE, UNREAD_BYTES};
+use crate::local::AbortOnPanic;
+use crate::ring::{Completion, ProvidedBuffers, Ring, Source, Token};
+use crate::timer::monotonic_us;
+
+/// `IORING_RECVSEND_POLL_FIRST`. Without it, a receive that finds no buffer fails before bytes arrive.
+const POLL_FIRST: u16 = 1;
+/// `IORING_RECV_MULTISHOT`.
+const MULTISHOT: u16 = 2;
+
+/// How long a core spins for the ring's kernel thread to send, before it sleeps.
+const SEND_SPIN_US: u64 = 200;
+
+/// A connection's receive on the ring.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Receive {
+    #[default]
+    Idle,
+    Armed,
+    Cancelled,
+}
+
+impl State {
+    /// Starts to receive, unless that is under way.
+    pub(super) fn arm_receive(&mut self, ring: &Ring, number: usize) {
+        if self.receive != Receive::Idle {
+            return;
+        }
+        self.receive = Receive::Armed;
+        // A multishot receive can miss the end of a Unix socket that comes with its last bytes.
+        let flags = if self.is_unix { POLL_FIRST } else { POLL_FIRST | MULTISHOT };
+        let receive =
+            opcode::Recv::new(types::Fd(self.socket.as_raw_fd()), std::ptr::null_mut(), 0);
+        let receive = receive.buf_group(ProvidedBuffers::GROUP).ioprio(flags).build();
+        let receive = receive.flags(squeue::Flags::BUFFER_SELECT);
+        // SAFETY: the buffers belong to the ring, and this state keeps the socket open until the
+        // last completion.
+        unsafe { ring.push(&[receive.user_data(Token::Receive(number).into())]) };
+    }
+
+    pub(super) fn cancel_receive(&mut self, ring: &Ring, number: usize) {
+        if self.receive == Receive::Armed {
+            self.receive = Receive::Cancelled;
+            ring.cancel(Token::Receive(number), Token::Cancel(number));
+        }
+    }
+
+    /// Returns the waker of the reader.
+    fn received(&mut self, ring: &Ring, number: usize, completion: &Completion) -> Option<Waker> {
+        let is_dropped = self.is_dropped;
+        let side = self.side(Direction::Read);
+        if let Some(buffer) = completion.buffer {
+            let length = usize::try_from(completion.result).unwrap_or(0);
+            ring.buffers.take(buffer, length, |bytes| side.bytes.extend_from_slice(bytes));
+            side.charged_bytes += length;
+        }
+        match -completion.result {
+            ..0 => {}
+            0 => (side.has_ended, side.is_exhausted) = (true, false),
+            // The task reads from the socket until that is empty.
+            libc::ENOBUFS | libc::ECANCELED | libc::EINTR | libc::EAGAIN | libc::ENOMEM => {
+                side.is_exhausted = false;
+            }
+            error => side.failure = Some(error),
+        }
+        if is_dropped {
+            ring.buffers.release(side.consume(side.bytes.len()));
+        }
+        let (waker, is_behind) = (side.waker.take(), side.charged_bytes > UNREAD_BYTES);
+        if completion.is_last {
+            self.receive = Receive::Idle;
+        } else if is_behind {
+            self.cancel_receive(ring, number);
+        }
+        waker
+    }
+}
+
+impl Sockets {
+    /// See [`wait`](Sockets::wait).
+    pub(super) fn wait_in_ring(&self, ring: &Ring, timeout: Option<Duration>) {
+        let events = ring.events();
+        if ring.has_thread || self.staged.borrow().len() > SENDS_WITH_WAIT {
+            self.send_staged();
+        }
+        let has_events =
+            ring.events() != events || ring.has_some_for_sockets() || self.epoll_has_events.get();
+        self.exchange(ring, if has_events { Some(Duration::ZERO) } else { timeout });
+    }
+
+    /// Submits a batch of staged sends and all else that is queued, waits for at most `timeout`, and
+    /// handles the completions.
+    pub(super) fn exchange(&self, ring: &Ring, timeout: Option<Duration>) {
+        // Unwinding would free bytes that are being sent.
+        let _guard = AbortOnPanic;
+        let (waits, events) = (timeout != Some(Duration::ZERO), ring.events());
+        let mut sends = self.push_sends(ring, waits);
+        match waits {
+            true => ring.wait(sends + 1, timeout),
+            false => ring.poll(),
+        }
+        // No waker runs while the kernel reads a socket's bytes.
+        let mut woken = self.woken.take();
+        let mut spins_until_us = None;
+        loop {
+            while let Some(completion) = ring.next_for_sockets() {
+                sends -= usize::from(matches!(completion.token, Token::Send(_)));
+                woken.extend(self.complete(ring, &completion));
+            }
+            if sends > 0 {
+                let now_us = monotonic_us();
+                match now_us < *spins_until_us.get_or_insert(now_us + SEND_SPIN_US) {
+                    true => ring.poll(),
+                    false => ring.wait(1, None),
+                }
+            } else if ring.has_deferred_work() && ring.events() - events < SOCKETS_AT_ONCE as u64 {
+                // The kernel completes only about 20 operations per call.
+                let before = ring.events();
+                ring.poll();
+                if ring.events() == before {
+                    break;
+                }
+            } else {
+                break;
+            }
+        }
+        woken.drain(..).for_each(Waker::wake);
+        self.woken.set(woken);
+        if self.epoll_has_events.take() {
+            let count = self.wait_in_epoll(Some(Duration::ZERO));
+            self.epoll_has_events.set(count.is_none_or(|count| count == SOCKETS_AT_ONCE));
+        }
+    }
+
+    /// Returns the number of sends. If the core `waits` for one completion more than that, a send
+    /// that falls short must end the wait: it fails a linked no-op, which only then completes.
+    fn push_sends(&self, ring: &Ring, waits: bool) -> usize {
+        let (mut all, mut staged) = (self.all.borrow_mut(), self.staged.borrow_mut());
+        let (count, mut sends) = (staged.len().min(SENDS_AT_ONCE), 0);
+        for number in staged.drain(..count) {
+            let Some(state) = all.get_mut(number) else { continue };
+            let socket = types::Fd(state.socket.as_raw_fd());
+            let Some(bytes) = state.unstage() else { continue };
+            let flags = libc::MSG_DONTWAIT | libc::MSG_WAITALL | libc::MSG_NOSIGNAL;
+            let send = opcode::Send::new(socket, bytes.as_ptr(), bytes.len() as u32).flags(flags);
+            let send = send.build().user_data(Token::Send(number).into());
+            let alarm = opcode::Nop::new().build().flags(squeue::Flags::SKIP_SUCCESS);
+            let alarm = alarm.user_data(Token::Ignored.into());
+            let entries = match waits {
+                true => &[send.flags(squeue::Flags::IO_LINK), alarm][..],
+                false => &[send],
+            };
+            // SAFETY: `exchange` runs no task and no waker until the send has completed, and nothing
+            // else changes a socket's staged bytes or closes it.
+            unsafe { ring.push(entries) };
+            sends += 1;
+        }
+        sends
+    }
+
+    fn complete(&self, ring: &Ring, completion: &Completion) -> Option<Waker> {
+        let mut all = self.all.borrow_mut();
+        match completion.token {
+            Token::Receive(number) => {
+                let state = &mut all[number];
+                let waker = state.received(ring, number, completion);
+                if state.is_dropped && state.receive == Receive::Idle {
+                    all.remove(number);
+                }
+                return waker;
+            }
+            // The receive has ended, or the kernel was running it.
+            Token::Cancel(number) => {
+                if all.get(number).is_some_and(|state| state.receive == Receive::Cancelled) {
+                    ring.cancel(Token::Receive(number), Token::Cancel(number));
+                }
+            }
+            Token::Send(number) => {
+                let sent = usize::try_from(completion.result).map_err(|_| -completion.result);
+                self.sent(&mut all[number], number, sent);
+            }
+            Token::Watch(Source::Epoll) => self.epoll_has_events.set(true),
+            Token::Watch(_) | Token::Disk(_) | Token::Ignored => {}
+        }
+        None
+    }
+}
