@@ -240,9 +240,12 @@ pub(crate) const LOG_SLOW_WRITE_US: u64 = 5000;
 /// milliseconds to copy them. A larger frame is written alone.
 pub(crate) const LOG_WRITE_BYTES: usize = 8 << 20;
 
-/// The size of each registered io_uring buffer. These count against the locked memory limit, so
-/// larger writes use ordinary memory.
-pub(crate) const LOG_REGISTERED_BUFFER_BYTES: usize = 64 << 10;
+/// The memory in which batches are encoded, and from which io_uring writes them. It counts against the
+/// locked memory limit, so larger writes use ordinary memory.
+pub(crate) const LOG_ARENA_BYTES: usize = 512 << 10;
+
+/// The part of it that encoding leaves for frames that are copied.
+pub(crate) const LOG_ARENA_RESERVE_BYTES: usize = 128 << 10;
 
 /// The largest write buffer that is kept for the next write: one full entry, and some small ones.
 pub(crate) const LOG_RETAINED_BUFFER_BYTES: usize = 2 * ENTRY_BYTES;

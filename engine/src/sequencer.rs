@@ -338,7 +338,11 @@ impl Sequencer {
         if packing.is_empty() {
             return None;
         }
-        let Packed { items, payload, keys, summary, effect_bytes } = packing.finish();
+        let Packed { items, payload, keys, summary, effect_bytes } = match self.tail {
+            None => packing.finish(crate::log::payload::Payload::with_capacity),
+            // Raft keeps the payload for the peers, with a trailer where the WAL needs padding.
+            Some(_) => packing.finish(Vec::with_capacity),
+        };
         let batch = self.next_batch(revision_before, items);
         self.changed_keys.push(batch.index, batch.term, keys);
         self.summaries.push(batch.index, batch.term, summary);

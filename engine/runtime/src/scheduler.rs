@@ -7,6 +7,7 @@
 use std::cell::Cell;
 use std::io;
 use std::sync::Once;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use super::io_backend::{self, IoBackend};
@@ -22,6 +23,17 @@ const PREEMPT_NEVER: Duration = Duration::from_secs(20 * 365 * 24 * 3600);
 thread_local! {
     static BACKEND: Cell<IoBackend> = const { Cell::new(IoBackend::Threads) };
     static POSITION: Cell<Option<(usize, usize)>> = const { Cell::new(None) };
+}
+
+static EXECUTORS: AtomicUsize = AtomicUsize::new(1);
+
+/// Says how many executors are about to start. They share the receive buffers and the CPUs.
+pub fn expect_executors(count: usize) {
+    EXECUTORS.store(count.max(1), Ordering::Relaxed);
+}
+
+pub(crate) fn executors() -> usize {
+    EXECUTORS.load(Ordering::Relaxed)
 }
 
 /// Makes the calling thread core `number` of a server's `cores`.
@@ -42,8 +54,7 @@ pub fn run<F: Future>(
     first: impl FnOnce() -> F,
 ) -> io::Result<F::Output> {
     // Only a server's cores poll.
-    let cores = core.map(|_| position().map_or(1, |(_, cores)| cores));
-    let polling = cores.map_or(Polling::Off, |cores| Polling::of(&io_backend::options(), cores));
+    let polling = core.map_or(Polling::Off, |_| Polling::of(&io_backend::options(), executors()));
     run_with(backend, polling, core, first)
 }
 

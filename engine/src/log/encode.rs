@@ -16,6 +16,23 @@ pub(crate) const ITEM_DOCUMENT: u8 = 6;
 pub(crate) const CHANGE_DELETE: u8 = 0;
 pub(crate) const CHANGE_PUT: u8 = 1;
 
+/// Memory to which encoded bytes are appended.
+pub(crate) trait Sink {
+    fn extend_from_slice(&mut self, bytes: &[u8]);
+
+    #[inline]
+    fn push(&mut self, byte: u8) {
+        self.extend_from_slice(&[byte]);
+    }
+}
+
+impl Sink for Vec<u8> {
+    #[inline]
+    fn extend_from_slice(&mut self, bytes: &[u8]) {
+        Vec::extend_from_slice(self, bytes);
+    }
+}
+
 /// A raft entry ready for the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EncodedEntry {
@@ -103,7 +120,7 @@ pub(crate) fn encode_effect(effect: &Effect) -> Vec<u8> {
 }
 
 /// Encodes an effect that deletes `records` at the next revision.
-fn put_deleted(payload: &mut Vec<u8>, records: &[Record]) {
+fn put_deleted(payload: &mut impl Sink, records: &[Record]) {
     payload.push(ITEM_EFFECT);
     put_varint(payload, 1);
     put_varint(payload, records.len() as u64);
@@ -128,7 +145,7 @@ fn effect_size_hint(effect: &Effect) -> usize {
     effect.changes.iter().map(|change| change.record.key_and_value().len() + 32).sum()
 }
 
-pub(crate) fn put_effect(payload: &mut Vec<u8>, effect: &Effect, revision_before: Revision) {
+pub(crate) fn put_effect(payload: &mut impl Sink, effect: &Effect, revision_before: Revision) {
     payload.push(ITEM_EFFECT);
     put_varint(payload, (effect.revision - revision_before) as u64);
     put_varint(payload, effect.changes.len() as u64);
@@ -149,7 +166,7 @@ pub(crate) fn put_effect(payload: &mut Vec<u8>, effect: &Effect, revision_before
     }
 }
 
-pub(crate) fn put_control(payload: &mut Vec<u8>, control: &Control) {
+pub(crate) fn put_control(payload: &mut impl Sink, control: &Control) {
     match control {
         Control::LeaseGrant { id, ttl } => {
             payload.push(ITEM_LEASE_GRANT);
@@ -180,7 +197,7 @@ pub(crate) fn put_control(payload: &mut Vec<u8>, control: &Control) {
     }
 }
 
-pub(crate) fn put_varint(payload: &mut Vec<u8>, mut value: u64) {
+pub(crate) fn put_varint(payload: &mut impl Sink, mut value: u64) {
     while value >= 0x80 {
         payload.push(value as u8 | 0x80);
         value >>= 7;
@@ -188,11 +205,11 @@ pub(crate) fn put_varint(payload: &mut Vec<u8>, mut value: u64) {
     payload.push(value as u8);
 }
 
-fn put_signed(payload: &mut Vec<u8>, value: i64) {
+fn put_signed(payload: &mut impl Sink, value: i64) {
     put_varint(payload, ((value << 1) ^ (value >> 63)) as u64);
 }
 
-fn put_bytes(payload: &mut Vec<u8>, bytes: &[u8]) {
+fn put_bytes(payload: &mut impl Sink, bytes: &[u8]) {
     put_varint(payload, bytes.len() as u64);
     payload.extend_from_slice(bytes);
 }

@@ -10,6 +10,7 @@ pub mod key_index;
 pub mod outline;
 #[doc(hidden)]
 pub mod packed;
+pub(crate) mod payload;
 pub mod raw;
 pub mod replay;
 pub mod scan;

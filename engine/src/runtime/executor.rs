@@ -286,6 +286,7 @@ where
     F: Future<Output = Result<(), StartError>> + 'static,
 {
     let backend = io_backend::current();
+    scheduler::expect_executors(setups.len());
     let (sender, results) = mpsc::channel();
     let mut threads = Vec::with_capacity(setups.len());
     for (core, setup) in setups.into_iter().enumerate() {

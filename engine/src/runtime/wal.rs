@@ -126,7 +126,11 @@ impl WalHandle {
             return Ok(());
         };
         let options = io_backend::options();
-        let ring = RingOptions { sqpoll: options.sqpoll, iopoll: options.iopoll, sync: None };
+        let iopoll = options.iopoll || (options.polling && writer.can_poll_device());
+        if iopoll {
+            tracing::info!("polling the WAL's device for completed writes");
+        }
+        let ring = RingOptions { sqpoll: options.sqpoll, iopoll, sync: None };
         writer.switch_to_ring(ring).or_else(|error| {
             let text = format!("cannot set up io_uring for the WAL: {error}");
             io_backend::fall_back(std::io::Error::new(error.kind(), text))

@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use super::write::TRAILER_BYTES;
 use crate::effect::{Change, Control, Effect, Item};
-use crate::log::encode::{encode_effect, put_control, put_effect, put_varint};
+use crate::log::encode::{Sink, encode_effect, put_control, put_effect, put_varint};
 use crate::log::key_index::ChangedKey;
 use crate::placement;
 use crate::record::Revision;
@@ -129,10 +129,10 @@ impl Packing {
         self.items.push(Item::Control(control));
     }
 
-    /// The payload is that of [`encode`](crate::log::encode::encode).
-    pub(super) fn finish(self) -> Packed {
+    /// The payload is that of [`encode`](crate::log::encode::encode), in memory from `with_capacity`.
+    pub(super) fn finish<S: Sink + Into<Bytes>>(self, with_capacity: fn(usize) -> S) -> Packed {
         let Packing { items, encoded, keys, summary, bytes, effect_bytes } = self;
-        let mut payload = Vec::with_capacity(COUNT_BYTES + bytes + TRAILER_BYTES);
+        let mut payload = with_capacity(COUNT_BYTES + bytes + TRAILER_BYTES);
         put_varint(&mut payload, items.len() as u64);
         let mut encoded = encoded.into_iter();
         for item in &items {
@@ -184,7 +184,7 @@ mod tests {
                 let encoded = is_encoded.then(|| EncodedEffect::of(&effect));
                 packing.add_effect(effect, encoded);
             }
-            let Packed { items, payload, keys, summary, effect_bytes } = packing.finish();
+            let Packed { items, payload, keys, summary, effect_bytes } = packing.finish(Vec::with_capacity);
             let batch =
                 Batch { index: 1, term: 1, revision_before: 100, revision_after: revision, items };
             prop_assert_eq!(&payload[..], &encode(&batch).payload[..]);

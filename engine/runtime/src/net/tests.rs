@@ -8,7 +8,7 @@ use futures_util::future::{join, join_all};
 use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
-use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE};
+use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE, UNREAD_BYTES};
 use crate::scheduler::on_each_backend;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -211,5 +211,157 @@ fn reset_in_a_batch_is_an_error() {
         assert!(stage(&mut ours, b"to nobody"));
         ours.socket.sockets.end_staging();
         assert_eq!(ours.write(b"more").await.unwrap_err().kind(), io::ErrorKind::ConnectionReset);
+    });
+}
+
+/// Has the stream's task wait for bytes once, and then turn to something else.
+fn begin_read(stream: &mut Stream) {
+    assert!(stream.read(&mut [0]).now_or_never().is_none());
+}
+
+/// Sends a pattern until the socket is full. `sent` is the position in it.
+fn fill(mut socket: &TcpStream, sent: &mut usize) {
+    socket.set_nonblocking(true).unwrap();
+    let pattern: Vec<u8> = (0..20_000).map(|number| (number % 251) as u8).collect();
+    while let Ok(bytes) = socket.write(&pattern[*sent % 251..]) {
+        *sent += bytes;
+    }
+}
+
+async fn expect_pattern(stream: &mut Stream, length: usize) {
+    let mut received = Vec::new();
+    stream.read_to_end(&mut received).await.unwrap();
+    assert_eq!(received.len(), length);
+    assert!(received.iter().enumerate().all(|(number, byte)| usize::from(*byte) == number % 251));
+}
+
+#[test]
+fn readers_that_stall_hold_bounded_memory_and_delay_nobody() {
+    on_each_backend(|| async {
+        let mut stalled = Vec::new();
+        for _ in 0..48 {
+            let (mut ours, theirs) = pair().await;
+            socket2::SockRef::from(&theirs).set_send_buffer_size(UNREAD_BYTES).unwrap();
+            begin_read(&mut ours);
+            let mut sent = 0;
+            for _ in 0..3 {
+                fill(&theirs, &mut sent);
+                timer::sleep(Duration::from_micros(600)).await;
+            }
+            stalled.push((ours, theirs, sent));
+        }
+        let ring = crate::poller::sockets().ring.clone();
+        if let Some(ring) = &ring {
+            let (unread, bound) = ring.buffers.unread_and_bound();
+            let held: usize = stalled.iter().map(|(ours, ..)| held(ours, Direction::Read)).sum();
+            assert!(held == unread && unread <= bound, "{held} {unread} {bound}");
+        }
+        let (mut ours, mut theirs) = pair().await;
+        for byte in 0..20 {
+            begin_read(&mut ours);
+            theirs.write_all(&[byte]).unwrap();
+            let mut received = [0];
+            ours.read_exact(&mut received).await.unwrap();
+            assert_eq!(received, [byte]);
+        }
+        // Some are dropped unread.
+        for (mut ours, theirs, sent) in stalled.into_iter().step_by(4) {
+            drop(theirs);
+            expect_pattern(&mut ours, sent).await;
+        }
+        assert!(ring.is_none_or(|ring| ring.buffers.unread_and_bound().0 == 0));
+    });
+}
+
+#[test]
+fn idle_connections_hold_no_buffer_and_end_when_they_are_dropped() {
+    on_each_backend(|| async {
+        let sockets = crate::poller::sockets();
+        let mut peers = Vec::new();
+        for round in 0..200 {
+            let (mut ours, mut theirs) = pair().await;
+            begin_read(&mut ours);
+            match round % 3 {
+                // The receive is not yet submitted, waits, or completes while it is cancelled.
+                0 => {}
+                1 => sockets.submit(),
+                _ => {
+                    sockets.submit();
+                    theirs.write_all(b"unread").unwrap();
+                }
+            }
+            assert_eq!(ours.socket.with(Direction::Read, |side| side.bytes.capacity()), 0);
+            peers.push(theirs);
+        }
+        while !sockets.all.borrow().is_empty() {
+            timer::sleep(Duration::from_millis(1)).await;
+        }
+        for mut theirs in peers {
+            assert!(matches!(io::Read::read(&mut theirs, &mut [0]), Ok(0) | Err(_)));
+        }
+        assert!(sockets.ring.iter().all(|ring| ring.buffers.unread_and_bound().0 == 0));
+    });
+}
+
+#[test]
+fn an_end_or_a_reset_right_behind_the_bytes_ends_a_waiting_receive() {
+    on_each_backend(|| async {
+        for (is_unix, resets) in [(false, false), (false, true), (true, false)] {
+            let (mut ours, theirs) = if is_unix {
+                let (ours, theirs) = Socket::pair(Domain::UNIX, Type::STREAM, None).unwrap();
+                (Stream::new(ours, true).unwrap(), theirs)
+            } else {
+                let (ours, theirs) = pair().await;
+                (ours, Socket::from(theirs))
+            };
+            begin_read(&mut ours);
+            ours.socket.sockets.submit();
+            theirs.send(b"last words").unwrap();
+            theirs.set_linger(resets.then_some(Duration::ZERO)).unwrap();
+            drop(theirs);
+            let ended = timer::timeout(TIMEOUT, ours.read_to_end(&mut Vec::new())).await;
+            let ended = ended.unwrap_or_else(|| panic!("no end: Unix {is_unix}, reset {resets}"));
+            assert_eq!(ended.ok(), (!resets).then_some(10));
+        }
+    });
+}
+
+#[test]
+fn a_send_that_falls_short_as_the_core_goes_to_sleep_is_continued() {
+    const BYTES: usize = 2 << 20;
+    on_each_backend(|| async {
+        let (mut ours, mut theirs) = batching_pair().await;
+        ours.socket.socket().set_send_buffer_size(4096).unwrap();
+        let sent: Vec<u8> = (0..BYTES).map(|number| (number % 251) as u8).collect();
+        // Each piece is acknowledged through the inbox, so nothing else is sent meanwhile.
+        let (pieces, mut acknowledged) = futures_channel::mpsc::unbounded();
+        let reader = std::thread::spawn(move || {
+            let mut received = vec![0; BYTES];
+            for piece in received.chunks_mut(16 * BATCHED_BYTES) {
+                std::thread::sleep(Duration::from_millis(2));
+                io::Read::read_exact(&mut theirs, piece).unwrap();
+                pieces.unbounded_send(()).unwrap();
+            }
+            received
+        });
+        for piece in sent.chunks(16 * BATCHED_BYTES) {
+            for part in piece.chunks(BATCHED_BYTES - 1) {
+                ours.write_all(part).await.unwrap();
+                timer::sleep(Duration::from_micros(50)).await;
+            }
+            futures_util::StreamExt::next(&mut acknowledged).await.unwrap();
+        }
+        assert!(reader.join().unwrap() == sent);
+    });
+}
+
+#[test]
+fn a_writer_whose_peer_has_closed_its_half_sleeps_until_there_is_room() {
+    on_each_backend(|| async {
+        let (mut ours, theirs) = pair().await;
+        theirs.shutdown(Shutdown::Write).unwrap();
+        let (bytes, before) = (vec![0; 64 << 20], crate::tasks::wake_ups());
+        assert!(timer::timeout(5 * SETTLE_TIME, ours.write_all(&bytes)).await.is_none());
+        assert!(crate::tasks::wake_ups() - before < 50);
     });
 }

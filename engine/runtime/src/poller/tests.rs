@@ -126,3 +126,21 @@ fn gathering_ends_without_events_without_progress_and_at_its_limit() {
         assert!(turns.get() > 1);
     });
 }
+
+#[test]
+fn a_core_stops_spinning_when_no_more_events_come() {
+    let test = || async {
+        let cpu_ms = || {
+            let time = rustix::time::clock_gettime(rustix::time::ClockId::ThreadCPUTime);
+            time.tv_sec * 1000 + time.tv_nsec / 1_000_000
+        };
+        Echo::new().after(100).await;
+        let before_ms = cpu_ms();
+        for _ in 0..200 {
+            sleep(Duration::from_millis(1)).await;
+        }
+        // Spinning after each timer would take 100 ms.
+        assert!(cpu_ms() - before_ms < 50, "{} ms", cpu_ms() - before_ms);
+    };
+    crate::scheduler::on_core(crate::io_backend::current(), Polling::WithThread, test);
+}

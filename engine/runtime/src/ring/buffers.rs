@@ -33,7 +33,7 @@ impl ProvidedBuffers {
     pub(crate) const GROUP: u16 = 0;
 
     pub(super) fn register(uring: &IoUring) -> io::Result<ProvidedBuffers> {
-        let cores = scheduler::position().map_or(1, |(_, cores)| cores);
+        let cores = scheduler::executors();
         let share = memory::scaled_bytes(RECEIVE_POOLS_BYTES) / cores / RECEIVE_BUFFER_BYTES;
         let count = 1 << share.clamp(*RECEIVE_BUFFERS.start(), *RECEIVE_BUFFERS.end()).ilog2();
         let list_bytes = (usize::from(count) * size_of::<BufRingEntry>())

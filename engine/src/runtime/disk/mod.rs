@@ -77,6 +77,8 @@ pub use snapshot::{
     Draft, Incoming, IncomingEntries, Outgoing, Partial, SnapshotFile, SnapshotFolder, load,
 };
 pub(super) use snapshot::{SnapshotThread, Verification};
+#[doc(hidden)]
+pub use wal::ring::check_polled_writes;
 pub(super) use wal::ring::{RingOptions, check_device_can_poll};
 pub use wal::staged::Stager;
 pub use wal::writer::{Durability, LogOptions, LogWriter, StagedEntry};

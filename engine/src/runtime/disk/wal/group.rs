@@ -63,7 +63,11 @@ impl Group {
     /// Makes `buffer` hold exactly the blocks to write. It is reallocated only if it is too small.
     pub(super) fn copy_to(&self, buffer: &mut AlignedBuffer) {
         buffer.resize(self.length);
-        let mut rest = buffer.bytes_mut();
+        self.fill(buffer.bytes_mut());
+    }
+
+    /// Copies the blocks to write to the start of `rest`.
+    pub(super) fn fill(&self, mut rest: &mut [u8]) {
         for frame in &self.frames {
             let blocks = rest.split_off_mut(..frame.length()).expect("the length is their sum");
             let (header, body) = blocks.split_at_mut(HEADER_BYTES);

@@ -516,6 +516,11 @@ impl State {
         (idle && self.failure.is_none()).then(|| self.appender.known_end())
     }
 
+    /// Whether writes bypass the page cache.
+    pub(super) fn is_direct(&self) -> bool {
+        self.segment.mode.direct
+    }
+
     /// The position of the newest durable frame.
     pub(crate) fn durable_position(&self) -> u64 {
         self.durable_position

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use mainstay_raft::{EntryKind, Membership};
 
 use super::prepare::Preparer;
-use super::ring::{RingOptions, RingWriter};
+use super::ring::{RingOptions, RingWriter, check_polled_writes};
 use super::simulated_writer::SimulatedWriter;
 use super::staged::Stager;
 use super::state::{Shared, State, Waiting};
@@ -228,6 +228,12 @@ impl LogWriter {
         self.stop_threads();
         self.ring.insert(ring).start();
         Ok(())
+    }
+
+    /// Whether the device can be polled for the completion of writes.
+    pub(in crate::runtime) fn can_poll_device(&self) -> bool {
+        let is_direct = self.shared.lock().is_direct();
+        is_direct && check_polled_writes(self.directory.wal()).is_ok()
     }
 
     /// Lets the calling core drive the simulated back end. Returns false if that is not in use.

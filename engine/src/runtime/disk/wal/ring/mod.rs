@@ -2,6 +2,7 @@
 //!
 //! A task submits the waiting frames, and the core's [`poller`] wakes it for completions.
 
+mod channel;
 mod queue;
 mod sync_policy;
 #[cfg(test)]
@@ -48,7 +49,7 @@ struct Driver {
 }
 
 impl RingWriter {
-    /// Creates a ring for up to `depth` writes, which the calling core's poller watches.
+    /// Prepares for up to `depth` writes, whose completions the calling core's poller watches.
     /// `realtime` is whether the process may use real-time priority.
     pub(crate) fn open(
         shared: Arc<Shared>,
@@ -56,7 +57,7 @@ impl RingWriter {
         realtime: bool,
         options: RingOptions,
     ) -> io::Result<RingWriter> {
-        let queue = Queue::new(depth, options.sqpoll, options.iopoll)?;
+        let queue = Queue::new(depth, options)?;
         // A polled ring cannot sync, and without real-time priority a linked sync is never faster.
         let only_dsync = options.iopoll || (options.sync.is_none() && !realtime);
         let fixed = if only_dsync { Some(SyncMethod::Dsync) } else { options.sync };
@@ -65,7 +66,7 @@ impl RingWriter {
         let driver = Driver { queue, shared, policy, prioritize_at_us, task: None };
         let writer = RingWriter(Arc::new(Mutex::new(driver)));
         let weak = Arc::downgrade(&writer.0);
-        poller::watch_ring(lock(&writer.0).queue.fd(), move || {
+        poller::watch_ring(lock(&writer.0).queue.own_fd(), move || {
             let driver = weak.upgrade();
             let task = driver.and_then(|driver| lock(&driver).task_to_wake());
             task.into_iter().for_each(Waker::wake);
@@ -155,6 +156,20 @@ impl Driver {
             self.prioritize_at_us = Some(now_us + PRIORITIZE_INTERVAL_US);
         }
         now_us >= due_us
+    }
+}
+
+/// Checks that the polling mode can use IOPOLL for direct writes in `directory`.
+#[doc(hidden)]
+pub fn check_polled_writes(directory: &Path) -> Result<(), &'static str> {
+    const EXT4_AND_XFS: [u32; 2] = [0xef53, 0x5846_5342];
+    if check_device_can_poll(directory).is_err() {
+        return Err("its device has no poll queues (for NVMe, set nvme.poll_queues)");
+    }
+    // On a file system that cannot poll, every write would fail.
+    match rustix::fs::statfs(directory) {
+        Ok(system) if EXT4_AND_XFS.contains(&(system.f_type as u32)) => Ok(()),
+        _ => Err("its file system is neither ext4 nor XFS"),
     }
 }
 

@@ -1,4 +1,4 @@
-//! The WAL's io_uring: durable writes of frame groups.
+//! Durable writes of frame groups through io_uring.
 //!
 //! Every write has `IOSQE_ASYNC`, so that one of the ring's workers issues it. Without the flag the
 //! kernel tries it within `io_uring_enter`, and there ext4 waits for its journal in order to update
@@ -6,30 +6,26 @@
 #![allow(unsafe_code)] // io_uring takes addresses
 
 use std::io;
-use std::os::fd::{AsRawFd, BorrowedFd};
+use std::os::fd::BorrowedFd;
+use std::sync::Arc;
 
-use io_uring::{IoUring, opcode, squeue, types};
+use io_uring::{opcode, squeue, types};
 
-use super::SyncMethod;
-use crate::limits::LOG_REGISTERED_BUFFER_BYTES;
+use super::channel::{ATTEMPTS, Channel};
+use super::{RingOptions, SyncMethod};
+use crate::limits::LOG_ARENA_BYTES;
+use crate::log::payload::{Arena, Lease};
 use crate::runtime::affinity;
 use crate::runtime::disk::buffer::AlignedBuffer;
 use crate::runtime::disk::wal::group::{Group, trim};
-use crate::runtime::local::AbortOnPanic;
 use crate::runtime::timer::monotonic_us;
 
 /// The largest single write. Linux transfers less than 2 GiB per call. Tests use little, so that
 /// ordinary frames take several writes.
 const WRITE_BYTES_MAX: usize = if cfg!(test) { 128 << 10 } else { 1 << 30 };
 
-/// Consecutive attempts that may fail because of a signal or a shortage of memory or threads.
-const ATTEMPTS: u32 = 1000;
-
-/// How long the SQPOLL thread polls before it sleeps.
-const SQPOLL_IDLE_MS: u32 = 10;
-
 /// The bit of `user_data` that marks a sync. The others hold the slot.
-const IS_SYNC: u64 = 1 << 63;
+const IS_SYNC: u32 = 1 << 31;
 
 /// A write that is durable or has failed.
 pub(super) struct Completed {
@@ -44,6 +40,10 @@ struct InFlight {
     method: SyncMethod,
     started_us: u64,
     progress: Progress,
+    /// Where the frames are in the arena; `None` if they are in the slot's buffer.
+    arena_offset: Option<usize>,
+    /// The blocks of frames that were copied into the arena.
+    _copy: Option<Lease>,
 }
 
 /// What the completions of one group have shown so far.
@@ -89,49 +89,44 @@ impl Progress {
 #[derive(Default)]
 struct Slot {
     in_flight: Option<InFlight>,
-    /// Empty if the locked memory limit does not allow registered buffers.
-    registered: AlignedBuffer,
-    /// For writes that do not fit there.
-    unregistered: AlignedBuffer,
+    /// For writes that do not fit in the arena.
+    buffer: AlignedBuffer,
 }
 
 pub(super) struct Queue {
-    ring: IoUring,
+    channel: Channel,
     slots: Vec<Slot>,
-    /// Whether completions only arrive during `io_uring_enter`.
-    must_poll: bool,
+    arena: Arc<Arena>,
+    /// False if the locked memory limit does not allow it.
+    is_registered: bool,
+    /// The groups that were written from where they were encoded.
+    #[cfg(test)]
+    pub(super) written_in_place: usize,
 }
 
 impl Queue {
-    pub(super) fn new(depth: usize, sqpoll: bool, iopoll: bool) -> io::Result<Queue> {
-        let mut builder = IoUring::builder();
-        if sqpoll {
-            builder.setup_sqpoll(SQPOLL_IDLE_MS);
-        }
-        if iopoll {
-            builder.setup_iopoll();
-        }
-        let ring: IoUring = builder.build((2 * depth as u32).next_power_of_two())?;
+    pub(super) fn new(depth: usize, options: RingOptions) -> io::Result<Queue> {
+        let channel = Channel::open(2 * depth as u32, options)?;
         // Workers must not be confined to a pinned executor's CPU. Linux 5.14 added this call.
-        let _ = ring.submitter().register_iowq_aff(&affinity::process_mask()?);
-        let buffer = |_| AlignedBuffer::zeroed(LOG_REGISTERED_BUFFER_BYTES);
-        let mut buffers: Vec<AlignedBuffer> = (0..depth).map(buffer).collect();
-        let vector = |buffer: &mut AlignedBuffer| libc::iovec {
-            iov_len: buffer.bytes().len(),
-            iov_base: buffer.bytes_mut().as_mut_ptr().cast(),
-        };
-        let vectors: Vec<libc::iovec> = buffers.iter_mut().map(vector).collect();
-        // SAFETY: the buffers are never reallocated, and are dropped after the ring.
-        if unsafe { ring.submitter().register_buffers(&vectors) }.is_err() {
-            buffers.fill_with(AlignedBuffer::default);
-        }
-        let slots = buffers.into_iter().map(|registered| Slot { registered, ..Slot::default() });
-        Ok(Queue { ring, slots: slots.collect(), must_poll: iopoll && !sqpoll })
+        let cpus = affinity::process_mask()?;
+        let _ = channel.register(|ring| ring.register_iowq_aff(&cpus));
+        let arena = Arena::offer();
+        let whole = [libc::iovec { iov_base: arena.address(0).cast(), iov_len: LOG_ARENA_BYTES }];
+        // SAFETY: the arena never moves, and the queue unregisters it before dropping it.
+        let registered = channel.register(|ring| unsafe { ring.register_buffers(&whole) });
+        Ok(Queue {
+            channel,
+            slots: (0..depth).map(|_| Slot::default()).collect(),
+            arena,
+            is_registered: registered.is_ok(),
+            #[cfg(test)]
+            written_in_place: 0,
+        })
     }
 
-    pub(super) fn fd(&self) -> BorrowedFd<'_> {
-        // SAFETY: the ring owns the descriptor and outlives the borrow.
-        unsafe { BorrowedFd::borrow_raw(self.ring.as_raw_fd()) }
+    /// The descriptor of the ring, unless it is the core's.
+    pub(super) fn own_fd(&self) -> Option<BorrowedFd<'_>> {
+        self.channel.own_fd()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -144,7 +139,7 @@ impl Queue {
 
     /// Whether [`reap`](Queue::reap) or [`submit`](Queue::submit) has work to do.
     pub(super) fn needs_reaping(&mut self) -> bool {
-        !self.ring.completion().is_empty() || (self.must_poll && !self.is_empty())
+        !self.is_empty() && self.channel.needs_reaping()
     }
 
     /// Queues a durable write. There must be [room](Queue::has_room).
@@ -153,18 +148,30 @@ impl Queue {
         let free = self.slots.iter().position(|slot| slot.in_flight.is_none());
         let number = free.expect("the queue has room");
         let slot = &mut self.slots[number];
-        match group.length <= slot.registered.capacity() {
-            true => group.copy_to(&mut slot.registered),
-            false => group.copy_to(&mut slot.unregistered),
+        let frames = group.frames.iter().map(|frame| (&frame.header, &frame.payload));
+        let (mut arena_offset, mut copy) = (self.arena.add_headers(frames), None);
+        #[cfg(test)]
+        {
+            self.written_in_place += usize::from(arena_offset.is_some());
+        }
+        if arena_offset.is_none() {
+            copy = self.arena.lease(group.length, 0);
+            arena_offset = copy.as_ref().map(Lease::offset);
+            match &mut copy {
+                Some(blocks) => group.fill(blocks.bytes_mut()),
+                None => group.copy_to(&mut slot.buffer),
+            }
         }
         let progress = Progress { unwritten_bytes: group.length, ..Progress::default() };
-        slot.in_flight = Some(InFlight { group, method, started_us: monotonic_us(), progress });
+        let started_us = monotonic_us();
+        slot.in_flight =
+            Some(InFlight { group, method, started_us, progress, arena_offset, _copy: copy });
         self.queue_operations(number);
     }
 
     /// Queues the next write of a group, and the sync if that write is the last.
     fn queue_operations(&mut self, slot: usize) {
-        let Slot { in_flight, registered, unregistered } = &mut self.slots[slot];
+        let Slot { in_flight, buffer } = &mut self.slots[slot];
         let in_flight = in_flight.as_mut().expect("the slot is in use");
         let group = &in_flight.group;
         let written = group.length - in_flight.progress.unwritten_bytes;
@@ -172,64 +179,50 @@ impl Queue {
         let file = types::Fd(group.file.raw_fd().expect("only real files are written by a ring"));
         let offset = group.offset() + written as u64;
         let flags = if in_flight.method == SyncMethod::Dsync { libc::RWF_DSYNC } else { 0 };
-        let write = if group.length <= registered.capacity() {
-            let start = registered.bytes()[written..].as_ptr();
-            let write = opcode::WriteFixed::new(file, start, length as u32, slot as u16);
+        let start = match in_flight.arena_offset {
+            Some(frames) => self.arena.address(frames + written),
+            None => buffer.bytes()[written..].as_ptr(),
+        };
+        let write = if self.is_registered && in_flight.arena_offset.is_some() {
+            let write = opcode::WriteFixed::new(file, start, length as u32, 0);
             write.offset(offset).rw_flags(flags).build()
         } else {
-            let start = unregistered.bytes()[written..].as_ptr();
             opcode::Write::new(file, start, length as u32).offset(offset).rw_flags(flags).build()
         };
         let write = write.flags(squeue::Flags::ASYNC).user_data(slot as u64);
         let sync = opcode::Fsync::new(file).flags(types::FsyncFlags::DATASYNC).build();
+        let sync = sync.user_data((slot as u32 | IS_SYNC).into());
         let is_last = written + length == group.length;
         let operations = match in_flight.method == SyncMethod::Linked && is_last {
-            true => {
-                &[write.flags(squeue::Flags::IO_LINK), sync.user_data(slot as u64 | IS_SYNC)][..]
-            }
+            true => &[write.flags(squeue::Flags::IO_LINK), sync][..],
             false => &[write],
         };
         in_flight.progress.outstanding = operations.len() as u8;
-        // SAFETY: the slot owns the file and the buffers, and keeps them unchanged until
-        // all of these operations have completed. Dropping the queue waits for that.
-        let pushed = unsafe { self.ring.submission().push_multiple(operations) };
-        pushed.expect("the ring has two entries per slot");
+        // SAFETY: the slot owns the file and the payloads, lease or buffer, and keeps them unchanged
+        // until all of these operations have completed. Dropping the queue waits for that.
+        unsafe { self.channel.push(operations) };
     }
 
     /// Passes the queued operations to the kernel.
     pub(super) fn submit(&mut self) {
-        if !self.ring.submission().is_empty() || (self.must_poll && !self.is_empty()) {
-            self.enter(0);
+        if !self.is_empty() {
+            self.channel.submit();
         }
     }
 
     /// Blocks until an operation has completed. The queue must not be empty.
     pub(super) fn wait(&mut self) {
-        self.enter(1);
-    }
-
-    fn enter(&mut self, completions: usize) {
-        // Unwinding would free buffers that the kernel may still read.
-        let _guard = AbortOnPanic;
-        let has_kernel_thread = self.ring.params().is_setup_sqpoll();
-        for _ in 0..ATTEMPTS {
-            let entered = self.ring.submit_and_wait(completions);
-            if entered.is_ok() && (has_kernel_thread || self.ring.submission().is_empty()) {
-                return;
-            }
-            std::thread::sleep(std::time::Duration::from_millis(1));
-        }
-        panic!("io_uring accepts no WAL writes: {:?}", self.ring.submit());
+        self.channel.wait();
     }
 
     /// Returns the next write that is durable or has failed, in any order. It may queue retries.
     pub(super) fn reap(&mut self) -> Option<Completed> {
-        loop {
-            let completion = self.ring.completion().next()?;
-            let slot = (completion.user_data() & !IS_SYNC) as usize;
+        while !self.is_empty() {
+            let (user_data, result) = self.channel.next_completion()?;
+            let slot = (user_data & !IS_SYNC) as usize;
             let in_flight = self.slots[slot].in_flight.as_mut();
             let progress = &mut in_flight.expect("the slot is in use").progress;
-            progress.record(completion.user_data() & IS_SYNC != 0, completion.result());
+            progress.record(user_data & IS_SYNC != 0, result);
             if progress.outstanding > 0 {
                 continue;
             }
@@ -237,8 +230,8 @@ impl Queue {
                 self.queue_operations(slot);
                 continue;
             }
-            trim(&mut self.slots[slot].unregistered);
-            let InFlight { group, method, started_us, progress } =
+            trim(&mut self.slots[slot].buffer);
+            let InFlight { group, method, started_us, progress, .. } =
                 self.slots[slot].in_flight.take()?;
             let result = progress.errno.map(io::Error::from_raw_os_error).map_or(Ok(()), Err);
             return Some(Completed {
@@ -248,6 +241,7 @@ impl Queue {
                 result,
             });
         }
+        None
     }
 }
 
@@ -256,9 +250,13 @@ impl Drop for Queue {
         loop {
             while self.reap().is_some() {}
             if self.is_empty() {
-                return;
+                break;
             }
             self.wait();
+        }
+        if self.is_registered {
+            // If this fails, the kernel keeps its own references to the pages.
+            let _ = self.channel.register(|ring| ring.unregister_buffers());
         }
     }
 }

@@ -3,11 +3,15 @@
 use std::sync::atomic::Ordering;
 
 use super::*;
-use crate::log::encode::encode;
+use crate::effect::Batch;
+use crate::log::EntryKind;
+use crate::log::encode::{Sink, encode};
+use crate::log::payload::Payload;
 use crate::runtime::disk::wal::tests::{TestDirectory, batch};
 use crate::runtime::disk::{DataDirectory, Durability, Log, LogOptions};
 use crate::runtime::io_backend::{self, IoBackend};
 use crate::runtime::{run_standalone, timer};
+use crate::sequencer::LogEntry;
 
 fn on_a_core<F: Future<Output = ()> + 'static>(test: impl FnOnce() -> F + Send + 'static) {
     if io_backend::current() != IoBackend::IoUring {
@@ -28,9 +32,9 @@ fn open(directory: &TestDirectory, direct_io: bool, ring: RingOptions) -> Log {
     log
 }
 
-/// Frames that fit a registered buffer, that do not, and that take several writes.
+/// Frames that fit the arena, that do not, and that take several writes.
 fn size(index: u64) -> usize {
-    [100, 5000, 70_000, 100, 300_000][index as usize % 5]
+    [100, 5000, 70_000, 100, 600_000][index as usize % 5]
 }
 
 #[test]
@@ -62,6 +66,36 @@ fn every_method_writes_frames_of_every_size_across_segments() {
             assert!(log.warnings.is_empty() && directory.segments().len() >= 3);
         });
     }
+}
+
+#[test]
+fn batches_are_written_from_where_they_were_encoded() {
+    on_a_core(|| async {
+        let directory = TestDirectory::new();
+        let mut log = open(&directory, true, RingOptions::default());
+        let size = |index| [100, 5000, 100, 600_000][index as usize % 4];
+        let mut kept = Vec::new();
+        for index in 1..=200 {
+            let batch = batch(index, if index <= 40 { size(index) } else { 100 });
+            let encoded = encode(&batch).payload;
+            let mut payload = Payload::with_capacity(encoded.len());
+            payload.extend_from_slice(&encoded);
+            let payload = bytes::Bytes::from(payload);
+            // Payloads that are kept fill the arena.
+            kept.extend((index > 40).then(|| payload.clone()));
+            let Batch { term, revision_before, revision_after, .. } = batch;
+            let (kind, staged) = (EntryKind::Normal, None);
+            let entry =
+                LogEntry { index, term, kind, revision_before, revision_after, payload, staged };
+            let number = log.writer.append_entry(entry).unwrap();
+            assert_eq!(log.writer.durable(number - 1).await, Ok(number));
+        }
+        let in_place = lock(&log.writer.ring.as_ref().unwrap().0).queue.written_in_place;
+        assert!((100..200).contains(&in_place), "{in_place}");
+        log.writer.close().await.unwrap();
+        let expected = |index| batch(index, if index <= 40 { size(index) } else { 100 });
+        assert!(directory.open().1.into_iter().eq((1..=200).map(expected)));
+    });
 }
 
 #[test]
