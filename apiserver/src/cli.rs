@@ -167,6 +167,8 @@ pub(crate) struct StoreConfig {
     #[command(flatten)]
     pub(crate) io: IoFlags,
     #[command(flatten)]
+    pub(crate) polling: io::PollingFlags,
+    #[command(flatten)]
     pub(crate) storage: StorageFlags,
     #[command(flatten)]
     pub(crate) backup: BackupFlags,

@@ -142,7 +142,7 @@ fn run(
     let kubernetes = kubernetes.as_ref();
     open_files::raise_limit();
     memory::set_budget(flags);
-    flags.io.select()?;
+    flags.io.select(&flags.polling)?;
     let mut flags = flags.clone();
     let etcd_certificates = closed_listener::apply(&mut flags);
     let etcd = &mut flags.etcd;

@@ -307,8 +307,13 @@ impl Drop for Mainstay {
     }
 }
 
-/// Applies `MAINSTAY_TEST_CORES` and `MAINSTAY_TEST_IO_BACKEND`, unless the test sets the flag.
+/// Applies `MAINSTAY_TEST_CORES`, `MAINSTAY_TEST_IO_BACKEND` and `MAINSTAY_TEST_IO_POLLING`, unless
+/// the test sets the flag.
 pub fn add_runtime_flags(command: &mut Command) {
+    let polls = command.get_args().any(|given| given == "--io-polling");
+    if std::env::var_os("MAINSTAY_TEST_IO_POLLING").is_some() && !polls {
+        command.arg("--io-polling");
+    }
     for (variable, flag) in
         [("MAINSTAY_TEST_CORES", "--cores"), ("MAINSTAY_TEST_IO_BACKEND", "--io-backend")]
     {

@@ -22,13 +22,23 @@ pub struct IoFlags {
     pub io_uring_iopoll: bool,
 }
 
+/// The flag of the polling mode.
+#[derive(Debug, Clone, Args)]
+pub(crate) struct PollingFlags {
+    /// Trade CPU time for latency: executors spin for half a millisecond before they sleep, and the
+    /// kernel polls the network and the disk where it can. See docs/durability.md
+    #[arg(long)]
+    io_polling: bool,
+}
+
 impl IoFlags {
     /// Selects the back end of this process.
-    pub(crate) fn select(&self) -> Result<(), ServeError> {
+    pub(crate) fn select(&self, polling: &PollingFlags) -> Result<(), ServeError> {
         let mut options = IoOptions::default();
         options.backend = self.io_backend;
         options.sqpoll = self.io_uring_sqpoll;
         options.iopoll = self.io_uring_iopoll;
+        options.polling = polling.io_polling;
         io_backend::select(options).map(drop).map_err(|error| ServeError::Flag(error.to_string()))
     }
 }

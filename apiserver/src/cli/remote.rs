@@ -56,6 +56,7 @@ pub(super) const SHARED_FLAGS: &[&str] = &[
     "data-dir",
     "cores",
     "io-backend",
+    "io-polling",
     "log-level",
     "log-format",
     "log-outputs",

@@ -138,9 +138,10 @@ fn doctor_reports_every_check_and_fails_on_an_expired_certificate() {
     let checks: Vec<_> =
         findings.iter().map(|finding| finding["check"].as_str().unwrap()).collect();
     assert_eq!(
-        checks,
+        checks[..7],
         ["kernel", "io_uring", "open files", "disk space", "sync latency", "clock", "certificate"]
     );
+    assert_eq!(checks[7..], ["sockets", "SQPOLL", "busy polling", "IOPOLL"]);
     assert_eq!(findings[6]["status"], "error");
     assert_eq!(std::fs::read_dir(path).unwrap().count(), 1, "it leaves nothing behind");
 }

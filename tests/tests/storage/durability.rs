@@ -50,6 +50,11 @@ fn kills_lose_nothing_acknowledged_on_the_threads_backend() {
     kill_repeatedly("--io-backend=threads");
 }
 
+#[test]
+fn kills_lose_nothing_acknowledged_in_the_polling_mode() {
+    kill_repeatedly("--io-polling");
+}
+
 fn kill_repeatedly(backend: &str) {
     let directory = Directory::new();
     let promises = Arc::new(Mutex::new(Acknowledged::default()));

@@ -15,15 +15,19 @@ fn store_without_io_uring(directory: &Directory, backend: &str) -> Command {
     command
 }
 
-#[test]
-fn server_falls_back_to_threads_where_io_uring_is_refused() {
-    let directory = Directory::new();
-    let server = Mainstay::spawn(store_without_io_uring(&directory, "auto"));
+fn put(server: &Mainstay) {
     block_on(async {
         let client = Client::connect(&server.etcd).await;
         let request = kv::PutRequest { key: "key".into(), ..kv::PutRequest::default() };
         let _: kv::PutResponse = client.unary("/etcdserverpb.KV/Put", &request).await.unwrap();
     });
+}
+
+#[test]
+fn server_falls_back_to_threads_where_io_uring_is_refused() {
+    let directory = Directory::new();
+    let server = Mainstay::spawn(store_without_io_uring(&directory, "auto"));
+    put(&server);
     let metrics = http::get(&server.etcd, "/metrics").body;
     assert!(metrics.contains("mainstay_io_backend{backend=\"threads\"} 1\n"), "{metrics}");
     assert_eq!(metrics.matches("mainstay_core_busy_seconds_total{core=").count(), 8, "{metrics}");
@@ -37,4 +41,35 @@ fn requested_io_uring_is_not_replaced() {
     let output = store_without_io_uring(&directory, "io_uring").output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success() && stderr.contains("io_uring is not available"), "{stderr}");
+}
+
+#[test]
+fn polling_mode_works_where_io_uring_is_refused() {
+    let directory = Directory::new();
+    let mut command = store_without_io_uring(&directory, "auto");
+    command.arg("--io-polling");
+    let server = Mainstay::spawn(command);
+    put(&server);
+    assert!(server.stop().success());
+}
+
+/// An operation on a ring keeps its socket open for a while after the process has ended.
+#[test]
+fn a_killed_server_leaves_no_listener() {
+    let directory = Directory::new();
+    for _ in 0..3 {
+        let server = Mainstay::store(directory.path(), &[]);
+        put(&server);
+        let port: u16 = server.etcd.rsplit(':').next().unwrap().parse().unwrap();
+        let listeners = || {
+            let table = std::fs::read_to_string("/proc/net/tcp").unwrap();
+            let own = format!("0100007F:{port:04X} 00000000:0000 0A");
+            let inode = |line: &str| line.split_whitespace().nth(9).unwrap().to_owned();
+            table.lines().filter(|line| line.contains(&own)).map(inode).collect::<Vec<_>>()
+        };
+        let before = listeners();
+        server.kill();
+        // Another test may have taken the port.
+        assert!(listeners().iter().all(|inode| !before.contains(inode)));
+    }
 }

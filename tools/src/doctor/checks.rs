@@ -6,7 +6,8 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use mainstay_engine::runtime::disk::{check_io_uring, check_memlock};
+use mainstay_engine::runtime::disk::{check_io_uring, check_memlock, check_polled_writes};
+use mainstay_engine::runtime::{kernel, polling};
 use mainstay_net::pki::bundle::Expiry;
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{Resource, getrlimit};
@@ -62,6 +63,44 @@ pub(super) fn io_uring() -> Finding {
     }
 }
 
+pub(super) fn socket_io() -> Finding {
+    match check_memlock().is_ok().then(kernel::check_core_ring) {
+        Some(Ok(())) => finding("sockets", Status::Ok, "served by one io_uring per executor"),
+        Some(Err(error)) => {
+            finding("sockets", Status::Warning, format!("served by epoll: {error}"))
+        }
+        None => finding("sockets", Status::Warning, "served by epoll: too little locked memory"),
+    }
+}
+
+/// What `--io-polling` would use. The mode is optional and works without any of it, so nothing here is
+/// a warning.
+pub(super) fn polling(data_dir: &Path) -> [Finding; 3] {
+    let cpus = polling::usable_cpus();
+    let thread = match (kernel::check_submission_thread(), polling::cores_with_threads(cpus)) {
+        (Err(error), _) => format!("not available: {error}"),
+        (Ok(()), 0) => format!("available, but --io-polling needs 3 CPUs for it and has {cpus}"),
+        (Ok(()), cores) => format!("--io-polling uses it with up to --cores={cores}"),
+    };
+    let network = match kernel::check_busy_polling() {
+        Ok(()) => "--io-polling uses it on network devices that can be polled".to_owned(),
+        Err(error) => format!("not available: {error}"),
+    };
+    let directory = log_directory(data_dir).unwrap_or_default();
+    let disk = match check_polled_writes(&directory) {
+        Ok(()) => format!("--io-polling uses it for {}", directory.display()),
+        Err(reason) => format!("not available for {}: {reason}", directory.display()),
+    };
+    [("SQPOLL", thread), ("busy polling", network), ("IOPOLL", disk)]
+        .map(|(check, detail)| finding(check, Status::Ok, detail))
+}
+
+/// The directory of the log, or the nearest one above it that exists.
+fn log_directory(data_dir: &Path) -> Option<PathBuf> {
+    let log = std::path::absolute(data_dir.join("member/wal")).ok()?;
+    log.ancestors().find(|path| path.exists()).map(Path::to_owned)
+}
+
 pub(super) fn limits() -> [Finding; 1] {
     // The server raises its soft limit to the hard one.
     let most = getrlimit(Resource::Nofile).maximum.unwrap_or(u64::MAX);
@@ -71,8 +110,7 @@ pub(super) fn limits() -> [Finding; 1] {
 
 /// Checks the file system that holds the log, or that would hold it.
 pub(super) fn disk(data_dir: &Path) -> Vec<Finding> {
-    let log = std::path::absolute(data_dir.join("member/wal")).unwrap_or_default();
-    let Some(directory) = log.ancestors().find(|path| path.exists()) else { return Vec::new() };
+    let Some(directory) = &log_directory(data_dir) else { return Vec::new() };
     let failed = |check, error: io::Error| {
         finding(check, Status::Error, format!("{}: {error}", directory.display()))
     };

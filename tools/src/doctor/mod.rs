@@ -47,6 +47,8 @@ impl Doctor {
         findings.extend(checks::disk(data_dir));
         findings.push(checks::clock());
         findings.extend(checks::certificates(data_dir, &self.certificate));
+        findings.push(checks::socket_io());
+        findings.extend(checks::polling(data_dir));
         if self.output == "json" {
             println!("{}", serde_json::to_string(&findings).map_err(Failure::other)?);
         } else {
