@@ -143,12 +143,17 @@ fn a_held_follower_keeps_the_quorum_and_does_not_campaign() {
     let mut cluster = start(&directory, false);
     let (leader, followers) = cluster.roles();
     cluster.kill(followers[1]);
+    let write = || {
+        block_on(async {
+            let client = Client::connect(cluster.client(followers[0])).await;
+            mainstay_tests::users::write(&client, "key").await.unwrap();
+        });
+    };
+    // A follower that is held before it has heard from the leader has nobody to respond to.
+    write();
     let before = term(&cluster);
     Hold::begin(&cluster, followers[0], 4000).end();
-    block_on(async {
-        let client = Client::connect(cluster.client(followers[0])).await;
-        mainstay_tests::users::write(&client, "key").await.unwrap();
-    });
+    write();
     assert_eq!((cluster.leader(), term(&cluster)), (leader, before));
 }
 
