@@ -1,4 +1,4 @@
-//! etcd's security advisories, as far as no other test covers them. docs/advisories.md lists all.
+//! etcd's security advisories, as far as no other test covers them. SECURITY.md lists all.
 
 use std::io::Read as _;
 use std::net::TcpStream;

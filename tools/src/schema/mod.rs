@@ -1,7 +1,7 @@
 //! Makes the table of the built-in Kubernetes types that the API server embeds.
 //!
 //! It is run by hand for a new Kubernetes version; its output is committed and reviewed. Where the
-//! inputs come from is in the README beside the table (`apiserver/src/kube/schema/README.md`).
+//! inputs come from is in `apiserver/machinery/src/schema/README.md`.
 
 mod definitions;
 mod error;

@@ -1,4 +1,4 @@
-//! Kubernetes' security advisories, as far as no other test covers them. docs/advisories.md lists all.
+//! Kubernetes' security advisories, as far as no other test covers them. SECURITY.md lists all.
 
 use serde_json::json;
 

@@ -1,5 +1,4 @@
-//! The etcd calls that kube-apiserver makes, and the behavior it relies on in each. The letters
-//! refer to the list in docs/etcd.md.
+//! The etcd calls that kube-apiserver makes, and the behavior it relies on in each.
 
 use std::time::Duration;
 
