@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use crate::limits::CORES;
+use crate::scheduler;
 
 /// Aligned so that cores do not share cache lines.
 #[repr(align(128))]
@@ -24,4 +25,29 @@ pub fn per_core() -> Vec<Duration> {
     let mut times: Vec<Duration> = BUSY_US.iter().map(read).collect();
     while times.pop_if(|last| last.is_zero()).is_some() {}
     times
+}
+
+/// The busy time of the calling server's cores, by the numbers that the server gives them. They are
+/// the last executors: the serial core comes first, and runs no server.
+#[doc(hidden)]
+pub fn per_serving_core() -> Vec<Duration> {
+    let executors = scheduler::executors();
+    let serving = scheduler::position().map_or(executors, |(_, cores)| cores);
+    of_last(serving, executors)
+}
+
+fn of_last(serving: usize, executors: usize) -> Vec<Duration> {
+    per_core().into_iter().skip(executors.saturating_sub(serving)).take(serving).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn servers_do_not_count_the_serial_core() {
+        (0..4).for_each(|core| add(Some(core), 10 + core as u64));
+        assert_eq!(of_last(3, 4), [11, 12, 13].map(Duration::from_micros));
+        assert_eq!(of_last(3, 3), [10, 11, 12].map(Duration::from_micros));
+    }
 }

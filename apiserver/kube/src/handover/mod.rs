@@ -80,7 +80,7 @@ impl Handover {
     /// The core that should run the next write, if it is another.
     pub(crate) fn helper(&self, writes_in_flight: usize) -> Option<usize> {
         let own = self.core.get().filter(|_| writes_in_flight >= HANDOVER_WRITES_MIN)?;
-        self.share.borrow_mut().next(own, timer::monotonic_us(), busy_time::per_core)
+        self.share.borrow_mut().next(own, timer::monotonic_us(), busy_time::per_serving_core)
     }
 
     /// Returns false, and drops the job, if that core is behind or has stopped.

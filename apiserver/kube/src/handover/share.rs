@@ -10,9 +10,6 @@ use crate::limits::{
 /// The share moves by one part in this many per window.
 const PARTS: u32 = 8;
 
-/// From this many cores on, the one that orders all writes does not help.
-const CORES_THAT_SPARE_THE_FIRST: usize = 4;
-
 /// One core's share of writes that go to others.
 #[derive(Debug, Default)]
 pub(super) struct Share {
@@ -64,7 +61,6 @@ impl Share {
         // In a fixed order, so that the same few cores stay awake.
         let others = (1..cores).map(|step| (own + step) % cores);
         let helpers: Vec<usize> = others
-            .filter(|core| *core > 0 || cores < CORES_THAT_SPARE_THE_FIRST)
             .filter(|core| percent(*core) < percent(own).min(HANDOVER_BUSY_PERCENT))
             .take(HANDOVER_HELPERS)
             .collect();
@@ -113,7 +109,8 @@ mod tests {
     #[test]
     fn writes_stay_unless_their_core_is_busy_and_another_is_not() {
         assert_eq!(Machine::default().run(20, &[0, 70, 0, 0]), [0, 80, 0, 0]);
-        assert_eq!(Machine::default().run(20, &[0, 100, 95, 70]), [0, 80, 0, 0]);
+        assert_eq!(Machine::default().run(20, &[85, 100, 95, 70]), [0, 80, 0, 0]);
+        assert_eq!(Machine::default().run(20, &[0, 100, 95, 90]), [80, 0, 0, 0]);
         assert_eq!(Machine::default().run(20, &[0, 100]), [80, 0]);
     }
 
