@@ -98,12 +98,13 @@ impl State {
 impl Sockets {
     /// See [`wait`](Sockets::wait).
     pub(super) fn wait_in_ring(&self, ring: &Ring, timeout: Option<Duration>) {
+        // Sending handles these too, and the tasks that it wakes must run before the core sleeps.
+        let had_events = ring.has_some_for_sockets() || self.epoll_has_events.get();
         let events = ring.events();
         if ring.has_thread || self.staged.borrow().len() > SENDS_WITH_WAIT {
             self.send_staged();
         }
-        let has_events =
-            ring.events() != events || ring.has_some_for_sockets() || self.epoll_has_events.get();
+        let has_events = had_events || ring.events() != events;
         self.exchange(ring, if has_events { Some(Duration::ZERO) } else { timeout });
     }
 

@@ -8,7 +8,7 @@ use futures_util::future::{join, join_all};
 use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
-use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SOCKETS_AT_ONCE, UNREAD_BYTES};
+use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SENDS_WITH_WAIT, SOCKETS_AT_ONCE, UNREAD_BYTES};
 use crate::scheduler::on_each_backend;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -352,6 +352,26 @@ fn a_send_that_falls_short_as_the_core_goes_to_sleep_is_continued() {
             futures_util::StreamExt::next(&mut acknowledged).await.unwrap();
         }
         assert!(reader.join().unwrap() == sent);
+    });
+}
+
+#[test]
+fn a_core_does_not_sleep_after_its_sends_have_handled_an_earlier_event() {
+    on_each_backend(|| async {
+        let sockets = crate::poller::sockets();
+        let mut writers = join_all((0..=SENDS_WITH_WAIT).map(|_| batching_pair())).await;
+        let (mut ours, mut theirs) = pair().await;
+        begin_read(&mut ours);
+        theirs.write_all(b"request").unwrap();
+        if let Some(ring) = &sockets.ring {
+            while !ring.has_some_for_sockets() {
+                ring.wait(1, Some(SETTLE_TIME));
+            }
+        }
+        assert!(writers.iter_mut().all(|(writer, _)| stage(writer, b"response")));
+        let begun = std::time::Instant::now();
+        sockets.wait(Some(TIMEOUT));
+        assert!(begun.elapsed() < TIMEOUT);
     });
 }
 
