@@ -36,7 +36,7 @@ pub(crate) struct Applied {
     pub(crate) tickets: Vec<u64>,
     /// Bytes that no longer wait for their commit.
     pub(crate) bytes: usize,
-    /// If the owners have computed it.
+    /// `None` if the batch was packed here.
     pub(crate) summary: Option<Summary>,
 }
 
@@ -152,7 +152,9 @@ impl Applying {
             Content::Foreign(mut foreign) => {
                 let batch = Arc::new(with_deletion(foreign.assemble(placement)));
                 let is_deletion = matches!(batch.items[..], [Item::Deletion(_)]);
-                let summary = (!is_deletion).then_some(foreign.summary);
+                // The sequencer may still have a summary of this entry as an effect, from a lost
+                // leadership.
+                let summary = Some(if is_deletion { Summary::of(&batch) } else { foreign.summary });
                 Applied { batch, tickets: Vec::new(), bytes: 0, summary }
             }
         })
