@@ -80,7 +80,7 @@ impl Sockets {
         }
         if !side.is_exhausted {
             self.restage(state, number);
-        } else if let Err(error) = self.add_to_epoll(state, number) {
+        } else if let Err(error) = self.await_room(state, number) {
             let side = state.side(Direction::Write);
             side.failed(errno_of(&error));
         }

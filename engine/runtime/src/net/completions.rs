@@ -4,7 +4,8 @@
 //! connection ends or its task falls behind. Staged sends never block, and have completed before any
 //! task runs again, so none has to be cancelled.
 //!
-//! Listeners and full sockets are in the epoll, which the ring watches. An accept on the ring would
+//! New connections, resets and room in full sockets come from the epoll, which the ring watches.
+//! An accept on the ring would
 //! keep the port of a killed server bound for some milliseconds, and a poll on the ring ends at once,
 //! every time, if the peer has closed its half of the connection.
 

@@ -50,9 +50,10 @@ pub(super) struct State {
     pub(super) socket: Rc<Socket>,
     sides: [Side; 2],
     pub(super) is_unix: bool,
-    /// Whether it is read through the ring. It then joins the epoll only when it is first full.
+    /// Whether it is read through the ring. The epoll then reports only that it has broken, and that
+    /// it has room once it has been full.
     is_on_ring: bool,
-    is_in_epoll: bool,
+    awaits_room: bool,
     /// Whether it is in the list of sockets with staged bytes.
     pub(super) is_staged: bool,
     pub(super) receive: Receive,
@@ -170,14 +171,13 @@ impl Sockets {
         self.is_stopped.set(true);
     }
 
-    /// Adds a socket to the epoll, unless it is there.
-    pub(super) fn add_to_epoll(&self, state: &mut State, number: usize) -> io::Result<()> {
-        if !state.is_in_epoll {
-            let reading = EventFlags::IN | EventFlags::RDHUP;
-            let reading = if state.is_on_ring { EventFlags::empty() } else { reading };
-            let interest = reading | EventFlags::OUT | EventFlags::ET;
-            epoll::add(&self.epoll, &*state.socket, EventData::new_u64(number as u64), interest)?;
-            state.is_in_epoll = true;
+    /// Has the epoll report from now on that a socket has room.
+    pub(super) fn await_room(&self, state: &mut State, number: usize) -> io::Result<()> {
+        if !state.awaits_room {
+            let (token, interest) =
+                (EventData::new_u64(number as u64), EventFlags::OUT | EventFlags::ET);
+            epoll::modify(&self.epoll, &*state.socket, token, interest)?;
+            state.awaits_room = true;
         }
         Ok(())
     }
@@ -219,6 +219,15 @@ impl Sockets {
                     readers.push(number);
                 }
                 woken.extend(side.became_ready(is_closed));
+            }
+            if let Some(ring) = self.ring.as_ref().filter(|_| is_broken && state.is_on_ring) {
+                // A multishot receive misses a reset that comes with the last bytes. Once the receive
+                // has ended, the task reads from the socket.
+                state.side(Direction::Read).has_ended = true;
+                match state.receive {
+                    Receive::Idle => woken.extend(state.side(Direction::Read).became_ready(true)),
+                    Receive::Armed | Receive::Cancelled => state.cancel_receive(ring, number),
+                }
             }
             if is_broken || flags.contains(EventFlags::OUT) {
                 woken.extend(state.side(Direction::Write).became_ready(is_broken));
@@ -262,15 +271,18 @@ impl Watched {
             sides: Default::default(),
             is_unix,
             is_on_ring,
-            is_in_epoll: false,
+            awaits_room: !is_on_ring,
             is_staged: false,
             receive: Receive::Idle,
             is_dropped: false,
         });
         let watched = Watched { socket, sockets, number };
-        if !is_on_ring {
-            watched.with_state(|state| watched.sockets.add_to_epoll(state, number))?;
-        }
+        let interest = match is_on_ring {
+            true => EventFlags::ET,
+            false => EventFlags::ET | EventFlags::IN | EventFlags::RDHUP | EventFlags::OUT,
+        };
+        let token = EventData::new_u64(number as u64);
+        epoll::add(&watched.sockets.epoll, &*watched.socket, token, interest)?;
         Ok(watched)
     }
 
@@ -298,7 +310,7 @@ impl Watched {
                 (Some(ring), Direction::Read) if state.is_on_ring => {
                     state.arm_receive(ring, self.number);
                 }
-                _ => self.sockets.add_to_epoll(state, self.number)?,
+                _ => self.sockets.await_room(state, self.number)?,
             }
             let side = state.side(direction);
             side.is_exhausted = true;
@@ -321,10 +333,8 @@ impl Drop for Watched {
         let _no_room_or_nobody = self.send_own();
         let mut all = self.sockets.all.borrow_mut();
         let state = &mut all[self.number];
-        if state.is_in_epoll {
-            // Closing does not deregister the socket while a child process has a copy.
-            let _cannot_fail = epoll::delete(&self.sockets.epoll, &*self.socket);
-        }
+        // Closing does not deregister the socket while a child process has a copy.
+        let _never_added = epoll::delete(&self.sockets.epoll, &*self.socket);
         let sides = take(&mut state.sides);
         if let Some(ring) = &self.sockets.ring {
             ring.buffers.release(sides[Direction::Read as usize].charged_bytes);

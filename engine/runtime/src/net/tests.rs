@@ -306,7 +306,10 @@ fn idle_connections_hold_no_buffer_and_end_when_they_are_dropped() {
 #[test]
 fn an_end_or_a_reset_right_behind_the_bytes_ends_a_waiting_receive() {
     on_each_backend(|| async {
-        for (is_unix, resets) in [(false, false), (false, true), (true, false)] {
+        let ends = [(false, false), (false, true), (true, false)];
+        for ((is_unix, resets), is_submitted) in
+            ends.iter().flat_map(|&end| [(end, true), (end, false)])
+        {
             let (mut ours, theirs) = if is_unix {
                 let (ours, theirs) = Socket::pair(Domain::UNIX, Type::STREAM, None).unwrap();
                 (Stream::new(ours, true).unwrap(), theirs)
@@ -315,7 +318,9 @@ fn an_end_or_a_reset_right_behind_the_bytes_ends_a_waiting_receive() {
                 (ours, Socket::from(theirs))
             };
             begin_read(&mut ours);
-            ours.socket.sockets.submit();
+            if is_submitted {
+                ours.socket.sockets.submit();
+            }
             theirs.send(b"last words").unwrap();
             theirs.set_linger(resets.then_some(Duration::ZERO)).unwrap();
             drop(theirs);
