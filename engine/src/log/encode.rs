@@ -28,6 +28,11 @@ pub(crate) trait Sink {
 
 impl Sink for Vec<u8> {
     #[inline]
+    fn push(&mut self, byte: u8) {
+        Vec::push(self, byte);
+    }
+
+    #[inline]
     fn extend_from_slice(&mut self, bytes: &[u8]) {
         Vec::extend_from_slice(self, bytes);
     }
