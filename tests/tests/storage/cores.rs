@@ -1,6 +1,8 @@
 //! How work is spread over the executors, as the kernel sees it.
 
+use std::collections::BTreeMap;
 use std::fs;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
@@ -24,10 +26,14 @@ fn read_all(server: &Mainstay, directory: &str, file: &str) -> Vec<String> {
     paths.filter_map(|path| fs::read_to_string(path).ok()).collect()
 }
 
-/// The descriptors in each executor's epoll.
-fn descriptors(server: &Mainstay) -> Vec<usize> {
-    let all = read_all(server, "fdinfo", "");
-    all.iter().map(|text| text.matches("tfd:").count()).filter(|&count| count > 0).collect()
+/// How many descriptors each descriptor watches. Those that watch any are the executors' epolls.
+fn descriptors(server: &Mainstay) -> BTreeMap<PathBuf, usize> {
+    let entries = fs::read_dir(format!("/proc/{}/fdinfo", server.pid())).unwrap();
+    let watched = |path: PathBuf| {
+        let count = fs::read_to_string(&path).ok()?.matches("tfd:").count();
+        Some((path, count))
+    };
+    entries.filter_map(|entry| watched(entry.unwrap().path())).collect()
 }
 
 /// How often each executor has gone to sleep.
@@ -57,15 +63,16 @@ fn connections_are_spread_evenly() {
     let before = descriptors(&server);
     block_on(async {
         let mut clients = Vec::new();
-        for _ in 0..3 * CORES {
+        for _ in 0..3 * (CORES - 1) {
             let client = Client::connect(&server.etcd).await;
             let request = RangeRequest { key: "key".into(), ..RangeRequest::default() };
             let _: RangeResponse = client.unary("/etcdserverpb.KV/Range", &request).await.unwrap();
             clients.push(client);
         }
         let now = descriptors(&server);
-        let added: Vec<usize> = now.iter().zip(&before).map(|(now, before)| now - before).collect();
-        assert_eq!(added, [3; CORES]);
+        let added = now.iter().map(|(epoll, now)| now - before.get(epoll).unwrap_or(&0));
+        let added: Vec<usize> = added.filter(|&count| count > 0).collect();
+        assert_eq!(added, [3; CORES - 1], "the serial core has no clients");
     });
 }
 

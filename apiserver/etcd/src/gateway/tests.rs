@@ -182,6 +182,10 @@ fn every_path_is_routed() {
 
 #[test]
 fn a_body_is_bounded() {
+    mainstay_engine::runtime::run_standalone(read_bodies_at_the_limit).unwrap();
+}
+
+async fn read_bodies_at_the_limit() {
     let text = Bytes::from(vec![b' '; limits::GATEWAY_BYTES + 1]);
     for (body, code) in [
         (BoxedBody::full(text.slice(1..)), None),
@@ -189,8 +193,7 @@ fn a_body_is_bounded() {
         (BoxedBody::stream(stream::iter([Ok(text)])), Some(Code::ResourceExhausted)),
     ] {
         let read = whole(RequestBody::Made(body), limits::GATEWAY_BYTES, &kv::RANGE_REQUEST);
-        let read = read.now_or_never().expect("nothing to wait for");
-        assert_eq!(read.err().map(|status| status.code), code);
+        assert_eq!(read.await.err().map(|status| status.code), code);
     }
 }
 

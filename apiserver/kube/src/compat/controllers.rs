@@ -74,7 +74,7 @@ pub async fn run_informers(
             .inform(&Default::default(), shutdown, group, std::slice::from_ref(plural), &apply)
             .await;
     };
-    futures_util::future::join_all(plurals.iter().map(|plural| inform(plural))).await;
+    futures_util::future::join_all(plurals.iter().map(inform)).await;
     shutdown.requested().await
 }
 

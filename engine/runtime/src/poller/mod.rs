@@ -2,7 +2,7 @@
 //!
 //! It is a task that runs once per round of the scheduler. If no other task is runnable it blocks
 //! in the core's ring, or in its epoll if it has no ring. The next timer sets the timeout. In the
-//! polling mode it first spins, until [`SPIN_US`] have passed without an event.
+//! polling mode it first spins, until `SPIN_US` have passed without an event.
 
 #[cfg(test)]
 mod tests;

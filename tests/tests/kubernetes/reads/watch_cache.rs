@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use crate::support::{MERGE, Server, metric, patch, read_events, until};
 
-const FLAGS: [&str; 2] = ["--cores=4", "--controllers=-*"];
+/// Four cores serve clients, beside the serial core.
+const FLAGS: [&str; 2] = ["--cores=5", "--controllers=-*"];
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 /// Enough connections that every core has some.
 const WATCHES: usize = 24;
