@@ -340,7 +340,8 @@ async fn health_report(kube: &Kube, call: &RequestContext) -> HttpResponse {
     if let Some(configured) = &kube.options.encryption
         && !call.info.path.starts_with("/livez")
     {
-        let services = configured.health(&kube.reader.random).await;
+        let is_excluded = |name: &str| call.query.all("exclude").any(|excluded| excluded == name);
+        let services = configured.health_without(&kube.reader.random, is_excluded).await;
         let kms_checks = services.into_iter().map(|(name, result)| Check::elsewhere(name, result));
         checks.extend(kms_checks);
     }

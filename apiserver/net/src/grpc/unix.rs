@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
 
-use super::frame;
+use super::{Code, frame};
 use crate::http2::client;
 
 /// The maximum response size.
@@ -47,6 +47,13 @@ pub fn call_unix(
         stream.write_all(&output).map_err(failed)?;
         output.clear();
         if let Some(response) = call.take_response() {
+            if let Some((code @ 1.., text)) = response.status()
+                && let Some(code) = Code::ALL.get(code as usize)
+            {
+                return Err(format!(
+                    "unix://{path_text}: rpc error: code = {code:?} desc = {text}"
+                ));
+            }
             return response.message().map_err(|reason| format!("unix://{path_text}: {reason}"));
         }
         let left = deadline.saturating_duration_since(Instant::now());

@@ -23,6 +23,11 @@ pub struct Response {
 }
 
 impl Response {
+    /// The status code and its message, if the service sent them.
+    pub(crate) fn status(&self) -> Option<(u32, &str)> {
+        Some((self.status?, &self.status_message))
+    }
+
     /// The message, or the error text.
     pub fn message(mut self) -> Result<Vec<u8>, String> {
         match self.status {

@@ -219,6 +219,11 @@ fn kms_v2_plugin() {
     let expected = "failed to perform status section of the healthz check for KMS Provider vault";
     assert!(reported.contains(expected) && reported.contains("kms.sock"), "{reported}");
     assert!(administrator.get("/readyz").text().contains("[-]kms-provider-0 failed"));
+    let reported = administrator.get("/healthz/kms-providers").text();
+    assert!(reported.starts_with("internal server error: kms-provider-0: "), "{reported}");
+    for name in ["kms-providers", "kms-provider-0"] {
+        assert_eq!(administrator.get(&format!("/healthz?exclude={name}")).text(), "ok");
+    }
     assert_eq!(administrator.get("/livez").status, 200);
     is_readable(&mut administrator, "s0");
 
@@ -227,6 +232,7 @@ fn kms_v2_plugin() {
     vault.state().key_id = "key-2".to_owned();
     let service = vault.serve(&socket);
     until("it is back", || administrator.get("/healthz/kms-provider-0").status == 200);
+    assert_eq!(administrator.get("/healthz/kms-providers").text(), "ok");
     let is_by = |fixture: &Fixture, name: &str, key: &str| {
         let stored = fixture.stored(name);
         assert!(String::from_utf8_lossy(&stored).contains(key), "{name} by {key}");

@@ -119,9 +119,13 @@ pub(super) async fn probe(service: &Service, random: &Random) -> Result<(), Ciph
         Ok(status) => apply_status(service, status, random).await.map_err(|error| {
             CipherError(format!("kmsv2 Provider {name} is not healthy, error: {error}"))
         }),
-        Err(error) => Err(CipherError(format!(
-            "failed to perform status section of the healthz check for KMS Provider {name}, error: {error}"
-        ))),
+        Err(CipherError(error)) => {
+            // If the plugin has responded, its socket is not the problem.
+            let error = &error[error.find("rpc error: ").unwrap_or(0)..];
+            Err(CipherError(format!(
+                "failed to perform status section of the healthz check for KMS Provider {name}, error: {error}"
+            )))
+        }
     };
     service.kms.found(&result, timer::monotonic_ms());
     result

@@ -20,6 +20,9 @@ const UNHEALTHY_INTERVAL_MS: u64 = 10_000;
 /// How often the file is read. It is small and in the page cache.
 const RELOAD_INTERVAL: Duration = Duration::from_secs(1);
 
+/// The health check that covers all plugins.
+const ALL_PLUGINS: &str = "kms-providers";
+
 /// A configuration that is in use, and its file.
 #[derive(Debug, Clone)]
 pub struct Configured {
@@ -38,19 +41,52 @@ impl Configured {
         Ok(Configured { encryption, path: path.to_owned(), text, reloads })
     }
 
-    /// The plugins' health under kube-apiserver's check names: one check for all with reloading,
-    /// otherwise one each.
+    /// The plugins' health under kube-apiserver's check names: one check for all and, without reloading,
+    /// one for each.
     pub async fn health(&self, random: &Random) -> Vec<(String, Result<(), String>)> {
+        self.health_without(random, |_| false).await
+    }
+
+    /// Like [`health`](Self::health). A plugin that is excluded under one name fails no other check.
+    pub(crate) async fn health_without(
+        &self,
+        random: &Random,
+        is_excluded: impl Fn(&str) -> bool,
+    ) -> Vec<(String, Result<(), String>)> {
         let plan = self.encryption.plan();
         let probes = plan.services.iter().map(|service| kms::health(service, random));
         let reported = join_all(probes).await.into_iter().map(|one| one.map_err(|error| error.0));
-        if self.reloads {
-            let problems: Vec<String> = reported.filter_map(Result::err).collect();
-            let all = if problems.is_empty() { Ok(()) } else { Err(problems.join(", ")) };
-            return vec![("kms-providers".to_owned(), all)];
+        let mut checks: Vec<_> =
+            reported.enumerate().map(|(at, one)| (format!("kms-provider-{at}"), one)).collect();
+        if checks.is_empty() && !self.reloads {
+            return checks;
         }
-        let named = reported.enumerate().map(|(at, one)| (format!("kms-provider-{at}"), one));
-        named.collect()
+        let all = summary(checks.iter().filter(|(name, _)| !is_excluded(name)));
+        if self.reloads || is_excluded(ALL_PLUGINS) {
+            checks.clear();
+        }
+        checks.push((ALL_PLUGINS.to_owned(), all));
+        checks
+    }
+}
+
+/// The result of the check for all plugins. A single failure is reported by its cause alone.
+fn summary<'a>(
+    checks: impl Iterator<Item = &'a (String, Result<(), String>)>,
+) -> Result<(), String> {
+    let failed: Vec<_> =
+        checks.filter_map(|(name, one)| Some((name, one.as_ref().err()?))).collect();
+    match failed[..] {
+        [] => Ok(()),
+        [(name, problem)] => {
+            let cause =
+                problem.split_once(", error: ").map_or(problem.as_str(), |(_, cause)| cause);
+            Err(format!("{name}: {cause}"))
+        }
+        _ => {
+            let each = failed.iter().map(|(name, problem)| format!("{name}: {problem}"));
+            Err(format!("[{}]", each.collect::<Vec<_>>().join(", ")))
+        }
     }
 }
 
@@ -126,5 +162,20 @@ pub async fn run(configured: &Configured, shutdown: &Shutdown) {
         if timer::timeout(RELOAD_INTERVAL, shutdown.requested()).await.is_some() {
             return;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_check_for_all_plugins_names_those_that_fail() {
+        let failed = |name: &str| (name.to_owned(), Err("no status, error: sealed".to_owned()));
+        let checks = [("a".to_owned(), Ok(())), failed("b"), failed("c")];
+        assert_eq!(summary(checks[..1].iter()), Ok(()));
+        assert_eq!(summary(checks[..2].iter()).unwrap_err(), "b: sealed");
+        let both = "[b: no status, error: sealed, c: no status, error: sealed]";
+        assert_eq!(summary(checks.iter()).unwrap_err(), both);
     }
 }
