@@ -226,6 +226,9 @@ pub(crate) const CONVERSION_WAIT: Duration = Duration::from_secs(5);
 pub(crate) const UNREADABLE_KEYS: usize = 1024;
 pub(crate) const UNREADABLE_RETRY: Duration = Duration::from_secs(10);
 
+/// The corrupt objects that the error of a list names, as in kube-apiserver.
+pub(crate) const LISTED_CORRUPT_OBJECTS: usize = 100;
+
 // Watches
 
 /// Election timeouts without a leader after which a member ends its watches: etcd's number.

@@ -39,6 +39,7 @@ use crate::handover::Handover;
 use crate::kubelets::{KubeletOptions, Kubelets};
 use crate::options::{ApiOptions, RegistryOptions, ServingOptions};
 use crate::random::Random;
+use crate::reader::corrupt;
 use crate::reader::index::Indexes;
 use crate::reader::normalize::normalizer;
 use crate::reader::{ObjectCache, ObjectReader};
@@ -149,7 +150,7 @@ fn decoded(
     let transformer =
         configured.map(|one| Transformer::new(one.encryption.clone(), catalog.schema));
     let normalize = normalizer(catalog, options.service_addresses.first.family());
-    Rc::new(Codec::wrap(raw, transformer, Some(normalize), versions))
+    Rc::new(Codec::wrap(raw, transformer, Some(normalize), versions, corrupt::reporting(catalog)))
 }
 
 impl Kube {

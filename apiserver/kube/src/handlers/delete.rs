@@ -3,11 +3,11 @@
 use bytes::Bytes;
 use http::StatusCode;
 use mainstay_json::Value;
-use mainstay_machinery::object;
 use mainstay_machinery::request::options::{DeleteOptions, ListOptions, Propagation};
 use mainstay_machinery::status::ApiError;
+use mainstay_machinery::{feature, object};
 
-use super::ResourceRequest;
+use super::{ResourceRequest, unsafe_delete};
 use crate::encoding;
 use crate::reader::list::ListReader;
 use crate::registry::delete::{Deleted, success_status};
@@ -16,9 +16,21 @@ use crate::response::{HttpResponse, lists};
 use crate::slices::is_large_body;
 use crate::write_context::Deletion;
 
+/// The options of a request, with those that the registry does not need.
+struct Options {
+    options: DeleteOptions,
+    orphan_dependents: Option<bool>,
+    has_preconditions: bool,
+    ignores_read_errors: bool,
+}
+
 impl ResourceRequest<'_> {
     pub(super) async fn delete(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let (options, orphan_dependents) = self.delete_options(body).await?;
+        let Options { options, orphan_dependents, ignores_read_errors, .. } =
+            self.delete_options(body).await?;
+        if ignores_read_errors {
+            return Box::pin(self.delete_corrupt()).await;
+        }
         self.warn_of_orphans(&options);
         self.kube.admission.permit_delete(&self.target, &self.user).await?;
         let deletion =
@@ -42,12 +54,20 @@ impl ResourceRequest<'_> {
     }
 
     pub(super) async fn delete_collection(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
-        let (options, _) = self.delete_options(body).await?;
+        let Options { options, ignores_read_errors, .. } = self.delete_options(body).await?;
+        if ignores_read_errors {
+            return Err(unsafe_delete::not_for_collections());
+        }
         let list = ListOptions::read(&self.call.query, false)?;
         let representation = self.call.representation(self.offer())?;
         let registry = &self.kube.generic_registry;
         let mut reader =
-            ListReader::start(self.kube.reader.clone(), self.target.clone(), list).await?;
+            match ListReader::start(self.kube.reader.clone(), self.target.clone(), list).await {
+                Ok(reader) => reader,
+                Err(error) => {
+                    return Err(self.kube.reader.explain_list_error(&self.target, error).await);
+                }
+            };
         let head = reader.head().await?;
         let deletion =
             Deletion { user: &self.user, notes: &self.call.warnings, of_collection: true };
@@ -63,32 +83,41 @@ impl ResourceRequest<'_> {
         lists::from_reader(&self.kube.reader, &self.target.entry, &head, reader, style).await
     }
 
-    /// The options, and `orphanDependents` as it was sent.
-    async fn delete_options(
-        &self,
-        body: &Bytes,
-    ) -> Result<(DeleteOptions, Option<bool>), ApiError> {
-        let (mut options, orphan_dependents) = self.read_delete_options(body).await?;
+    async fn delete_options(&self, body: &Bytes) -> Result<Options, ApiError> {
+        let mut read = self.read_delete_options(body).await?;
+        read.ignores_read_errors &=
+            self.kube.reader.catalog.gates.has(feature!(AllowUnsafeMalformedObjectDeletion));
+        if read.ignores_read_errors {
+            let has_orphan_dependents = read.orphan_dependents.is_some();
+            unsafe_delete::check(&read.options, has_orphan_dependents, read.has_preconditions)?;
+        }
         if self.kube.deployment.ignores_propagation {
             // The one policy that has no finalizer.
-            options.propagation = Some(Propagation::Background);
+            read.options.propagation = Some(Propagation::Background);
         }
-        Ok((options, orphan_dependents))
+        Ok(read)
     }
 
-    async fn read_delete_options(
-        &self,
-        body: &Bytes,
-    ) -> Result<(DeleteOptions, Option<bool>), ApiError> {
+    async fn read_delete_options(&self, body: &Bytes) -> Result<Options, ApiError> {
         if body.is_empty() {
             let query = &self.call.query;
-            return Ok((DeleteOptions::from_query(query)?, query.boolean("orphanDependents")));
+            return Ok(Options {
+                options: DeleteOptions::from_query(query)?,
+                orphan_dependents: query.boolean("orphanDependents"),
+                has_preconditions: false,
+                ignores_read_errors: query.boolean(unsafe_delete::OPTION) == Some(true),
+            });
         }
         let (format, body) = (self.body_format()?, body.clone());
         let is_audited = self.call.trail.is_enabled();
         let reading = self.kube.reader.slices.offload_if(is_large_body(&body), move || {
             let value = encoding::decode_delete_options(&body, format)?;
-            let read = (DeleteOptions::from_body(&value)?, value["orphanDependents"].as_bool());
+            let read = Options {
+                options: DeleteOptions::from_body(&value)?,
+                orphan_dependents: value["orphanDependents"].as_bool(),
+                has_preconditions: !value["preconditions"].is_null(),
+                ignores_read_errors: value[unsafe_delete::OPTION].as_bool() == Some(true),
+            };
             Ok::<_, ApiError>((read, is_audited.then(|| with_type(value))))
         });
         let (read, sent) = reading.await?;

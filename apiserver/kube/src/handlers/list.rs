@@ -16,6 +16,10 @@ impl ResourceRequest<'_> {
         let gzip = response::accepts_gzip(&self.call.head.headers);
         let include = IncludeObject::read(&self.call.query);
         let style = lists::Style { representation, include, gzip, now: self.now() };
-        lists::collection(self.kube.reader.clone(), self.target.clone(), options, style).await
+        let reader = &self.kube.reader;
+        match lists::collection(reader.clone(), self.target.clone(), options, style).await {
+            Err(error) => Err(reader.explain_list_error(&self.target, error).await),
+            response => response,
+        }
     }
 }

@@ -14,6 +14,7 @@ pub mod non_resource;
 mod patch;
 mod reply;
 mod target;
+mod unsafe_delete;
 mod update;
 mod watch;
 mod zpages;

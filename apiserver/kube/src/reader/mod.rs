@@ -2,6 +2,7 @@
 //! bytes and objects.
 
 mod cache;
+pub(crate) mod corrupt;
 pub(crate) mod form_cache;
 pub mod index;
 mod lengths;
@@ -28,7 +29,7 @@ use crate::encoding;
 use crate::lister::Read;
 use crate::random::Random;
 use crate::slices::Slices;
-use crate::storage::{Storage, Stored};
+use crate::storage::{Storage, Stored, storage_error};
 
 pub(crate) use self::cache::ObjectCache;
 pub(crate) use self::lengths::Lengths;
@@ -103,14 +104,15 @@ impl ObjectReader {
         bytes: &[u8],
         revision: i64,
     ) -> Result<Object, ApiError> {
+        let undecodable =
+            |reason| storage_error(corrupt::reporting(&self.catalog).undecodable(key, reason));
         let object = if bytes.starts_with(value::PROTOBUF_PREFIX) {
             let mut object = encoding::decode_stored_protobuf(self.catalog.schema, key, bytes)
-                .map_err(ApiError::internal)?;
+                .map_err(undecodable)?;
             value::set_revision(&mut object, revision);
             object
         } else {
-            value::decode(key, bytes, revision)
-                .map_err(|error| ApiError::internal(error.to_string()))?
+            value::decode(key, bytes, revision).map_err(|error| undecodable(error.to_string()))?
         };
         Ok(object)
     }

@@ -97,6 +97,20 @@ impl GenericRegistry {
         }
     }
 
+    /// Removes an object only if it is corrupt, and returns whether it did.
+    pub(crate) async fn remove_corrupt(&self, target: &Target) -> Result<bool, ApiError> {
+        let mut attempts = Attempts::new(&*self.storage);
+        loop {
+            attempts.next(|| target.key()).await?;
+            let Some(stored) = self.reader.find_corrupt(target).await? else { return Ok(false) };
+            let Some(revision) = self.write_over(target, &stored, None).await? else { continue };
+            if let Some(followers) = self.followers_of(&stored.key) {
+                followers.written(revision);
+            }
+            return Ok(true);
+        }
+    }
+
     /// Returns the new revision, or `None` on a conflict.
     async fn store_marked(
         &self,

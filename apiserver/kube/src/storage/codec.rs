@@ -13,7 +13,7 @@ use super::cache::{Fault, Recipe, Versions};
 use super::encryption::{self, Transformer};
 use super::keys::ROOT;
 use super::transform::{Transform, Transformed};
-use super::{LocalFuture, Storage, StorageError};
+use super::{LocalFuture, Storage, StorageError, Unreadable};
 
 /// Takes the key and the value of an object that another writer stored. Returns the value to serve,
 /// `None` for the stored one, or the reason why it cannot be decoded.
@@ -30,6 +30,8 @@ pub struct Codec {
     /// In a read of all resources, the number of [recoveries](Versions::recoveries) at its start. Its
     /// readers, the controllers, decode every format and skip what they cannot.
     across_resources: Option<u64>,
+    /// It serves a range or a watch.
+    reads_many: bool,
 }
 
 struct Parts {
@@ -37,6 +39,7 @@ struct Parts {
     normalize: Option<Normalize>,
     versions: Arc<Versions>,
     recipe: Recipe,
+    unreadable: Unreadable,
 }
 
 /// Whether a value is whole and was encoded by a Mainstay server, which sorts the members of the
@@ -55,21 +58,24 @@ impl Codec {
         transformer: Option<Transformer>,
         normalize: Option<Normalize>,
         versions: Arc<Versions>,
+        unreadable: Unreadable,
     ) -> Transformed<Rc<dyn Storage>, Codec> {
         let recipe = versions.recipe("decoded");
-        let parts = Rc::new(Parts { transformer, normalize, versions, recipe });
-        Transformed::around(inner, Codec { parts, across_resources: None })
+        let parts = Rc::new(Parts { transformer, normalize, versions, recipe, unreadable });
+        Transformed::around(inner, Codec { parts, across_resources: None, reads_many: false })
     }
 
     async fn decrypt(&self, key: &[u8], value: &Bytes) -> Result<(Bytes, bool), StorageError> {
-        let Parts { transformer, versions, .. } = &*self.parts;
+        let Parts { transformer, versions, unreadable, .. } = &*self.parts;
         let Some(transformer) = transformer else { return Ok((value.clone(), false)) };
-        let opened = transformer.open(key, value.clone()).await;
-        opened.inspect_err(|_| versions.note_unreadable(key, Fault::Decryption))
+        transformer.open(key, value.clone()).await.map_err(|error| {
+            versions.note_unreadable(key, Fault::Decryption);
+            unreadable.undecryptable(&transformer.stored_key(key), &error.0, self.reads_many)
+        })
     }
 
     async fn decode(&self, key: &[u8], stored: &Bytes) -> Result<(Bytes, bool), StorageError> {
-        let Parts { normalize, versions, recipe, .. } = &*self.parts;
+        let Parts { normalize, versions, recipe, unreadable, .. } = &*self.parts;
         if self.across_resources.is_some() {
             return Ok(self.decrypt(key, stored).await.unwrap_or_else(|_| (stored.clone(), false)));
         }
@@ -83,7 +89,7 @@ impl Codec {
                 let normal = normalize.map_or(Ok(None), |normalize| normalize(key, &plain));
                 let normal = normal.map_err(|reason| {
                     versions.note_unreadable(key, Fault::Decoding);
-                    StorageError::Unavailable(reason)
+                    unreadable.undecodable(key, reason)
                 })?;
                 let (flags, served): (u8, &[u8]) = match &normal {
                     Some(normal) => (0, normal),
@@ -124,7 +130,7 @@ impl Transform for Codec {
     fn within(&self, prefix: &[u8]) -> Codec {
         let is_across = prefix.len() <= ROOT.len();
         let across_resources = is_across.then(|| self.parts.versions.recoveries());
-        Codec { parts: self.parts.clone(), across_resources }
+        Codec { parts: self.parts.clone(), across_resources, reads_many: true }
     }
 
     fn check_watch(&self) -> Result<(), StorageError> {

@@ -32,6 +32,7 @@ use crate::limits::LIST_CHUNK_RECORDS;
 
 pub(crate) use self::codec::{Codec, Normalize};
 pub use self::error::storage_error;
+pub(crate) use self::error::{Unreadable, corruption};
 pub use self::transaction::SideWrite;
 pub use self::write_queue::WriteQueues;
 pub(crate) use self::write_queue::{Attempts, time_left, with_deadline};
@@ -147,6 +148,13 @@ pub trait Storage {
     #[doc(hidden)]
     fn inner(&self) -> Option<&dyn Storage> {
         None
+    }
+
+    /// What a read makes of a record of the [inner](Storage::inner) storage. Fails only if its value cannot
+    /// be read.
+    #[doc(hidden)]
+    fn open(&self, stored: Stored) -> LocalFuture<'_, Result<Stored, StorageError>> {
+        Box::pin(std::future::ready(Ok(stored)))
     }
 
     fn get<'a>(

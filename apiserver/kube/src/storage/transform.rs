@@ -184,6 +184,10 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
         Some(&*self.inner)
     }
 
+    fn open(&self, stored: Stored) -> Outcome<'_, Stored> {
+        Box::pin(open_record(&self.transform, stored))
+    }
+
     fn get<'a>(&'a self, key: &'a [u8]) -> Outcome<'a, (Option<Stored>, i64)> {
         Box::pin(self.read(key, false))
     }

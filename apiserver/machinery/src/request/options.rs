@@ -315,6 +315,12 @@ impl DeleteOptions {
                 "no kind \"{kind}\" is registered for version \"{version}\" in scheme \"k8s.io/apimachinery/pkg/apis/meta/internalversion/scheme/register.go:27\""
             )));
         }
+        for name in ["orphanDependents", "ignoreStoreReadErrorWithClusterBreakingPotential"] {
+            if let Some(value) = body.get(name).filter(|it| !it.is_null() && it.as_bool().is_none())
+            {
+                return Err(type_error(value, &format!("DeleteOptions.{name}"), "bool"));
+            }
+        }
         let mut errors = Vec::new();
         let dry_run = body.get("dryRun").and_then(Value::as_array);
         let dry_run = dry_run.into_iter().flatten().filter_map(Value::as_str);

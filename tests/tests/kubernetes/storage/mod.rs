@@ -1,6 +1,7 @@
 //! The store beneath the API server: embedded, external and encrypted.
 
 mod calls;
+mod corrupt_objects;
 mod encryption;
 mod local_reads;
 mod object_cache;

@@ -19,9 +19,10 @@ use mainstay_encryption::providers::{ENCRYPTED, Opened, Providers};
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::schema::Schema;
 
+use super::error::untransformable;
 use super::keys::ROOT;
 use super::transform::Transformed;
-use super::{Codec, Storage, StorageError, prefixed};
+use super::{Codec, Storage, StorageError, Unreadable, prefixed};
 use crate::random::Random;
 
 /// Attempts to decrypt a value. The first may have to fetch its key from the KMS plugin.
@@ -106,7 +107,8 @@ pub type Encrypted = Transformed<Rc<dyn Storage>, Codec>;
 
 impl Encrypted {
     pub fn new(inner: Rc<dyn Storage>, encryption: Arc<Encryption>, schema: &Schema) -> Encrypted {
-        Codec::wrap(inner, Some(Transformer::new(encryption, schema)), None, Arc::default())
+        let transformer = Some(Transformer::new(encryption, schema));
+        Codec::wrap(inner, transformer, None, Arc::default(), Unreadable::AsFailure)
     }
 }
 
@@ -117,11 +119,6 @@ pub(crate) struct Transformer {
     random: Random,
 }
 
-fn transform_error(key: &[u8], error: &CipherError) -> StorageError {
-    let key = String::from_utf8_lossy(key);
-    StorageError::Unavailable(format!("unable to transform key {key:?}: {error}"))
-}
-
 impl Transformer {
     pub(crate) fn new(encryption: Arc<Encryption>, schema: &Schema) -> Transformer {
         Transformer { encryption, folders: Folders::new(schema), random: Random::default() }
@@ -130,6 +127,10 @@ impl Transformer {
     /// Whether a value is not encrypted, and need not be.
     pub(super) fn leaves_alone(&self, key: &[u8], value: &[u8]) -> bool {
         !value.starts_with(ENCRYPTED) && self.providers(&self.encryption.plan(), key).is_none()
+    }
+
+    pub(super) fn stored_key<'a>(&self, key: &'a [u8]) -> Cow<'a, [u8]> {
+        self.encryption.stored_key(key)
     }
 
     fn providers(&self, plan: &Plan, key: &[u8]) -> Option<Arc<Providers>> {
@@ -147,7 +148,7 @@ impl Transformer {
             timer::monotonic_ms(),
             &fill_random,
         );
-        let sealed = sealed.map_err(|error| transform_error(key, &error))?;
+        let sealed = sealed.map_err(|error| untransformable(key, &error.0))?;
         Ok(sealed.map_or(value, Bytes::from))
     }
 
@@ -156,29 +157,26 @@ impl Transformer {
         &self,
         key: &[u8],
         stored: Bytes,
-    ) -> Result<(Bytes, bool), StorageError> {
+    ) -> Result<(Bytes, bool), CipherError> {
         let plan = self.encryption.plan();
         let providers = self.providers(&plan, key).unwrap_or_default();
         let key = &*self.encryption.stored_key(key);
         for _ in 0..DECRYPT_ATTEMPTS {
-            match providers.open(&stored, key).map_err(|error| transform_error(key, &error))? {
+            match providers.open(&stored, key)? {
                 Opened::AsStored { stale } => return Ok((stored, stale)),
                 Opened::Value { value, stale } => return Ok((value.into(), stale)),
                 Opened::Asks(request) => {
                     let kms = providers.kms(&stored).expect("only a KMS provider requests a key");
                     let is_it = |service: &&Service| Arc::ptr_eq(&service.kms, kms);
                     let service = plan.services.iter().find(is_it).expect("it is configured");
-                    kms::learn(service, request, &self.random)
-                        .await
-                        .map_err(|error| transform_error(key, &error))?;
+                    kms::learn(service, request, &self.random).await?;
                 }
             }
         }
-        let error = CipherError(
+        Err(CipherError(
             "the value's data encryption key was evicted from the cache before it could be used"
                 .to_owned(),
-        );
-        Err(transform_error(key, &error))
+        ))
     }
 }
 
