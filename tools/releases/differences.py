@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes `additions.txt` and `lifetimes.txt` of the schema table, which say how other releases differ from `table.txt`.
 
-CONTRIBUTING.md says where the inputs come from.
+apiserver/machinery/src/schema/README.md says where the inputs come from.
 """
 
 import argparse
