@@ -98,6 +98,10 @@ pub(crate) fn parse_leniently(
     if value.as_str().is_some_and(|text| text.contains(":\u{a0}")) {
         return Err("a colon is followed by a no-break space instead of a space".to_owned());
     }
+    // YAML reads JSON below such a comment as one text.
+    if value.as_str().is_some_and(|text| text.starts_with("//")) {
+        return Err("a comment must begin with #, not with //".to_owned());
+    }
     shape.visit(&value, "", &mut problems)?;
     drop_nulls(&mut value);
     Ok((value, problems))
@@ -151,6 +155,7 @@ mod tests {
             ("rules: [{users: a}]", "rules[0].users: must be a list"),
             ("rules: []\nrules: []", "key \"rules\" already set in map"),
             ("rules:\u{a0}[]", "no-break space"),
+            ("// a\n{\"rules\":[]}", "not with //"),
             ("- a", "the document: must be an object"),
         ] {
             let error = parse(text.as_bytes(), SHAPE).unwrap_err();
