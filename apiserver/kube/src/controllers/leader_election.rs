@@ -25,6 +25,9 @@ const LEASE_DURATION_SECONDS: i64 = 15;
 const RENEW_DEADLINE: Duration = Duration::from_secs(10);
 const RETRY_PERIOD: Duration = Duration::from_secs(2);
 
+/// The pause after the first attempt, which fails in a new cluster: the Lease's namespace is still missing.
+const FIRST_RETRY: Duration = Duration::from_millis(50);
+
 /// Whether this server leads.
 #[derive(Clone, Default)]
 pub struct Lead(Rc<Cell<u64>>);
@@ -40,17 +43,24 @@ impl Lead {
         let (shutdown, until_ms) = (shutdown.clone(), self.0.clone());
 
         spawn_local(async move {
-            let mut observed = Observed::default();
+            let (mut observed, mut pause) = (Observed::default(), Duration::ZERO);
             while !shutdown.is_requested() {
                 let started_ms = timer::monotonic_ms();
                 // After an error the lease is simply not extended.
-                if let Ok(true) = renew(&*client, &identity, &mut observed).await {
+                let outcome = renew(&*client, &identity, &mut observed).await;
+                if let Ok(true) = outcome {
                     until_ms.set(started_ms + RENEW_DEADLINE.as_millis() as u64);
                 }
-                let _stops = timer::timeout(RETRY_PERIOD, shutdown.requested()).await;
+                pause = next_pause(pause, outcome.is_err());
+                let _stops = timer::timeout(pause, shutdown.requested()).await;
             }
         });
     }
+}
+
+/// Until an attempt has worked, the pauses double up to the retry period.
+fn next_pause(last: Duration, has_failed: bool) -> Duration {
+    if has_failed { (2 * last).clamp(FIRST_RETRY, RETRY_PERIOD) } else { RETRY_PERIOD }
 }
 
 /// Acquires or renews the lease. Returns false if another server holds it.
@@ -74,7 +84,7 @@ async fn renew(
             "metadata": {"name": target.name, "namespace": target.namespace},
             "spec": spec,
         });
-        return Ok(client.create(&target, into_object(lease), &context).await.is_ok());
+        return client.create(&target, into_object(lease), &context).await.map(|()| true);
     };
     if !observed.may_take(&lease, identity, timer::monotonic_ms()) {
         return Ok(false);
@@ -117,6 +127,16 @@ pub(super) fn held_for_ms(lease: &Object) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_first_failures_are_retried_soon() {
+        let mut pause = Duration::ZERO;
+        let pauses = [true, true, true, false, true].map(|has_failed| {
+            pause = next_pause(pause, has_failed);
+            pause.as_millis()
+        });
+        assert_eq!(pauses, [50, 100, 200, 2000, 2000]);
+    }
 
     #[test]
     fn lease_is_taken_after_it_was_seen_unchanged_for_its_duration() {
