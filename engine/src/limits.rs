@@ -262,6 +262,10 @@ pub const LOG_KEYS_AT_ONCE: usize = 4096;
 /// a blocking thread.
 pub const LOOKUPS_AT_ONCE: usize = 1024;
 
+/// Bytes of previous values that are read from the log for one batch of a watcher, unless a single
+/// revision has more. A read at an old revision may take as much when memory is short.
+pub(crate) const LOOKUP_BYTES: usize = 8 << 20;
+
 /// Lookups of older versions that may be running or queued per core; a read that needs more is
 /// rejected. About a hundred reads, and some tens of megabytes of keys.
 pub const LOOKUPS_WAITING: usize = 256 * 1024;

@@ -291,6 +291,42 @@ fn watchers_see_everything_in_order_on_every_core() {
 }
 
 #[test]
+fn previous_values_from_the_log_come_in_bounded_batches() {
+    const KEYS: usize = 40;
+    let directory = Scratch::new("previous-values");
+    on_core_0(&directory, 1, |store| async move {
+        for key in 0..KEYS {
+            write(&store, &format!("/{key}"), &"x".repeat(1_000_000 + key)).await;
+        }
+        for key in 0..KEYS {
+            let range = single(&format!("/{key}"));
+            let delete = Operation::DeleteRange(DeleteRange { range, previous: false });
+            store.transact(Transaction::of(delete)).await.expect("it is deleted");
+        }
+    });
+    on_core_0(&directory, 1, |store| async move {
+        let request = WatchRequest {
+            range: KeyRange::prefix(b"/"),
+            start_revision: KEYS as i64 + 2,
+            previous: true,
+            no_put: false,
+            no_delete: false,
+        };
+        let mut watcher = store.watch(request).await.expect("it is not compacted");
+        let mut lengths = Vec::new();
+        while lengths.len() < KEYS {
+            assert_eq!(watcher.synced_revision(), None);
+            let batch = watcher.next(1 << 20).await.expect("the log is readable");
+            assert!((1..=12).contains(&batch.events.len()), "{} events", batch.events.len());
+            assert_eq!(batch.revision, batch.events.last().unwrap().record.mod_revision());
+            let previous = batch.events.iter().flat_map(|event| &event.previous);
+            lengths.extend(previous.map(|record| record.value().len()));
+        }
+        assert!(lengths.into_iter().eq(1_000_000..1_000_000 + KEYS));
+    });
+}
+
+#[test]
 fn a_lease_takes_its_keys_along() {
     let directory = Scratch::new("lease");
     on_core_0(&directory, 2, |store| async move {

@@ -67,6 +67,12 @@ pub fn used_bytes() -> u64 {
     USED_BYTES.load(Ordering::Relaxed)
 }
 
+/// What was left of the budget at the last [`measure`].
+pub fn room_bytes() -> usize {
+    let room = BUDGET_BYTES.load(Ordering::Relaxed).saturating_sub(used_bytes());
+    usize::try_from(room).unwrap_or(usize::MAX)
+}
+
 pub fn level() -> Level {
     Level::of(used_bytes(), BUDGET_BYTES.load(Ordering::Relaxed))
 }

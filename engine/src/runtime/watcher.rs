@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use futures_util::future::LocalBoxFuture;
+use futures_util::future::{FutureExt as _, LocalBoxFuture};
 
 use super::core::CoreState;
 use super::disk::HistoryError;
@@ -25,7 +25,16 @@ pub struct Watcher {
     id: WatcherId,
     created_revision: Revision,
     /// A WAL read in progress.
-    from_log: Option<LocalBoxFuture<'static, Result<WatchBatch, StoreError>>>,
+    from_log: Option<LocalBoxFuture<'static, LogRead>>,
+}
+
+type LogRead = Result<(WatchBatch, Option<Rest>), StoreError>;
+
+/// Events from the WAL that the cursor has passed, and whose previous values are not read yet.
+struct Rest {
+    from_log: FromLog,
+    /// How many lookups have been found to fit.
+    at_once: usize,
 }
 
 impl Watcher {
@@ -88,13 +97,15 @@ impl Watcher {
         context: &mut Context<'_>,
     ) -> Poll<Result<Option<WatchBatch>, StoreError>> {
         let Some(from_log) = &mut self.from_log else { return Poll::Ready(Ok(None)) };
-        let read = ready!(from_log.as_mut().poll(context));
-        self.from_log = match &read {
-            Ok(_) => None,
+        let mut read = ready!(from_log.as_mut().poll(context));
+        self.from_log = match &mut read {
+            Ok((_, rest)) => {
+                rest.take().map(|rest| read_rest(self.core.clone(), rest).boxed_local())
+            }
             // The error is permanent: the cursor may have moved past undelivered events.
             Err(error) => Some(Box::pin(future::ready(Err(error.clone())))),
         };
-        Poll::Ready(read.map(Some))
+        Poll::Ready(read.map(|(batch, _)| Some(batch)))
     }
 
     /// The revision up to which all events have been delivered, for progress notifications; `None`
@@ -120,7 +131,7 @@ async fn read_log(
     id: WatcherId,
     from_revision: Revision,
     max_bytes: usize,
-) -> Result<WatchBatch, StoreError> {
+) -> LogRead {
     // Load this before the read, during which uncommitted entries may be overwritten.
     let committed = core.shared().committed_revision();
     let read = core.history.page(from_revision, committed, limits::WATCH_DISK_READ_TIMEOUT).await;
@@ -137,16 +148,28 @@ async fn read_log(
         }
     })?;
     let from_log = core.with_hub(move |hub| hub.deliver_page(id, &page, max_bytes));
-    with_previous(&core, from_log).await
+    with_previous(core, from_log, limits::LOOKUPS_AT_ONCE).await
 }
 
-/// Looks up the previous version of each event's key.
-async fn with_previous(core: &CoreState, from_log: FromLog) -> Result<WatchBatch, StoreError> {
-    let FromLog { mut batch, mut previous_missing } = from_log;
-    while !previous_missing.is_empty() {
+/// Looks up the previous version of each event's key, for as many revisions as fit a batch.
+async fn with_previous(core: Rc<CoreState>, from_log: FromLog, mut at_once: usize) -> LogRead {
+    let FromLog { mut batch, previous_missing } = from_log;
+    let (mut missing, mut bytes) = (&previous_missing[..], 0);
+    while let Some(&first) = missing.first() {
+        let revision = batch.events[first].record.mod_revision();
+        let start = batch.events.partition_point(|event| event.record.mod_revision() < revision);
+        if bytes >= limits::LOOKUP_BYTES / 2 && start > previous_missing[0] {
+            let events = batch.events.split_off(start);
+            let rest = FromLog {
+                batch: WatchBatch { revision: batch.revision, events },
+                previous_missing: missing.iter().map(|number| number - start).collect(),
+            };
+            batch.revision = revision - 1;
+            return Ok((batch, Some(Rest { from_log: rest, at_once })));
+        }
         let compacted = core.shared().compacted_revision();
-        let first = previous_missing.len().saturating_sub(limits::LOOKUPS_AT_ONCE);
-        let mut numbers = previous_missing[first..].to_vec();
+        let count = missing.len().min(at_once);
+        let mut numbers = missing[..count].to_vec();
         let before = |number: usize| batch.events[number].record.mod_revision() - 1;
         numbers.retain(|&number| before(number) >= compacted.max(1));
         let lookup = |&number: &usize| Lookup {
@@ -154,18 +177,33 @@ async fn with_previous(core: &CoreState, from_log: FromLog) -> Result<WatchBatch
             revision: before(number),
         };
         let lookups = numbers.iter().map(lookup).collect();
-        let found =
-            core.history.versions(lookups, batch.revision, limits::WATCH_DISK_READ_TIMEOUT).await;
+        let max_bytes = if count == 1 { usize::MAX } else { limits::LOOKUP_BYTES };
+        let timeout = limits::WATCH_DISK_READ_TIMEOUT;
+        let found = core.history.versions(lookups, batch.revision, timeout, max_bytes).await;
         if core.shared().compacted_revision() > compacted {
             // A concurrent compaction may have removed those versions, so retry.
             continue;
         }
-        previous_missing.truncate(first);
-        for (number, found) in numbers.into_iter().zip(found.map_err(unreadable)?) {
+        let Some(found) = found.map_err(unreadable)? else {
+            at_once = count.div_ceil(8);
+            continue;
+        };
+        missing = &missing[count..];
+        for (number, found) in numbers.into_iter().zip(found) {
+            bytes += found.as_ref().map_or(0, |record| record.key_and_value().len());
             batch.events[number].previous = found.filter(|record| !record.is_tombstone());
         }
     }
-    Ok(batch)
+    Ok((batch, None))
+}
+
+/// Continues with the events that did not fit the last batch. The reader may have taken its time.
+async fn read_rest(core: Rc<CoreState>, Rest { from_log, at_once }: Rest) -> LogRead {
+    let compacted = core.shared().compacted_revision();
+    if from_log.batch.events[0].record.mod_revision() < compacted {
+        return Err(StoreError::Compacted { requested: 0, compacted });
+    }
+    with_previous(core, from_log, at_once).await
 }
 
 fn unreadable(error: HistoryError) -> StoreError {

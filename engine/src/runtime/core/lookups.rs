@@ -4,14 +4,15 @@ use std::rc::Rc;
 
 use super::CoreState;
 use crate::error::StoreError;
-use crate::limits::{DISK_READ_TIMEOUT, LOOKUP_BUNCHES, LOOKUPS_AT_ONCE};
+use crate::limits::{DISK_READ_TIMEOUT, LOOKUP_BUNCHES, LOOKUP_BYTES, LOOKUPS_AT_ONCE};
 use crate::mvcc::Lookup;
 use crate::record::Record;
 use crate::runtime::disk::HistoryError;
-use crate::runtime::spawn_local;
 use crate::runtime::timer::monotonic_ms;
+use crate::runtime::{memory, spawn_local};
 
-type Found = Result<Vec<Option<Record>>, HistoryError>;
+/// `None` if the memory budget has no room for the versions.
+type Found = Result<Option<Vec<Option<Record>>>, HistoryError>;
 
 impl CoreState {
     /// Looks up old versions in the WAL. Several batches run concurrently, so one that waits for a
@@ -34,10 +35,11 @@ impl CoreState {
     async fn serve_lookup_batch(self: Rc<Self>, batch: Vec<(u64, Vec<Lookup>)>) {
         let all: Vec<Lookup> = batch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
         match self.find_versions(all).await {
-            Ok(found) => {
+            Ok(Some(found)) => {
                 let mut found = found.into_iter();
                 for (id, lookups) in batch {
-                    self.complete_lookup(id, Ok(found.by_ref().take(lookups.len()).collect()));
+                    let found = found.by_ref().take(lookups.len()).collect();
+                    self.complete_lookup(id, Ok(Some(found)));
                 }
             }
             Err(HistoryError::TimedOut) => {
@@ -46,9 +48,9 @@ impl CoreState {
                     self.complete_lookup(id, Err(HistoryError::TimedOut));
                 }
             }
-            Err(error) if batch.len() == 1 => self.complete_lookup(batch[0].0, Err(error)),
+            failed if batch.len() == 1 => self.complete_lookup(batch[0].0, failed),
             // Retry separately, so that only the reader that hit the error fails.
-            Err(_) => {
+            Ok(None) | Err(_) => {
                 for (id, lookups) in batch {
                     let found = self.find_versions(lookups).await;
                     self.complete_lookup(id, found);
@@ -68,7 +70,8 @@ impl CoreState {
         self.history.logged(index, newest, DISK_READ_TIMEOUT).await?;
         // The index may be published after the revision, so ask the WAL what it holds.
         let cached_up_to = committed.min(self.history.logged_revision());
-        self.history.versions(lookups, cached_up_to, DISK_READ_TIMEOUT).await
+        let max_bytes = (memory::room_bytes() / LOOKUP_BUNCHES).max(LOOKUP_BYTES);
+        self.history.versions(lookups, cached_up_to, DISK_READ_TIMEOUT, max_bytes).await
     }
 
     fn complete_lookup(self: &Rc<Self>, id: u64, found: Found) {
@@ -76,6 +79,10 @@ impl CoreState {
             HistoryError::TimedOut => StoreError::TimedOut,
             error => StoreError::HistoryUnreadable(error.to_string()),
         });
+        let text =
+            "the memory budget has no room for these old versions: read them in smaller pages";
+        let found = found
+            .and_then(|found| found.ok_or_else(|| StoreError::HistoryUnreadable(text.to_owned())));
         self.drive(|replica, out| replica.history_found(id, found, monotonic_ms(), out));
     }
 

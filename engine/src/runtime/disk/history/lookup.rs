@@ -26,6 +26,9 @@ use crate::runtime::disk::file::SegmentFile;
 use crate::runtime::disk::fs;
 use crate::runtime::disk::recovery::FIRST_REVISION;
 
+/// For each lookup its version or tombstone, if there is one.
+pub(in crate::runtime) type Versions = Vec<Option<Record>>;
+
 /// The source of versions older than the oldest segment: a snapshot no newer than the compaction
 /// revision.
 pub trait Base: Debug + Send + Sync {
@@ -109,27 +112,44 @@ impl HistoryReader {
         &self,
         lookups: &[Lookup],
     ) -> Result<Vec<Option<Record>>, HistoryError> {
-        self.retry_after_release(|| self.try_to_look_up(lookups))
+        Ok(self.look_up_within(lookups, usize::MAX)?.expect("there is no limit"))
     }
 
-    fn try_to_look_up(&self, lookups: &[Lookup]) -> Result<Vec<Option<Record>>, HistoryError> {
+    /// Gives up, and returns `None`, once the versions take more than `max_bytes`.
+    pub(super) fn look_up_within(
+        &self,
+        lookups: &[Lookup],
+        max_bytes: usize,
+    ) -> Result<Option<Versions>, HistoryError> {
+        self.retry_after_release(|| self.try_to_look_up(lookups, max_bytes))
+    }
+
+    fn try_to_look_up(
+        &self,
+        lookups: &[Lookup],
+        max_bytes: usize,
+    ) -> Result<Option<Versions>, HistoryError> {
         let (views, base, begins_after) = self.views();
         let mut search = Search {
             hashes: lookups.iter().map(|lookup| placement::hash(&lookup.key)).collect(),
             lookups,
             found: vec![None; lookups.len()],
             missing: (0..lookups.len()).collect(),
+            room_bytes: Some(max_bytes),
         };
         // Sort by hash so that key indexes are read sequentially.
         search.missing.sort_unstable_by_key(|&wanted| search.hashes[wanted]);
         let covered = base.as_ref().map_or(0, |base| base.revision());
         for view in views.iter().rev() {
-            if search.missing.is_empty() || view.after <= covered {
+            if search.missing.is_empty() || search.room_bytes.is_none() || view.after <= covered {
                 break;
             }
             self.search_segment(view, &mut search)?;
         }
-        for &wanted in &search.missing {
+        for wanted in std::mem::take(&mut search.missing) {
+            if search.room_bytes.is_none() {
+                break;
+            }
             let Lookup { key, revision } = &lookups[wanted];
             let requested = *revision;
             let found = match &base {
@@ -141,9 +161,9 @@ impl HistoryReader {
             if found.as_ref().is_some_and(|record| record.mod_revision() > requested) {
                 return Err(HistoryError::Released { requested, begins_after });
             }
-            search.found[wanted] = found;
+            found.into_iter().for_each(|record| search.add(wanted, record));
         }
-        Ok(search.found)
+        Ok(search.room_bytes.map(|_| search.found))
     }
 
     fn views(&self) -> (Vec<View>, Option<Arc<dyn Base>>, Revision) {
@@ -176,6 +196,9 @@ impl HistoryReader {
                 candidates.chunk_by(|left, right| left.position.block == right.position.block)
             {
                 others.extend(self.read_candidates(view, opened.end, same, search)?);
+                if search.room_bytes.is_none() {
+                    return Ok(());
+                }
             }
             // Hash collision: the requested key may have an earlier change.
             let earlier = |source: &mut KeySource| -> Result<Vec<Candidate>, Unusable> {
@@ -371,7 +394,9 @@ impl View {
 struct Search<'a> {
     lookups: &'a [Lookup],
     hashes: Vec<u64>,
-    found: Vec<Option<Record>>,
+    found: Versions,
+    /// How much more may be found. `None` once that is exceeded.
+    room_bytes: Option<usize>,
     /// Indexes of the unresolved lookups, sorted by key hash.
     missing: Vec<usize>,
 }
@@ -427,7 +452,7 @@ impl Search<'_> {
         let mut others = Vec::new();
         for candidate in candidates {
             match &sought[&name(candidate)] {
-                Some(change) => self.found[candidate.wanted] = Some(change.to_record()),
+                Some(change) => self.add(candidate.wanted, change.to_record()),
                 None => others.push(*candidate),
             }
         }
@@ -458,6 +483,12 @@ impl Search<'_> {
             }
         }
         Ok(others)
+    }
+
+    fn add(&mut self, wanted: usize, record: Record) {
+        let bytes = record.key_and_value().len();
+        self.room_bytes = self.room_bytes.and_then(|room| room.checked_sub(bytes));
+        self.found[wanted] = Some(record);
     }
 
     fn forget_found(&mut self) {

@@ -12,6 +12,7 @@ use futures_util::future::{FutureExt as _, Shared};
 use super::cache::HistoryCache;
 use super::frames::Frames;
 use super::index::Extent;
+use super::lookup::Versions;
 use super::{HistoryError, HistoryReader};
 use crate::effect::Change;
 use crate::limits;
@@ -178,17 +179,20 @@ impl HistoryReader {
     }
 
     /// Like [`look_up`](Self::look_up), through the cache and within `max_wait`. The WAL must hold
-    /// the requested revisions. Results up to `committed` are cached.
+    /// the requested revisions. Results up to `committed` are cached. `None` if more than `max_bytes`
+    /// would have to be read.
     pub(in crate::runtime) async fn versions(
         &self,
         lookups: Vec<Lookup>,
         committed: Revision,
         max_wait: Duration,
-    ) -> Result<Vec<Option<Record>>, HistoryError> {
+        max_bytes: usize,
+    ) -> Result<Option<Versions>, HistoryError> {
         if let Some(found) = lookups.iter().map(|lookup| self.cached_version(lookup)).collect() {
-            return Ok(found);
+            return Ok(Some(found));
         }
-        self.run_within(max_wait, move |history| history.load_versions(&lookups, committed)).await?
+        let load = move |history: &Self| history.load_versions(&lookups, committed, max_bytes);
+        self.run_within(max_wait, load).await?
     }
 
     fn cached_version(&self, lookup: &Lookup) -> Option<Option<Record>> {
@@ -199,18 +203,19 @@ impl HistoryReader {
         &self,
         lookups: &[Lookup],
         committed: Revision,
-    ) -> Result<Vec<Option<Record>>, HistoryError> {
+        max_bytes: usize,
+    ) -> Result<Option<Versions>, HistoryError> {
         let cached: Vec<_> = lookups.iter().map(|lookup| self.cached_version(lookup)).collect();
         let missing = lookups.iter().zip(&cached).filter(|(_, cached)| cached.is_none());
         let missing: Vec<Lookup> = missing.map(|(lookup, _)| lookup.clone()).collect();
-        let found = if missing.is_empty() { Vec::new() } else { self.look_up_blocking(&missing)? };
+        let Some(found) = self.look_up_within(&missing, max_bytes)? else { return Ok(None) };
         for (lookup, found) in missing.iter().zip(&found) {
             if lookup.revision <= committed {
                 let _evicted = lock(&self.reads.cache).add_version(lookup, found.clone());
             }
         }
         let mut found = found.into_iter();
-        Ok(cached.into_iter().filter_map(|cached| cached.or_else(|| found.next())).collect())
+        Ok(Some(cached.into_iter().filter_map(|cached| cached.or_else(|| found.next())).collect()))
     }
 
     /// Frees what the cache holds unused, periodically and when memory gets short. Never returns.

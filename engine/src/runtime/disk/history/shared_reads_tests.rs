@@ -69,16 +69,27 @@ fn damaged_entry_fails_only_its_own_revision() {
 }
 
 #[test]
+fn lookups_stop_at_their_limit_of_bytes() {
+    with_history(10, |history, _directory| async move {
+        assert_eq!(history.versions(lookup(3, 9), 11, LONG, 1).await, Ok(None));
+        assert!(history.versions(lookup(3, 9), 11, LONG, 1 << 20).await.unwrap().is_some());
+    });
+}
+
+#[test]
 fn lookups_use_earlier_lookups_and_pages() {
     with_history(10, |history, directory| async move {
-        let found = history.versions(lookup(3, 9), 11, LONG).await.unwrap();
+        let found = history.versions(lookup(3, 9), 11, LONG, usize::MAX).await.unwrap().unwrap();
         assert_eq!(found[0].as_ref().unwrap().mod_revision(), 4);
         damage(&directory, 3);
-        assert_eq!(history.versions(lookup(3, 9), 11, LONG).await.unwrap(), found);
-        assert!(history.versions(lookup(3, 8), 11, LONG).await.is_err());
+        assert_eq!(
+            history.versions(lookup(3, 9), 11, LONG, usize::MAX).await.unwrap().unwrap(),
+            found
+        );
+        assert!(history.versions(lookup(3, 8), 11, LONG, usize::MAX).await.is_err());
         history.page(7, 11, LONG).await.unwrap();
         damage(&directory, 6);
-        let found = history.versions(lookup(6, 9), 11, LONG).await.unwrap();
+        let found = history.versions(lookup(6, 9), 11, LONG, usize::MAX).await.unwrap().unwrap();
         assert_eq!(found[0].as_ref().unwrap().mod_revision(), 7);
     });
 }
@@ -103,7 +114,10 @@ fn stalled_reads_time_out_and_their_queue_is_bounded() {
         assert!(results.iter().all(|result| *result == Err(HistoryError::TimedOut)));
         let never = Duration::from_secs(1 << 20);
         assert_eq!(history.page(2, 4, never).await.unwrap_err(), HistoryError::TimedOut);
-        assert_eq!(history.versions(lookup(1, 2), 4, never).await, Err(HistoryError::TimedOut));
+        assert_eq!(
+            history.versions(lookup(1, 2), 4, never, usize::MAX).await,
+            Err(HistoryError::TimedOut)
+        );
         drop(resume);
         while history.page(2, 4, LONG).await.is_err() {
             crate::runtime::timer::sleep(SHORT).await;
