@@ -247,7 +247,12 @@ async fn create_service(client: &dyn Client, options: &KubeOptions) -> Result<()
         service["spec"]["type"] = "NodePort".into();
         service["spec"]["ports"][0]["nodePort"] = port.into();
     }
-    create(client, "services", "default", "kubernetes", service).await
+    let created = create(client, "services", "default", "kubernetes", service).await;
+    // If another server was quicker, the address is taken before the name is found to be.
+    if created.is_err() && service_address(client).await.is_some() {
+        return Ok(());
+    }
+    created
 }
 
 async fn create_service_cidr(client: &dyn Client, options: &KubeOptions) -> Result<(), ApiError> {
