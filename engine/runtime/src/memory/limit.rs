@@ -8,9 +8,9 @@ use rustix::process::{Resource, getrlimit};
 /// what its resource limits leave room for. `None` if none is known.
 pub fn system_limit_bytes() -> Option<u64> {
     let read = |path: &Path| std::fs::read_to_string(path).unwrap_or_default();
-    // Both limits count mapped memory. The allocator maps more than it uses, and the address space
+    // Both limits count mapped memory. The allocator maps about a quarter more than it uses, and the address space
     // also holds the program, stacks and reservations.
-    let data = getrlimit(Resource::Data).current.map(|bytes| bytes - bytes / 8);
+    let data = getrlimit(Resource::Data).current.map(|bytes| bytes - bytes / 4);
     let address_space = getrlimit(Resource::As).current.map(|bytes| bytes / 2);
     [machine_bytes(&read), cgroup_bytes(&read), data, address_space].into_iter().flatten().min()
 }
