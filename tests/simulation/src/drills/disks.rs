@@ -126,9 +126,15 @@ impl World {
         assert!(index > commit, "an isolated leader has uncommitted entries");
         let successor =
             self.wait_for("a successor", |world| world.leader().filter(|id| *id != leader));
+        let has_entry = |node: &Node| node.term_at(index) == Some(term);
+        // A leader that had no room for more may have sent its last entry before the cut.
+        let was_sent = self.node(successor, has_entry).expect("it is up");
         self.write_for(successor, 20 * STEP_US);
         self.settle();
-        assert_ne!(self.node(leader, |node| node.term_at(index)).flatten(), Some(term));
+        if was_sent {
+            return;
+        }
+        assert_ne!(self.node(leader, has_entry), Some(true));
         // Time for a snapshot that covers the replaced entries, if snapshots are frequent.
         self.write_for(successor, ELECTION_US);
         self.crash(leader);
