@@ -149,7 +149,9 @@ fn a_held_follower_keeps_the_quorum_and_does_not_campaign() {
             mainstay_tests::users::write(&client, "key").await.unwrap();
         });
     };
-    // A follower that is held before it has heard from the leader has nobody to respond to.
+    // The standby thread repeats what Raft left at its last tick, which must have known the leader.
+    write();
+    std::thread::sleep(Duration::from_millis(500));
     write();
     let before = term(&cluster);
     Hold::begin(&cluster, followers[0], 4000).end();

@@ -1,8 +1,7 @@
 //! How work is spread over the executors, as the kernel sees it.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fs;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use mainstay_proto::kv::{PutRequest, PutResponse, RangeRequest, RangeResponse};
@@ -26,14 +25,11 @@ fn read_all(server: &Mainstay, directory: &str, file: &str) -> Vec<String> {
     paths.filter_map(|path| fs::read_to_string(path).ok()).collect()
 }
 
-/// How many descriptors each descriptor watches. Those that watch any are the executors' epolls.
-fn descriptors(server: &Mainstay) -> BTreeMap<PathBuf, usize> {
-    let entries = fs::read_dir(format!("/proc/{}/fdinfo", server.pid())).unwrap();
-    let watched = |path: PathBuf| {
-        let count = fs::read_to_string(&path).ok()?.matches("tfd:").count();
-        Some((path, count))
-    };
-    entries.filter_map(|entry| watched(entry.unwrap().path())).collect()
+/// The descriptors in each executor's epoll. An epoll that is open twice counts once.
+fn descriptors(server: &Mainstay) -> BTreeSet<BTreeSet<u32>> {
+    let number = |line: &str| line.strip_prefix("tfd:")?.split_whitespace().next()?.parse().ok();
+    let all = read_all(server, "fdinfo", "");
+    all.iter().map(|text| text.lines().filter_map(number).collect()).collect()
 }
 
 /// How often each executor has gone to sleep.
@@ -60,7 +56,7 @@ async fn put(client: &Client, key: &'static str) -> i64 {
 fn connections_are_spread_evenly() {
     let directory = Directory::new();
     let server = start(&directory);
-    let before = descriptors(&server);
+    let before: BTreeSet<u32> = descriptors(&server).into_iter().flatten().collect();
     block_on(async {
         let mut clients = Vec::new();
         for _ in 0..3 * (CORES - 1) {
@@ -70,7 +66,7 @@ fn connections_are_spread_evenly() {
             clients.push(client);
         }
         let now = descriptors(&server);
-        let added = now.iter().map(|(epoll, now)| now - before.get(epoll).unwrap_or(&0));
+        let added = now.iter().map(|epoll| epoll.difference(&before).count());
         let added: Vec<usize> = added.filter(|&count| count > 0).collect();
         assert_eq!(added, [3; CORES - 1], "the serial core has no clients");
     });

@@ -172,7 +172,8 @@ fn writes_do_not_wait_for_a_stalled_or_full_archive() {
     };
     let site = Site { backups: disk.path().join("backups"), ..Site::new() };
     let server = site.start();
-    let write = || (0..50).map(|_| put(&server.etcd, "key", &"x".repeat(10_000))).max().unwrap();
+    // One write for each look, so that all of them fit the disk however fast the server is.
+    let write = || put(&server.etcd, "key", &"x".repeat(10_000));
     let frozen = disk.freeze();
     let now = || std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() as i64;
     // An idle archive succeeds without touching its disk, so the time is taken after a write.
