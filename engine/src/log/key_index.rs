@@ -1,7 +1,35 @@
 //! The key index: a sorted file next to a segment that lists where each key was changed.
 //!
 //! It is a cache. Checksums detect damage and bind it to its segment, from which it can always be
-//! rebuilt. See storage-format.md for the layout.
+//! rebuilt.
+//!
+//! Numbers are little endian. Blocks have 4096 bytes, and the first is the header:
+//!
+//! | Offset | Bytes | Field | Meaning |
+//! |---|---|---|---|
+//! | 0 | 4 | magic | `MSKI` |
+//! | 4 | 4 | crc | CRC-32 of bytes 8 to 71, seeded as described below, with block number 0 |
+//! | 8 | 4 | version | 1 |
+//! | 12 | 4 | | zero |
+//! | 16 | 8 | segment | its sequence number |
+//! | 24 | 8 | base | the revision before the segment: `revision after` of its first frame |
+//! | 32 | 8 | revision after | that of the next segment's first frame |
+//! | 40 | 8 | log end | bytes of the segment that hold frames |
+//! | 48 | 8 | entries | the number of entries |
+//! | 56 | 16 | | zero |
+//!
+//! Each other block holds 255 entries, except that the last may have fewer. Entries are sorted by
+//! hash, age and block:
+//!
+//! | Offset | Bytes | Field | Meaning |
+//! |---|---|---|---|
+//! | 0 | 8 | hash | XXH3 (64 bits, no seed) of the key |
+//! | 8 | 4 | age | the change's revision minus `base` |
+//! | 12 | 4 | block | where its frame begins in the segment, in units of 4 KiB |
+//!
+//! Bytes 4080 to 4083 of such a block are the CRC-32 of bytes 0 to 4079, and the rest is zero. Each
+//! checksum is seeded with the segment's seed and the block's number (8 bytes; 0 for the header),
+//! so no block can pass for another.
 
 use super::frame::seed;
 #[doc(hidden)]

@@ -1,8 +1,22 @@
 //! The packed form of a sealed segment: its frames without their padding.
 //!
 //! Frames keep their bytes, checksums and offsets. [`Unpacked`] presents the file as the segment
-//! that it was made from, so nothing that reads segments depends on the form. See
-//! storage-format.md for the layout.
+//! that it was made from, so nothing that reads segments depends on the form.
+//!
+//! The file has the magic `MSTYPACK`, the pieces, a directory and a footer. A piece holds up to 16
+//! KiB of frames, or one larger frame. Each frame is stored as its offset in the segment (u32, in
+//! units of 4 KiB), its header and its payload. The directory has a row per piece: the first
+//! frame's offset (u32, the same units), the piece's CRC-32, and its offset in the file (u64).
+//! Numbers are little endian. The footer has 64 bytes:
+//!
+//! | Offset | Bytes | Field | Meaning |
+//! |---|---|---|---|
+//! | 0 | 8 | directory offset | where the last piece ends |
+//! | 8 | 24 | segment, capacity, end | its number, size before packing, and end of frames |
+//! | 32 | 8 | revisionless bytes | of the entries that change no revision |
+//! | 40 | 16 | index, revision | where a history file ends; otherwise zero |
+//! | 56 | 4 | kind | 1 segment, 2 history file |
+//! | 60 | 4 | crc | of the directory and bytes 0 to 59 |
 
 use std::io::{self, Write};
 use std::ops::Range;

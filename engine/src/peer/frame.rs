@@ -6,7 +6,7 @@
 //! | 4 | `kind` |
 //! | 6 | `version` |
 //! | 8 | `following` |
-//! | 12 | CRC-32 |
+//! | 12 | CRC-32 (IEEE) of the 12 bytes before and of the payload |
 //! | 16 | payload |
 //!
 //! All numbers are little endian. `following` is the number of bytes of the same message in later

@@ -2,7 +2,7 @@
 //!
 //! It does no I/O: `wire` encodes and decodes messages, `frame` splits and reassembles them,
 //! `outbox` schedules them, and `session` is one end of a connection. The sockets are in
-//! [`runtime::peers`](crate::runtime::peers), and docs/peer-protocol.md specifies the format.
+//! [`runtime::peers`](crate::runtime::peers), and docs/peer-protocol.md gives an overview.
 
 pub mod frame;
 mod join;

@@ -1,8 +1,62 @@
 //! The fixed parts of a snapshot file: header, block headers and footer.
 //!
-//! All checksums are seeded with the directory's salt and the snapshot's index, so a file from
-//! another directory or under another name is rejected. Each block header holds the checksums of
-//! its payload and of the previous header, so the footer, which holds the last, covers every byte.
+//! A file consists of a header, blocks, a directory and a footer. Its length is a multiple of 4096,
+//! and numbers are little endian.
+//!
+//! All checksums are seeded with the CRC-32 of the 8 bytes `snapshot`, the directory's salt (8
+//! bytes) and the snapshot's index (8 bytes), so a file from another directory or under another
+//! name is rejected. Each block header holds the checksums of its payload and of the previous
+//! header, so the footer, which holds the last, covers every byte.
+//!
+//! The header has 128 bytes:
+//!
+//! | Offset | Bytes | Field | Meaning |
+//! |---|---|---|---|
+//! | 0 | 8 | magic | `MSTYSNAP` |
+//! | 8 | 4 | version | 1; 2 for a cluster member's snapshot |
+//! | 12 | 4 | crc | of bytes 0 to 11 and 16 to 127 |
+//! | 16 | 8 | index | Raft's index that was committed when the snapshot started |
+//! | 24 | 8 | term | its term |
+//! | 32 | 8 | revision | the store's revision then |
+//! | 40 | 8 | compacted | the compacted revision |
+//! | 48 | 24 | hard state | Raft's term, vote and commit that were durable then |
+//! | 72 | 4 | runs | how many sorted runs of records there are |
+//! | 76 | 8 | salt | version 2: the salt that this file's checksums are seeded with |
+//! | 84 | 8 | cluster | version 2: the cluster's id |
+//! | 92 | 36 | | zero (version 1: from byte 76 on) |
+//!
+//! Each block starts at a multiple of 16 bytes and has a 32-byte header, a payload and zero
+//! padding:
+//!
+//! | Offset | Bytes | Field | Meaning |
+//! |---|---|---|---|
+//! | 0 | 4 | magic | `MSSB` |
+//! | 4 | 4 | crc | of bytes 8 to 31 |
+//! | 8 | 4 | payload crc | of the payload and its padding |
+//! | 12 | 4 | previous crc | the previous block's crc; the file header's for the first block |
+//! | 16 | 4 | number | counts all blocks from 0 |
+//! | 20 | 4 | kind | 1 records, 2 leases, 3 documents, 5 membership, 4 directory, in this order |
+//! | 24 | 4 | payload length | bytes, without the padding |
+//! | 28 | 4 | run | of records; 0 for others |
+//!
+//! The module `rows` defines the payloads. A version 2 file has one block of kind 5, with Raft's
+//! membership at the header's index, encoded as in the WAL.
+//!
+//! The directory has one row per earlier block, and takes as many blocks as it needs. Zeros follow,
+//! and the file ends with a 96-byte footer:
+//!
+//! | Offset | Bytes | Field | Meaning |
+//! |---|---|---|---|
+//! | 0 | 8 | magic | `MSTYDONE` |
+//! | 8 | 4 | crc | of bytes 12 to 95 |
+//! | 12 | 4 | last crc | the last block's crc, which through the chain covers all blocks |
+//! | 16 | 16 | end index, end revision | the last entry whose changes the file may hold |
+//! | 32 | 8 | directory offset | where the directory's first block begins |
+//! | 40 | 24 | records, leases, documents | the number of each |
+//! | 64 | 8 | live bytes | of the keys and values of records that are not tombstones |
+//! | 72 | 8 | file bytes | the file's length |
+//! | 80 | 4 | blocks | the number of blocks, including the directory's |
+//! | 84 | 12 | | zero |
 
 use crate::record::Revision;
 

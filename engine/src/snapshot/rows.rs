@@ -1,4 +1,13 @@
 //! Block contents as rkyv archives, validated and then read in place.
+//!
+//! A payload is an rkyv 0.8 archive (little endian, aligned, 32-bit pointers) of a vector of rows.
+//! Its last 8 bytes are a relative pointer to the rows (i32) and their count (u32). A row has the
+//! fields of its struct below, in order and at their natural alignment. A byte string is a relative
+//! pointer (i32) and a length (u32). A block of records holds about 64 KiB.
+//!
+//! A run holds the records of one shard in key order. A key's run is its 64-bit XXH3 hash, times
+//! the number of runs, divided by 2^64. With a different number of shards, each shard merges the
+//! runs that overlap its range of hashes.
 
 use bytes::Bytes;
 use rkyv::rancor::Error;
@@ -35,6 +44,7 @@ pub(super) struct RecordRow<'a> {
     /// 0 for a tombstone.
     pub(super) version: i64,
     pub(super) lease: i64,
+    /// The revision of the previous version; 0 if there is none.
     pub(super) previous: i64,
     pub(super) key_length: u32,
     /// The key followed by the value.

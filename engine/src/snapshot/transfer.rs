@@ -5,10 +5,11 @@
 //!   prologue | file | entry | entry | ...
 //! ```
 //!
-//! Numbers are little endian. The 32-byte prologue holds the magic, the file length and the
-//! entries' length (u64 each), a checksum (u32) and zeros. Each entry has a 48-byte header before
-//! its payload: index, term, revisions before and after, kind (u32), payload length, payload
-//! checksum and header checksum.
+//! Numbers are little endian. The 32-byte prologue holds `MSTYSEND`, the file length and the
+//! entries' length (u64 each), a CRC-32 of these 24 bytes, and zeros. Each entry has a 48-byte
+//! header before its payload: index, term, revisions before and after (8 bytes each), kind (u32; 0
+//! for a batch, 1 for a membership), payload length (u32), the payload's CRC-32, and a CRC-32 of
+//! the preceding 44 bytes.
 
 use bytes::Bytes;
 use mainstay_raft::EntryKind;

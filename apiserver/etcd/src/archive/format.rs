@@ -1,4 +1,19 @@
-//! The bytes of an archive's files, without I/O. See `docs/storage-format.md`.
+//! The bytes of an archive's files, without I/O. `docs/storage-format.md` describes their use.
+//!
+//! Numbers are little endian, and times are milliseconds since 1970 (i64). Each header ends with a
+//! CRC-32 of its other bytes. A *point* is the position after an entry: index u64, term u64,
+//! revision i64, the CRC-32 of the entry's payload in the WAL, and a time before which no later
+//! entry was committed.
+//!
+//! * **Segment header:** `MSTYARCH`, format u32, cluster id u64, and the point before its first
+//!   entry. Blocks follow it.
+//! * **Block header:** the previous header's CRC, the length u32 and CRC-32 of its entries, the
+//!   point after them, and the earliest and the latest time of their commits. A block without
+//!   entries only advances the time.
+//! * **Entry:** the revision after it i64, length u32, and its items as in the WAL, without
+//!   documents other than users and roles.
+//! * **Base file:** `MSTYBASE`, format u32, index and revision when the backup began, the revision
+//!   of its keys, and index, revision and time when it had read everything.
 
 use bytes::{Buf, BufMut, Bytes};
 use mainstay_bbolt::etcd::document;

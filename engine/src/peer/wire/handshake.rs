@@ -1,6 +1,27 @@
 //! Hello, refusal and ping frames. Their layout is fixed, because every version must read them.
 //!
 //! Trailing bytes are reserved for later versions and ignored.
+//!
+//! Numbers are little endian. A Hello is:
+//!
+//! | offset | bytes | field |
+//! |---|---|---|
+//! | 0 | 8 | `MSTYPEER` |
+//! | 8 | 2 | the sender's oldest version |
+//! | 10 | 2 | its newest version |
+//! | 12 | 4 | flags: bit 0 marks a standby connection; others are zero and ignored |
+//! | 16 | 8 | cluster id; 0 from a joiner |
+//! | 24 | 8 | the sender's member id; 0 from a joiner |
+//! | 32 | 8 | the member id that it expects at the other end; 0 from a joiner |
+//! | 40 | 8 | its incarnation when it started |
+//! | 48 | 2 | length of its name, at most 1,024 |
+//! | 50 | | the name, UTF-8 |
+//! | | 2 | number of its peer URLs, at most 8 |
+//! | | | each URL: 2 bytes of length (at most 256), then UTF-8 |
+//!
+//! A refusal is its reason (u16), the length of its text (u16, at most 2,048), and that text for
+//! the operator, in UTF-8. A ping is the dialer's clock in microseconds (u64), which the pong
+//! returns; `etcd_network_peer_round_trip_time_seconds` is measured with it.
 
 use super::{Decoded, WireError};
 use crate::peer::frame::{Kind, Received, single};

@@ -1,7 +1,8 @@
 //! Encodes and decodes peer messages.
 //!
-//! A message is the archive's length (`u32`), 12 zero bytes, the rkyv archive, and then the
-//! contents: keys, values and entries, back to back.
+//! A message is the archive's length (`u32`), 12 zero bytes, the archive, and then the contents:
+//! keys, values and entries, back to back. Leftover bytes make it malformed. The archive is rkyv
+//! 0.8's (little endian, 32-bit pointers, aligned), with its root at the end.
 //!
 //! The archive holds numbers and the lengths of the contents in order. So contents are copied once
 //! when sent, and are slices of the message's buffer when received. Archives are validated before

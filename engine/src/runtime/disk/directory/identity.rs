@@ -1,5 +1,13 @@
 //! `member/identity`: the member and cluster ids, as checksummed text. Written to a temporary file,
 //! synced and renamed.
+//!
+//! Its lines are:
+//!
+//! * `mainstay-identity 1`
+//! * `cluster` and `member`, with their ids, and `incarnation`.
+//! * One `voter` line for each voter at the start of the WAL; none for a member that joined later.
+//! * `known`, `name`, `peer-url` and `client-url` for each known member.
+//! * A CRC-32 of the word `identity`, the salt (8 bytes) and all earlier lines.
 
 use std::fmt::Write as _;
 use std::io;

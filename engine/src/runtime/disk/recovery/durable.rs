@@ -3,6 +3,10 @@
 //! A frame only proves that earlier ones were durable, so without this record damage to the last
 //! frames of a crashed process would look like a torn write. It is a lower bound: a record that is
 //! old, torn or missing proves less, and never something false.
+//!
+//! Each of its two 4 KiB blocks starts with `MSTYDURA`, a position (u64, little endian), and a
+//! CRC-32 of the salt (8 bytes) and those 16 bytes. The greater valid position counts. A background
+//! task overwrites one block until it has synced it, and then turns to the other.
 
 use std::io;
 use std::path::{Path, PathBuf};

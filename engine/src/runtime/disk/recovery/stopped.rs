@@ -3,6 +3,9 @@
 //! With it, recovery need not scan past the end for frames that prove corruption, and it detects
 //! damage to the last frames. It is durably removed before any new write. If it is missing or
 //! unreadable, recovery only loses those two benefits.
+//!
+//! It has three lines: `position N` and `crc XXXXXXXX` of the last frame, and `crc32 XXXXXXXX` over
+//! a line with the salt (16 digits) and those two.
 
 use std::io;
 use std::path::Path;

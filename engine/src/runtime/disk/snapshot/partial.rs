@@ -1,5 +1,8 @@
 //! A snapshot being received. `receiving.part` holds the bytes and `receiving` describes the
 //! snapshot. A transfer resumes where it stopped, even after a restart.
+//!
+//! `receiving` holds `MSTYPART`, a CRC-32 of the rest, and the snapshot's index, term, fingerprint
+//! and membership. The length of `receiving.part` is the progress.
 
 use std::io;
 use std::path::PathBuf;
