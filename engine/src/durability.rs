@@ -1,5 +1,22 @@
 //! Durability classes: what a write waits for before it is acknowledged, by key prefix. See
 //! docs/durability.md.
+//!
+//! A relaxed write can be visible and then be lost. A ceiling keeps its revision from being reused:
+//!
+//! * Before a relaxed write becomes visible, the WAL durably holds a ceiling at or above its
+//!   revision. The ceiling is raised when half of its reserve is used, by a batch of the class
+//!   `Fsync`.
+//! * After a crash, the WAL ends at revision `r` with ceiling `c`. If `c > r`, revisions up to `c`
+//!   may have been visible and lost. The store then continues at `c + 2` and compacts to it. A
+//!   watch resumes at `c + 1` at the latest, so every watcher from before the crash gets an error.
+//! * After a second without relaxed writes, and at a clean shutdown, the ceiling is lowered to the
+//!   current revision. Writes that follow it during a shutdown are `Fsync`.
+//!
+//! Why this is enough: let `m` be the highest revision that was visible before the crash. If its
+//! batch was durable, the WAL holds it. Otherwise the batch was relaxed, and became visible only
+//! after a ceiling of at least `m` was durable. A lower ceiling follows everything up to it in the
+//! WAL, of which recovery accepts only a gapless prefix, and is appended before anything above it
+//! becomes visible. In each case the store continues above `m`.
 
 use bytes::Bytes;
 

@@ -1,4 +1,17 @@
 //! Verifies and installs a fully received snapshot.
+//!
+//! When the transfer of a snapshot from entry S to entry E is complete, the receiver:
+//!
+//! * copies the snapshot to a temporary file, syncs and renames it, and verifies it and the
+//!   entries;
+//! * loads it into memory;
+//! * appends a restart frame at S, the entries up to E, and a hard state that commits them;
+//! * switches to the new state, releases the earlier WAL and snapshots, and deletes the received
+//!   files.
+//!
+//! A crash before the append leaves the old WAL and a snapshot that it does not reach. A crash
+//! during it leaves an incomplete WAL. In both cases the next start finds the received files and
+//! repeats the append.
 
 use std::io;
 use std::sync::Arc;
