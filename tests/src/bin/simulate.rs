@@ -1,13 +1,5 @@
 //! Runs many simulated histories of single stores and clusters, and prints the counters and
-//! failures.
-//!
-//! * `--seeds N`: N fresh seeds of each kind (or starting at `--first SEED`); `--seed N`: one seed.
-//! * `--members N`: only clusters, with N initial members (`any`: drawn from the seed); `--store`:
-//!   only single stores.
-//! * `--drills`: only recovery histories, with membership changes, restores and stalled disks.
-//! * `--requests N`: requests per single-store history.
-//! * `--bug NAME`: plant this bug; `--no-bugs`: skip the planted bugs.
-//! * `--trace`: print a cluster's events.
+//! failures. `--help` lists the options.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -17,6 +9,29 @@ use mainstay_tests::simulation::{self, Bug, Report};
 
 /// Each planted bug must be detected within this many seeds.
 const BUG_SEEDS: u64 = 400;
+
+const HELP: &str = "\
+Run simulated histories of single stores and clusters, and check that planted bugs are detected
+
+Usage: simulate [OPTIONS]
+
+Options:
+      --seeds <N>     Number of seeds of each kind [default: 100]
+      --first <SEED>  First seed [default: from the clock]
+      --seed <SEED>   Run this seed alone, without the planted bugs
+      --store         Run only single stores
+      --requests <N>  Run only single stores, with this many requests each [default: 300]
+      --members <N>   Run only clusters, of this size at first; with 'any' the seed chooses it
+      --drills        Run only recovery drills: membership changes, restores and stalled disks
+      --bug <NAME>    Plant this bug in every history; use it with --store or --members. An
+                      unknown name lists the bugs
+      --no-bugs       Do not check that the planted bugs are detected
+      --trace         Print the events of each cluster
+  -h, --help          Print help
+
+A seed that fails prints the command that replays it. The exit code is 1 if a seed fails or a
+planted bug is not detected, and 2 if an option is wrong. See docs/simulation.md.
+";
 
 #[derive(Clone)]
 struct Options {
@@ -32,7 +47,8 @@ struct Options {
     trace: bool,
 }
 
-fn options() -> Result<Options, String> {
+/// Parses the command line. `None` if it asks for help.
+fn options(mut arguments: impl Iterator<Item = String>) -> Result<Option<Options>, String> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).map_err(|error| error.to_string())?;
     let mut options = Options {
         first: now.as_secs() * 1_000_000,
@@ -46,24 +62,25 @@ fn options() -> Result<Options, String> {
         bugs: true,
         trace: false,
     };
-    let mut arguments = std::env::args().skip(1);
     while let Some(name) = arguments.next() {
         match &name[..] {
+            "-h" | "--help" => return Ok(None),
             "--no-bugs" => options.bugs = false,
             "--store" => options.clusters = false,
             "--drills" => options.drills = true,
             "--trace" => options.trace = true,
-            _ => {
-                let value = arguments.next().ok_or_else(|| format!("{name} needs a value"))?;
-                set(&mut options, &name, value)?;
-            }
+            _ => set(&mut options, &name, arguments.next().as_deref())?,
         }
     }
-    Ok(options)
+    Ok(Some(options))
 }
 
-fn set(options: &mut Options, name: &str, value: String) -> Result<(), String> {
-    let number = || value.parse::<u64>().map_err(|_| format!("{name} {value}: not a number"));
+fn set(options: &mut Options, name: &str, value: Option<&str>) -> Result<(), String> {
+    let text = || value.ok_or_else(|| format!("{name} needs a value"));
+    let number = || {
+        let text = text()?;
+        text.parse::<u64>().map_err(|_| format!("{name} {text}: not a number"))
+    };
     match name {
         "--seeds" => options.seeds = number()?,
         "--first" => options.first = number()?,
@@ -74,18 +91,25 @@ fn set(options: &mut Options, name: &str, value: String) -> Result<(), String> {
         }
         "--members" => {
             options.store = false;
-            if value != "any" {
+            if text()? != "any" {
                 options.members = Some(number()? as usize);
             }
         }
-        "--bug" => options.bug = Some(value),
-        _ => return Err(format!("{name} is not known")),
+        "--bug" => options.bug = Some(text()?.to_owned()),
+        _ => return Err(format!("unknown option {name}; see --help")),
     }
     Ok(())
 }
 
 fn main() -> ExitCode {
-    match options().and_then(|options| run(&options)) {
+    let outcome = options(std::env::args().skip(1)).and_then(|options| match options {
+        Some(options) => run(&options),
+        None => {
+            print!("{HELP}");
+            Ok(true)
+        }
+    });
+    match outcome {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
@@ -221,4 +245,37 @@ fn planted(name: &str, caught: Option<u64>) -> usize {
 
 fn no_bug<T: std::fmt::Debug>(name: &str, all: &[T]) -> String {
     format!("no bug {name}: there are {all:?}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{HELP, Options, options};
+
+    fn parse(line: &str) -> Result<Option<Options>, String> {
+        options(line.split(' ').map(str::to_owned))
+    }
+
+    #[test]
+    fn help_runs_nothing() {
+        for line in ["--help", "-h", "--seeds 3 --help"] {
+            assert!(matches!(parse(line), Ok(None)), "{line}");
+        }
+    }
+
+    #[test]
+    fn every_option_in_the_help_is_accepted() {
+        let rows: Vec<&str> = HELP.lines().filter(|row| row.starts_with("      --")).collect();
+        assert!(!rows.is_empty());
+        for row in rows {
+            let name = row.split_whitespace().next().unwrap();
+            let line = if row.contains(" <") { format!("{name} 3") } else { name.to_owned() };
+            assert!(matches!(parse(&line), Ok(Some(_))), "{line}");
+        }
+    }
+
+    #[test]
+    fn an_unknown_option_is_told_from_a_missing_value() {
+        assert_eq!(parse("--sedes").err().unwrap(), "unknown option --sedes; see --help");
+        assert_eq!(parse("--seeds").err().unwrap(), "--seeds needs a value");
+    }
 }
