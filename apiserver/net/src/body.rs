@@ -15,6 +15,7 @@ use hyper::body::Incoming;
 use super::held::{self, Held};
 use super::http2::ReceivedBody;
 use super::limits::{HELD_BYTES_ALWAYS, RECEIVED_BYTES_PER_CORE};
+use super::outlet::Outlet;
 use super::pace::Pace;
 use super::usage::{self, Cost, Payer};
 
@@ -32,6 +33,7 @@ pub struct GoAway;
 pub struct BoxedBody {
     inner: Inner,
     has_side_effects: bool,
+    outlet: Option<Outlet>,
 }
 
 enum Inner {
@@ -53,7 +55,7 @@ impl fmt::Debug for BoxedBody {
 
 impl BoxedBody {
     fn of(inner: Inner) -> BoxedBody {
-        BoxedBody { inner, has_side_effects: false }
+        BoxedBody { inner, has_side_effects: false, outlet: None }
     }
 
     /// Marks the response to a request that may have changed state. If it cannot be buffered, the
@@ -64,6 +66,24 @@ impl BoxedBody {
 
     pub(super) fn has_side_effects(&self) -> bool {
         self.has_side_effects
+    }
+
+    /// Lets other tasks add to a streamed body through `outlet` while the body is pending.
+    #[doc(hidden)]
+    pub fn with_outlet(self, outlet: Option<Outlet>) -> BoxedBody {
+        BoxedBody { outlet, ..self }
+    }
+
+    #[doc(hidden)]
+    pub fn take_outlet(&mut self) -> Option<Outlet> {
+        self.outlet.take()
+    }
+
+    /// Charges the calling task to whoever pays for a streamed body.
+    pub(super) fn resume_payer(&self) {
+        if let Inner::Metered(_, payer) = &self.inner {
+            payer.resume();
+        }
     }
 
     /// An empty body.
@@ -86,14 +106,13 @@ impl BoxedBody {
     /// Holds `guard` until a streamed body ends or the client disconnects. A buffered body drops it
     /// at once.
     pub fn with_guard<K: 'static>(self, guard: K) -> BoxedBody {
-        match self.inner {
-            Inner::Whole { .. } => self,
-            Inner::Streamed(body) => BoxedBody::new(GuardedBody { body, guard: Some(guard) }),
-            Inner::Metered(body, payer) => BoxedBody::of(Inner::Metered(
-                Box::pin(GuardedBody { body, guard: Some(guard) }),
-                payer,
-            )),
-        }
+        let guarded = |body| Box::pin(GuardedBody { body, guard: Some(guard) });
+        let inner = match self.inner {
+            Inner::Whole { .. } => return self,
+            Inner::Streamed(body) => Inner::Streamed(guarded(body)),
+            Inner::Metered(body, payer) => Inner::Metered(guarded(body), payer),
+        };
+        BoxedBody { inner, ..self }
     }
 
     /// Charges this response, and the work of producing a streamed one, to whoever is charged now.

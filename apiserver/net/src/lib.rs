@@ -22,6 +22,8 @@ pub mod local_user;
 pub mod log;
 pub mod metrics;
 pub mod open_files;
+#[doc(hidden)]
+pub mod outlet;
 mod pace;
 pub mod peers;
 mod percent;

@@ -18,6 +18,7 @@ use http_body::{Body, Frame};
 use http_body_util::BodyExt;
 use mainstay_net::http2::driver;
 use mainstay_net::http2::driver::{DriveError, World};
+use mainstay_net::outlet::Outlet;
 use mainstay_net::{Bounds, BoxedBody, RequestBody, limits};
 use tokio::io::{DuplexStream, ReadBuf};
 use tokio::sync::{Notify, oneshot};
@@ -202,6 +203,55 @@ fn a_thousand_streams_at_once() {
         for response in responses {
             response.await.expect("a response");
         }
+    });
+}
+
+#[test]
+fn an_outlet_keeps_the_order_and_closes_for_a_client_that_does_not_read() {
+    run(async {
+        const WINDOW_BYTES: usize = 10_000;
+        let (outlet, (sender, receiver)) = (Outlet::default(), tokio::sync::mpsc::channel(1));
+        let parts = RefCell::new(Some((outlet.clone(), receiver)));
+        let mut server = serve(real_time, move |_| {
+            let (outlet, mut receiver) = parts.take().expect("one request");
+            let chunks = stream::poll_fn(move |context| receiver.poll_recv(context));
+            async { Response::new(BoxedBody::stream(chunks).with_outlet(Some(outlet))) }
+        });
+        assert!(!outlet.is_open());
+        let mut client = server.client(WINDOW_BYTES as u32).await;
+        let (response, _) = client.send_request(request("GET", "/"), true).expect("sent");
+        let body = response.await.expect("a response").into_body();
+        let mut expected = Vec::new();
+        let mut chunk = |number: usize| {
+            expected.extend([number as u8; 500]);
+            Bytes::from(vec![number as u8; 500])
+        };
+        let mut handed = 0;
+        for _ in 0..1000 {
+            if outlet.is_open() {
+                outlet.send(chunk(handed));
+                handed += 1;
+            }
+            tokio::task::yield_now().await;
+        }
+        assert_eq!(handed * 500, WINDOW_BYTES);
+
+        let reading = spawn_local(read(body));
+        let (first, second) = (Bytes::from("handed".repeat(50)), Bytes::from("yielded".repeat(50)));
+        for _ in 0..200 {
+            while sender.capacity() == 0 || !outlet.is_open() {
+                tokio::task::yield_now().await;
+            }
+            // The body is woken first, and yields later.
+            sender.try_send(Ok(second.clone())).expect("room");
+            outlet.send(first.clone());
+            expected.extend(first.iter().chain(&second));
+            tokio::task::yield_now().await;
+        }
+        drop(sender);
+        let received = reading.await.expect("a body").0;
+        assert!(received == expected);
+        assert!(!outlet.is_open());
     });
 }
 

@@ -81,6 +81,12 @@ impl Payer {
         self.0.iter().for_each(meter::charge_to);
     }
 
+    /// Adds to a cost of this payer, whoever is charged now.
+    #[inline]
+    pub fn add(&self, cost: Cost, amount: usize) {
+        self.0.iter().for_each(|meter| meter.add(cost, amount as u64));
+    }
+
     /// Remembers who is charged now, which the work may have changed, and adds what it has sent.
     #[inline]
     pub(crate) fn suspend(&mut self, sent_bytes: usize) {

@@ -160,6 +160,12 @@ impl Connection {
         self.has_room_for_more() && self.streams.get(key).is_some_and(|stream| stream.has_room())
     }
 
+    /// The bytes that may be produced for a stream without asking again. At least one.
+    pub(in crate::http2) fn room_bytes(&mut self, key: StreamKey) -> usize {
+        let own = self.streams.get(key).map_or(0, |stream| stream.send_window.available());
+        own.min(self.send_window.available()).clamp(1, limits::PRODUCED_BYTES)
+    }
+
     fn has_room_for_any(&self) -> bool {
         self.send_window.available() > 0 && !self.is_output_full()
     }

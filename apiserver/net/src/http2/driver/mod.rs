@@ -27,6 +27,7 @@ use super::error::Fault;
 use super::output;
 use super::stream::StreamKey;
 use crate::body::{BoxedBody, RequestBody};
+use crate::outlet::Handed;
 use crate::ready::Ready;
 use crate::rt::ReadBuffer;
 use crate::{Bounds, limits, ready};
@@ -115,8 +116,9 @@ const TIMER: u32 = 2;
 const SHUTDOWN: u32 = 3;
 const CHECK: u32 = 4;
 const RETRY: u32 = 5;
+const HANDED: u32 = 6;
 /// The waker number of the first stream slot.
-const STREAMS: u32 = 6;
+const STREAMS: u32 = 7;
 
 /// Rounds of reading, handling and writing before yielding to other tasks.
 const ROUNDS: usize = 8;
@@ -148,6 +150,8 @@ struct Driver<S, H, F> {
     woken: Vec<u32>,
     /// Slots whose handlers have not been polled yet.
     fresh: Vec<u32>,
+    /// What other tasks have sent through outlets, once a response has one.
+    handed: Option<Rc<Handed>>,
     consumed: Rc<Consumed>,
     consumed_list: Vec<(StreamKey, u32)>,
     buffer: ReadBuffer,
@@ -198,6 +202,7 @@ where
             handler,
             connection: Connection::new(bounds),
             slots: Vec::new(),
+            handed: None,
             consumed: Consumed::new(ready.clone()),
             consumed_list: Vec::new(),
             ready,
@@ -332,6 +337,10 @@ where
     fn poll_woken(&mut self) -> Result<bool, DriveError> {
         let mut woken = mem::take(&mut self.woken);
         self.ready.take(&mut woken);
+        // These bytes precede whatever a body yields next.
+        if woken.contains(&HANDED) {
+            self.send_handed()?;
+        }
         let mut over = false;
         for &number in &woken {
             match number {
@@ -341,6 +350,7 @@ where
                 SHUTDOWN => self.poll_shutdown(),
                 CHECK => self.poll_check()?,
                 RETRY => self.poll_retry(),
+                HANDED => {}
                 slot => self.work(slot - STREAMS),
             }
         }

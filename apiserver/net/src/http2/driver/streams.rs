@@ -11,14 +11,16 @@ use http::header::{CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTER};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::Body;
 
-use super::{Driver, STREAMS};
+use super::{DriveError, Driver, HANDED, STREAMS};
 use crate::body::{BoxedBody, GoAway, RequestBody};
 use crate::http2::body;
 use crate::http2::body::BodyError;
-use crate::http2::connection::{Event, Extra};
+use crate::http2::connection::{Connection, Event, Extra};
 use crate::http2::error::ErrorCode;
+use crate::http2::frame::HEAD_BYTES;
 use crate::http2::stream::StreamKey;
-use crate::{grpc, in_a_box, ready};
+use crate::outlet::{Handed, Outlet};
+use crate::{grpc, in_a_box, limits, ready};
 
 /// The current stage of a stream.
 pub(super) enum Work<F> {
@@ -35,11 +37,22 @@ pub(super) struct Slot<F> {
     /// The response body was polled and is still producing a frame. It is polled to completion even
     /// without capacity, because it may hold something that others wait for.
     is_producing: bool,
+    /// The response's outlet, which has room only while `is_producing`.
+    outlet: Option<Outlet>,
     /// A HEAD request: the response body is not sent.
     head_only: bool,
     /// The HTTP method is not safe, so the request may change state.
     is_unsafe_method: bool,
     waker: Waker,
+}
+
+impl<F> Slot<F> {
+    fn set_producing(&mut self, is_producing: bool, connection: &mut Connection) {
+        self.is_producing = is_producing;
+        if let Some(outlet) = &self.outlet {
+            outlet.set_room(if is_producing { connection.room_bytes(self.key) } else { 0 });
+        }
+    }
 }
 
 impl<S, H, F> Driver<S, H, F>
@@ -93,6 +106,7 @@ where
                 work: Work::Nothing,
                 body: None,
                 is_producing: false,
+                outlet: None,
                 head_only: false,
                 is_unsafe_method: false,
                 waker: ready::waker(&self.ready, number),
@@ -116,6 +130,7 @@ where
             if let Some(body) = slot.body.take() {
                 body.fail(error);
             }
+            slot.outlet.take().iter().for_each(|outlet| outlet.set_room(0));
             drop(work);
         }
     }
@@ -166,7 +181,13 @@ where
             self.connection.send_whole(key, data, trailers);
             return self.forget(key, BodyError::Closed);
         }
-        self.slots[at as usize].work = Work::Streaming(body);
+        let slot = &mut self.slots[at as usize];
+        slot.outlet = body.take_outlet();
+        if let Some(outlet) = &slot.outlet {
+            let new = || Handed::new(ready::waker(&self.ready, HANDED));
+            outlet.connect(self.handed.get_or_insert_with(new), key);
+        }
+        slot.work = Work::Streaming(body);
         self.send_body(at);
     }
 
@@ -181,15 +202,15 @@ where
     /// Sends the available response data while there is capacity.
     fn send_body(&mut self, at: u32) {
         let slot = &mut self.slots[at as usize];
-        let Work::Streaming(body) = &mut slot.work else { return };
         let key = slot.key;
-        let mut context = Context::from_waker(&slot.waker);
         loop {
+            let Work::Streaming(body) = &mut slot.work else { return };
             if !slot.is_producing && !self.connection.has_room(key) {
                 return self.connection.want_room(key);
             }
-            let polled = Pin::new(&mut *body).poll_frame(&mut context);
-            slot.is_producing = polled.is_pending();
+            let polled = Pin::new(&mut *body).poll_frame(&mut Context::from_waker(&slot.waker));
+            let end = polled.is_ready() && body.is_end_stream();
+            slot.set_producing(polled.is_pending(), &mut self.connection);
             match polled {
                 Poll::Pending => return,
                 Poll::Ready(None) => self.connection.send_data(key, Bytes::new(), true),
@@ -197,7 +218,6 @@ where
                 Poll::Ready(Some(Ok(frame))) => match frame.into_data() {
                     Ok(data) if self.connection.shed(key, &data) => {}
                     Ok(data) => {
-                        let end = body.is_end_stream();
                         self.connection.send_data(key, data, end);
                         if !end {
                             continue;
@@ -211,6 +231,38 @@ where
             }
             return self.forget(key, BodyError::Closed);
         }
+    }
+
+    /// Sends what other tasks have handed to the outlets, as if the bodies had yielded it.
+    pub(super) fn send_handed(&mut self) -> Result<(), DriveError> {
+        let (Some(handed), mut chunks) = (self.handed.clone(), Vec::new()) else { return Ok(()) };
+        handed.swap(&mut chunks);
+        let mut left_bytes: usize = chunks.iter().map(|(_, data)| HEAD_BYTES + data.len()).sum();
+        for (key, data) in chunks.drain(..) {
+            if self.connection.output().is_empty() && left_bytes > HEAD_BYTES + data.len() {
+                let bytes = left_bytes.min(limits::PRODUCED_BYTES + limits::PRODUCED_BYTES / 8);
+                self.connection.output().tail().reserve(bytes);
+            }
+            left_bytes -= HEAD_BYTES + data.len();
+            let Some(Slot { work: Work::Streaming(body), .. }) = self.slot(key) else { continue };
+            body.resume_payer();
+            if self.connection.shed(key, &data) {
+                self.forget(key, BodyError::Closed);
+                continue;
+            }
+            self.connection.send_data(key, data, false);
+            if self.connection.output().len() >= limits::PRODUCED_BYTES {
+                self.write()?;
+            }
+            let has_room = self.connection.has_room(key);
+            self.slots[key.slot as usize].set_producing(has_room, &mut self.connection);
+            if !has_room {
+                self.connection.want_room(key);
+            }
+        }
+        // Keeps the capacity.
+        handed.swap(&mut chunks);
+        Ok(())
     }
 }
 
