@@ -117,6 +117,7 @@ pub struct EtcdServer {
     lease_ttl_min: Cell<i64>,
     /// Watch streams opened so far.
     streams: Cell<u32>,
+    dispatcher: watch::Dispatcher,
     recent_events: RefCell<watch::Recent>,
     /// Checks of `/readyz` besides etcd's own.
     conditions: RefCell<Vec<Arc<Condition>>>,
@@ -160,6 +161,7 @@ impl EtcdServer {
             auth,
             leaderless,
             streams,
+            dispatcher: watch::Dispatcher::default(),
             recent_events,
             conditions: RefCell::default(),
         })

@@ -72,6 +72,13 @@ const WATCH_BATCH_BYTES_TIGHT: usize = 16 << 10;
 pub(super) const WATCH_RECENT_MESSAGES: usize = 16;
 pub(super) const WATCH_RECENT_BYTES: usize = 2 * WATCH_BATCH_BYTES;
 
+/// The steps after which the dispatcher yields: about 0.1 ms. A watcher is one step, each KiB of its
+/// messages is another, and a read that it does not share counts as 16. So about 1 MiB waits for the
+/// connections, which then account for it.
+pub(super) const DISPATCH_STEPS: usize = 1024;
+pub(super) const DISPATCH_STEP_BYTES: usize = 1 << 10;
+pub(super) const DISPATCH_READ_STEPS: usize = 16;
+
 /// The batch size for the current memory pressure.
 pub(super) fn watch_batch_bytes() -> usize {
     match held::pressure() {

@@ -2,7 +2,7 @@
 
 use std::future::{self, poll_fn};
 use std::rc::Rc;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll, Waker, ready};
 
 use bytes::Bytes;
 use futures_util::future::{FutureExt as _, LocalBoxFuture};
@@ -14,7 +14,7 @@ use crate::limits;
 use crate::mvcc::Lookup;
 use crate::record::Revision;
 use crate::request::{WatchBatch, WatchRequest};
-use crate::watch::{FromLog, Step, WatcherId};
+use crate::watch::{Backlog, FromLog, Step, WatcherId};
 
 /// A cursor into the store's history.
 ///
@@ -90,6 +90,27 @@ impl Watcher {
                 }
             }
         }
+    }
+
+    /// Whether the last batch was the watcher's whole backlog. If so, its next event wakes `waker`.
+    #[doc(hidden)]
+    pub fn wait_if_synced(&self, waker: &Waker) -> bool {
+        self.from_log.is_none() && self.core.wait_if_synced(self.id, waker)
+    }
+
+    /// The events that it has not had. `None` if there are none, or while it reads the WAL.
+    #[doc(hidden)]
+    pub fn backlog(&self) -> Option<Backlog> {
+        self.core.with_hub(|hub| hub.backlog(self.id)).filter(|_| self.from_log.is_none())
+    }
+
+    /// Moves past the [`backlog`](Watcher::backlog), whose events the caller has from a watcher with
+    /// an equal one. The next event wakes `waker`.
+    #[doc(hidden)]
+    pub fn skip_backlog(&mut self, waker: &Waker) {
+        self.core.with_hub(|hub| hub.skip_backlog(self.id));
+        self.core.mark_synced(self.id);
+        self.core.wait_if_synced(self.id, waker);
     }
 
     fn poll_log(

@@ -59,6 +59,12 @@ impl Cursor {
         }
     }
 
+    /// Which events it wants, and in what form.
+    #[inline]
+    pub(super) fn filter(&self) -> [bool; 3] {
+        [self.previous, self.no_put, self.no_delete]
+    }
+
     /// Records a new batch. Returns whether a synced watcher now has events.
     pub(super) fn extend(&mut self, touched: Touched) -> bool {
         let wanted = (touched.put && !self.no_put) || (touched.delete && !self.no_delete);

@@ -51,6 +51,16 @@ pub struct FromLog {
     pub previous_missing: Vec<usize>,
 }
 
+/// Identifies the events that a watcher has not had. Watchers with equal backlogs get equal batches.
+/// It is valid until a watcher is added.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Backlog {
+    group: u32,
+    filter: [bool; 3],
+    span: (Revision, Revision),
+    head: Revision,
+}
+
 #[derive(Debug)]
 struct Watcher {
     cursor: Cursor,
@@ -344,6 +354,22 @@ impl WatchHub {
         let is_missing = |&number: &usize| page.may_have_previous(&events[number].record);
         let previous_missing = (0..events.len()).filter(is_missing).collect();
         FromLog { batch, previous_missing }
+    }
+
+    /// `None` if the watcher is synced.
+    pub(crate) fn backlog(&self, id: WatcherId) -> Option<Backlog> {
+        let Watcher { cursor, group, .. } = self.get(id);
+        Some(Backlog {
+            group: *group,
+            filter: cursor.filter(),
+            span: cursor.span?,
+            head: self.head,
+        })
+    }
+
+    /// Moves the watcher past its whole backlog.
+    pub(crate) fn skip_backlog(&mut self, id: WatcherId) {
+        self.watchers.get_mut(id.index).cursor.span = None;
     }
 
     /// The published revision, if the watcher has received all events up to it.

@@ -12,6 +12,8 @@ mod summary;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use hub::Backlog;
 pub use hub::{FromLog, Step, WatchHub, WatcherId};
 pub(crate) use page::Page;
 pub(crate) use prefix_filter::{PrefixFilter, SharedFilter};

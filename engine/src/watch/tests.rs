@@ -119,6 +119,35 @@ fn keys(step: Step) -> Vec<String> {
 }
 
 #[test]
+fn only_watchers_that_get_equal_batches_have_equal_backlogs() {
+    let mut store = Store::new();
+    let mut hub = WatchHub::new(1, 0);
+    let all = || watch(KeyRange::prefix(b"/a/"), 0);
+    let requests = [
+        all(),
+        WatchRequest { previous: true, ..all() },
+        WatchRequest { no_put: true, ..all() },
+        WatchRequest { no_delete: true, ..all() },
+        WatchRequest { start_revision: 3, ..all() },
+        watch(single("/a/1"), 0),
+    ];
+    let mut subscribe = |request| hub.subscribe(request, 1).expect("nothing is compacted");
+    let pairs = requests.each_ref().map(|request| (subscribe(request), subscribe(request)));
+    hub.publish(store.batch(&[&["/a/1"], &["/a/2"], &["-/a/1"]]));
+    let backlogs = pairs.map(|(reader, _)| hub.backlog(reader).expect("it has events"));
+    for (number, (reader, sharer)) in pairs.into_iter().enumerate() {
+        assert_eq!(backlogs.iter().position(|own| Some(*own) == hub.backlog(sharer)), Some(number));
+        assert!(!keys(hub.next(reader, usize::MAX)).is_empty());
+        hub.skip_backlog(sharer);
+        assert_eq!((hub.backlog(sharer), hub.synced_revision(sharer)), (None, Some(4)));
+    }
+    hub.publish(store.batch(&[&["/a/1", "-/a/2"]]));
+    for (reader, sharer) in pairs {
+        assert_eq!(hub.next(reader, usize::MAX), hub.next(sharer, usize::MAX));
+    }
+}
+
+#[test]
 fn a_new_event_wakes_those_who_want_it() {
     let mut store = Store::new();
     let mut hub = WatchHub::new(1, 0);

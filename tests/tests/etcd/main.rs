@@ -28,5 +28,6 @@ mod range_streams;
 mod recorded;
 mod support;
 mod tls;
+mod watch_fan_out;
 mod watch_progress;
 mod watch_scale;

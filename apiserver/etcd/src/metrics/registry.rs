@@ -87,6 +87,12 @@ pub(super) struct CallMetrics {
 }
 
 impl CoreMetrics {
+    /// Counts a message that a call has sent.
+    pub(crate) fn count_sent(&self, method: Method, bytes: usize) {
+        self.calls[method as usize].sent.add(1);
+        self.sent_bytes.add(bytes as u64);
+    }
+
     const fn new() -> CoreMetrics {
         CoreMetrics {
             range_total: Counter::new(),
@@ -168,8 +174,7 @@ impl CallGuard {
 
     /// Counts a sent message.
     pub fn sent(&self, bytes: usize) {
-        self.metrics().sent.add(1);
-        self.metrics.sent_bytes.add(bytes as u64);
+        self.metrics.count_sent(self.method, bytes);
     }
 
     /// Counts the end of the call, once.

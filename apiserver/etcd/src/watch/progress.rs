@@ -18,7 +18,7 @@ pub(super) struct Progress {
     target: Revision,
     /// Watchers with lower IDs have reached the target.
     behind_id: i64,
-    /// The revision of the latest event sent to any watcher.
+    /// The revision of the latest event sent to any watcher, as far as their cursors have been read.
     latest_event: Revision,
 }
 
@@ -44,17 +44,18 @@ impl Progress {
         self.latest_event = self.latest_event.max(revision);
     }
 
+    /// Whether a notification waits for watchers.
+    pub(super) fn is_pending(&self) -> bool {
+        self.requested || self.interval
+    }
+
     fn aim_at(&mut self, target: Revision) {
         (self.target, self.behind_id) = (target, i64::MIN);
     }
 
     /// Calls `notify` with the watch ID and revision of each notification that can be sent now.
-    pub(super) fn notify(
-        &mut self,
-        watchers: &mut Watchers,
-        mut notify: impl FnMut(i64, Revision),
-    ) {
-        if !self.requested && !self.interval {
+    pub(super) fn notify(&mut self, watchers: &Watchers, mut notify: impl FnMut(i64, Revision)) {
+        if !self.is_pending() {
             return;
         }
         if let Some(behind_id) = watchers.first_behind(self.behind_id, self.target) {
@@ -63,18 +64,20 @@ impl Progress {
         }
         let interval = std::mem::take(&mut self.interval);
         let (mut reached, mut latest_start) = (None::<Revision>, 0);
-        watchers.for_each(|entry| {
-            let position = entry.position();
+        for entry in watchers.iter() {
+            let mut cursor = entry.membership.cursor();
+            let position = cursor.position();
+            self.event_sent(cursor.latest_event);
             reached = Some(reached.map_or(position, |reached| reached.min(position)));
             latest_start = latest_start.max(entry.start_revision);
             let wants = interval && entry.progress_notify;
             if wants
-                && std::mem::replace(&mut entry.silent, true)
+                && std::mem::replace(&mut cursor.silent, true)
                 && entry.start_revision <= position
             {
                 notify(entry.watch_id, position);
             }
-        });
+        }
         match reached.filter(|_| self.requested) {
             Some(reached) if reached < self.latest_event => return self.aim_at(self.latest_event),
             Some(reached) if latest_start <= reached => notify(NO_WATCHER, reached),

@@ -30,20 +30,25 @@ impl Recent {
         &mut self,
         header: ResponseHeader,
         watch_id: i64,
-        events: Vec<Event>,
+        events: &[Event],
     ) -> Bytes {
         let (to, head) = ((header, watch_id), || message::about(header, watch_id));
-        if let Some(sent) = self.0.iter().find(|sent| are_same(&sent.events, &events)) {
+        if let Some(sent) = self.0.iter().find(|sent| are_same(&sent.events, events)) {
             return match sent.to == to {
                 true => sent.message.clone(),
                 false => grpc::encode_with(&head(), &sent.message[sent.events_at..]),
             };
         }
-        let message = message::events(header, watch_id, &events);
+        let message = message::events(header, watch_id, events);
         if message.len() <= WATCH_RECENT_BYTES {
             let events_at = grpc::PREFIX_BYTES + head().encoded_len();
             self.0.truncate(WATCH_RECENT_MESSAGES - 1);
-            self.0.push_front(Sent { events, to, message: message.clone(), events_at });
+            self.0.push_front(Sent {
+                events: events.to_vec(),
+                to,
+                message: message.clone(),
+                events_at,
+            });
         }
         message
     }
@@ -72,9 +77,9 @@ mod tests {
     fn what_is_not_too_large_is_encoded_once() {
         for (bytes, is_shared) in [(1000, true), (WATCH_RECENT_BYTES, false)] {
             let record = Record::new(b"key", &vec![1; bytes], 5, 5, 1, 0);
-            let (events, mut recent) = (vec![Event { record, previous: None }], Recent::default());
+            let (events, mut recent) = ([Event { record, previous: None }], Recent::default());
             let [first, second] =
-                [0; 2].map(|id| recent.events(ResponseHeader::default(), id, events.clone()));
+                [0; 2].map(|id| recent.events(ResponseHeader::default(), id, &events));
             assert_eq!(first.as_ptr() == second.as_ptr(), is_shared);
         }
     }
@@ -96,7 +101,7 @@ mod tests {
                 let header = ResponseHeader { revision, ..ResponseHeader::default() };
                 let events: Vec<Event> = events.iter().map(event).collect();
                 let expected = message::events(header, watch_id, &events);
-                prop_assert_eq!(recent.events(header, watch_id, events), expected);
+                prop_assert_eq!(recent.events(header, watch_id, &events), expected);
                 prop_assert!(recent.0.len() <= WATCH_RECENT_MESSAGES);
             }
         }

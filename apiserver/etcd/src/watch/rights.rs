@@ -47,6 +47,11 @@ impl Rights {
         }
     }
 
+    /// The auth version that the stream's watchers were last checked against.
+    pub(super) fn version(&self) -> u64 {
+        self.version
+    }
+
     pub(super) fn have_changed(&self) -> bool {
         self.auth.version() != self.version
     }

@@ -13,12 +13,15 @@ use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_engine::{Revision, StoreError, request};
 use mainstay_net::grpc::{Messages, Status};
 use mainstay_net::held::Held;
+use mainstay_net::outlet::Outlet;
 use mainstay_net::usage::OpenWatch;
 use mainstay_net::wake_flag::WakeFlag;
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::watch::{FilterType, WatchCreateRequest, WatchRequest, WatchRequestUnion};
 
 use super::capacity::WatcherCapacity;
+use super::cursor::Cursor;
+use super::dispatcher::Membership;
 use super::progress::Progress;
 use super::rights::Rights;
 use super::watchers::{Entry, Slot, Watchers};
@@ -36,7 +39,8 @@ pub(crate) fn serve(
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
-    let mut session = Some(Box::new(Session::new(server.clone(), caller.clone(), body, call)));
+    let session = Box::new(Session::new(server.clone(), caller.clone(), body, call));
+    let (outlet, mut session) = (session.outlet.clone(), Some(session));
     // Owns the session during a step that may block. Delivering events never blocks and needs no
     // future.
     let mut async_step: Option<LocalBoxFuture<'static, Result<Box<Session>, Status>>> = None;
@@ -57,7 +61,7 @@ pub(crate) fn serve(
             }
         }
     });
-    server.stream(&caller, messages)
+    server.stream(&caller, messages).map(|body| body.with_outlet(Some(outlet)))
 }
 
 struct Session {
@@ -77,6 +81,8 @@ struct Session {
     outgoing: VecDeque<Bytes>,
     /// The memory of the events among them.
     held: Held,
+    /// Paused during an async step, and while a progress notification waits.
+    outlet: Outlet,
     _counted: Gauge,
 }
 
@@ -152,6 +158,7 @@ impl Session {
             }),
             outgoing: VecDeque::new(),
             held: Held::connection(),
+            outlet: Outlet::default(),
             _counted: Gauge::up(&server.metrics.watch_streams),
             server,
         }
@@ -161,7 +168,7 @@ impl Session {
     fn poll_next(&mut self, context: &mut Context<'_>) -> Poll<Next> {
         let mut is_idle = false;
         loop {
-            self.progress.notify(&mut self.watchers, |watch_id, revision| {
+            self.progress.notify(&self.watchers, |watch_id, revision| {
                 self.outgoing.push_back(message::progress(self.server.header(revision), watch_id));
             });
             if let Some(bytes) = self.outgoing.pop_front() {
@@ -170,6 +177,7 @@ impl Session {
                 return Poll::Ready(Next::Message(bytes));
             }
             if is_idle {
+                self.outlet.set_paused(self.progress.is_pending());
                 return Poll::Pending;
             }
             let rare =
@@ -177,7 +185,7 @@ impl Session {
             if rare.is_ready() {
                 return rare.map(Next::AsyncStep);
             }
-            match self.watchers.poll_next(context) {
+            match self.watchers.poll_next(context, self.rights.version()) {
                 Poll::Ready((slot, batch)) if self.rights.have_changed() => {
                     return Poll::Ready(Next::AsyncStep(Trigger::Batch(slot, batch)));
                 }
@@ -189,6 +197,7 @@ impl Session {
     }
 
     async fn run_async_step(mut self: Box<Self>, trigger: Trigger) -> Result<Box<Self>, Status> {
+        self.outlet.set_paused(true);
         if let Err(status) = self.handle(trigger).await {
             self.call.end(status.code);
             return Err(status);
@@ -281,21 +290,25 @@ impl Session {
             Ok(watcher) => {
                 let header = self.server.header(watcher.created_revision());
                 self.outgoing.push_back(message::created(header, watch_id));
-                let entry = Entry {
+                let cursor = Cursor {
                     watch_id,
-                    permit,
-                    progress_notify,
-                    silent: true,
                     fragment,
-                    start_revision,
+                    silent: true,
                     delivered: sent_before(start_revision, watcher.created_revision()),
+                    latest_event: 0,
                     watcher,
-                    cost,
-                    _counted: Gauge::up(&self.server.metrics.watchers),
                     open: OpenWatch::begin(),
                 };
                 self.room.add(cost);
-                self.watchers.insert(entry);
+                self.watchers.insert(|waker| Entry {
+                    watch_id,
+                    membership: Membership::new(&self.server, cursor, waker, self.outlet.clone()),
+                    permit,
+                    progress_notify,
+                    start_revision,
+                    cost,
+                    _counted: Gauge::up(&self.server.metrics.watchers),
+                });
                 self.progress.watcher_added(watch_id);
                 if progress_notify && self.rare.interval.is_none() {
                     self.start_interval();
@@ -354,6 +367,7 @@ impl Session {
     /// Removes a watcher, and returns whether it existed.
     fn forget(&mut self, watch_id: i64) -> bool {
         let Some(entry) = self.watchers.remove(watch_id) else { return false };
+        self.progress.event_sent(entry.membership.cursor().latest_event);
         self.room.remove(entry.cost);
         self.spare.set(self.watchers.spare_bytes());
         true
@@ -367,24 +381,10 @@ impl Session {
             Ok(batch) => batch,
             Err(error) => return self.fail(watch_id, &error),
         };
-        entry.delivered = entry.delivered.max(batch.revision);
-        let Some(last) = batch.events.last() else { return };
-        entry.open.payer().resume();
-        self.progress.event_sent(last.record.mod_revision());
-        entry.silent = false;
-        self.server.metrics.events_total.add(batch.events.len() as u64);
-        let header = self.server.header(batch.revision);
-        let mut send = |message: Bytes| {
+        entry.membership.cursor().deliver(&self.server, &batch, |message| {
             self.held.set(self.held.bytes() + message.len());
             self.outgoing.push_back(message);
-        };
-        let limit = limits::message_bytes(self.server.options.request_bytes);
-        if entry.fragment && message::may_exceed(&batch.events, limit) {
-            let parts = message::fragments(header, watch_id, &batch.events, limit);
-            parts.into_iter().for_each(send);
-        } else {
-            send(self.server.recent_events.borrow_mut().events(header, watch_id, batch.events));
-        }
+        });
     }
 
     fn fail(&mut self, watch_id: i64, error: &StoreError) {

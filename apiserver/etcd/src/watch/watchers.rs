@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use mainstay_engine::request::WatchBatch;
-use mainstay_engine::{Revision, StoreError, Watcher};
+use mainstay_engine::{Revision, StoreError};
 use mainstay_net::ready;
 use mainstay_net::ready::Ready;
-use mainstay_net::usage::OpenWatch;
 use slab::Slab;
 
+use super::dispatcher::Membership;
 use crate::auth::Permit;
 use crate::limits;
 use crate::metrics::Gauge;
@@ -18,44 +18,27 @@ use crate::metrics::Gauge;
 /// One watcher of a stream.
 pub(super) struct Entry {
     pub(super) watch_id: i64,
-    pub(super) watcher: Watcher,
+    pub(super) membership: Membership,
     pub(super) permit: Permit,
     /// The watcher wants periodic progress notifications.
     pub(super) progress_notify: bool,
-    /// It has had no events since the last interval, so it is due one.
-    pub(super) silent: bool,
-    pub(super) fragment: bool,
     /// No progress is reported before this revision; 0 for no restriction.
     pub(super) start_revision: Revision,
-    /// The revision that its last batch reached.
-    pub(super) delivered: Revision,
     /// Its memory in bytes.
     pub(super) cost: usize,
     pub(super) _counted: Gauge,
-    pub(super) open: OpenWatch,
-}
-
-impl Entry {
-    /// The revision up to which everything has been sent, provided that every returned batch was.
-    pub(super) fn position(&mut self) -> Revision {
-        self.delivered = self.delivered.max(self.watcher.synced_revision().unwrap_or(0));
-        self.delivered
-    }
 }
 
 /// A watcher's index, which is reused after it is removed.
 pub(super) type Slot = usize;
 
 pub(super) struct Watchers {
-    slots: Slab<(Entry, Waker)>,
+    slots: Slab<Entry>,
     by_id: BTreeMap<i64, Slot>,
     ready: Arc<Ready>,
     /// Woken slots not yet polled, next one last.
     round: Vec<u32>,
 }
-
-/// A sole watcher in this slot is polled directly. Most streams have one watcher and need no queue.
-const FIRST: Slot = 0;
 
 impl Watchers {
     pub(super) fn new() -> Watchers {
@@ -67,68 +50,56 @@ impl Watchers {
         self.by_id.contains_key(&watch_id)
     }
 
-    pub(super) fn insert(&mut self, entry: Entry) {
-        // It may have been polled directly, with the task's waker instead of its own.
-        if let Some((_, first)) = self.slots.get(FIRST) {
-            first.wake_by_ref();
-        }
+    /// Adds the watcher that `entry` makes from its waker.
+    pub(super) fn insert(&mut self, entry: impl FnOnce(Waker) -> Entry) {
         let slot = self.slots.vacant_key();
         let waker = ready::waker(&self.ready, u32::try_from(slot).expect("watchers are limited"));
         waker.wake_by_ref();
+        let entry = entry(waker);
         assert!(self.by_id.insert(entry.watch_id, slot).is_none(), "an id names one watcher");
-        self.slots.insert((entry, waker));
+        self.slots.insert(entry);
     }
 
     pub(super) fn remove(&mut self, watch_id: i64) -> Option<Entry> {
-        self.by_id.remove(&watch_id).map(|slot| self.slots.remove(slot).0)
+        self.by_id.remove(&watch_id).map(|slot| self.slots.remove(slot))
     }
 
     /// The memory of vacant slots.
     pub(super) fn spare_bytes(&self) -> usize {
-        (self.slots.capacity() - self.slots.len()) * size_of::<(Entry, Waker)>()
+        (self.slots.capacity() - self.slots.len()) * size_of::<Entry>()
     }
 
-    pub(super) fn at(&mut self, slot: Slot) -> Option<&mut Entry> {
-        self.slots.get_mut(slot).map(|(entry, _)| entry)
+    pub(super) fn at(&self, slot: Slot) -> Option<&Entry> {
+        self.slots.get(slot)
     }
 
     /// All watchers, in ID order.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Entry> {
-        self.by_id.values().map(|slot| &self.slots[*slot].0)
-    }
-
-    /// Calls `act` on every watcher, in ID order.
-    pub(super) fn for_each(&mut self, mut act: impl FnMut(&mut Entry)) {
-        self.by_id.values().for_each(|slot| act(&mut self.slots[*slot].0));
+        self.by_id.values().map(|slot| &self.slots[*slot])
     }
 
     /// The first ID from `from_id` on whose watcher has not reached `target`.
-    pub(super) fn first_behind(&mut self, from_id: i64, target: Revision) -> Option<i64> {
+    pub(super) fn first_behind(&self, from_id: i64, target: Revision) -> Option<i64> {
         let mut rest = self.by_id.range(from_id..);
-        rest.find(|(_, slot)| self.slots[**slot].0.position() < target).map(|(id, _)| *id)
+        rest.find(|(_, slot)| self.slots[**slot].membership.cursor().position() < target)
+            .map(|(id, _)| *id)
     }
 
-    /// The next batch of any watcher, in round-robin order.
+    /// The next batch of any watcher, in round-robin order. All were checked at `auth_version`.
     pub(super) fn poll_next(
         &mut self,
-        context: &mut Context<'_>,
+        context: &Context<'_>,
+        auth_version: u64,
     ) -> Poll<(Slot, Result<WatchBatch, StoreError>)> {
         let max_bytes = limits::watch_batch_bytes();
-        if self.slots.len() == 1
-            && let Some(entry) = self.at(FIRST)
-        {
-            return entry.watcher.poll_next(context, max_bytes).map(|batch| (FIRST, batch));
-        }
         self.ready.start(context.waker());
         if self.round.is_empty() {
             self.ready.take(&mut self.round);
             self.round.reverse();
         }
         while let Some(slot) = self.round.pop().map(|slot| slot as Slot) {
-            let Some((entry, waker)) = self.slots.get_mut(slot) else { continue };
-            let polled = entry.watcher.poll_next(&mut Context::from_waker(waker), max_bytes);
-            if let Poll::Ready(batch) = polled {
-                waker.wake_by_ref();
+            let Some(entry) = self.slots.get(slot) else { continue };
+            if let Poll::Ready(batch) = entry.membership.poll_next(auth_version, max_bytes) {
                 return Poll::Ready((slot, batch));
             }
         }
