@@ -3,9 +3,11 @@
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
+use std::sync::Arc;
 
 use rustls::{ClientConnection, StreamOwned};
 use serde_json::Value;
+use tokio_util::compat::{FuturesAsyncReadCompatExt as _, TokioAsyncReadCompatExt as _};
 
 #[doc(hidden)]
 pub use crate::compat::api::*;
@@ -77,6 +79,22 @@ impl ApiServer {
         let identity = Some(&self.administrator);
         let stream = tls::connect(&self.address, &self.authority, identity, versions)?;
         Ok(Connection { stream: BufReader::new(stream), impersonation: String::new() })
+    }
+
+    /// Connects as the administrator, by HTTP/2.
+    #[doc(hidden)]
+    pub async fn connect_http2(&self) -> h2::client::SendRequest<bytes::Bytes> {
+        let identity = Some(&self.administrator);
+        let mut config = tls::client_config(&self.authority, identity, rustls::ALL_VERSIONS);
+        config.alpn_protocols = vec![b"h2".to_vec()];
+        let stream = tokio::net::TcpStream::connect(&self.address).await.expect("it listens");
+        stream.set_nodelay(true).expect("a TCP socket");
+        let connector = futures_rustls::TlsConnector::from(Arc::new(config));
+        let stream = connector.connect("localhost".try_into().expect("a name"), stream.compat());
+        let stream = stream.await.expect("a TLS handshake").compat();
+        let (sender, connection) = h2::client::handshake(stream).await.expect("a handshake");
+        tokio::spawn(connection);
+        sender
     }
 
     /// Connects and impersonates this user and these groups.

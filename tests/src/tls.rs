@@ -147,6 +147,16 @@ pub fn session(
     client: Option<&Identity>,
     versions: &[&'static rustls::SupportedProtocolVersion],
 ) -> io::Result<ClientConnection> {
+    let name = ServerName::try_from("localhost").expect("a name");
+    let config = client_config(trusted, client, versions);
+    ClientConnection::new(Arc::new(config), name).map_err(io::Error::other)
+}
+
+pub(crate) fn client_config(
+    trusted: &str,
+    client: Option<&Identity>,
+    versions: &[&'static rustls::SupportedProtocolVersion],
+) -> ClientConfig {
     let mut roots = RootCertStore::empty();
     for certificate in CertificateDer::pem_slice_iter(trusted.as_bytes()) {
         roots.add(certificate.expect("PEM")).expect("a certificate");
@@ -156,7 +166,7 @@ pub fn session(
         .with_protocol_versions(versions)
         .expect("versions")
         .with_root_certificates(roots);
-    let config = match client {
+    match client {
         None => builder.with_no_client_auth(),
         Some(identity) => {
             let chain = CertificateDer::pem_slice_iter(identity.certificate.as_bytes());
@@ -164,7 +174,5 @@ pub fn session(
             let key = PrivateKeyDer::from_pem_slice(identity.key.as_bytes()).expect("PEM");
             builder.with_client_auth_cert(chain, key).expect("they belong together")
         }
-    };
-    let name = ServerName::try_from("localhost").expect("a name");
-    ClientConnection::new(Arc::new(config), name).map_err(io::Error::other)
+    }
 }

@@ -367,9 +367,10 @@ impl AuditContext {
         }
         let keeps = !goes_on && record.ruling.level >= Level::RequestResponse;
         let headers = response.headers().clone();
-        response.map(|body| {
-            let captured = keeps.then(Vec::new);
+        response.map(|mut body| {
+            let (captured, outlet) = (keeps.then(Vec::new), body.take_outlet().filter(|_| !keeps));
             BoxedBody::new(AuditedBody { body, record: Some(record), captured, code, headers })
+                .with_outlet(outlet)
         })
     }
 }

@@ -40,7 +40,7 @@ impl ResourceRequest<'_> {
             phase: self.call.phase,
             held: self.call.turn.take(),
         };
-        let events =
+        let (events, outlet) =
             watch::start(self.kube.reader.clone(), self.kube.feeds.clone(), request, end).await?;
         let running = Running::watch(&Labels::of(self.call, &self.kube.reader.catalog));
         let counted = OpenWatch::begin();
@@ -53,7 +53,10 @@ impl ResourceRequest<'_> {
             Some(turn) => BoxedBody::stream(events.take_until(turn)),
             None => BoxedBody::stream(events),
         };
-        Ok(response::streamed(representation.encoding.stream_content_type(), body))
+        Ok(response::streamed(
+            representation.encoding.stream_content_type(),
+            body.with_outlet(outlet),
+        ))
     }
 }
 

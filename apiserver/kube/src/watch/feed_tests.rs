@@ -229,7 +229,7 @@ struct SteppedGroup {
 impl SteppedGroup {
     fn step(&mut self, world: &World, interest: &Interest, most: usize) {
         if let Some(next) = &mut self.waking {
-            self.waking = (self.fan_out.wake(next, most) == most).then_some(*next);
+            self.waking = (self.fan_out.wake(next, most, true) == most).then_some(*next);
         } else if done(self.fan_out.advance(async |event| {
             // Three events fill a batch.
             let line = |(revision, text)| {

@@ -1,8 +1,9 @@
 //! Watches of one core that get the same bytes, such as the EndpointSlice watches of all nodes.
 //!
 //! A group has one subscription to the feed and one task, which selects and joins each batch of events
-//! once and wakes the members in one loop. A member takes the shared bytes without a lock. The group
-//! holds only its latest batch, so a member that has missed one leaves, and rejoins once it has caught up.
+//! once, and in one loop hands the bytes to the members' connections. A member whose outlet is closed
+//! is woken, and takes them itself. The group holds only its latest batch, so a member that has missed
+//! one leaves, and rejoins once it has caught up.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
@@ -14,12 +15,14 @@ use std::task::{Context, Poll, Waker};
 use bytes::Bytes;
 use mainstay_engine::runtime::spawn_local;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::outlet::Outlet;
+use mainstay_net::usage::{Cost, Payer};
 use slab::Slab;
 
 use super::event::{Event, Format};
 use super::events::{EventWriter, joined};
 use super::feed::{Feed, Interest, Step, Subscription};
-use super::pacing;
+use super::{definition, pacing};
 use crate::catalog::Entry;
 use crate::limits::{GROUP_WATCHES_MIN, LIST_CHUNK_BYTES};
 use crate::metrics::watch_cache::{self, EVENTS, WAKE_UPS};
@@ -90,7 +93,7 @@ impl Group {
             let encode = async |event: &Arc<Event>| {
                 EventWriter::shared(&selector, format, &entry, &reader).event(event).await
             };
-            running.run(encode, &entry).await;
+            running.run(encode, &entry, &reader).await;
         });
         membership
     }
@@ -130,6 +133,24 @@ struct Member {
     /// Where the oldest batch begins that it was woken for and has not taken.
     waiting: Option<i64>,
     waker: Option<Waker>,
+    outlet: Option<(Outlet, Payer)>,
+    /// The last revision that went through the outlet.
+    sent: Option<i64>,
+}
+
+impl Member {
+    /// Sends the batch through the outlet, if that is open and the batch is the member's next.
+    fn send(&mut self, batch: &Batch) -> bool {
+        let is_next = self.waiting.is_none() && self.after < batch.first;
+        let Some((outlet, payer)) = &self.outlet else { return false };
+        if !is_next || !outlet.is_open() {
+            return false;
+        }
+        outlet.send(batch.bytes.clone());
+        payer.add(Cost::SentBytes, batch.bytes.len());
+        (self.after, self.sent) = (batch.last, Some(batch.last));
+        true
+    }
 }
 
 /// Ends a fan-out when its task ends, also by a panic.
@@ -139,7 +160,7 @@ impl Drop for Running {
     fn drop(&mut self) {
         let fan_out = &self.0;
         fan_out.end.set(fan_out.end.get().or(Some(fan_out.latest.borrow().last + 1)));
-        fan_out.wake(&mut 0, usize::MAX);
+        fan_out.wake(&mut 0, usize::MAX, false);
     }
 }
 
@@ -148,6 +169,7 @@ impl Running {
         &self,
         encode: impl AsyncFn(&Arc<Event>) -> Result<Option<Bytes>, ApiError>,
         entry: &Entry,
+        reader: &ObjectReader,
     ) {
         let fan_out = &*self.0;
         while !fan_out.has_ended() && fan_out.has_changes().await {
@@ -157,7 +179,10 @@ impl Running {
                 let (mut next, mut woken) = (0, 0);
                 fan_out.taken.set(Some(0));
                 pacing::in_slices(|slice| {
-                    woken += if has_news { fan_out.wake(&mut next, slice) } else { 0 };
+                    if has_news {
+                        let may_send = !definition::has_changed(&reader.catalog, entry);
+                        woken += fan_out.wake(&mut next, slice, may_send);
+                    }
                     has_news && next < fan_out.members.borrow().capacity()
                 })
                 .await;
@@ -189,7 +214,8 @@ impl FanOut {
         if after < self.latest.borrow().last {
             return None;
         }
-        let slot = self.members.borrow_mut().insert(Member { after, waiting: None, waker: None });
+        let member = Member { after, waiting: None, waker: None, outlet: None, sent: None };
+        let slot = self.members.borrow_mut().insert(member);
         Some(Membership { fan_out: self.clone(), slot })
     }
 
@@ -235,13 +261,17 @@ impl FanOut {
         true
     }
 
-    /// Wakes up to `most` members, from slot `next` on. Returns their number.
-    pub(super) fn wake(&self, next: &mut usize, most: usize) -> usize {
+    /// Wakes up to `most` members, from slot `next` on, or sends them the latest batch if it
+    /// `may_send`. Returns their number.
+    pub(super) fn wake(&self, next: &mut usize, most: usize, may_send: bool) -> usize {
         let (latest, mut members) = (self.latest.borrow(), self.members.borrow_mut());
         let mut woken = 0;
         while woken < most && *next < members.capacity() {
             if let Some(member) = members.get_mut(*next) {
-                if member.after < latest.last {
+                if may_send && member.send(&latest) {
+                    self.taken.set(self.taken.get().map(|events| events + latest.events));
+                    woken += 1;
+                } else if member.after < latest.last {
                     member.waiting.get_or_insert(latest.first);
                 }
                 let has_news = member.waiting.is_some() || self.has_ended();
@@ -272,6 +302,16 @@ pub(super) enum Delivery {
 }
 
 impl Membership {
+    /// Lets the group send to `outlet`, at the cost of whoever is charged now.
+    pub(super) fn send_to(&self, outlet: Outlet) {
+        self.fan_out.members.borrow_mut()[self.slot].outlet = Some((outlet, Payer::current()));
+    }
+
+    /// The last revision that the group has sent to the outlet.
+    pub(super) fn sent_revision(&self) -> Option<i64> {
+        self.fan_out.members.borrow()[self.slot].sent
+    }
+
     pub(super) fn poll_next(&self, context: &mut Context<'_>) -> Poll<Delivery> {
         let FanOut { members, latest, end, taken, .. } = &*self.fan_out;
         let (member, latest) = (&mut members.borrow_mut()[self.slot], latest.borrow());

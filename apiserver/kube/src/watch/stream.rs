@@ -20,6 +20,7 @@ use mainstay_machinery::request::negotiation::{Representation, Shape};
 use mainstay_machinery::request::options::ListOptions;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxError;
+use mainstay_net::outlet::Outlet;
 
 use super::bookmarks::Bookmarks;
 use super::event::{Event, Format, convert_changes};
@@ -62,8 +63,8 @@ struct Watch {
     /// The state that the watch starts from, while it is being sent.
     initial: Option<Box<Initial>>,
     source: Source,
-    /// The watches of this core that are equal to it.
-    group: Option<Rc<Group>>,
+    /// The watches of this core that are equal to it, and where their group sends its events.
+    group: Option<(Rc<Group>, Outlet)>,
     /// The first revision to watch.
     start_revision: i64,
     columns_sent: bool,
@@ -117,12 +118,13 @@ struct Initial {
 }
 
 /// Starts a watch. Failures before the response starts are errors. Later ones are ERROR events.
+/// The outlet is for the response's body.
 pub(crate) async fn start(
     reader: Rc<ObjectReader>,
     feeds: Rc<Feeds>,
     request: WatchRequest,
     shutdown: Shutdown,
-) -> Result<impl Stream<Item = Result<Bytes, BoxError>> + use<>, ApiError> {
+) -> Result<(impl Stream<Item = Result<Bytes, BoxError>> + use<>, Option<Outlet>), ApiError> {
     let selection = Rc::new(Selection::new(&request.target, &request.options)?);
     let version = request.options.resource_version.unwrap_or(0);
     let wants_state = version == 0 || request.options.send_initial_events;
@@ -182,11 +184,13 @@ pub(crate) async fn start(
         ended: false,
     });
     let entry = &watch.request.target.entry;
-    watch.group = watch.format().and_then(|format| Group::of(entry, watch.interest(), format));
+    let group = watch.format().and_then(|format| Group::of(entry, watch.interest(), format));
+    let outlet = group.is_some().then(Outlet::default);
+    watch.group = group.zip(outlet.clone());
     // Opened before the initial state is sent: its changes wait in the store's history.
     let first = if watch.join_running_feed() { None } else { watch.connect().await };
     watch.note_beginning();
-    Ok(stream::unfold((watch, first), |(mut watch, failed)| async move {
+    let events = stream::unfold((watch, first), |(mut watch, failed)| async move {
         if watch.ended {
             return None;
         }
@@ -210,7 +214,8 @@ pub(crate) async fn start(
                 Some((Ok(out.into()), (watch, None)))
             }
         }
-    }))
+    });
+    Ok((events, outlet))
 }
 
 impl Watch {
@@ -292,6 +297,7 @@ impl Watch {
                 return Ok(None);
             }
             let happened = self.wait(now_ms).await;
+            self.note_sent_by_group();
             if definition::has_changed(&self.reader.catalog, &self.request.target.entry) {
                 return Ok(None);
             }
@@ -423,10 +429,21 @@ impl Watch {
 
     /// Switches to the group once this watch has caught up with the feed.
     fn join_group(&mut self) {
-        if let (Source::Shared(own), Some(group)) = (&self.source, &self.group)
+        if let (Source::Shared(own), Some((group, outlet))) = (&self.source, &self.group)
             && let Some(membership) = group.join(own, &self.reader)
         {
+            membership.send_to(outlet.clone());
             self.source = Source::Group(membership);
+        }
+    }
+
+    /// Takes note of the events that the group has sent through the outlet.
+    fn note_sent_by_group(&mut self) {
+        if let Source::Group(membership) = &self.source
+            && let Some(revision) = membership.sent_revision()
+        {
+            self.has_sent = true;
+            self.bookmarks.delivered(revision);
         }
     }
 

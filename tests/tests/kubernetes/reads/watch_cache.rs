@@ -1,6 +1,10 @@
 //! The watch cache does its work once per process, however many cores and watches there are.
 
+use std::time::Duration;
+
+use futures_util::future::join_all;
 use mainstay_tests::api::Connection;
+use mainstay_tests::grpc::block_on;
 use serde_json::{Value, json};
 
 use crate::support::{MERGE, Server, metric, patch, read_events, until};
@@ -125,4 +129,54 @@ fn watches_that_resume_after_a_restart_share_one_read_of_the_log() {
         .collect();
     watches.iter_mut().for_each(|(watch, first)| expect_updates(watch, *first));
     assert_eq!(work(&mut server.api.connect())[..2], [UPDATES, UPDATES]);
+}
+
+/// Reads the updates of an HTTP/2 watch, and checks their order.
+async fn expect_http2_updates(mut body: h2::RecvStream) {
+    let mut text = Vec::new();
+    while text.iter().filter(|byte| **byte == b'\n').count() < UPDATES {
+        let data = tokio::time::timeout(Duration::from_secs(60), body.data()).await;
+        let data = data.expect("an event").expect("the watch goes on").unwrap();
+        body.flow_control().release_capacity(data.len()).unwrap();
+        text.extend(data);
+    }
+    let events = serde_json::Deserializer::from_slice(&text).into_iter::<Value>();
+    let turns = events.map(|event| event.unwrap()["object"]["data"]["turn"].clone());
+    assert_eq!(Vec::from_iter(turns), Vec::from_iter((0..UPDATES).map(|turn| turn.to_string())));
+}
+
+#[test]
+fn equal_http2_watches_get_each_event_once_however_fast_they_read() {
+    let server = Server::start(&["--cores=1", "--controllers=-*"]);
+    let mut client = server.api.connect();
+    // The updates exceed the flow-control window of a client that does not read.
+    let map = json!({"metadata": {"name": "m"}, "data": {"filler": "x".repeat(8000)}});
+    let map = client.create(MAPS, &map);
+    let uri = format!("https://localhost{MAPS}?watch=1&resourceVersion={}", version(&map));
+    let mut client = block_on(async {
+        let mut bodies = Vec::new();
+        for watches in [WATCHES - 1, 1] {
+            let mut sender = server.api.connect_http2().await;
+            for _ in 0..watches {
+                sender = sender.ready().await.unwrap();
+                let request = http::Request::get(&uri).body(()).unwrap();
+                let (response, _) = sender.send_request(request, true).unwrap();
+                bodies.push(response.await.unwrap().into_body());
+            }
+        }
+        let late = bodies.pop().unwrap();
+        let writing = tokio::task::spawn_blocking(move || {
+            for turn in 0..UPDATES {
+                let change = json!({"data": {"turn": turn.to_string()}});
+                patch(&mut client, &format!("{MAPS}/m"), MERGE, &change);
+            }
+            client
+        });
+        join_all(bodies.into_iter().map(expect_http2_updates)).await;
+        expect_http2_updates(late).await;
+        writing.await.unwrap()
+    });
+    until("all events are counted", || {
+        metric(&mut client, "apiserver_watch_events_total", "configmaps") == [WATCHES * UPDATES]
+    });
 }
