@@ -141,10 +141,15 @@ pub(crate) const LIST_CHUNK_RECORDS: usize = 500;
 /// List items decoded before the core runs other tasks: a few milliseconds.
 pub(crate) const LIST_DECODED_AT_ONCE: usize = 100;
 
-/// How long a loop over objects works before other long work has its turn, and the bytes after which it
+/// How long a loop over objects works before other work has its turn, and the bytes after which it
 /// looks at the clock. An object counts as at least an eighth of them, for the sake of long selectors.
-pub(crate) const PACE_US: u64 = 2000;
+pub(crate) const PACE_US: u64 = 400;
 pub(crate) const PACE_BYTES: usize = 64 * 1024;
+
+/// How long such work then waits for a busy core to become idle, and how long it may run at once where a
+/// round of the other tasks takes longer than that.
+pub(crate) const GIVE_WAY_US: u64 = 1000;
+pub(crate) const PACE_US_MAX: u64 = 5000;
 
 /// List bytes buffered per socket write. With frame and record headers, this is what TLS and the
 /// kernel accept at once.

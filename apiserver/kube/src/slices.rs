@@ -1,8 +1,8 @@
 //! Time slicing for long work on one core, so that a lease renewal does not wait behind many lists.
 //!
 //! If ten lists each had a slice ready, a short request would wait for ten slices every time it
-//! needs the core. A core that always has a runnable task also polls its sockets rarely. So only
-//! one slice is runnable at a time, and periodically none.
+//! needs the core, and a write needs it several times. So only one slice is runnable at a time, and
+//! between slices the core does all its other work.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -10,19 +10,16 @@ use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::task::{Poll, Waker};
-use std::time::Duration;
 
 use futures_util::lock::Mutex;
-use mainstay_engine::runtime::{blocking, timer};
+use mainstay_engine::runtime::{blocking, give_way, timer};
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
-use crate::limits::{INLINE_BODY_BYTES, INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US};
-
-/// Work after which the core polls its sockets: too short for a client to notice.
-const POLL_EVERY_US: u64 = 5000;
-/// Long enough that a sleep does not end at once.
-const POLL_PAUSE: Duration = Duration::from_micros(50);
+use crate::limits::{
+    GIVE_WAY_US, INLINE_BODY_BYTES, INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US,
+    PACE_US_MAX,
+};
 
 /// The FIFO queue of tasks with long work on this core.
 #[derive(Debug, Default)]
@@ -30,8 +27,9 @@ pub struct Slices {
     /// In arrival order. The first entry is running.
     queue: RefCell<VecDeque<(u64, Option<Waker>)>>,
     next: Cell<u64>,
-    /// Work done since the core last polled its sockets.
+    /// Work done since the last pause for other tasks, and the length of that pause.
     worked_us: Cell<u64>,
+    paused_us: Cell<u64>,
     /// False in tests and benchmarks that run outside an executor and cannot sleep.
     is_of_a_core: bool,
     /// Held during an offloaded job, so that requests leave pool threads for the store.
@@ -141,9 +139,12 @@ impl Slices {
             Poll::Pending
         })
         .await;
-        if self.is_of_a_core && self.worked_us.get() >= POLL_EVERY_US {
-            // No other long work is runnable, so the core goes idle and polls.
-            timer::sleep(POLL_PAUSE).await;
+        // On a busy core, long work gets about a third of the time.
+        let allowed_us = (self.paused_us.get() / 2).clamp(PACE_US, PACE_US_MAX);
+        if self.is_of_a_core && self.worked_us.get() >= allowed_us {
+            let begun_us = timer::monotonic_us();
+            give_way(GIVE_WAY_US).await;
+            self.paused_us.set(timer::monotonic_us().saturating_sub(begun_us));
             self.worked_us.set(0);
         }
         Slice { ticket, begun_us: timer::monotonic_us() }

@@ -43,7 +43,7 @@ pub use mainstay_runtime::{
 };
 
 #[doc(hidden)]
-pub use mainstay_runtime::{kernel, memory, polling, watchdog};
+pub use mainstay_runtime::{kernel, memory, poller::give_way, polling, watchdog};
 
 #[doc(hidden)]
 pub use crate::compat::runtime::*;

@@ -8,10 +8,12 @@
 mod tests;
 
 use std::cell::{Cell, RefCell};
+use std::future::poll_fn;
 use std::io;
 use std::os::fd::BorrowedFd;
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
+use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use super::limits::SPIN_US;
@@ -38,6 +40,8 @@ pub(crate) struct Poller {
     check_ring: RefCell<Option<Box<dyn Fn()>>>,
     /// When the sockets were last polled.
     polled_us: Cell<u64>,
+    /// The tasks that [give way](give_way), each with the time when it goes on at the latest.
+    giving_way: RefCell<Vec<(u64, Waker)>>,
     polling: Polling,
     /// The count of events that was last seen, and until when the core spins because of them.
     spin: Cell<(u64, u64)>,
@@ -60,10 +64,20 @@ impl Poller {
         let inbox = Inbox::install()?;
         let sockets = Rc::new(Sockets::new(ring.map(Ring::install))?);
         sockets.wake_on(Source::Inbox, std::os::fd::AsFd::as_fd(&inbox.wake_fd))?;
-        let (check_ring, polled_us, spin) = Default::default();
+        let (check_ring, polled_us, giving_way, spin) = Default::default();
         let monitor = Monitor::current();
         monitor.begin_round(monotonic_us());
-        let poller = Poller { sockets, inbox, check_ring, polled_us, polling, spin, core, monitor };
+        let poller = Poller {
+            sockets,
+            inbox,
+            check_ring,
+            polled_us,
+            giving_way,
+            polling,
+            spin,
+            core,
+            monitor,
+        };
         let poller = Rc::new(poller);
         CURRENT.set(Rc::downgrade(&poller));
         Ok(poller)
@@ -92,9 +106,16 @@ impl Poller {
                 continue;
             }
             while is_idle() {
-                self.wait(now_us);
+                if self.giving_way.borrow().is_empty() {
+                    self.wait(now_us);
+                } else {
+                    self.poll_sockets(now_us);
+                }
                 now_us = monotonic_us();
                 self.wake_ready_tasks(now_us);
+                if is_idle() {
+                    self.end_giving_way(u64::MAX);
+                }
             }
             self.polled_us.set(now_us);
             counted_us = now_us;
@@ -134,6 +155,13 @@ impl Poller {
         self.check_disk();
         self.inbox.deliver();
         timer_queue::wake_due(now_us);
+        self.end_giving_way(now_us);
+    }
+
+    fn end_giving_way(&self, now_us: u64) {
+        let mut tasks = self.giving_way.take();
+        tasks.extract_if(.., |(until_us, _)| *until_us <= now_us).for_each(|(_, task)| task.wake());
+        self.giving_way.replace(tasks);
     }
 
     fn poll_sockets(&self, now_us: u64) {
@@ -159,6 +187,19 @@ pub fn watch_ring(own_ring: Option<BorrowedFd<'_>>, check: impl Fn() + 'static) 
     own_ring.map(|ring| poller.sockets.wake_on(Source::Log, ring)).transpose()?;
     poller.check_ring.replace(Some(Box::new(check)));
     Ok(())
+}
+
+/// Waits until this core has nothing else to do, but begins no round after `limit_us`. Unlike
+/// [`yield_now`], it lets a request take all its steps, and the rest of the caller's task too.
+#[doc(hidden)]
+pub async fn give_way(limit_us: u64) {
+    let mut poller = CURRENT.with_borrow(Weak::upgrade);
+    poll_fn(|context| {
+        let Some(poller) = poller.take() else { return Poll::Ready(()) };
+        poller.giving_way.borrow_mut().push((monotonic_us() + limit_us, context.waker().clone()));
+        Poll::Pending
+    })
+    .await;
 }
 
 /// Serves ready sockets and wake-ups in rounds while they advance `progress`. Never blocks, and
