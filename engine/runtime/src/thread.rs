@@ -34,7 +34,7 @@ fn job<T: Send + 'static>(
 }
 
 /// Up to a fixed number of threads, started on demand. Callers bound the number of jobs.
-pub(crate) struct Pool {
+pub struct Pool {
     name: &'static str,
     max_threads: usize,
     state: Mutex<PoolState>,
@@ -49,12 +49,26 @@ struct PoolState {
 }
 
 impl Pool {
-    pub(crate) fn new(name: &'static str, max_threads: usize) -> Arc<Pool> {
+    pub fn new(name: &'static str, max_threads: usize) -> Arc<Pool> {
         Arc::new(Pool { name, max_threads, state: Mutex::default(), has_jobs: Condvar::new() })
     }
 
     fn lock(&self) -> MutexGuard<'_, PoolState> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Runs `work` on one of the threads. It continues if the future is dropped. A panic is
+    /// propagated.
+    pub async fn run<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> T {
+        let (job, result) = job(work);
+        match simulated::system() {
+            Some(system) => system.run_job(JobKind::Disk, job),
+            None => self.submit(job),
+        }
+        result.await
     }
 
     /// Queues a job. If the pool has no thread and cannot start one, the caller runs it.
@@ -101,12 +115,7 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     thread_local! {
         static POOL: Arc<Pool> = Pool::new("blocking", BLOCKING_THREADS);
     }
-    let (job, result) = job(work);
-    match simulated::system() {
-        Some(system) => system.run_job(JobKind::Disk, job),
-        None => POOL.with(|pool| pool.submit(job)),
-    }
-    result.await
+    POOL.with(Arc::clone).run(work).await
 }
 
 /// Runs the store's `work` on a new thread.

@@ -86,12 +86,12 @@ impl From<io::Error> for Ended {
 
 impl SnapshotManager {
     /// Starts the manager on core 0.
-    pub(super) fn start(core: Rc<CoreState>, setup: SnapshotSetup) -> io::Result<()> {
+    pub(super) fn start(core: Rc<CoreState>, setup: SnapshotSetup) {
         let manager = SnapshotManager {
             core,
             folder: setup.folder,
             format: setup.format,
-            thread: SnapshotThread::spawn(None)?,
+            thread: SnapshotThread::new(None),
             pace: setup.pace,
             shelf: Rc::new(SnapshotSet::of(setup.kept)),
             damaged: setup.damaged,
@@ -109,7 +109,6 @@ impl SnapshotManager {
         spawn_local(serve(core, shelf, manager.folder.clone()));
         spawn_local(manager.core.history.clone().free_unused_cache());
         spawn_local(manager.run());
-        Ok(())
     }
 
     async fn run(mut self) {
@@ -139,7 +138,7 @@ impl SnapshotManager {
             sleep(TICK).await;
         }
         let core = Rc::clone(&self.core);
-        // Join the snapshot thread before the directory is unlocked.
+        // Release its files before the directory is unlocked.
         drop(self);
         core.snapshots_have_stopped();
     }

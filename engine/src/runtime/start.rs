@@ -375,7 +375,7 @@ pub(super) async fn start_core(setup: CoreSetup, shutdown: &Shutdown) -> Result<
         upkeep.start(&core, peers);
     }
     if let Some(snapshots) = snapshots {
-        SnapshotManager::start(Rc::clone(&core), snapshots)?;
+        SnapshotManager::start(Rc::clone(&core), snapshots);
     }
     if leads {
         let (stop, stopping) = (shutdown.clone(), Rc::clone(&core));
