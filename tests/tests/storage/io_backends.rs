@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use mainstay_proto::kv;
+use mainstay_tests::cpu_time::wait_until_idle;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http;
 use mainstay_tests::process::{Directory, Mainstay, binary, deny_io_uring};
@@ -51,6 +52,20 @@ fn polling_mode_works_where_io_uring_is_refused() {
     let server = Mainstay::spawn(command);
     put(&server);
     assert!(server.stop().success());
+}
+
+/// The kernel's threads that serve the rings are threads of the process, and count too.
+#[test]
+fn a_polling_server_sleeps_when_it_is_idle() {
+    for flags in [&["--io-polling"][..], &["--io-polling", "--io-uring-sqpoll"]] {
+        let directory = Directory::new();
+        let server = Mainstay::store(directory.path(), flags);
+        put(&server);
+        wait_until_idle(server.pid());
+        if http::get(&server.etcd, "/metrics").body.contains("{backend=\"threads\"} 1\n") {
+            break;
+        }
+    }
 }
 
 /// An operation on a ring keeps its socket open for a while after the process has ended.
