@@ -33,7 +33,7 @@ pub(crate) const SENDS_WITH_WAIT: usize = 4;
 pub(crate) const RING_SUBMISSIONS: u32 = 128;
 
 /// Completions that a core's ring holds; the kernel keeps more elsewhere. It also sizes the table in
-/// which a cancellation looks for a receive, at one list for every 32.
+/// which a cancellation looks for an operation, at one list for every 32.
 pub(crate) const RING_COMPLETIONS: u32 = 4096;
 
 /// The size of a buffer that the kernel receives into. Most requests fit into one.

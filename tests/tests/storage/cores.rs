@@ -32,6 +32,15 @@ fn descriptors(server: &Mainstay) -> BTreeSet<BTreeSet<u32>> {
     all.iter().map(|text| text.lines().filter_map(number).collect()).collect()
 }
 
+/// The connections that each executor has added since its epoll had `before`, or has on its ring.
+fn connections(server: &Mainstay, before: &BTreeSet<u32>) -> Vec<usize> {
+    const PENDING_RECEIVE: &str = "op=27,";
+    let (epolls, all) = (descriptors(server), read_all(server, "fdinfo", ""));
+    let in_epolls = epolls.iter().map(|epoll| epoll.difference(before).count());
+    let on_rings = all.iter().map(|text| text.matches(PENDING_RECEIVE).count());
+    in_epolls.chain(on_rings).filter(|&count| count > 0).collect()
+}
+
 /// How often each executor has gone to sleep.
 fn sleeps(server: &Mainstay) -> Vec<u64> {
     let all = read_all(server, "task", "/status");
@@ -65,9 +74,11 @@ fn connections_are_spread_evenly() {
             let _: RangeResponse = client.unary("/etcdserverpb.KV/Range", &request).await.unwrap();
             clients.push(client);
         }
-        let now = descriptors(&server);
-        let added = now.iter().map(|epoll| epoll.difference(&before).count());
-        let added: Vec<usize> = added.filter(|&count| count > 0).collect();
+        // The kernel does not list a receive while it is running, or a ring while it is locked.
+        let (started, mut added) = (Instant::now(), Vec::new());
+        while added != [3; CORES - 1] && started.elapsed() < Duration::from_secs(20) {
+            added = connections(&server, &before);
+        }
         assert_eq!(added, [3; CORES - 1], "the serial core has no clients");
     });
 }

@@ -78,11 +78,9 @@ impl Sockets {
             Ok(bytes) => _ = side.consume(bytes),
             Err(errno) => side.failed(errno),
         }
-        if !side.is_exhausted {
-            self.restage(state, number);
-        } else if let Err(error) = self.await_room(state, number) {
-            let side = state.side(Direction::Write);
-            side.failed(errno_of(&error));
+        match side.is_exhausted {
+            true => self.await_ready(state, number, Direction::Write),
+            false => self.restage(state, number),
         }
     }
 

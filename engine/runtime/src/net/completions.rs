@@ -4,23 +4,28 @@
 //! connection ends or its task falls behind. Staged sends never block, and have completed before any
 //! task runs again, so none has to be cancelled.
 //!
-//! New connections, resets and room in full sockets come from the epoll, which the ring watches.
-//! An accept on the ring would
-//! keep the port of a killed server bound for some milliseconds, and a poll on the ring ends at once,
-//! every time, if the peer has closed its half of the connection.
+//! Resets and room in a full socket come from a multishot poll. A single poll would end at once, every
+//! time, if the peer has closed its half of the connection.
+//!
+//! A listener has one accept at a time, while its task waits. A multishot accept would take a whole
+//! burst of connections before the limit on them is checked, and could leave the WAL no descriptor.
 
 #![allow(unsafe_code)] // io_uring takes addresses
 
-use std::os::fd::AsRawFd;
+use std::io;
+use std::os::fd::{AsRawFd, FromRawFd};
+use std::ptr::null_mut;
 use std::task::Waker;
 use std::time::Duration;
 
 use io_uring::{opcode, squeue, types};
+use socket2::Socket;
 
-use super::readiness::{Direction, Sockets, State};
+use super::readiness::{Direction, Route, Sockets, State};
 use crate::limits::{SENDS_AT_ONCE, SENDS_WITH_WAIT, SOCKETS_AT_ONCE, UNREAD_BYTES};
 use crate::local::AbortOnPanic;
-use crate::ring::{Completion, ProvidedBuffers, Ring, Source, Token};
+use crate::ring::exit::ending_with_thread;
+use crate::ring::{Completion, Operation, ProvidedBuffers, Ring, Source, Token};
 use crate::timer::monotonic_us;
 
 /// `IORING_RECVSEND_POLL_FIRST`. Without it, a receive that finds no buffer fails before bytes arrive.
@@ -29,11 +34,11 @@ const POLL_FIRST: u16 = 1;
 const MULTISHOT: u16 = 2;
 
 /// How long a core spins for the ring's kernel thread to send, before it sleeps.
-const SEND_SPIN_US: u64 = 200;
+pub(super) const SEND_SPIN_US: u64 = 200;
 
-/// A connection's receive on the ring.
+/// How far an [`Operation`] of a socket is.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum Receive {
+pub(super) enum Stage {
     #[default]
     Idle,
     Armed,
@@ -41,28 +46,63 @@ pub(super) enum Receive {
 }
 
 impl State {
-    /// Starts to receive, unless that is under way.
-    pub(super) fn arm_receive(&mut self, ring: &Ring, number: usize) {
-        if self.receive != Receive::Idle {
-            return;
-        }
-        self.receive = Receive::Armed;
-        // A multishot receive can miss the end of a Unix socket that comes with its last bytes.
-        let flags = if self.is_unix { POLL_FIRST } else { POLL_FIRST | MULTISHOT };
-        let receive =
-            opcode::Recv::new(types::Fd(self.socket.as_raw_fd()), std::ptr::null_mut(), 0);
-        let receive = receive.buf_group(ProvidedBuffers::GROUP).ioprio(flags).build();
-        let receive = receive.flags(squeue::Flags::BUFFER_SELECT);
-        // SAFETY: the buffers belong to the ring, and this state keeps the socket open until the
-        // last completion.
-        unsafe { ring.push(&[receive.user_data(Token::Receive(number).into())]) };
+    fn stage(&mut self, operation: Operation) -> &mut Stage {
+        &mut self.stages[operation as usize]
     }
 
-    pub(super) fn cancel_receive(&mut self, ring: &Ring, number: usize) {
-        if self.receive == Receive::Armed {
-            self.receive = Receive::Cancelled;
-            ring.cancel(Token::Receive(number), Token::Cancel(number));
+    /// Whether the ring has no operation of this socket.
+    pub(super) fn is_idle(&self) -> bool {
+        self.stages == [Stage::Idle; 2]
+    }
+
+    /// Starts an operation, unless it is under way.
+    pub(super) fn arm(&mut self, ring: &Ring, operation: Operation, number: usize) {
+        if *self.stage(operation) != Stage::Idle {
+            return;
         }
+        *self.stage(operation) = Stage::Armed;
+        let socket = types::Fd(self.socket.as_raw_fd());
+        let named = |entry: squeue::Entry| entry.user_data(Token::Socket(operation, number).into());
+        let entries = match (operation, self.route) {
+            (Operation::Poll, _) => {
+                let events = if self.awaits_room { libc::POLLOUT as u32 } else { 0 };
+                &[named(opcode::PollAdd::new(socket, events).multi(true).build())][..]
+            }
+            (Operation::Input, Route::RingListener) => {
+                let accept = opcode::Accept::new(socket, null_mut(), null_mut());
+                &ending_with_thread(named(accept.flags(libc::SOCK_CLOEXEC).build()))
+            }
+            (Operation::Input, _) => {
+                // A multishot receive can miss the end of a Unix socket that comes with its last bytes.
+                let flags = if self.is_unix { POLL_FIRST } else { POLL_FIRST | MULTISHOT };
+                let receive = opcode::Recv::new(socket, null_mut(), 0);
+                let receive = receive.buf_group(ProvidedBuffers::GROUP).ioprio(flags).build();
+                &[named(receive.flags(squeue::Flags::BUFFER_SELECT))]
+            }
+        };
+        // SAFETY: the only memory that they name is static or belongs to the ring, and this state
+        // keeps the socket open until the last completion.
+        unsafe { ring.push(entries) };
+    }
+
+    pub(super) fn cancel(&mut self, ring: &Ring, operation: Operation, number: usize) {
+        if *self.stage(operation) == Stage::Armed {
+            *self.stage(operation) = Stage::Cancelled;
+            ring.cancel(Token::Socket(operation, number), Token::Cancel(operation, number));
+        }
+    }
+
+    /// Returns the waker of the task that accepts.
+    fn has_accepted(&mut self, completion: &Completion) -> Option<Waker> {
+        self.accepted = match -completion.result {
+            // SAFETY: the kernel has opened this descriptor for the completion, which is taken once.
+            ..=0 => Some(Ok(unsafe { Socket::from_raw_fd(completion.result) })),
+            libc::ECANCELED | libc::EINTR | libc::EAGAIN => None,
+            error => Some(Err(io::Error::from_raw_os_error(error))),
+        };
+        let side = self.side(Direction::Read);
+        side.is_exhausted = completion.result >= 0 && !completion.has_more_input;
+        side.waker.take()
     }
 
     /// Returns the waker of the reader.
@@ -87,10 +127,8 @@ impl State {
             ring.buffers.release(side.consume(side.bytes.len()));
         }
         let (waker, is_behind) = (side.waker.take(), side.charged_bytes > UNREAD_BYTES);
-        if completion.is_last {
-            self.receive = Receive::Idle;
-        } else if is_behind {
-            self.cancel_receive(ring, number);
+        if is_behind {
+            self.cancel(ring, Operation::Input, number);
         }
         waker
     }
@@ -126,7 +164,7 @@ impl Sockets {
         loop {
             while let Some(completion) = ring.next_for_sockets() {
                 sends -= usize::from(matches!(completion.token, Token::Send(_)));
-                woken.extend(self.complete(ring, &completion));
+                self.complete(ring, &completion, &mut woken);
             }
             if sends > 0 {
                 let now_us = monotonic_us();
@@ -179,21 +217,29 @@ impl Sockets {
         sends
     }
 
-    fn complete(&self, ring: &Ring, completion: &Completion) -> Option<Waker> {
+    /// Adds the wakers of the tasks that can go on to `woken`.
+    fn complete(&self, ring: &Ring, completion: &Completion, woken: &mut Vec<Waker>) {
         let mut all = self.all.borrow_mut();
         match completion.token {
-            Token::Receive(number) => {
+            Token::Socket(operation, number) => {
                 let state = &mut all[number];
-                let waker = state.received(ring, number, completion);
-                if state.is_dropped && state.receive == Receive::Idle {
+                if completion.is_last {
+                    *state.stage(operation) = Stage::Idle;
+                }
+                match (operation, state.route) {
+                    (Operation::Poll, _) => self.polled(ring, state, number, completion, woken),
+                    (_, Route::RingListener) => woken.extend(state.has_accepted(completion)),
+                    _ => woken.extend(state.received(ring, number, completion)),
+                }
+                if state.is_dropped && state.is_idle() {
                     all.remove(number);
                 }
-                return waker;
             }
-            // The receive has ended, or the kernel was running it.
-            Token::Cancel(number) => {
-                if all.get(number).is_some_and(|state| state.receive == Receive::Cancelled) {
-                    ring.cancel(Token::Receive(number), Token::Cancel(number));
+            // The operation has ended, or the kernel was running it.
+            Token::Cancel(operation, number) => {
+                let stage = all.get_mut(number).map(|state| *state.stage(operation));
+                if stage == Some(Stage::Cancelled) {
+                    ring.cancel(Token::Socket(operation, number), completion.token);
                 }
             }
             Token::Send(number) => {
@@ -203,6 +249,35 @@ impl Sockets {
             Token::Watch(Source::Epoll) => self.epoll_has_events.set(true),
             Token::Watch(_) | Token::Disk(_) | Token::Ignored => {}
         }
-        None
+    }
+
+    fn polled(
+        &self,
+        ring: &Ring,
+        state: &mut State,
+        number: usize,
+        completion: &Completion,
+        woken: &mut Vec<Waker>,
+    ) {
+        if state.is_dropped {
+            return;
+        }
+        // A new poll reports what is ready already, so nothing is missed between two.
+        state.arm(ring, Operation::Poll, number);
+        let has = |events: i16| completion.result.max(0) & i32::from(events) != 0;
+        let is_broken = has(libc::POLLHUP | libc::POLLERR);
+        if is_broken {
+            // A multishot receive misses a reset that comes with the last bytes. Once the receive
+            // has ended, the task reads from the socket.
+            state.side(Direction::Read).has_ended = true;
+            match state.stage(Operation::Input) {
+                Stage::Idle => woken.extend(state.side(Direction::Read).became_ready(true)),
+                Stage::Armed | Stage::Cancelled => state.cancel(ring, Operation::Input, number),
+            }
+        }
+        if is_broken || has(libc::POLLOUT) {
+            woken.extend(state.side(Direction::Write).became_ready(is_broken));
+            self.restage(state, number);
+        }
     }
 }

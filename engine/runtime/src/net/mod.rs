@@ -57,13 +57,15 @@ impl Listener {
     /// distributes connections. Fails if another process listens there.
     pub fn tcp(address: SocketAddr) -> io::Result<Listener> {
         let (socket, port) = ports::listen(address, BACKLOG)?;
-        Ok(Listener { socket: Watched::new(socket)?, unix: None, port: Some(port), share: None })
+        let socket = Watched::listener(socket, false)?;
+        Ok(Listener { socket, unix: None, port: Some(port), share: None })
     }
 
     /// Accepts from a Unix socket that all cores share.
     pub fn unix(socket: &Arc<UnixSocket>) -> io::Result<Listener> {
         let unix = Some(socket.clone());
-        Ok(Listener { socket: Watched::new(socket.duplicate()?)?, unix, port: None, share: None })
+        let socket = Watched::listener(socket.duplicate()?, true)?;
+        Ok(Listener { socket, unix, port: None, share: None })
     }
 
     /// Spreads the connections of this address evenly over all cores, which must all accept from a
@@ -86,15 +88,15 @@ impl Listener {
     }
 
     fn poll_accept(&self, context: &Context<'_>) -> Poll<io::Result<(Socket, Option<Counted>)>> {
-        let accept = || self.socket.attempt(Direction::Read, context, Socket::accept);
-        let Some(share) = &self.share else { return accept().map_ok(|(socket, _)| (socket, None)) };
+        let accept = || self.socket.accept(context);
+        let Some(share) = &self.share else { return accept().map_ok(|socket| (socket, None)) };
         let mut next = share.take(context.waker());
         // This ends when the other cores have as many connections, or full queues.
         loop {
             if let Some((socket, counted)) = next {
                 return Poll::Ready(Ok((socket, Some(counted))));
             }
-            next = share.assign(ready!(accept())?.0);
+            next = share.assign(ready!(accept())?);
         }
     }
 }

@@ -1,11 +1,13 @@
 //! A core's sockets, and which of them are readable or writable.
 //!
 //! Without a ring, each socket is registered once with an edge-triggered epoll, in which the core
-//! waits. With one, connections are served by [`completions`](super::completions).
+//! waits. With one, sockets are served by [`completions`](super::completions). The ring watches the
+//! epoll, which keeps the signals and the listeners that cannot accept on a ring.
 
 use std::cell::{Cell, RefCell};
 use std::io;
-use std::mem::{MaybeUninit, take};
+use std::mem::{MaybeUninit, replace, take};
+use std::net::Shutdown;
 use std::os::fd::{AsFd, BorrowedFd, OwnedFd};
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
@@ -17,10 +19,11 @@ use rustix::event::{PollFd, PollFlags, Timespec};
 use slab::Slab;
 use socket2::Socket;
 
-use super::completions::Receive;
+use super::completions::Stage;
 use crate::limits::SOCKETS_AT_ONCE;
 use crate::poller;
-use crate::ring::{Ring, Source};
+use crate::ring::exit::can_end_with_thread;
+use crate::ring::{Operation, Ring, Source};
 
 /// The epoll token of descriptors that only end the wait.
 const WAKE_TOKEN: u64 = u64::MAX;
@@ -35,7 +38,7 @@ pub(crate) struct Sockets {
     /// The ring has reported events of the epoll, and not all have been taken.
     pub(super) epoll_has_events: Cell<bool>,
     /// The events that were taken from the epoll so far.
-    epoll_events: Cell<u64>,
+    pub(super) epoll_events: Cell<u64>,
     pub(super) all: RefCell<Slab<State>>,
     /// The sockets with bytes staged for the next batch.
     pub(super) staged: RefCell<Vec<usize>>,
@@ -50,15 +53,25 @@ pub(super) struct State {
     pub(super) socket: Rc<Socket>,
     sides: [Side; 2],
     pub(super) is_unix: bool,
-    /// Whether it is read through the ring. The epoll then reports only that it has broken, and that
-    /// it has room once it has been full.
-    is_on_ring: bool,
-    awaits_room: bool,
+    pub(super) route: Route,
+    /// It has been full, so its poll on the ring reports room.
+    pub(super) awaits_room: bool,
     /// Whether it is in the list of sockets with staged bytes.
     pub(super) is_staged: bool,
-    pub(super) receive: Receive,
-    /// Its owner is gone. It is closed when its receive has ended.
+    /// By [`Operation`].
+    pub(super) stages: [Stage; 2],
+    /// The result of an accept on the ring, until the task takes it.
+    pub(super) accepted: Option<io::Result<Socket>>,
+    /// Its owner is gone. It is closed when its operations have ended.
     pub(super) is_dropped: bool,
+}
+
+/// Where a socket's events come from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Route {
+    Epoll,
+    RingConnection,
+    RingListener,
 }
 
 impl State {
@@ -93,7 +106,7 @@ pub(super) struct Side {
 
 impl Side {
     /// Returns the waker of the task that waits.
-    fn became_ready(&mut self, has_ended: bool) -> Option<Waker> {
+    pub(super) fn became_ready(&mut self, has_ended: bool) -> Option<Waker> {
         self.is_exhausted = false;
         self.has_ended |= has_ended;
         self.waker.take()
@@ -171,15 +184,20 @@ impl Sockets {
         self.is_stopped.set(true);
     }
 
-    /// Has the epoll report from now on that a socket has room.
-    pub(super) fn await_room(&self, state: &mut State, number: usize) -> io::Result<()> {
-        if !state.awaits_room {
-            let (token, interest) =
-                (EventData::new_u64(number as u64), EventFlags::OUT | EventFlags::ET);
-            epoll::modify(&self.epoll, &*state.socket, token, interest)?;
-            state.awaits_room = true;
+    /// Has the kernel report when a socket that would block is ready.
+    pub(super) fn await_ready(&self, state: &mut State, number: usize, direction: Direction) {
+        let Some(ring) = self.ring.as_ref().filter(|_| state.route != Route::Epoll) else { return };
+        match direction {
+            Direction::Read => state.arm(ring, Operation::Input, number),
+            // The poll is armed again when it has ended.
+            Direction::Write if !replace(&mut state.awaits_room, true) => {
+                state.cancel(ring, Operation::Poll, number);
+            }
+            Direction::Write => {}
         }
-        Ok(())
+        if state.route == Route::RingConnection {
+            state.arm(ring, Operation::Poll, number);
+        }
     }
 
     /// Returns the timeout for epoll, which counts whole milliseconds. A longer one is rounded down,
@@ -213,21 +231,12 @@ impl Sockets {
             let Some(state) = all.get_mut(number) else { continue };
             let is_broken = flags.intersects(EventFlags::HUP | EventFlags::ERR);
             let is_closed = is_broken || flags.contains(EventFlags::RDHUP);
-            if (is_closed || flags.contains(EventFlags::IN)) && !state.is_on_ring {
+            if is_closed || flags.contains(EventFlags::IN) {
                 let side = state.side(Direction::Read);
                 if side.is_stream && side.waker.is_some() && side.bytes.is_empty() {
                     readers.push(number);
                 }
                 woken.extend(side.became_ready(is_closed));
-            }
-            if let Some(ring) = self.ring.as_ref().filter(|_| is_broken && state.is_on_ring) {
-                // A multishot receive misses a reset that comes with the last bytes. Once the receive
-                // has ended, the task reads from the socket.
-                state.side(Direction::Read).has_ended = true;
-                match state.receive {
-                    Receive::Idle => woken.extend(state.side(Direction::Read).became_ready(true)),
-                    Receive::Armed | Receive::Cancelled => state.cancel_receive(ring, number),
-                }
             }
             if is_broken || flags.contains(EventFlags::OUT) {
                 woken.extend(state.side(Direction::Write).became_ready(is_broken));
@@ -253,37 +262,48 @@ pub(super) struct Watched {
 }
 
 impl Watched {
-    /// A listener, or another descriptor that is no connection.
-    pub(super) fn new(socket: Socket) -> io::Result<Watched> {
-        Watched::register(socket, false, false)
+    pub(super) fn listener(socket: Socket, is_unix: bool) -> io::Result<Watched> {
+        // Others must get the connections of a core that is held. A ring's kernel thread would take
+        // them, and all cores share a Unix socket, which wakes only one accept.
+        let accepts = |ring: &Ring| !is_unix && !ring.has_thread && can_end_with_thread();
+        let is_on_ring = poller::sockets().ring.as_deref().is_some_and(accepts);
+        Watched::new(socket, if is_on_ring { Route::RingListener } else { Route::Epoll }, is_unix)
     }
 
     pub(super) fn connection(socket: Socket, is_unix: bool) -> io::Result<Watched> {
-        Watched::register(socket, true, is_unix)
+        let is_on_ring = poller::sockets().ring.is_some();
+        Watched::new(socket, if is_on_ring { Route::RingConnection } else { Route::Epoll }, is_unix)
     }
 
-    fn register(socket: Socket, is_connection: bool, is_unix: bool) -> io::Result<Watched> {
+    fn new(socket: Socket, route: Route, is_unix: bool) -> io::Result<Watched> {
         socket.set_nonblocking(true)?;
         let (socket, sockets) = (Rc::new(socket), poller::sockets());
-        let is_on_ring = is_connection && sockets.ring.is_some();
         let number = sockets.all.borrow_mut().insert(State {
             socket: socket.clone(),
             sides: Default::default(),
             is_unix,
-            is_on_ring,
-            awaits_room: !is_on_ring,
+            route,
+            awaits_room: false,
             is_staged: false,
-            receive: Receive::Idle,
+            stages: Default::default(),
+            accepted: None,
             is_dropped: false,
         });
         let watched = Watched { socket, sockets, number };
-        let interest = match is_on_ring {
-            true => EventFlags::ET,
-            false => EventFlags::ET | EventFlags::IN | EventFlags::RDHUP | EventFlags::OUT,
-        };
-        let token = EventData::new_u64(number as u64);
-        epoll::add(&watched.sockets.epoll, &*watched.socket, token, interest)?;
+        if route == Route::Epoll {
+            let interest = EventFlags::ET | EventFlags::IN | EventFlags::RDHUP | EventFlags::OUT;
+            let token = EventData::new_u64(number as u64);
+            epoll::add(&watched.sockets.epoll, &*watched.socket, token, interest)?;
+        }
         Ok(watched)
+    }
+
+    /// Takes the connection that the ring has accepted, or one that has queued up behind it.
+    pub(super) fn accept(&self, context: &Context<'_>) -> Poll<io::Result<Socket>> {
+        match self.with_state(|state| state.accepted.take()) {
+            Some(accepted) => Poll::Ready(accepted),
+            None => self.attempt(Direction::Read, context, |socket| Ok(socket.accept()?.0)),
+        }
     }
 
     pub(super) fn socket(&self) -> &Socket {
@@ -298,6 +318,8 @@ impl Watched {
         call: impl FnOnce(&Socket) -> io::Result<T>,
     ) -> Poll<io::Result<T>> {
         if !self.with(direction, |side| side.is_exhausted) {
+            #[cfg(test)]
+            self.sockets.ring.iter().for_each(|ring| ring.system_calls.update(|calls| calls + 1));
             match call(&self.socket) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {}
                 result => return Poll::Ready(result),
@@ -306,16 +328,11 @@ impl Watched {
         // Drop the old waker outside the borrow: it may own the last reference to a task with other
         // sockets.
         let _replaced = self.with_state(|state| {
-            match (&self.sockets.ring, direction) {
-                (Some(ring), Direction::Read) if state.is_on_ring => {
-                    state.arm_receive(ring, self.number);
-                }
-                _ => self.sockets.await_room(state, self.number)?,
-            }
+            self.sockets.await_ready(state, self.number, direction);
             let side = state.side(direction);
             side.is_exhausted = true;
-            io::Result::Ok(side.waker.replace(context.waker().clone()))
-        })?;
+            side.waker.replace(context.waker().clone())
+        });
         Poll::Pending
     }
 
@@ -333,15 +350,21 @@ impl Drop for Watched {
         let _no_room_or_nobody = self.send_own();
         let mut all = self.sockets.all.borrow_mut();
         let state = &mut all[self.number];
-        // Closing does not deregister the socket while a child process has a copy.
-        let _never_added = epoll::delete(&self.sockets.epoll, &*self.socket);
+        match state.route {
+            // Closing does not deregister the socket while a child process has a copy.
+            Route::Epoll => _ = epoll::delete(&self.sockets.epoll, &*self.socket),
+            // The port closes now, not when the accept has ended.
+            Route::RingListener => _ = self.socket.shutdown(Shutdown::Read),
+            Route::RingConnection => {}
+        }
         let sides = take(&mut state.sides);
         if let Some(ring) = &self.sockets.ring {
             ring.buffers.release(sides[Direction::Read as usize].charged_bytes);
-            state.cancel_receive(ring, self.number);
+            state.cancel(ring, Operation::Input, self.number);
+            state.cancel(ring, Operation::Poll, self.number);
         }
         state.is_dropped = true;
-        if state.receive == Receive::Idle || self.sockets.is_stopped.get() {
+        if state.is_idle() || self.sockets.is_stopped.get() {
             all.remove(self.number);
         }
         // The wakers are dropped outside the borrow.
@@ -354,7 +377,7 @@ pub(crate) struct Readable(Watched);
 
 impl Readable {
     pub(crate) fn new(descriptor: OwnedFd) -> io::Result<Readable> {
-        Watched::new(descriptor.into()).map(Readable)
+        Watched::new(descriptor.into(), Route::Epoll, false).map(Readable)
     }
 
     pub(crate) async fn read(&self, buffer: &mut [u8]) -> io::Result<usize> {

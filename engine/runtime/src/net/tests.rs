@@ -9,6 +9,7 @@ use futures_util::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::*;
 use crate::limits::{BATCHED_BYTES, SENDS_AT_ONCE, SENDS_WITH_WAIT, SOCKETS_AT_ONCE, UNREAD_BYTES};
+use crate::polling::{Polling, usable_cpus};
 use crate::scheduler::on_each_backend;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -81,6 +82,13 @@ fn a_port_that_is_closed_refuses() {
         let refusal = Stream::connect("127.0.0.1", port, TIMEOUT).await.err().unwrap();
         assert_eq!(refusal.kind(), io::ErrorKind::ConnectionRefused);
     });
+}
+
+/// Like [`pair`], with a stream that has never waited.
+fn accepted_pair() -> (Stream, TcpStream) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let theirs = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+    (Stream::new(listener.accept().unwrap().0.into(), false).unwrap(), theirs)
 }
 
 async fn batching_pair() -> (Stream, TcpStream) {
@@ -181,7 +189,8 @@ fn what_a_full_socket_left_is_sent_when_it_has_room_and_before_its_end() {
 #[test]
 fn what_is_staged_leaves_with_a_stream_that_is_dropped_and_never_on_the_next_one() {
     on_each_backend(|| async {
-        let ((mut ours, mut theirs), (spare, mut others)) = (batching_pair().await, pair().await);
+        let ((mut ours, mut theirs), (spare, mut others)) = (accepted_pair(), pair().await);
+        ours.batching().begin();
         assert!(stage(&mut ours, b"last words") && held(&ours, Direction::Write) > 0);
         let number = ours.socket.number;
         drop(ours);
@@ -389,4 +398,104 @@ fn a_writer_whose_peer_has_closed_its_half_sleeps_until_there_is_room() {
         assert!(timer::timeout(5 * SETTLE_TIME, ours.write_all(&bytes)).await.is_none());
         assert!(crate::tasks::wake_ups() - before < 50);
     });
+}
+
+/// A listener whose task has begun to wait. Its port is reserved until the process ends.
+fn waiting_listener() -> (Listener, SocketAddr) {
+    let address = check_free(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
+    let listener = Listener::tcp(address).unwrap();
+    assert!(listener.accept().now_or_never().is_none());
+    listener.socket.sockets.submit();
+    (listener, address)
+}
+
+#[test]
+fn a_core_with_a_ring_accepts_and_serves_without_epoll() {
+    on_each_backend(|| async {
+        let (listener, address) = waiting_listener();
+        for burst in [1, 1, 20, 1] {
+            let clients: Vec<_> =
+                (0..burst).map(|_| TcpStream::connect(address).unwrap()).collect();
+            let mut unserved: Vec<_> = clients.iter().map(|it| it.local_addr().ok()).collect();
+            for _ in 0..burst {
+                let peer = listener.accept().await.unwrap().peer_address();
+                unserved.retain(|client| *client != peer);
+            }
+            assert_eq!(unserved, []);
+        }
+        let (sockets, accepts) =
+            (crate::poller::sockets(), crate::poller::sockets().epoll_events.get());
+        let (mut ours, theirs) = pair().await;
+        let (mut theirs, mut received) = (Stream::new(theirs.into(), false).unwrap(), Vec::new());
+        let sending = async { ours.write_all(&vec![0; 16 << 20]).await.and(ours.close().await) };
+        assert_eq!(join(sending, theirs.read_to_end(&mut received)).await.1.unwrap(), 16 << 20);
+        if let Some(ring) = &sockets.ring {
+            assert_eq!(sockets.epoll_events.get(), accepts);
+            assert_eq!(accepts == 0, !ring.has_thread && crate::ring::exit::can_end_with_thread());
+        }
+    });
+}
+
+#[test]
+fn a_dropped_listener_refuses_at_once() {
+    on_each_backend(|| async {
+        let (listener, address) = waiting_listener();
+        drop(listener);
+        assert!(TcpStream::connect(address).is_err());
+        while !crate::poller::sockets().all.borrow().is_empty() {
+            timer::sleep(Duration::from_millis(1)).await;
+        }
+    });
+}
+
+#[test]
+fn the_connections_of_a_held_core_are_left_to_its_spare_listener() {
+    on_each_backend(|| async {
+        let (listener, address) = waiting_listener();
+        let (spare, _first) = (listener.spare().unwrap(), TcpStream::connect(address).unwrap());
+        std::thread::sleep(SETTLE_TIME);
+        while spare.accept().is_none() {
+            std::thread::yield_now();
+        }
+        assert!(timer::timeout(SETTLE_TIME, listener.accept()).await.is_none());
+        let second = TcpStream::connect(address).unwrap();
+        assert_eq!(listener.accept().await.unwrap().peer_address(), second.local_addr().ok());
+    });
+}
+
+/// Load is steady while the core and the ring's thread both have a CPU, so slow requests do not count.
+#[test]
+fn a_polling_core_makes_no_system_call_under_steady_load() {
+    const REQUESTS: u64 = 200;
+    let test = || async {
+        let sockets = crate::poller::sockets();
+        let Some(ring) = sockets.ring.as_ref().filter(|_| usable_cpus() > 1) else {
+            return eprintln!("NOT CHECKED: this needs a ring and two CPUs");
+        };
+        let (mut server, client) = batching_pair().await;
+        let mut client = Stream::new(client.into(), false).unwrap();
+        client.batching().begin();
+        let calls = || ring.system_calls.get() + sockets.epoll_events.get();
+        let (mut steady, mut steady_calls, mut was_quick) = (0, 0, false);
+        let started = std::time::Instant::now();
+        while steady < REQUESTS {
+            if started.elapsed() > TIMEOUT / 2 {
+                eprintln!(
+                    "NOT CHECKED: the machine is so busy that only {steady} requests were quick"
+                );
+                break;
+            }
+            let (begun_us, before, mut message) = (timer::monotonic_us(), calls(), [7; 100]);
+            client.write_all(&message).await.unwrap();
+            server.read_exact(&mut message).await.unwrap();
+            server.write_all(&message).await.unwrap();
+            client.read_exact(&mut message).await.unwrap();
+            let is_quick = timer::monotonic_us() - begun_us < completions::SEND_SPIN_US;
+            if std::mem::replace(&mut was_quick, is_quick) && is_quick {
+                (steady, steady_calls) = (steady + 1, steady_calls + calls() - before);
+            }
+        }
+        assert!(steady_calls < REQUESTS / 20, "{steady_calls} calls for {REQUESTS} requests");
+    };
+    crate::scheduler::on_core(crate::io_backend::current(), Polling::WithThread, test);
 }

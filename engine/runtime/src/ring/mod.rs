@@ -1,4 +1,5 @@
-//! A core's io_uring. Receives, sends, WAL writes, wake-ups and the next timer end one wait in it.
+//! A core's io_uring. Accepts, receives, sends, WAL writes, wake-ups and the next timer end one wait
+//! in it.
 //!
 //! Entries are queued without a system call, and the poller submits them with its wait. The kernel
 //! completes them only while the core asks for completions (`DEFER_TASKRUN`), unless a kernel thread
@@ -9,6 +10,7 @@
 mod buffers;
 #[doc(hidden)]
 pub mod disk;
+pub(crate) mod exit;
 mod token;
 
 use std::cell::{Cell, RefCell};
@@ -26,7 +28,7 @@ use crate::limits::{
 use crate::local::AbortOnPanic;
 use crate::polling::Polling;
 pub(crate) use buffers::ProvidedBuffers;
-pub(crate) use token::{Source, Token};
+pub(crate) use token::{Operation, Source, Token};
 
 /// Consecutive system calls that may fail because memory is short.
 const ATTEMPTS: u32 = 1000;
@@ -43,12 +45,14 @@ thread_local! {
 /// The result of an operation, or one of the results of a multishot operation.
 pub(crate) struct Completion {
     pub(crate) token: Token,
-    /// A length or a negated errno.
+    /// A length, a descriptor, poll events or a negated errno.
     pub(crate) result: i32,
     /// The provided buffer that holds the received bytes.
     pub(crate) buffer: Option<u16>,
     /// The operation has ended.
     pub(crate) is_last: bool,
+    /// The socket has more bytes or connections.
+    pub(crate) has_more_input: bool,
 }
 
 pub(crate) struct Ring {
@@ -64,6 +68,9 @@ pub(crate) struct Ring {
     disk_operations: Cell<usize>,
     /// Completions so far, except those of sends.
     events: Cell<u64>,
+    /// The system calls that have entered the ring, or have passed it by for a socket.
+    #[cfg(test)]
+    pub(crate) system_calls: Cell<u64>,
 }
 
 impl Ring {
@@ -90,6 +97,8 @@ impl Ring {
             for_disk: RefCell::default(),
             disk_operations: Cell::new(0),
             events: Cell::new(0),
+            #[cfg(test)]
+            system_calls: Cell::new(0),
         };
         if polling != Polling::Off {
             let _older_kernel = ring.busy_poll_network();
@@ -185,6 +194,8 @@ impl Ring {
     fn enter_with(&self, mut flags: EnterFlags, completions: u32, timeout: Option<Duration>) {
         // Unwinding would free memory that the kernel may still read.
         let _guard = AbortOnPanic;
+        #[cfg(test)]
+        self.system_calls.update(|calls| calls + 1);
         let mut uring = self.uring.borrow_mut();
         let timeout = timeout.map(types::Timespec::from);
         let arguments = types::SubmitArgs::new();
@@ -226,7 +237,8 @@ impl Ring {
                 }
                 _ => {
                     let buffer = cqueue::buffer_select(entry.flags());
-                    let completion = Completion { token, result, buffer, is_last };
+                    let has_more_input = cqueue::sock_nonempty(entry.flags());
+                    let completion = Completion { token, result, buffer, is_last, has_more_input };
                     self.for_sockets.borrow_mut().push_back(completion);
                 }
             }
