@@ -43,12 +43,24 @@ impl Durations {
 
     /// Records a duration in microseconds.
     pub fn record(&self, us: u64) {
+        self.record_with(us, |sum, amount| _ = sum.fetch_add(amount, Ordering::Relaxed));
+    }
+
+    /// Like [`record`](Durations::record), without locked instructions. Only one thread may record.
+    #[doc(hidden)]
+    pub fn record_own(&self, us: u64) {
+        self.record_with(us, |sum, amount| {
+            sum.store(sum.load(Ordering::Relaxed).wrapping_add(amount), Ordering::Relaxed);
+        });
+    }
+
+    fn record_with(&self, us: u64, add: impl Fn(&AtomicU64, u64)) {
         let bucket = BUCKETS_US.partition_point(|end| *end < us);
         if let Some(bucket) = self.buckets.get(bucket) {
-            bucket.fetch_add(1, Ordering::Relaxed);
+            add(bucket, 1);
         }
-        self.count.fetch_add(1, Ordering::Relaxed);
-        self.sum_us.fetch_add(us, Ordering::Relaxed);
+        add(&self.count, 1);
+        add(&self.sum_us, us);
     }
 
     pub fn counts(&self) -> DurationCounts {

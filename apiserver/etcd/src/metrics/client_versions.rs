@@ -27,7 +27,7 @@ impl ClientVersions {
         let version = field(headers, "client-api-version").map_or(UNKNOWN, |stated| {
             VERSIONS.iter().position(|version| stated == version).unwrap_or(OTHER)
         });
-        self.0[usize::from(kind != Kind::Unary)][version].add(1);
+        self.0[usize::from(kind != Kind::Unary)][version].add_own(1);
     }
 }
 

@@ -28,6 +28,12 @@ impl Counter {
         self.0.fetch_add(amount, Ordering::Relaxed);
     }
 
+    /// Like [`add`](Counter::add), without a locked instruction. Only one thread may change the
+    /// counter.
+    pub(super) fn add_own(&self, amount: u64) {
+        self.0.store(self.get().wrapping_add(amount), Ordering::Relaxed);
+    }
+
     fn subtract(&self, amount: u64) {
         self.0.fetch_sub(amount, Ordering::Relaxed);
     }
@@ -89,8 +95,8 @@ pub(super) struct CallMetrics {
 impl CoreMetrics {
     /// Counts a message that a call has sent.
     pub(crate) fn count_sent(&self, method: Method, bytes: usize) {
-        self.calls[method as usize].sent.add(1);
-        self.sent_bytes.add(bytes as u64);
+        self.calls[method as usize].sent.add_own(1);
+        self.sent_bytes.add_own(bytes as u64);
     }
 
     const fn new() -> CoreMetrics {
@@ -124,7 +130,7 @@ impl CoreMetrics {
 
     /// Starts counting a call.
     pub fn call(&'static self, method: Method) -> CallGuard {
-        self.calls[method as usize].started.add(1);
+        self.calls[method as usize].started.add_own(1);
         CallGuard { metrics: self, method, begun_us: monotonic_us(), ended: Cell::new(false) }
     }
 }
@@ -168,8 +174,8 @@ impl CallGuard {
     /// Counts a received message.
     pub fn received(&self, bytes: usize) {
         usage::add(Cost::ReceivedBytes, bytes);
-        self.metrics().received.add(1);
-        self.metrics.received_bytes.add(bytes as u64);
+        self.metrics().received.add_own(1);
+        self.metrics.received_bytes.add_own(bytes as u64);
     }
 
     /// Counts a sent message.
@@ -180,9 +186,9 @@ impl CallGuard {
     /// Counts the end of the call, once.
     pub fn end(&self, code: Code) {
         if !self.ended.replace(true) {
-            self.metrics().handled[code as usize].add(1);
+            self.metrics().handled[code as usize].add_own(1);
             if self.method.kind() == Kind::Unary {
-                self.metrics().handling.record(monotonic_us() - self.begun_us);
+                self.metrics().handling.record_own(monotonic_us() - self.begun_us);
             }
         }
     }
