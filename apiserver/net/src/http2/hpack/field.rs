@@ -7,6 +7,22 @@ use http::uri::PathAndQuery;
 
 use crate::request_line::encode_raw;
 
+/// Names and values that most gRPC or Kubernetes requests have. Each request clones them from the
+/// table, which needs no reference count if they are static.
+const COMMON_NAMES: [&str; 4] =
+    ["grpc-timeout", "grpc-encoding", "grpc-accept-encoding", "client-api-version"];
+const COMMON_VALUES: [&str; 9] = [
+    "trailers",
+    "gzip",
+    "application/grpc",
+    "application/grpc+proto",
+    "application/json",
+    "application/json, */*",
+    "application/vnd.kubernetes.protobuf",
+    "application/vnd.kubernetes.protobuf, */*",
+    "application/vnd.kubernetes.protobuf,application/json",
+];
+
 /// The name of a field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Name {
@@ -42,7 +58,10 @@ impl Name {
             b":authority" => Name::Authority,
             b":path" => Name::Path,
             b":protocol" => Name::Protocol,
-            _ => HeaderName::from_lowercase(bytes).map_or(Name::Unknown, Name::Header),
+            _ => common(&COMMON_NAMES, bytes)
+                .map(HeaderName::from_static)
+                .or_else(|| HeaderName::from_lowercase(bytes).ok())
+                .map_or(Name::Unknown, Name::Header),
         }
     }
 
@@ -56,9 +75,10 @@ impl Name {
                 .map(Field::Authority),
             Name::Path => path(value).map(Field::Path),
             Name::Protocol => is_visible(value).then_some(Field::Protocol),
-            Name::Header(name) => {
-                HeaderValue::from_bytes(value).ok().map(|value| Field::Header(name.clone(), value))
-            }
+            Name::Header(name) => common(&COMMON_VALUES, value)
+                .map(HeaderValue::from_static)
+                .or_else(|| HeaderValue::from_bytes(value).ok())
+                .map(|value| Field::Header(name.clone(), value)),
             Name::Unknown => None,
         };
         field.unwrap_or(Field::Malformed(self))
@@ -79,6 +99,10 @@ impl Field {
     }
 }
 
+fn common(texts: &[&'static str], bytes: &[u8]) -> Option<&'static str> {
+    texts.iter().copied().find(|text| text.as_bytes() == bytes)
+}
+
 fn is_visible(value: &[u8]) -> bool {
     !value.is_empty() && value.iter().all(u8::is_ascii_graphic)
 }
@@ -90,4 +114,17 @@ fn path(value: &[u8]) -> Option<PathAndQuery> {
     }
     let value = encode_raw(value).map_or_else(|| Bytes::copy_from_slice(value), Bytes::from);
     PathAndQuery::from_maybe_shared(value).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn common_fields_equal_parsed_ones() {
+        for (name, value) in COMMON_NAMES.iter().cycle().zip(COMMON_VALUES) {
+            let parsed = Field::Header(name.parse().unwrap(), value.parse().unwrap());
+            assert_eq!(Name::parse(name.as_bytes()).with_value(value.as_bytes()), parsed);
+        }
+    }
 }
