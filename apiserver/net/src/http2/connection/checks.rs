@@ -60,7 +60,7 @@ impl Connection {
     }
 
     /// Sends GOAWAY with the fault.
-    pub(super) fn fail(&mut self, fault: Fault) {
+    pub(in crate::http2) fn fail(&mut self, fault: Fault) {
         self.fault = Some(fault);
         frame::write_goaway(self.output.tail(), self.last_stream, fault.code, fault.reason);
     }

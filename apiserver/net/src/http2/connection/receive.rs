@@ -21,10 +21,18 @@ impl Connection {
         if let Some(fault) = self.fault {
             return Err(fault);
         }
-        self.read(input).inspect_err(|fault| self.fail(*fault))
+        while !input.is_empty() {
+            let event = self.receive_frame(input).inspect_err(|fault| self.fail(*fault))?;
+            if event.is_some() {
+                return Ok(event);
+            }
+        }
+        Ok(None)
     }
 
-    fn read(&mut self, input: &mut &[u8]) -> Received {
+    /// Consumes `input` up to the end of a frame. The caller must [`fail`](Connection::fail) the
+    /// connection after an error. Each step between here and the handler would copy a request.
+    pub(in crate::http2) fn receive_frame(&mut self, input: &mut &[u8]) -> Received {
         while self.preface < PREFACE.len() {
             let Some((&byte, rest)) = input.split_first() else { return Ok(None) };
             if byte != PREFACE[self.preface] {
@@ -33,31 +41,23 @@ impl Connection {
             self.preface += 1;
             *input = rest;
         }
-        loop {
-            let event = if self.partial.is_empty() {
-                let Some((head, payload)) = whole_frame(input)? else {
-                    self.partial.extend_from_slice(mem::take(input));
-                    return Ok(None);
-                };
-                self.frame(head, payload)?
-            } else {
-                if !self.complete(input)? {
-                    return Ok(None);
-                }
-                self.waiting = 0;
-                let mut partial = mem::take(&mut self.partial);
-                let event = match whole_frame(&mut &partial[..])? {
-                    Some((head, payload)) => self.frame(head, payload)?,
-                    None => unreachable!("the frame was completed"),
-                };
-                partial.clear();
-                self.partial = partial;
-                event
+        if self.partial.is_empty() {
+            let Some((head, payload)) = whole_frame(input)? else {
+                self.partial.extend_from_slice(mem::take(input));
+                return Ok(None);
             };
-            if event.is_some() {
-                return Ok(event);
-            }
+            return self.frame(head, payload);
         }
+        if !self.complete(input)? {
+            return Ok(None);
+        }
+        self.waiting = 0;
+        let mut partial = mem::take(&mut self.partial);
+        let (head, payload) = whole_frame(&mut &partial[..])?.expect("the frame was completed");
+        let event = self.frame(head, payload)?;
+        partial.clear();
+        self.partial = partial;
+        Ok(event)
     }
 
     /// Moves bytes from `input` to `partial`, and returns whether that completes a frame.

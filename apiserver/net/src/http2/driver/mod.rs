@@ -320,11 +320,14 @@ where
     }
 
     fn feed(&mut self, mut input: &[u8]) {
-        loop {
-            match self.connection.receive(&mut input) {
+        while !input.is_empty() {
+            match self.connection.receive_frame(&mut input) {
                 Ok(Some(event)) => self.event(event),
-                Ok(None) => return,
-                Err(fault) => return self.fail(fault),
+                Ok(None) => {}
+                Err(fault) => {
+                    self.connection.fail(fault);
+                    return self.fail(fault);
+                }
             }
         }
     }
