@@ -146,9 +146,9 @@ pub(crate) struct StoreConfig {
     /// variables; see docs/configuration.md
     #[arg(long, value_name = "FILE")]
     pub(crate) config_file: Option<PathBuf>,
-    /// Number of cores (executor threads), at most 64; 0 for half of the CPUs that the affinity
-    /// mask and the cgroup quota allow, between 1 and 8. From 4 up, one of them only orders and
-    /// logs the writes of the store
+    /// Number of cores (executor threads), at most 64; 0 for seven eighths of the CPUs that the
+    /// affinity mask and the cgroup quota allow, as far as the memory limits do. From 4 up, one of
+    /// them only orders and logs the writes of the store
     #[arg(long, value_name = "N", default_value_t = 0)]
     pub(crate) cores: usize,
     /// Memory that the process may use, in bytes; 0 for the least that its cgroup, its resource

@@ -166,9 +166,13 @@ pub(crate) const REVOKED_AT_ONCE: usize = 256;
 /// a few hops between cores, or the second that deleting a million keys takes.
 pub const DEFERRED_REQUESTS: usize = 1024;
 
-/// The most cores that a store uses by default. Every write passes through core 0, so more cores
-/// mainly add wake-ups and memory.
-pub(crate) const DEFAULT_CORES_MAX: usize = 8;
+/// By default, one CPU of every so many gets no executor. It is for the kernel's network and disk
+/// work and for snapshots, since an executor that waits for a CPU delays the others too.
+pub(crate) const CPUS_PER_SPARE: usize = 8;
+
+/// The memory budget for each executor that runs by default, so that their buffers, stacks and
+/// allocator heaps stay a small part of it on a large machine with a small memory limit.
+pub(crate) const BUDGET_BYTES_PER_CORE: u64 = 64 << 20;
 
 /// From this many cores up, core 0 owns no keys and serves no clients. With fewer, it would be idle
 /// most of the time while the others lack a third or half of the CPUs.

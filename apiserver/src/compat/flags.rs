@@ -113,8 +113,8 @@ pub struct StoreFlags {
     pub auth_token_ttl: u64,
     /// bcrypt cost for hashing etcd passwords, from 4 to 31
     pub bcrypt_cost: u32,
-    /// Number of cores (executor threads), at most 64; 0 for half of the CPUs that the affinity
-    /// mask and the cgroup quota allow, between 1 and 8
+    /// Number of cores (executor threads), at most 64; 0 for seven eighths of the CPUs that the
+    /// affinity mask and the cgroup quota allow, as far as the memory limits do
     pub cores: usize,
     /// Durability class by key prefix, such as
     /// '/registry/leases/=memory,/registry/events/=replicated'. Classes: fsync (the default),

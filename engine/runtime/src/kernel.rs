@@ -93,16 +93,31 @@ fn io_uring_text(error: &io::Error, setting: Option<&str>) -> String {
 
 /// Checks that the locked memory limit suffices for the executors' rings.
 pub fn check_memlock() -> Result<(), Unsupported> {
-    // Root is exempt. Without /proc, ring creation reports the error instead.
-    let Ok(status) = fs::read_to_string("/proc/self/status") else { return Ok(()) };
-    let Ok(limits) = fs::read_to_string("/proc/self/limits") else { return Ok(()) };
-    match memlock_text(&status, &limits) {
-        Some(text) => Err(Unsupported(text)),
-        None => Ok(()),
+    match memlock_bytes() {
+        Some(bytes) if bytes < MEMLOCK_BYTES => Err(Unsupported(format!(
+            "the limit on locked memory is {bytes} bytes and io_uring needs {MEMLOCK_BYTES}: raise \
+             it with `ulimit -l {}`, LimitMEMLOCK= in the systemd unit, or --ulimit memlock= of \
+             the container",
+            MEMLOCK_BYTES / 1024
+        ))),
+        _ => Ok(()),
     }
 }
 
-fn memlock_text(status: &str, limits: &str) -> Option<String> {
+/// The number of executors whose rings fit the limit on locked memory, if one applies.
+#[doc(hidden)]
+pub fn executors_within_memlock() -> Option<u64> {
+    memlock_bytes().map(|bytes| bytes / MEMLOCK_BYTES)
+}
+
+/// Without /proc the limit is unknown, and ring creation reports the error instead.
+fn memlock_bytes() -> Option<u64> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    parse_memlock(&status, &fs::read_to_string("/proc/self/limits").ok()?)
+}
+
+/// A process with `CAP_IPC_LOCK`, such as root's, has no limit.
+fn parse_memlock(status: &str, limits: &str) -> Option<u64> {
     const CAP_IPC_LOCK: u64 = 1 << 14;
     let capabilities = status.lines().find_map(|line| line.strip_prefix("CapEff:"));
     let capabilities = capabilities.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
@@ -110,16 +125,7 @@ fn memlock_text(status: &str, limits: &str) -> Option<String> {
         return None;
     }
     let line = limits.lines().find_map(|line| line.strip_prefix("Max locked memory"))?;
-    let soft = line.split_whitespace().next()?;
-    let bytes: u64 = soft.parse().ok()?; // "unlimited" is not a number
-    (bytes < MEMLOCK_BYTES).then(|| {
-        format!(
-            "the limit on locked memory is {bytes} bytes and io_uring needs {MEMLOCK_BYTES}: raise \
-             it with `ulimit -l {}`, LimitMEMLOCK= in the systemd unit, or --ulimit memlock= of \
-             the container",
-            MEMLOCK_BYTES / 1024
-        )
-    })
+    line.split_whitespace().next()?.parse().ok() // "unlimited" is not a number
 }
 
 #[cfg(test)]
@@ -141,18 +147,17 @@ mod tests {
     }
 
     #[test]
-    fn low_memlock_limit_is_reported() {
+    fn memlock_limit_applies_only_without_the_capability() {
         let limits = |soft: &str| format!("Max locked memory         {soft}   65536   bytes\n");
         let user = "CapEff:\t0000000000000000\n";
-        for (status, soft, refused) in [
-            (user, "65536", true),
-            (user, "524288", false),
-            (user, "unlimited", false),
-            ("CapEff:\t000001ffffffffff\n", "65536", false),
-            ("", "65536", true),
+        for (status, soft, expected) in [
+            (user, "65536", Some(65536)),
+            (user, "524288", Some(524288)),
+            (user, "unlimited", None),
+            ("CapEff:\t000001ffffffffff\n", "65536", None),
+            ("", "65536", Some(65536)),
         ] {
-            let text = memlock_text(status, &limits(soft));
-            assert_eq!(text.is_some(), refused, "{status} {soft} {text:?}");
+            assert_eq!(parse_memlock(status, &limits(soft)), expected, "{status} {soft}");
         }
     }
 }

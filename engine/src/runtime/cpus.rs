@@ -4,8 +4,9 @@ use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 
 use super::executor::StartError;
-use super::{affinity, random};
-use crate::limits::{CORES, DEFAULT_CORES_MAX};
+use super::io_backend::{self, IoBackend};
+use super::{affinity, kernel, memory, random};
+use crate::limits::{BUDGET_BYTES_PER_CORE, CORES, CPUS_PER_SPARE};
 
 /// The executors of one server.
 #[derive(Debug)]
@@ -21,7 +22,7 @@ impl CpuPlan {
         let mut cpus = affinity::allowed_cpus()?;
         // This is the smaller of the affinity mask and the cgroup's CPU quota.
         let usable = std::thread::available_parallelism().map_or(cpus.len(), usize::from);
-        let cores = executor_count(requested, usable)?;
+        let cores = executor_count(requested, usable, affordable_executors())?;
         if !should_pin(cores, cpus.len(), usable) {
             return Ok(CpuPlan { cores, claims: Vec::new() });
         }
@@ -37,11 +38,20 @@ impl CpuPlan {
     }
 }
 
-/// The default is half of the usable CPUs. The rest is for the kernel's network and disk work,
-/// snapshots and other processes, since an executor that waits for a CPU delays the others too.
-fn executor_count(requested: usize, usable: usize) -> Result<usize, StartError> {
+/// The number of executors that the memory budget and the limit on locked memory have room for.
+fn affordable_executors() -> usize {
+    let by_budget = memory::budget_bytes().map(|bytes| bytes / BUDGET_BYTES_PER_CORE);
+    let by_rings = match io_backend::current() {
+        IoBackend::IoUring => kernel::executors_within_memlock(),
+        IoBackend::Threads => None,
+    };
+    by_budget.into_iter().chain(by_rings).fold(CORES as u64, u64::min) as usize
+}
+
+/// The default is an executor for each usable CPU but the spare ones, as far as memory allows.
+fn executor_count(requested: usize, usable: usize, affordable: usize) -> Result<usize, StartError> {
     match requested {
-        0 => Ok((usable / 2).clamp(1, DEFAULT_CORES_MAX)),
+        0 => Ok((usable - usable.div_ceil(CPUS_PER_SPARE)).min(affordable).clamp(1, CORES)),
         _ if requested <= CORES.max(usable) => Ok(requested.min(CORES)),
         _ => Err(StartError::TooManyCores { asked: requested, available: CORES }),
     }
@@ -79,16 +89,20 @@ mod tests {
 
     #[test]
     fn count_follows_the_usable_cpus_unless_it_is_given() {
-        for (requested, usable, expected) in [
-            (0, 1, Some(1)),
-            (0, 3, Some(1)),
-            (0, 4, Some(2)),
-            (0, 96, Some(DEFAULT_CORES_MAX)),
-            (8, 2, Some(8)),
-            (CORES + 1, 2, None),
-            (96, 96, Some(CORES)),
+        for (requested, usable, affordable, expected) in [
+            (0, 1, CORES, Some(1)),
+            (0, 2, CORES, Some(1)),
+            (0, 4, CORES, Some(3)),
+            (0, 16, CORES, Some(14)),
+            (0, 96, CORES, Some(CORES)),
+            (0, 96, 8, Some(8)),
+            (0, 96, 0, Some(1)),
+            (8, 2, 1, Some(8)),
+            (CORES + 1, 2, CORES, None),
+            (96, 96, CORES, Some(CORES)),
         ] {
-            assert_eq!(executor_count(requested, usable).ok(), expected, "{requested} of {usable}");
+            let count = executor_count(requested, usable, affordable).ok();
+            assert_eq!(count, expected, "{requested} of {usable}, with memory for {affordable}");
         }
     }
 
