@@ -204,6 +204,10 @@ pub(crate) const CACHED_LENGTHS: usize = 450_000;
 /// thousand pods. Larger lists are cached in part.
 pub(crate) const CACHED_MESSAGE_BYTES: usize = 48 * 1024 * 1024;
 
+/// A large memory budget raises that to one byte in so many, up to four times the size.
+pub(crate) const BUDGET_PER_CACHED_MESSAGE_BYTE: u64 = 128;
+pub(crate) const CACHED_MESSAGE_BYTES_MAX: usize = 4 * CACHED_MESSAGE_BYTES;
+
 /// Stored bytes of the objects that admission reads on every write (namespaces, service accounts,
 /// quotas, classes), cached in decoded form per core: a few thousand objects. Decoded objects are
 /// several times larger.

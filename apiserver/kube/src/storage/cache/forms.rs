@@ -9,7 +9,10 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{memory, timer, yield_now};
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
-use crate::limits::{CACHED_MESSAGE_BYTES, FORM_SWEEP_INTERVAL};
+use crate::limits::{
+    BUDGET_PER_CACHED_MESSAGE_BYTE, CACHED_MESSAGE_BYTES, CACHED_MESSAGE_BYTES_MAX,
+    FORM_SWEEP_INTERVAL,
+};
 use crate::storage::Stored;
 
 /// Independently locked parts, so that cores rarely meet and an eviction is short.
@@ -74,7 +77,8 @@ impl Slot {
 
 impl Default for FormCache {
     fn default() -> FormCache {
-        FormCache::new(CACHED_MESSAGE_BYTES)
+        let share = memory::budget_bytes().unwrap_or(0) / BUDGET_PER_CACHED_MESSAGE_BYTE;
+        FormCache::new((share as usize).clamp(CACHED_MESSAGE_BYTES, CACHED_MESSAGE_BYTES_MAX))
     }
 }
 
