@@ -39,7 +39,7 @@ pub use crate::compat::controllers::{ControllerManager, run};
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// The longest sleep. Nothing depends on it.
 const SLEEP_MAX_MS: u64 = 60_000;
-/// The minimum time between reads of the watch, so that heavy writes are handled in batches.
+/// The pause between reads of the watch while writes are frequent, so that they are handled in batches.
 const BATCH_INTERVAL_MS: u64 = 5;
 /// How long an external kube-controller-manager has to sign a request.
 const SIGNING_HEAD_START_MS: u64 = 2000;
@@ -104,6 +104,27 @@ pub(crate) async fn run_all(
     }
 }
 
+/// When the watch may be read again.
+#[derive(Default)]
+struct Batching {
+    /// A change before this time counts as frequent.
+    frequent_until_ms: u64,
+    resume_at_ms: u64,
+}
+
+impl Batching {
+    /// A lone change causes no pause, whose timer would wake an idle core once more.
+    fn note_read(&mut self, now_ms: u64, changes: usize) {
+        let is_frequent = changes > 1 || now_ms < self.frequent_until_ms;
+        self.frequent_until_ms = now_ms + BATCH_INTERVAL_MS;
+        self.resume_at_ms = if is_frequent { self.frequent_until_ms } else { 0 };
+    }
+
+    fn pause(&self, now_ms: u64) -> Duration {
+        Duration::from_millis(self.resume_at_ms.saturating_sub(now_ms))
+    }
+}
+
 enum Event {
     Informed(Result<informer::Event, StorageError>),
     /// A task was worked on.
@@ -142,7 +163,7 @@ impl Manager {
             })
         };
         let mut working = FuturesUnordered::new();
-        let (mut lost, mut batch_at_ms) = (false, 0);
+        let (mut lost, mut batching) = (false, Batching::default());
         loop {
             let now_ms = timer::monotonic_ms();
             let resume_ms = self.elsewhere_until_ms.get();
@@ -163,12 +184,14 @@ impl Manager {
             let due_ms = paused_ms.into_iter().chain(unpaused_ms).min();
             let due_ms = due_ms.filter(|_| working.len() < CONTROLLER_WORKERS).unwrap_or(u64::MAX);
             let sleep = Duration::from_millis(due_ms.saturating_sub(now_ms).min(SLEEP_MAX_MS));
-            let rest = Duration::from_millis(u64::saturating_sub(batch_at_ms, now_ms));
-            let next = next_event(&mut informer, rest, &mut working, shutdown);
+            let next = next_event(&mut informer, batching.pause(now_ms), &mut working, shutdown);
             match timer::timeout(sleep, next).await {
                 Some(Event::Informed(event)) => {
-                    self.notice_all(event.map_err(storage_error)?);
-                    batch_at_ms = timer::monotonic_ms() + BATCH_INTERVAL_MS;
+                    let event = event.map_err(storage_error)?;
+                    if let informer::Event::Changed(changes) = &event {
+                        batching.note_read(timer::monotonic_ms(), changes.len());
+                    }
+                    self.notice_all(event);
                 }
                 // Many tasks in a row may find all that they need in memory.
                 Some(Event::Worked) => yield_now().await,
@@ -322,5 +345,21 @@ pub(crate) fn enqueue(queue: &mut Queue, tasks: impl IntoIterator<Item = Task>, 
             queue.unpaused().add(task.clone(), due_ms + SIGNING_HEAD_START_MS);
         }
         queue.add(task, due_ms);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_frequent_changes_pause_the_watch() {
+        let mut batching = Batching::default();
+        for (now_ms, changes, pause_ms) in
+            [(100, 1, 0), (110, 1, 0), (112, 1, 5), (117, 40, 5), (122, 1, 0), (200, 2, 5)]
+        {
+            batching.note_read(now_ms, changes);
+            assert_eq!(batching.pause(now_ms), Duration::from_millis(pause_ms), "at {now_ms}");
+        }
     }
 }
