@@ -19,6 +19,7 @@ use std::time::Duration;
 use super::limits::SPIN_US;
 use super::net::readiness::Sockets;
 use super::polling::Polling;
+use super::ring::disk::CoreRing;
 use super::ring::{Ring, Source};
 use super::standby::Monitor;
 use super::tasks::{self, Inbox, yield_now};
@@ -185,6 +186,13 @@ pub(crate) fn sockets() -> Rc<Sockets> {
 pub fn watch_ring(own_ring: Option<BorrowedFd<'_>>, check: impl Fn() + 'static) -> io::Result<()> {
     let poller = current();
     own_ring.map(|ring| poller.sockets.wake_on(Source::Log, ring)).transpose()?;
+    // On the core's ring, the WAL's locks are taken only if there are completions.
+    let shared = CoreRing::current().filter(|_| own_ring.is_none());
+    let check = move || {
+        if shared.as_ref().is_none_or(CoreRing::has_completions) {
+            check();
+        }
+    };
     poller.check_ring.replace(Some(Box::new(check)));
     Ok(())
 }
