@@ -42,10 +42,14 @@ pub(crate) const TOLERATION_COMPARISONS: Change = Change::since(35);
 pub(crate) const CIDR_STATUS_OWNERSHIP: Change = Change::since(35);
 /// A write to a custom object's status does not own the metadata that it sends.
 pub(crate) const CUSTOM_STATUS_OWNERSHIP: Change = Change::since(35);
-/// Tables show a node's architecture, and that a Job has met its success criteria.
+/// The table of nodes shows their architecture.
 pub(crate) const TABLE_DETAILS: Change = Change::since(35);
 /// An update of a VolumeAttachment is checked for the form of its names, as a create is.
 pub(crate) const ATTACHMENT_NAMES_ON_UPDATE: Change = Change::since(35);
+/// Device taints and tolerations can have the effect `None`.
+pub(crate) const DEVICE_EFFECT_NONE: Change = Change::since(35);
+/// A ResourceSlice is warned of capitals in the name of its driver.
+pub(crate) const LOWERCASE_DRIVERS: Change = Change::since(35);
 /// An image volume needs a reference in a pod template, too.
 pub(crate) const IMAGE_REFERENCE_IN_TEMPLATES: Change = Change::since(37);
 /// A container's status may report any unsigned 32-bit user ID.

@@ -4,7 +4,7 @@ use mainstay_tests::kube::TestServer;
 use mainstay_tests::webhook::{Webhook, base64, verdict};
 use serde_json::{Value, json};
 
-use crate::support::until;
+use crate::support::{Server, until};
 
 const PODS: &str = "/api/v1/namespaces/default/pods";
 const TEMPLATES: &str = "/api/v1/namespaces/default/podtemplates";
@@ -56,6 +56,24 @@ fn the_rules_of_1_37_hold_only_there() {
         let role =
             "/apis/rbac.authorization.k8s.io/v1/clusterroles/system:controller:node-controller";
         assert_eq!(server.get(server.admin(), role).text.contains("leases"), minor == 37);
+    }
+}
+
+#[test]
+fn the_device_rules_of_1_35_do_not_hold_before() {
+    for minor in [34, 35] {
+        let release = format!("--emulated-version=1.{minor}");
+        let server = Server::start(&[&release, "--feature-gates=DRADeviceTaints=true"]);
+        let mut client = server.api.connect();
+        let slices = "/apis/resource.k8s.io/v1/resourceslices?dryRun=All";
+        let mut slice = json!({"metadata": {"name": "s"}, "spec": {
+            "driver": "A.example.com", "nodeName": "n", "pool": {"name": "p", "resourceSliceCount": 1},
+        }});
+        let response = client.post(slices, &slice);
+        assert_eq!((response.status, response.header("warning").is_some()), (201, minor == 35));
+        slice["spec"]["devices"] =
+            json!([{"name": "d", "taints": [{"key": "k", "effect": "None"}]}]);
+        assert_eq!(client.post(slices, &slice).status, if minor == 35 { 201 } else { 422 });
     }
 }
 

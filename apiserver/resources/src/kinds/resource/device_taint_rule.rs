@@ -23,7 +23,6 @@ pub(crate) static KIND: Kind = Kind {
     ..Kind::new("resource.k8s.io", "devicetaintrules")
 };
 
-const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
 const MAX_CONDITIONS: usize = 10;
 #[rustfmt::skip]
 const COLUMNS: &[Column] = &[
@@ -74,7 +73,7 @@ fn validate(object: &Object) -> Errors {
     let taint = spec.child("taint");
     common::named(&taint.child("key"), names::qualified_name, &mut errors);
     common::named(&taint.child("value"), names::label_value, &mut errors);
-    common::one_of(&taint.child("effect"), &EFFECTS, &mut errors);
+    common::one_of(&taint.child("effect"), super::validation::effects(), &mut errors);
     errors
 }
 

@@ -15,7 +15,6 @@ use crate::validation::{claims, common};
 const MAX_CONDITIONS: usize = 4;
 const MAX_POOL_BYTES: usize = 253;
 const MODES: [&str; 2] = ["All", "ExactCount"];
-pub(super) const EFFECTS: [&str; 3] = ["NoExecute", "NoSchedule", "None"];
 pub(super) const MAX_REQUESTS: usize = 32;
 const MAX_CONSTRAINTS: usize = 32;
 pub(super) const MAX_CONFIGURATIONS: usize = 32;
@@ -236,7 +235,15 @@ fn validate_toleration(toleration: &FieldRef<'_>, errors: &mut Errors) {
     }
     let effect = toleration.child("effect");
     if !effect.is_empty() {
-        common::listed(&effect, &EFFECTS, errors);
+        common::listed(&effect, effects(), errors);
+    }
+}
+
+/// The effects of device taints.
+pub(super) fn effects() -> &'static [&'static str] {
+    match changes::DEVICE_EFFECT_NONE.applies() {
+        true => &["NoExecute", "NoSchedule", "None"],
+        false => &["NoExecute", "NoSchedule"],
     }
 }
 

@@ -5,7 +5,6 @@ use mainstay_machinery::clock::parse_time;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 
-use crate::changes;
 use crate::table::cells::condition;
 use crate::table::{AGE, Cell, Column, NAME, RowCell, duration_text};
 
@@ -32,7 +31,7 @@ fn status(object: &Object) -> Value {
         (object::is_being_deleted(object), "Terminating"),
         (holds("Suspended"), "Suspended"),
         (holds("FailureTarget"), "FailureTarget"),
-        (holds("SuccessCriteriaMet") && changes::TABLE_DETAILS.applies(), "SuccessCriteriaMet"),
+        (holds("SuccessCriteriaMet"), "SuccessCriteriaMet"),
     ];
     states.iter().find(|(holds, _)| *holds).map_or("Running", |(_, status)| *status).into()
 }

@@ -7,6 +7,7 @@ use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, names, object};
 
+use crate::changes;
 use crate::kinds::resource::validation::{
     MAX_CONFIGURATIONS, MAX_REQUESTS, binding, configuration, each, json_object, pool_name,
     request_names, request_reference, request_references, unique_by, unique_items,
@@ -124,7 +125,9 @@ fn devices(list: &FieldRef<'_>, allocation: &FieldRef<'_>, errors: &mut Errors) 
         }
         network_data(&device.child("networkData"), errors);
         if !seen.insert(id) {
-            errors.push(FieldError::duplicate_raw(device.path(), &described(), ""));
+            let suffix = if changes::DECLARATIVE_ERRORS.applies() { "" } else { ".deviceID" };
+            let path = format!("{}{suffix}", device.path());
+            errors.push(FieldError::duplicate_raw(path, &described(), ""));
         }
     }
 }

@@ -11,6 +11,7 @@ use mainstay_machinery::release::Release;
 use mainstay_machinery::schema::timestamp::{Precision, Timestamp};
 
 use super::v1beta1;
+use crate::changes;
 use crate::defaulting::each;
 use crate::kind::{Create, Delete, Generation, Increment, Kind, Storage, Update};
 use crate::table::{AGE, Cell, Column, NAME, Table};
@@ -55,7 +56,7 @@ fn defaults(slice: &mut Object) {
 }
 
 fn driver_warnings(name: &FieldRef<'_>) -> Vec<String> {
-    if !name.text().chars().any(char::is_uppercase) {
+    if !changes::LOWERCASE_DRIVERS.applies() || !name.text().chars().any(char::is_uppercase) {
         return Vec::new();
     }
     vec![format!(

@@ -7,7 +7,7 @@ use mainstay_machinery::{go_format, names};
 
 use super::request_policy;
 use crate::changes;
-use crate::kinds::resource::validation::{EFFECTS, binding, each, pool_name, qualified, unique_by};
+use crate::kinds::resource::validation::{binding, each, effects, pool_name, qualified, unique_by};
 use crate::validation::field_ref::{Errors, FieldRef};
 use crate::validation::{claims, common, selectors};
 
@@ -251,7 +251,7 @@ fn is_version(text: &str) -> bool {
 fn taint(taint: &FieldRef<'_>, errors: &mut Errors) {
     common::named(&taint.child("key"), names::qualified_name, errors);
     common::named_if_set(&taint.child("value"), names::label_value, errors);
-    common::one_of(&taint.child("effect"), &EFFECTS, errors);
+    common::one_of(&taint.child("effect"), effects(), errors);
 }
 
 #[cfg(test)]
