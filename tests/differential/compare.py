@@ -43,6 +43,11 @@ def brief(value):
     return text if len(text) <= 400 else text[:400] + "..."
 
 
+def abridged(message):
+    """Keeps the end of a long message, too: its reason may follow a quoted object."""
+    return message if len(message) <= 600 else f"{message[:400]} ... {message[-200:]}"
+
+
 def set_differences(what, reference, ours):
     yield from (f"missing {what}: {one}" for one in sorted({*reference} - {*ours}))
     yield from (f"extra {what}: {one}" for one in sorted({*ours} - {*reference}))
@@ -61,7 +66,8 @@ def by_manager(entries):
 def is_reordered(*causes):
     """Whether two causes are equal but for the order of members and field managers in the JSON that they quote."""
     def parts(found):
-        quoted = json.loads(json.loads(found[1]))
+        # The placeholder of a node port stands where a number was.
+        quoted = json.loads(json.loads(found[1]).replace(":<port>", ":0"))
         return by_manager(quoted["metadata"].pop("managedFields", [])), quoted, found[2]
 
     found = [QUOTED_PATCH.fullmatch(cause) for cause in causes]
@@ -132,7 +138,7 @@ class Comparison:
         return found
 
     def summary(self, code, body):
-        return f"{code} {self.mask(body.get('message', ''))[:600]}".strip() if code >= 400 else str(code)
+        return f"{code} {abridged(self.mask(body.get('message', '')))}".strip() if code >= 400 else str(code)
 
     def responses(self, responses, bodies):
         """The differences between two responses with their decoded bodies, one line each."""

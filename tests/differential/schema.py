@@ -36,6 +36,7 @@ def contains(releases, minor):
 
 class Schema:
     def __init__(self, directory, minor):
+        self.minor = minor
         self.types, self.kinds = {}, {}
         for name in ("table.txt", "extra.txt", "additions.txt"):
             with open(os.path.join(directory, name)) as file:

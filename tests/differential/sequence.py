@@ -40,6 +40,11 @@ def repeats_a_manager(objects):
     return any(key.endswith(" again") for entries in lists for key in by_manager(entries))
 
 
+def rewritten(results, stored):
+    """For each server, whether a write made a new resourceVersion."""
+    return [new["metadata"].get("resourceVersion") != old["metadata"]["resourceVersion"] for new, old in zip(results, stored)]
+
+
 class Sequence:
     def __init__(self, servers, schema, report, resource, seed, number):
         self.servers, self.schema, self.report, self.resource = servers, schema, report, resource
@@ -52,6 +57,8 @@ class Sequence:
         self.manifest = {**seed, **self.identity, "metadata": {**seed.get("metadata", {}), "name": self.name}}
         self.stored = None
         """Each server's copy of the object, while it exists."""
+        self.facts = {"minor": schema.minor}
+        """What `known_differences.txt` may ask about the sequence so far."""
 
     def chance(self, probability):
         return self.random.random() < probability
@@ -89,12 +96,15 @@ class Sequence:
         found = self.report.comparison.responses(responses, decoded)
         is_write = method != "GET" and "dryRun" not in query
         if is_write and all(succeeded) and self.stored and decoded[0].get("kind") == self.resource.kind and not found:
-            wrote = [new["metadata"].get("resourceVersion") != old["metadata"]["resourceVersion"] for new, old in zip(decoded, self.stored)]
+            wrote = rewritten(decoded, self.stored)
             if wrote[0] != wrote[1]:
                 found.append(f"new resourceVersion: expected {wrote[0]}, got {wrote[1]}")
+        if is_write and all(succeeded) and method == "PUT" and path.endswith("/status") and not bodies[0]["metadata"].get("labels"):
+            self.facts["status_without_labels"] = True
         user = " as node" if "Impersonate-User" in headers else ""
         label = f"{self.resource.plural}{path.removeprefix(self.path) if path.startswith(self.path) else ''} {action}{user}"
         self.report.record(self.number, label, responses[0].code, found, {
+            **self.facts,
             "responses": [one.get("message", "") for one in decoded],
             "repeats_a_manager": repeats_a_manager(decoded[:1]) if found else False,
             "method": method, "path": url, "headers": headers, "body": bodies[0], "stored": self.stored and self.stored[0],
@@ -200,7 +210,9 @@ class Sequence:
         current = self.exchange("get", "GET", path)
         if current:
             manifest = {**self.identity, "apiVersion": "autoscaling/v1", "kind": "Scale", "spec": {"replicas": 1}}
-            self.write(path, current, self.edits(current[0], [1, 1, 2], ("spec",), type_name), type_name, manifest)
+            result = self.write(path, current, self.edits(current[0], [1, 1, 2], ("spec",), type_name), type_name, manifest)
+            if result and result[0]["spec"] == current[0]["spec"] and rewritten(result, current) == [True, False]:
+                self.facts["rewritten_by_scale"] = True
             self.read()
 
     def post_to_pod(self, subresource):
@@ -267,6 +279,7 @@ class Sequence:
         kinds = [[event.get("type") for event in events] for events in histories]
         compared = kinds if kinds[0] != kinds[1] else histories
         self.report.record(self.number, f"{self.resource.plural} watch", 200, list(self.report.comparison.values(*compared, "events")), {
+            **self.facts,
             "repeats_a_manager": repeats_a_manager(event["object"] for event in histories[0]),
         })
 
