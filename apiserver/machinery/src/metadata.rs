@@ -1,7 +1,7 @@
 //! Server-set fields of `metadata`, and the validation common to all objects.
 
 use mainstay_json::Value;
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 
 use super::names::{self, NameRule};
 use crate::limits::ANNOTATION_BYTES;
@@ -258,11 +258,12 @@ pub fn validate_update(new: &Object, old: &Object) -> Vec<FieldError> {
     let old = object::metadata(old).unwrap_or(&empty);
     if old.get("deletionTimestamp").is_some_and(|time| !time.is_null()) {
         let old_finalizers: HashSet<&Value> = object::list(old, "finalizers").iter().collect();
-        let added: Vec<String> = object::list(new, "finalizers")
+        let added: BTreeSet<&str> = object::list(new, "finalizers")
             .iter()
             .filter(|name| !old_finalizers.contains(name))
-            .map(Value::to_string)
+            .filter_map(Value::as_str)
             .collect();
+        let added: Vec<String> = added.into_iter().map(quoted).collect();
         if !added.is_empty() {
             let reason = format!(
                 "no new finalizers can be added if the object is being deleted, found new finalizers []string{{{}}}",
@@ -356,14 +357,16 @@ mod tests {
         let old = into_object(
             json!({"metadata": {"name": "x", "uid": "1", "creationTimestamp": "t", "deletionTimestamp": "d", "finalizers": ["a/b"]}}),
         );
-        let mut new = into_object(json!({"metadata": {"name": "x", "finalizers": ["a/b", "a/c"]}}));
+        let mut new = into_object(
+            json!({"metadata": {"name": "x", "finalizers": ["a/d", "a/b", "a/c", "a/d"]}}),
+        );
         carry_over(&mut new, &old);
         assert_eq!(object::uid(&new), "1");
         assert!(object::is_being_deleted(&new));
         assert_eq!(
             texts(&validate_update(&new, &old)),
             [
-                "metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers []string{\"a/c\"}"
+                "metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers []string{\"a/c\", \"a/d\"}"
             ]
         );
         object::metadata_mut(&mut new).insert("uid", "2".into());

@@ -38,6 +38,12 @@ pub(crate) const DEVICE_SHORT_CIRCUITS: Change = Change::since(35);
 pub(crate) const POD_LEVEL_RESIZE: Change = Change::since(35);
 /// Tolerations know the operators `Lt` and `Gt`, at least to refuse them.
 pub(crate) const TOLERATION_COMPARISONS: Change = Change::since(35);
+/// A resize cannot add other resources than CPU and memory to a container that had no requests, or no limits.
+pub(crate) const RESIZE_OF_ABSENT_AMOUNTS: Change = Change::since(35);
+/// An invalid `resourceClaimName` in a pod's status is reported under that field, not under `name`.
+pub(crate) const CLAIM_STATUS_PATH: Change = Change::since(35);
+/// A write to a ResourceClaim's status does not own the metadata that it sends.
+pub(crate) const CLAIM_STATUS_OWNERSHIP: Change = Change::since(35);
 /// A write to a ServiceCIDR's status does not own what it cannot change.
 pub(crate) const CIDR_STATUS_OWNERSHIP: Change = Change::since(35);
 /// A write to a custom object's status does not own the metadata that it sends.

@@ -145,6 +145,10 @@ pub struct Status {
     pub protected: Protected,
     /// No default outside the spec depends on it, so a status write can skip the spec's defaults.
     pub skips_spec: bool,
+    /// Only the generic rules apply to the metadata, not [`Kind::metadata_rules`].
+    pub skips_metadata_rules: bool,
+    /// Without this feature, a write to the main resource also writes the status.
+    pub separated_by: Option<Feature>,
 }
 
 /// The metadata that a status write leaves as it is.
@@ -155,7 +159,7 @@ pub enum Protected {
     Owners,
     /// Labels, annotations, finalizers and owner references.
     UserMetadata,
-    /// Also `generateName`.
+    /// Also `generateName` and the fields of a deletion.
     Everything,
 }
 
@@ -295,6 +299,7 @@ impl Kind {
             false => (state, change),
         };
         errors.extend(later);
+        ratchet::waive_fields_in_use(&mut errors, old);
         errors
     }
 
@@ -372,6 +377,8 @@ impl Status {
         warnings: |_| Vec::new(),
         protected: Protected::Nothing,
         skips_spec: false,
+        skips_metadata_rules: false,
+        separated_by: None,
     };
 }
 

@@ -206,6 +206,12 @@ impl Entry {
         self.kind.generation.with(&self.features.gates)
     }
 
+    /// Whether a write to the main resource leaves the status alone.
+    pub(crate) fn separates_status(&self) -> bool {
+        self.has_subresource("status")
+            && self.kind.status.separated_by.is_none_or(|feature| self.features.gates.has(feature))
+    }
+
     /// The warnings for a create, or for an update that replaces `old`.
     pub(crate) fn warnings(&self, object: &Object, old: Option<&Object>) -> Vec<String> {
         let mut warnings = self.features.apply_to(|| (self.kind.warnings)(object, old));

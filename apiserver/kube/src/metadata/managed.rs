@@ -40,7 +40,7 @@ fn with_request<T>(
     let entry = &target.entry;
     let filter = filter_of_kind(target).unwrap_or_else(|| match target.subresource.as_str() {
         "status" => crate::metadata::status::field_filter(entry),
-        "" if entry.has_subresource("status") => &NO_STATUS,
+        "" if entry.separates_status() => &NO_STATUS,
         _ => &EVERYTHING,
     });
     let now = context.now.seconds();

@@ -11,8 +11,15 @@ use crate::catalog::Entry;
 
 /// Restores the metadata that a status write cannot change.
 pub(crate) fn restore_metadata(entry: &Entry, new: &mut Object, old: &Object) {
-    const ALL: [&str; 5] =
-        ["labels", "annotations", "finalizers", "ownerReferences", "generateName"];
+    const ALL: [&str; 7] = [
+        "labels",
+        "annotations",
+        "finalizers",
+        "ownerReferences",
+        "generateName",
+        "deletionTimestamp",
+        "deletionGracePeriodSeconds",
+    ];
     let fields: &[&str] = match entry.kind.status.protected {
         Protected::Nothing => return,
         Protected::Labels => &["labels"],

@@ -111,7 +111,7 @@ impl GenericRegistry {
         let entry = &target.entry;
         let version = object::metadata_mut(&mut object).remove("resourceVersion");
         crate::metadata::new_object::fill_new(&mut object, context.now, &self.reader.random);
-        if entry.has_subresource("status") && !entry.kind.create.keeps_status {
+        if entry.separates_status() && !entry.kind.create.keeps_status {
             object.remove("status");
         }
         if entry.generation().starts_at_one {

@@ -47,6 +47,47 @@ fn bound_pod(world: &World) -> (Target, Object) {
     (world.target("", "pods", "p"), world.create("", "pods", pod).unwrap())
 }
 
+fn through(subresource: &str, target: Target) -> Target {
+    Target { subresource: subresource.into(), ..target }
+}
+
+#[test]
+fn a_status_write_to_a_cron_job_may_add_a_finalizer_without_a_domain() {
+    let world = World::new();
+    let pod = json!({"restartPolicy": "Never", "containers": [{"name": "c", "image": "i"}]});
+    let spec = json!({"schedule": "@hourly", "jobTemplate": {"spec": {"template": {"spec": pod}}}});
+    world.create("batch", "cronjobs", json!({"metadata": {"name": "c"}, "spec": spec})).unwrap();
+    let target = world.target("batch", "cronjobs", "c");
+    let patch = json!({"metadata": {"finalizers": ["plain"]}});
+    assert_eq!(merge(&world, &target, patch.clone()).unwrap_err().code(), 422);
+    let written = merge(&world, &through("status", target), patch).unwrap();
+    assert_eq!(object::finalizers(&written), ["plain"]);
+}
+
+#[test]
+fn a_status_write_to_a_flow_schema_ignores_the_fields_of_a_deletion() {
+    const GROUP: &str = "flowcontrol.apiserver.k8s.io";
+    let world = World::new();
+    let schema =
+        json!({"metadata": {"name": "f"}, "spec": {"priorityLevelConfiguration": {"name": "p"}}});
+    let created = world.create(GROUP, "flowschemas", schema).unwrap();
+    let target = through("status", world.target(GROUP, "flowschemas", "f"));
+    let patch = json!({"metadata": {"deletionGracePeriodSeconds": 2, "deletionTimestamp": later(0).seconds()}});
+    assert_eq!(merge(&world, &target, patch).unwrap()["metadata"], created["metadata"]);
+}
+
+#[test]
+fn the_finalizers_of_a_scale_need_a_domain() {
+    let world = World::new();
+    let template = json!({"metadata": {"labels": {"a": "a"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}});
+    let controller = json!({"metadata": {"name": "r"}, "spec": {"template": template}});
+    world.create("", "replicationcontrollers", controller).unwrap();
+    let (target, context) = (world.target("", "replicationcontrollers", "r"), world.context());
+    let body = br#"{"metadata": {"finalizers": ["plain"]}}"#;
+    let error = done(world.0.patch_scale(&target, PatchKind::Merge, body, &context)).unwrap_err();
+    assert!(error.status().message.contains("metadata.finalizers[0]"), "{error:?}");
+}
+
 #[test]
 fn a_pod_is_marked_before_it_is_removed() {
     let world = World::new();

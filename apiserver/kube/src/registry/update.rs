@@ -248,7 +248,8 @@ impl GenericRegistry {
         let mut errors = metadata::validate(new, namespaced, names::path_segment);
         let of_change = metadata::validate_update(new, old);
         errors.extend(of_change.iter().cloned());
-        if entry.kind.metadata_rules != MetadataRules::None {
+        let is_exempt = target.subresource == "status" && entry.kind.status.skips_metadata_rules;
+        if entry.kind.metadata_rules != MetadataRules::None && !is_exempt {
             errors.extend(of_change);
             // Names are held to the rule of the default release, which accepts those of the older ones.
             errors.extend(crate::metadata::new_object::validate_new(new, entry));
@@ -336,7 +337,7 @@ fn separate_status(target: &Target, new: &mut Object, old: &Object) {
                 object::copy_field(old, new, &name);
             }
         }
-    } else if target.entry.has_subresource("status") {
+    } else if target.entry.separates_status() {
         object::copy_field(old, new, "status");
     }
 }

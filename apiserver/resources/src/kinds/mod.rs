@@ -18,6 +18,8 @@ pub(crate) mod node;
 pub(crate) mod policy;
 pub(crate) mod rbac;
 pub(crate) mod resource;
+#[cfg(test)]
+mod rule_tests;
 pub(crate) mod scheduling;
 pub(crate) mod storage;
 mod storagemigration;
@@ -116,14 +118,20 @@ pub static CUSTOM: Kind = Kind {
     warnings: finalizer_warnings,
     update: Update { needs_version: true, ..Update::DEFAULT },
     status: Status { protected: Protected::Everything, ..Status::DEFAULT },
-    field_filter: custom_field_filter,
+    field_filter: |subresource| {
+        status_owning_metadata(subresource, changes::CUSTOM_STATUS_OWNERSHIP)
+    },
     ..Kind::new("", "")
 };
 
-fn custom_field_filter(subresource: &str) -> Option<&'static FieldFilter> {
+/// The field filter of a kind whose status writes own the metadata that they send, before a change.
+fn status_owning_metadata(
+    subresource: &str,
+    change: changes::Change,
+) -> Option<&'static FieldFilter> {
     static NO_SPEC: LazyLock<FieldFilter> =
         LazyLock::new(|| FieldFilter::except_fields(&[&["spec"]]));
-    (subresource == "status" && !changes::CUSTOM_STATUS_OWNERSHIP.applies()).then(|| &*NO_SPEC)
+    (subresource == "status" && !change.applies()).then(|| &*NO_SPEC)
 }
 
 /// The kind of a built-in resource. `version` may be empty.

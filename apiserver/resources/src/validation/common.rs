@@ -312,6 +312,12 @@ pub fn file_mode(field: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
+/// A DNS subdomain, with the wording of declarative validation.
+pub(crate) fn long_name(name: &str) -> Vec<String> {
+    let reword = |reason: String| reason.replace("than 253 characters", "than 253 bytes");
+    names::dns_subdomain(name).into_iter().map(reword).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use mainstay_json::json;

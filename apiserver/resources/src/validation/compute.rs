@@ -1,7 +1,7 @@
 //! Validation of resource names and quantities in requests, limits and capacities.
 
 use std::cmp::Ordering;
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashSet};
 
 use mainstay_machinery::names;
 use mainstay_machinery::schema::quantity::Quantity;
@@ -224,24 +224,31 @@ fn claim_names(field: &FieldRef<'_>, known: &[&str], errors: &mut Errors) {
         return;
     }
     let known: BTreeSet<&str> = known.iter().copied().collect();
-    // The requests of each claim so far. An empty one stands for the whole claim.
-    let mut seen: HashMap<&str, HashSet<&str>> = HashMap::new();
+    // Each claim so far, as `name` or `name/request`, and the names of the latter.
+    let (mut seen, mut partly_seen) = (HashSet::<String>::new(), HashSet::<&str>::new());
     for claim in field.items() {
         let name = claim.child("name").text();
         if name.is_empty() {
             errors.push(claim.required(""));
             continue;
         }
-        let (request, requests) = (claim.child("request"), seen.entry(name).or_default());
-        if !requests.contains("") {
-            common::named_if_set(&request, names::dns_label, errors);
-        }
-        if requests.contains("") || (request.is_empty() && !requests.is_empty()) {
+        let request = claim.child("request");
+        if seen.contains(name) {
             errors.push(claim.duplicate_of(name));
-        } else if requests.contains(request.text()) {
-            errors.push(claim.duplicate_of(format!("{name}/{}", request.text())));
+        } else {
+            common::named_if_set(&request, names::dns_label, errors);
+            let key = match request.text() {
+                "" => name.to_owned(),
+                request => format!("{name}/{request}"),
+            };
+            if seen.contains(&key) || (request.is_empty() && partly_seen.contains(name)) {
+                errors.push(claim.duplicate_of(key.as_str()));
+            }
+            if key.contains('/') {
+                partly_seen.extend(name.split('/').next());
+            }
+            seen.insert(key);
         }
-        requests.insert(request.text());
         if !known.contains(name) {
             let which = match known.is_empty() {
                 true => " which is empty".to_owned(),

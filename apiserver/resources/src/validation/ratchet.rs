@@ -5,9 +5,11 @@
 
 use std::collections::HashSet;
 
+use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 
 use super::field_ref::Errors;
+use crate::disabled::in_use;
 
 /// Rules that were tightened, as a part of the field path and a part of the message.
 type Rule = (&'static str, &'static str);
@@ -21,7 +23,7 @@ const PER_VALUE: [Rule; 4] = [
 ];
 
 /// These rules do not apply to an object that already breaks them.
-const PER_OBJECT: [Rule; 24] = [
+const PER_OBJECT: [Rule; 23] = [
     ("hugepages-", "is not positive integer multiple of"),
     (".values[", "a valid label must be"),
     (".values[", "must be no more than 63"),
@@ -40,7 +42,6 @@ const PER_OBJECT: [Rule; 24] = [
     // What a later release, or a gate that is now off, has allowed.
     ("restartPolicyRules", "are not allowed for init containers"),
     ("restartPolicyRules", "Unsupported value: \"RestartAllContainers\""),
-    ("seLinuxChangePolicy", "Unsupported value: \"MountOption\""),
     ("spec.minReplicas", "0: must be greater than or equal to 1"),
     ("service.name", "a DNS-1035 label"),
     ("hostNetwork", "when `hostUsers` is false"),
@@ -48,6 +49,9 @@ const PER_OBJECT: [Rule; 24] = [
     ("spec.updateStrategy", "must be 'RollingUpdate' or 'OnDelete'"),
     ("tolerations", "\"Lt\", \"Gt\""),
 ];
+
+/// These rules do not apply to an object that has any value in the field.
+const PER_FIELD: [Rule; 1] = [("seLinuxChangePolicy", "Unsupported value: \"MountOption\"")];
 
 /// What the stored object must break, too, for an error to be waived.
 #[derive(PartialEq, Eq, Hash)]
@@ -73,6 +77,15 @@ pub fn ratchet(errors: &mut Errors, errors_of_stored: impl FnOnce() -> Errors) {
     }
     let stored: HashSet<Exemption> = errors_of_stored().iter().filter_map(exemption).collect();
     errors.retain(|error| exemption(error).is_none_or(|one| !stored.contains(&one)));
+}
+
+/// Removes the errors of rules that hold only while the stored object does not set the field.
+pub(crate) fn waive_fields_in_use(errors: &mut Errors, old: &Object) {
+    errors.retain(|error| {
+        let matches =
+            |(field, text): &Rule| error.field.ends_with(field) && error.message().contains(text);
+        !(PER_FIELD.iter().any(matches) && in_use(old, &error.field.split('.').collect::<Vec<_>>()))
+    });
 }
 
 #[cfg(test)]

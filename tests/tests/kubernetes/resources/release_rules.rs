@@ -77,6 +77,39 @@ fn the_device_rules_of_1_35_do_not_hold_before() {
     }
 }
 
+#[test]
+fn service_cidrs_and_claims_keep_their_status_apart_as_their_release_does() {
+    for minor in [34, 36] {
+        let release = format!("--emulated-version=1.{minor}");
+        let server = TestServer::open(&["--cores=1", "--controllers=-*", &release]);
+        let condition = json!({"type": "A", "status": "True", "reason": "B", "message": "", "lastTransitionTime": "2020-01-02T03:04:05Z"});
+        let range = json!({"metadata": {"name": "r"}, "spec": {"cidrs": ["192.0.2.0/24"]}, "status": {"conditions": [condition]}});
+        let created = server.create("/apis/networking.k8s.io/v1/servicecidrs?dryRun=All", range);
+        assert_eq!(created["status"]["conditions"].is_array(), minor == 34, "{created}");
+
+        let claims = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims";
+        let mut claim = server.create(claims, json!({"metadata": {"name": "c"}, "spec": {}}));
+        claim["metadata"]["annotations"] = json!({"a": "b"});
+        let (code, written) = send(&server, "PUT", &format!("{claims}/c/status"), &claim);
+        assert_eq!((code, &written["metadata"]["annotations"]), (200, &Value::Null));
+        let owned = written["metadata"]["managedFields"].to_string();
+        assert_eq!(owned.contains("f:annotations"), minor == 34, "{owned}");
+    }
+}
+
+#[test]
+fn a_binding_adds_its_labels_only_with_topology_labels() {
+    for is_on in [false, true] {
+        let server = start(36, &format!("PodTopologyLabelsAdmission={is_on}"));
+        server.create(PODS, pod("p", json!({}), json!({})));
+        let binding =
+            json!({"metadata": {"name": "p", "labels": {"a": "b"}}, "target": {"name": "n"}});
+        assert_eq!(send(&server, "POST", &format!("{PODS}/p/binding"), &binding).0, 201);
+        let bound = server.get(server.admin(), &format!("{PODS}/p")).json();
+        assert_eq!(bound["metadata"]["labels"]["a"] == "b", is_on, "{bound}");
+    }
+}
+
 fn pod_resources(server: &TestServer, is_new: bool) {
     let container = json!({"resources": {"limits": {"cpu": "1", "memory": "1Gi"}}});
     let empty = server.create(PODS, pod("empty", json!({"resources": {}}), container.clone()));

@@ -44,13 +44,14 @@ pub(super) fn write(
     require_own(node, name)?;
     let not_allowed =
         |what: &str| forbid(format!("node {} is not allowed to {what}", quoted(node)));
-    let has_source = object::at(new, &["spec", "configSource"]).is_some_and(|one| !one.is_null());
+    const SOURCE: [&str; 2] = ["spec", "configSource"];
+    let has_source = object::at(new, &SOURCE).is_some_and(|one| !one.is_null());
     let labels = forbidden_labels(new, old);
     match old {
         None if has_source => not_allowed("create pods with a non-nil configSource"),
         None if !labels.is_empty() => not_allowed(&format!("set the following labels: {labels}")),
         None => Ok(()),
-        Some(old) if has_source && differs(new, old, &["spec", "configSource"]) => {
+        Some(old) if has_source && object::at(new, &SOURCE) != object::at(old, &SOURCE) => {
             not_allowed("update configSource to a new non-nil configSource")
         }
         Some(old) if differs(new, old, &["spec", "taints"]) => not_allowed("modify taints"),
@@ -88,6 +89,13 @@ fn is_allowed_label(key: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_kubelet_may_keep_an_empty_config_source_but_not_add_one() {
+        let with = object::into_object(mainstay_json::json!({"spec": {"configSource": {}}}));
+        assert!(write("n", "n", &with, Some(&with)).is_ok());
+        assert!(write("n", "n", &with, Some(&Object::new())).is_err());
+    }
 
     #[test]
     fn labels_that_a_kubelet_may_set() {

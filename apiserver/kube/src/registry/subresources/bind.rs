@@ -52,7 +52,11 @@ impl GenericRegistry {
         let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
         check_identity(pod, binding, &old).map_err(conflict)?;
         let mut new = bound(&pod.name, &old, binding, context.now).map_err(conflict)?;
-        if pod.entry.features.gates.has(feature!(ClearingNominatedNodeNameAfterBinding)) {
+        let gates = &pod.entry.features.gates;
+        if gates.has(feature!(PodTopologyLabelsAdmission)) {
+            copy_metadata(binding, &mut new, "labels");
+        }
+        if gates.has(feature!(ClearingNominatedNodeNameAfterBinding)) {
             object::map_mut(&mut new, "status").remove("nominatedNodeName");
         }
         if context.options.dry_run {
@@ -116,12 +120,7 @@ fn bound(name: &str, old: &Object, binding: &Object, now: Now) -> Result<Object,
     let mut pod = old.clone();
     let node = object::text_at(binding, &["target", "name"]);
     object::map_mut(&mut pod, "spec").insert("nodeName", node.into());
-    for field in ["annotations", "labels"] {
-        let Some(Value::Object(given)) = object::at(binding, &["metadata", field]) else {
-            continue;
-        };
-        object::map_mut(object::metadata_mut(&mut pod), field).extend(given.clone());
-    }
+    copy_metadata(binding, &mut pod, "annotations");
     let status = object::map_mut(&mut pod, "status");
     let mut conditions = object::list(status, "conditions").to_vec();
     conditions.retain(|condition| condition["type"] != "PodScheduled");
@@ -131,6 +130,13 @@ fn bound(name: &str, old: &Object, binding: &Object, now: Now) -> Result<Object,
     }));
     status.insert("conditions", conditions.into());
     Ok(pod)
+}
+
+/// Adds the labels or annotations of a binding to those of its pod.
+fn copy_metadata(binding: &Object, pod: &mut Object, field: &str) {
+    if let Some(Value::Object(given)) = object::at(binding, &["metadata", field]) {
+        object::map_mut(object::metadata_mut(pod), field).extend(given.clone());
+    }
 }
 
 #[cfg(test)]

@@ -70,7 +70,13 @@ impl GenericRegistry {
         let mut options =
             DeleteOptions { uid: Some(object::uid(&found).to_owned()), ..options.clone() };
         let before = found.clone();
+        let warn = |marked: &Object| {
+            pod.entry.status_warnings(marked).into_iter().for_each(|one| context.warnings.add(one));
+        };
         if options.dry_run || !set_disruption_target(&mut found, context.now) {
+            if !options.dry_run {
+                warn(&found);
+            }
             return Ok(current.confirm().await?.then_some(options));
         }
         self.validate_marked(pod, [&found, &before], context).await?;
@@ -79,9 +85,7 @@ impl GenericRegistry {
             return Ok(None);
         };
         options.resource_version = options.resource_version.map(|_| revision.to_string());
-        (pod.entry.kind.status.warnings)(&found)
-            .into_iter()
-            .for_each(|warning| context.warnings.add(warning));
+        warn(&found);
         Ok(Some(options))
     }
 

@@ -123,8 +123,9 @@ fn webhook_service(service: &FieldRef<'_>, errors: &mut Errors) {
     if !text.starts_with('/') {
         errors.push(path.invalid("must start with a '/'"));
     }
-    let rest = text.get(1..).unwrap_or("");
-    for (index, step) in rest.strip_suffix('/').unwrap_or(rest).split('/').enumerate() {
+    // kube-apiserver skips one byte, whatever it is.
+    let rest = String::from_utf8_lossy(&text.as_bytes()[1..]);
+    for (index, step) in rest.strip_suffix('/').unwrap_or(&rest).split('/').enumerate() {
         if step.is_empty() {
             errors.push(path.invalid(format!("segment[{index}] may not be empty")));
             continue;

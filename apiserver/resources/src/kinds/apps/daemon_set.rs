@@ -1,5 +1,6 @@
 //! DaemonSets.
 
+use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::FieldError;
 use mainstay_machinery::{go_format, object};
@@ -82,6 +83,10 @@ fn defaults(object: &mut Object) {
     if object::text(strategy, "type") == "RollingUpdate" {
         let rolling = object::map_mut(strategy, "rollingUpdate");
         object::default(rolling, "maxUnavailable", 1);
+    }
+    // kube-apiserver holds both as plain values, so it shows an absent one as zero with any type.
+    if let Some(Value::Object(rolling)) = strategy.get_mut("rollingUpdate") {
+        object::default(rolling, "maxUnavailable", 0);
         object::default(rolling, "maxSurge", 0);
     }
     default_template(spec);

@@ -14,6 +14,7 @@ use crate::warnings::workloads;
 use crate::{defaulting, disabled};
 
 pub(crate) static KIND: Kind = Kind {
+    name_rule: common::long_name,
     generation: Generation::OF_SPEC,
     defaults,
     validate,

@@ -115,7 +115,6 @@ fn one_endpoint(endpoint: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
     }
     for address in list.items() {
         let before = errors.len();
-        let six = address.text().contains(':');
         match kind {
             "IPv4" => addresses::lenient_address(&address, errors),
             "IPv6" => addresses::strict_address(&address, errors),
@@ -125,7 +124,8 @@ fn one_endpoint(endpoint: &FieldRef<'_>, kind: &str, errors: &mut Errors) {
         if errors.len() > before || !kind.starts_with("IP") {
             continue;
         }
-        if six != (kind == "IPv6") {
+        let parsed = addresses::parse_leniently(address.text());
+        if parsed.is_some_and(|parsed| parsed.to_canonical().is_ipv6()) != (kind == "IPv6") {
             errors.push(list.invalid_as(address.text(), format!("must be an {kind} address")));
         }
         addresses::reachable(&address, errors);

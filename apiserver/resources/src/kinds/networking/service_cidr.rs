@@ -1,5 +1,6 @@
 //! ServiceCIDRs.
 
+use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::FieldFilter;
 use mainstay_machinery::status::FieldError;
@@ -14,7 +15,11 @@ use crate::validation::{addresses, common};
 pub(crate) static KIND: Kind = Kind {
     create: Create { validate: validate_new, ..Create::DEFAULT },
     update: Update { validate: validate_update, ..Update::DEFAULT },
-    status: Status { protected: Protected::UserMetadata, ..Status::DEFAULT },
+    status: Status {
+        protected: Protected::UserMetadata,
+        separated_by: Some(feature!(ServiceCIDRStatusFieldWiping)),
+        ..Status::DEFAULT
+    },
     field_filter,
     table: Table::of(COLUMNS),
     ..Kind::new("networking.k8s.io", "servicecidrs")

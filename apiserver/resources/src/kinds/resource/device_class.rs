@@ -7,9 +7,11 @@ use super::v1beta1;
 use super::validation::{MAX_CONFIGURATIONS, MAX_SELECTORS, configuration, each, selector};
 use crate::kind::{Delete, Generation, Kind, Storage};
 use crate::table::{AGE, Column, NAME, Table};
+use crate::validation::common;
 use crate::validation::field_ref::{Errors, FieldRef};
 
 pub(crate) static KIND: Kind = Kind {
+    name_rule: common::long_name,
     generation: Generation::OF_SPEC,
     validate,
     delete: Delete { returns_object: true, ..Delete::DEFAULT },

@@ -107,16 +107,20 @@ pub(super) fn each(
 ) {
     if list.len() > most {
         errors.push(list.too_many(most));
-        if changes::DEVICE_SHORT_CIRCUITS.applies() {
-            return;
-        }
     }
-    list.items().iter().for_each(|item| rule(item, errors));
+    if !is_skipped(list, most) {
+        list.items().iter().for_each(|item| rule(item, errors));
+    }
+}
+
+/// Whether a list is refused for its length alone.
+fn is_skipped(list: &FieldRef<'_>, most: usize) -> bool {
+    list.len() > most && changes::DEVICE_SHORT_CIRCUITS.applies()
 }
 
 /// Requires `field` to be unique across the elements, unless the list has more than `limit` and is refused for that.
 pub(super) fn unique_by(list: &FieldRef<'_>, field: &str, limit: usize, errors: &mut Errors) {
-    if list.len() > limit {
+    if is_skipped(list, limit) {
         return;
     }
     let mut seen: HashSet<&str> = HashSet::new();
@@ -172,7 +176,7 @@ pub(super) fn request_references(
 
 /// Requires distinct strings, unless the list has more than `limit` and is refused for that.
 pub(super) fn unique_items(list: &FieldRef<'_>, limit: usize, errors: &mut Errors) {
-    if list.len() <= limit {
+    if !is_skipped(list, limit) {
         common::distinct(list, errors);
     }
 }
@@ -281,6 +285,10 @@ pub(super) fn json_object(parameters: &FieldRef<'_>, errors: &mut Errors) {
 /// Requires `domain/name` or `name`.
 pub(super) fn qualified(formatted: &FieldRef<'_>, name: &str, errors: &mut Errors) {
     let parts: Vec<&str> = name.split('/').collect();
+    let empty = |detail: &str| match changes::DECLARATIVE_ERRORS.applies() {
+        true => formatted.invalid_as("", detail),
+        false => formatted.required(detail),
+    };
     match parts[..] {
         [""] if !changes::DECLARATIVE_ERRORS.applies() => {
             errors.push(formatted.required("name required"));
@@ -288,14 +296,14 @@ pub(super) fn qualified(formatted: &FieldRef<'_>, name: &str, errors: &mut Error
         [id] => identifier(formatted, id, errors),
         [domain, id] => {
             match domain {
-                "" => errors.push(formatted.invalid_as("", "the domain must not be empty")),
+                "" => errors.push(empty("the domain must not be empty")),
                 _ => {
                     let value = Value::from(domain);
                     claims::driver_name(&FieldRef::at(formatted.path(), &value), errors);
                 }
             }
             match id {
-                "" => errors.push(formatted.invalid_as("", "the name must not be empty")),
+                "" => errors.push(empty("the name must not be empty")),
                 _ => identifier(formatted, id, errors),
             }
         }

@@ -85,7 +85,9 @@ fn validate_new(object: &Object) -> Errors {
         let spec = FieldRef::of(object, "spec");
         driver_name(&spec.child("attacher"), &mut errors);
         let name = spec.descend(&["source", "persistentVolumeName"]);
-        common::named_if_set(&name, names::dns_subdomain, &mut errors);
+        if name.is_set() {
+            common::named(&name, names::dns_subdomain, &mut errors);
+        }
     }
     errors
 }

@@ -121,7 +121,7 @@ impl GenericRegistry {
         }
         // A custom object's replicas are validated with the object.
         if entry.custom.is_none() {
-            validate(&scale, replicas)?;
+            validate(target, &scale, replicas)?;
         }
         check_version(target, requested_version(&scale)?, old)?;
         let mut new = old.clone();
@@ -144,8 +144,9 @@ fn check_edited_uid(target: &Target, scale: &Object, old: &Object) -> Result<(),
     Ok(())
 }
 
-fn validate(scale: &Object, replicas: i64) -> Result<(), ApiError> {
+fn validate(target: &Target, scale: &Object, replicas: i64) -> Result<(), ApiError> {
     let mut errors = metadata::validate(scale, true, names::dns_subdomain);
+    errors.extend(metadata::known_finalizers(scale));
     if replicas < 0 {
         errors.push(FieldError::invalid(
             "spec.replicas",
@@ -153,6 +154,7 @@ fn validate(scale: &Object, replicas: i64) -> Result<(), ApiError> {
             "must be greater than or equal to 0",
         ));
     }
+    target.entry.features.reword(&mut errors);
     if errors.is_empty() {
         Ok(())
     } else {

@@ -10,7 +10,7 @@ use mainstay_machinery::status::FieldError;
 use super::job_spec;
 use super::job_spec::{default_failure_policy, job_spec};
 use crate::disabled;
-use crate::kind::{Create, Generation, Kind, Update};
+use crate::kind::{Create, Generation, Kind, Status, Update};
 use crate::pod_template::default_pod_template;
 use crate::table::{AGE, Cell, Column, NAME, RowCell, Table};
 use crate::validation::common;
@@ -31,6 +31,7 @@ pub(crate) static KIND: Kind = Kind {
         prepare: |new, old| disabled::drop_from_updated(new, old, &TEMPLATE),
         ..Update::DEFAULT
     },
+    status: Status { skips_metadata_rules: true, ..Status::DEFAULT },
     table: Table::of(COLUMNS),
     ..Kind::new("batch", "cronjobs")
 };

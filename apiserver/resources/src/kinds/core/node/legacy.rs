@@ -16,7 +16,7 @@ pub(super) fn avoided_pods(annotations: &FieldRef<'_>, errors: &mut Errors) {
         return;
     }
     let whole = annotations.child("AvoidPods");
-    let value = match annotation.text().parse::<Value>() {
+    let value = match mainstay_json::parser::parse_value(annotation.text().as_bytes()) {
         Ok(value @ (Value::Object(_) | Value::Null)) => value,
         Ok(_) => return errors.push(whole.invalid_as(AVOID_PODS, "must be a JSON object")),
         Err(error) => return errors.push(whole.invalid_as(AVOID_PODS, error)),

@@ -111,7 +111,7 @@ pub fn validate_update(new: &Object, old: &Object) -> Errors {
     common::immutable(&modes[0], &modes[1], &mut errors);
     let class = now.child("volumeAttributesClassName");
     let current = FieldRef::of(old, "status").child("currentVolumeAttributesClassName");
-    if current.is_set() && class.text() != before.child("volumeAttributesClassName").text() {
+    if current.is_set() && class.value() != before.child("volumeAttributesClassName").value() {
         let what = if class.is_set() { "empty string" } else { "nil" };
         if class.is_empty() {
             errors.push(class.forbidden(format!(

@@ -279,10 +279,18 @@ pub(crate) fn prepare_subresource(subresource: &str, new: &mut Object, old: &Obj
     if subresource == "ephemeralcontainers" {
         object::copy_field(&sent, &mut spec, "ephemeralContainers");
     } else {
+        let lists = ["initContainers", "containers"];
+        if lists
+            .iter()
+            .any(|list| object::list(&sent, list).len() != object::list(&spec, list).len())
+        {
+            // Validation refuses this, and reports on all that was sent.
+            return disabled::drop_from_updated(new, old, &[]);
+        }
         if is_on(feature!(InPlacePodLevelResourcesVerticalScaling)) {
             object::copy_field(&sent, &mut spec, "resources");
         }
-        for field in ["initContainers", "containers"] {
+        for field in lists {
             resize_containers(&sent, &mut spec, field);
         }
         if defaults_resources_late() && is_on(feature!(InPlacePodLevelResourcesVerticalScaling)) {

@@ -153,6 +153,10 @@ fn claims(list: &FieldRef<'_>, spec: &FieldRef<'_>, errors: &mut Errors) {
         }
         let generated = claim.child("resourceClaimName");
         if generated.is_set() {
+            let generated = match changes::CLAIM_STATUS_PATH.applies() {
+                true => generated,
+                false => generated.with_path(name.path()),
+            };
             common::named(&generated, names::dns_subdomain, errors);
         }
     }

@@ -123,9 +123,13 @@ fn tolerations(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
 fn gates(now: &FieldRef<'_>, before: &FieldRef<'_>, errors: &mut Errors) {
     let known: HashSet<&str> =
         before.items().iter().map(|gate| gate.child("name").text()).collect();
-    for gate in now.items() {
+    let gates = now.items();
+    // A repeated name is reported once, where it last occurs.
+    let last: HashMap<&str, usize> =
+        gates.iter().enumerate().map(|(index, gate)| (gate.child("name").text(), index)).collect();
+    for (index, gate) in gates.iter().enumerate() {
         let name = gate.child("name").text();
-        if !known.contains(name) {
+        if !known.contains(name) && last[name] == index {
             let detail =
                 format!("only deletion is allowed, but found new scheduling gate '{name}'");
             errors.push(gate.child("name").forbidden(detail));
@@ -229,13 +233,17 @@ pub fn resize(new: &Object, old: &Object) -> Errors {
             .push(FieldError::forbidden("spec", "Pod running on node without support for resize"));
     }
     let (now, before) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
-    if !changes::POD_LEVEL_RESIZE.applies() && before.child("resources").is_set() {
+    let specs = [&now, &before];
+    if !changes::POD_LEVEL_RESIZE.applies()
+        && specs.iter().any(|spec| spec.child("resources").is_set())
+    {
         return vec![FieldError::forbidden(
             "[]",
             "pods with pod-level resources cannot be resized",
         )];
     }
-    let has_amounts = |kind: &&str| !before.descend(&["resources", kind]).is_empty();
+    let has_amounts =
+        |kind: &&str| specs.iter().any(|spec| !spec.descend(&["resources", kind]).is_empty());
     if !is_on(feature!(InPlacePodLevelResourcesVerticalScaling))
         && ["requests", "limits"].iter().any(has_amounts)
     {
@@ -366,7 +374,7 @@ fn with_old_amounts(now: &Value, before: &Value) -> Value {
         let old = before["resources"][kind].as_object().unwrap_or(&empty);
         object::copy_field(old, amounts, "cpu");
         object::copy_field(old, amounts, "memory");
-        if amounts.is_empty() {
+        if amounts.is_empty() || (old.is_empty() && !changes::RESIZE_OF_ABSENT_AMOUNTS.applies()) {
             resources.remove(kind);
         }
     }

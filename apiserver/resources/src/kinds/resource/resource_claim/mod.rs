@@ -13,6 +13,7 @@ use super::{admin_access, default_devices, label_of_requests, v1beta1};
 use crate::changes;
 use crate::defaulting::each;
 use crate::kind::{Create, Delete, Kind, Protected, RequiredLabel, Status, Storage, Update};
+use crate::kinds::status_owning_metadata;
 use crate::table::{AGE, Cell, Column, NAME, Table};
 use crate::validation::field_ref::{Errors, FieldRef};
 
@@ -30,6 +31,9 @@ pub(crate) static KIND: Kind = Kind {
         namespace_label: label_of_allocation,
         protected: Protected::UserMetadata,
         ..Status::DEFAULT
+    },
+    field_filter: |subresource| {
+        status_owning_metadata(subresource, changes::CLAIM_STATUS_OWNERSHIP)
     },
     delete: Delete { returns_object: true, ..Delete::DEFAULT },
     storage: Storage { convert: v1beta1::convert, ..Storage::DEFAULT },
