@@ -124,6 +124,14 @@ pub(super) enum Pings {
     Off,
 }
 
+/// When a connection's small writes are sent.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Writes {
+    Direct,
+    /// After the core's runnable tasks. hyper writes each HTTP/2 frame of each call on its own.
+    Batched,
+}
+
 /// Opens connections on one core.
 pub(super) struct Connector {
     timer: CoreTimer,
@@ -150,7 +158,11 @@ impl Connector {
         &self,
         destination: &Destination,
     ) -> Result<NewConnection, Failure> {
-        let stream = self.for_hyper(self.stream(destination, destination.proxy()?).await?);
+        let stream = match destination.proxy()? {
+            None => self.dial(destination, Writes::Direct).await?,
+            Some(proxy) => Box::pin(self.through(proxy, destination)).await?,
+        };
+        let stream = self.for_hyper(self.secure(stream, destination).await?);
         let mut builder = http1::Builder::new();
         builder.max_buf_size(limits::HTTP1_HEADER_BYTES);
         let (sender, connection) =
@@ -164,7 +176,8 @@ impl Connector {
         destination: &Destination,
         pings: Pings,
     ) -> Result<http2::SendRequest<BoxedBody>, Failure> {
-        self.handshake_http2(self.stream(destination, None).await?, pings).await
+        let stream = self.dial(destination, Writes::Batched).await?;
+        self.handshake_http2(self.secure(stream, destination).await?, pings).await
     }
 
     pub(super) async fn handshake_http2(
@@ -190,18 +203,11 @@ impl Connector {
         Ok(sender)
     }
 
-    async fn stream(
-        &self,
-        destination: &Destination,
-        proxy: Option<&Proxy>,
-    ) -> Result<RawStream, Failure> {
-        let stream = match proxy {
-            None => self.dial(destination).await?,
-            Some(proxy) => Box::pin(self.through(proxy, destination)).await?,
-        };
-        match &destination.tls {
+    /// Adds TLS if the destination has it.
+    async fn secure(&self, stream: RawStream, to: &Destination) -> Result<RawStream, Failure> {
+        match &to.tls {
             None => Ok(stream),
-            Some(options) => self.encrypt(stream, options, &destination.host).await,
+            Some(options) => self.encrypt(stream, options, &to.host).await,
         }
     }
 
@@ -211,16 +217,20 @@ impl Connector {
     }
 
     /// A Unix socket is on this machine, so no tunnel leads to it.
-    async fn dial(&self, to: &Destination) -> Result<RawStream, Failure> {
-        match self.tunnel.as_ref().filter(|_| to.socket.is_none()) {
-            Some(tunnel) => Box::pin(tunnel.dial(self, &to.authority())).await,
-            None => Ok(Box::new(dial(to).await?)),
+    async fn dial(&self, to: &Destination, writes: Writes) -> Result<RawStream, Failure> {
+        if let Some(tunnel) = self.tunnel.as_ref().filter(|_| to.socket.is_none()) {
+            return Box::pin(tunnel.dial(self, &to.authority())).await;
         }
+        let stream = dial(to).await?;
+        if writes == Writes::Batched {
+            stream.batching().begin();
+        }
+        Ok(Box::new(stream))
     }
 
     async fn through(&self, proxy: &Proxy, to: &Destination) -> Result<RawStream, Failure> {
         let broken = |reason: String| Failure::Broken(format!("proxyconnect tcp: {reason}"));
-        let stream = self.dial(&Destination::tcp(&proxy.host, proxy.port)).await;
+        let stream = self.dial(&Destination::tcp(&proxy.host, proxy.port), Writes::Direct).await;
         let mut stream = stream.map_err(|error| broken(error.to_string()))?;
         if proxy.tls {
             stream = self.encrypt(stream, &Arc::default(), &proxy.host).await?;
