@@ -187,12 +187,13 @@ impl Order {
         leaf
     }
 
-    /// The handles from the first key that is at or after `start` (or beyond it, if excluded).
-    pub(super) fn from<'a>(
+    /// The handles from the first key that is at or after `start` (or beyond it, if excluded), leaf by
+    /// leaf.
+    pub(super) fn runs_from<'a>(
         &'a self,
         entries: &'a Entries,
         start: Bound<&'a [u8]>,
-    ) -> impl Iterator<Item = Handle> + Clone + 'a {
+    ) -> impl Iterator<Item = &'a [Handle]> + Clone + 'a {
         let (Bound::Included(key) | Bound::Excluded(key)) = start else {
             unreachable!("ranges have a first key")
         };
@@ -202,8 +203,7 @@ impl Order {
             Bound::Excluded(key) => entries.get(handle).key() <= key,
             _ => entries.get(handle).key() < key,
         });
-        let rest = leaves.flat_map(|(_, leaf)| &leaf.handles);
-        first.handles[skip..].iter().chain(rest).copied()
+        std::iter::once(&first.handles[skip..]).chain(leaves.map(|(_, leaf)| &leaf.handles[..]))
     }
 
     /// The leaves that may hold keys of `range` at or after `start`, each with its lower bound.

@@ -42,6 +42,17 @@ pub struct CountChunk {
 }
 
 impl Chunk {
+    fn add(&mut self, key: &[u8], visible: Visible<'_>) {
+        match visible {
+            Visible::Live(record) => self.records.push(record.clone()),
+            Visible::Nothing => {}
+            Visible::Evicted { upto, .. } => {
+                let lookup = Lookup { key: Bytes::copy_from_slice(key), revision: upto };
+                self.unresolved.push((self.records.len(), lookup));
+            }
+        }
+    }
+
     /// Merges lookup results, one per entry of `unresolved`.
     pub fn resolve(&mut self, found: Vec<Option<Record>>) {
         assert_eq!(self.unresolved.len(), found.len());
@@ -164,27 +175,30 @@ impl Mvcc {
         max_keys: usize,
     ) -> Chunk {
         let mut chunk = Chunk::default();
-        let max_keys = max_keys.max(1);
-        // With many shards a slice is short, so it prefetches its first keys and none beyond its end.
-        let handles = self.handles_from(range, after).take(max_keys.saturating_add(1));
-        let first = handles.clone().take(FETCHED_AHEAD);
-        first.for_each(|handle| self.entries.get(handle).newest().prefetch());
-        let mut versions = self.versions_of(range, handles);
-        let mut last = None;
-        for versions in versions.by_ref().take(max_keys) {
-            last = Some(versions.key());
-            match versions.at(revision) {
-                Visible::Live(record) => chunk.records.push(record.clone()),
-                Visible::Nothing => {}
-                Visible::Evicted { upto, .. } => {
-                    let key = Bytes::copy_from_slice(versions.key());
-                    let lookup = Lookup { key, revision: upto };
-                    chunk.unresolved.push((chunk.records.len(), lookup));
-                }
-            }
+        if let (KeyRange::Single(key), None) = (range, after) {
+            chunk.add(key, self.get_at(key, revision));
+            return chunk;
         }
-        if versions.next().is_some() {
-            chunk.resume_after = last.map(Bytes::copy_from_slice);
+        let (mut keys_left, mut last) = (max_keys.max(1), None);
+        for run in self.runs_from(range, after) {
+            // One more key tells whether the range goes on.
+            let run = &run[..run.len().min(keys_left.saturating_add(1))];
+            let first = run.iter().take(FETCHED_AHEAD);
+            first.for_each(|&handle| self.entries.get(handle).newest().prefetch());
+            let inside = self.up_to_end_of(range, run);
+            let taken = &inside[..inside.len().min(keys_left)];
+            chunk.records.reserve(taken.len());
+            for handle in fetching_ahead(&self.entries, taken.iter().copied()) {
+                let versions = self.entries.get(handle);
+                last = Some(versions.key());
+                chunk.add(versions.key(), versions.at(revision));
+            }
+            if taken.len() < run.len() {
+                let goes_on = taken.len() < inside.len();
+                chunk.resume_after = last.filter(|_| goes_on).map(Bytes::copy_from_slice);
+                break;
+            }
+            keys_left -= taken.len();
         }
         chunk
     }
@@ -248,10 +262,7 @@ impl Mvcc {
                 true => &all[all.partition_point(|handle| key(handle) < start)..],
                 false => all,
             };
-            let inside = match rest.last().is_none_or(|last| range.contains(key(last))) {
-                true => rest,
-                false => &rest[..rest.partition_point(|handle| range.contains(key(handle)))],
-            };
+            let inside = self.up_to_end_of(range, rest);
             if live == Some(all.len()) {
                 chunk.count += inside.len();
                 continue;
@@ -269,30 +280,31 @@ impl Mvcc {
         range: &'a KeyRange,
         after: Option<&'a [u8]>,
     ) -> impl Iterator<Item = &'a Versions> + 'a {
-        self.versions_of(range, self.handles_from(range, after))
+        fetching_ahead(&self.entries, self.runs_from(range, after).flatten().copied())
+            .map(|handle| self.entries.get(handle))
+            .take_while(|versions| range.contains(versions.key()))
     }
 
-    /// All keys from the start of `range`, or after `after`, also beyond its end.
-    fn handles_from<'a>(
+    /// All keys from the start of `range`, or after `after`, also beyond its end, leaf by leaf.
+    fn runs_from<'a>(
         &'a self,
         range: &'a KeyRange,
         after: Option<&'a [u8]>,
-    ) -> impl Iterator<Item = Handle> + Clone + 'a {
+    ) -> impl Iterator<Item = &'a [Handle]> + Clone + 'a {
         let start = match after {
             Some(after) if after >= &range.start()[..] => Bound::Excluded(after),
             _ => Bound::Included(&range.start()[..]),
         };
-        self.order.from(&self.entries, start)
+        self.order.runs_from(&self.entries, start)
     }
 
-    fn versions_of<'a>(
-        &'a self,
-        range: &'a KeyRange,
-        handles: impl Iterator<Item = Handle> + Clone + 'a,
-    ) -> impl Iterator<Item = &'a Versions> + 'a {
-        fetching_ahead(&self.entries, handles)
-            .map(|handle| self.entries.get(handle))
-            .take_while(|versions| range.contains(versions.key()))
+    /// The keys of `run` that are in `range`. None of them may come before it.
+    fn up_to_end_of<'a>(&self, range: &KeyRange, run: &'a [Handle]) -> &'a [Handle] {
+        let is_inside = |&handle: &Handle| range.contains(self.entries.get(handle).key());
+        match run.last().is_none_or(is_inside) {
+            true => run,
+            false => &run[..run.partition_point(is_inside)],
+        }
     }
 }
 
