@@ -82,10 +82,10 @@ pub(crate) struct Gathering {
     /// One for each shard, from `first_shard` on.
     parts: Vec<Part>,
     first_shard: usize,
-    /// Orders the parts by their [`Head`].
-    tournament: Tournament,
-    /// The parts that need a slice which has not been requested.
-    drained: Vec<usize>,
+    /// Orders the parts, once each has shown a key or ended.
+    tournament: Option<Tournament>,
+    /// The last record that was merged, while the one that follows it in its part is unknown.
+    last_of_slice: Option<Record>,
     /// The number of records that suffices, if not all are needed.
     needed: Option<usize>,
     merged: Vec<Record>,
@@ -141,21 +141,14 @@ struct Part {
     ended: bool,
 }
 
-/// What comes next in a part. One that is unknown sorts first, and so stops the merge.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Head<'a> {
-    Unknown,
-    Key(&'a [u8]),
-    End,
-}
-
 impl Part {
-    fn head(&self) -> Head<'_> {
-        match self.buffer.as_slice().first() {
-            Some(record) => Head::Key(record.key()),
-            None if self.ended => Head::End,
-            None => Head::Unknown,
-        }
+    fn next_key(&self) -> Option<&[u8]> {
+        self.buffer.as_slice().first().map(Record::key)
+    }
+
+    /// Whether its next key is unknown, which stops the merge.
+    fn needs_slice(&self) -> bool {
+        self.buffer.len() == 0 && !self.ended
     }
 }
 
@@ -183,8 +176,8 @@ impl Gathering {
             header_revision,
             parts: shards.clone().map(|_| Part::default()).collect(),
             first_shard: shards.start,
-            tournament: Tournament::new(shards.len()),
-            drained: (0..shards.len()).collect(),
+            tournament: None,
+            last_of_slice: None,
             merged: Vec::new(),
             sum: None,
             past: false,
@@ -222,16 +215,19 @@ impl Gathering {
 
     fn request_slices(&mut self, steps: &mut Vec<ReadStep>) {
         let missing = self.needed.map_or(usize::MAX, |needed| needed - self.merged.len());
-        let shards = self.parts.len();
-        for index in self.drained.drain(..) {
-            let part = &mut self.parts[index];
+        let share = likely_share(missing, self.parts.len());
+        let parts = (self.first_shard..).zip(&mut self.parts);
+        for (shard, part) in parts.filter(|(_, part)| part.needs_slice() && !part.requested) {
             // Slices double, in case this shard has far more than its share. They pass over deleted
             // keys in the largest steps.
-            let doubled = likely_share(missing, shards) << part.slices.min(SLICE_KEYS.ilog2());
+            let doubled = share << part.slices.min(SLICE_KEYS.ilog2());
             part.max_keys = if part.is_sparse { SLICE_KEYS } else { doubled.min(SLICE_KEYS) };
             (part.requested, part.slices) = (true, part.slices.saturating_add(1));
-            let (shard, after) = (self.first_shard + index, part.after.take());
-            steps.push(ReadStep::Slice { shard, after, max_keys: part.max_keys });
+            steps.push(ReadStep::Slice {
+                shard,
+                after: part.after.take(),
+                max_keys: part.max_keys,
+            });
         }
     }
 
@@ -248,23 +244,28 @@ impl Gathering {
     }
 
     fn is_exhausted(&self) -> bool {
-        self.parts[self.tournament.winner()].head() == Head::End
-    }
-
-    fn head_changed(&mut self, index: usize) {
-        let parts = &self.parts;
-        self.tournament.replay(index, |index| parts[index].head());
-        if parts[index].buffer.len() == 0 && !parts[index].ended {
-            self.drained.push(index);
-        }
+        self.parts.iter().all(|part| part.ended && part.buffer.len() == 0)
     }
 
     /// Moves records to the response in key order, while every shard's next record is known.
     fn merge(&mut self) {
-        while self.needed.is_none_or(|needed| self.merged.len() < needed) {
-            let index = self.tournament.winner();
-            let Some(record) = self.parts[index].buffer.next() else { return };
-            self.head_changed(index);
+        let parts = &mut self.parts[..];
+        if parts.iter().any(Part::needs_slice) {
+            return;
+        }
+        let begin = || Tournament::new(parts.len(), |index| parts[index].next_key());
+        let tournament = self.tournament.get_or_insert_with(begin);
+        if let Some(last) = self.last_of_slice.take() {
+            tournament.replay(last.key(), |index| parts[index].next_key());
+        }
+        let needed = self.needed.unwrap_or(usize::MAX);
+        while self.merged.len() < needed && self.last_of_slice.is_none() {
+            let part = &mut parts[tournament.winner()];
+            let Some(record) = part.buffer.next() else { return };
+            match part.needs_slice() {
+                true => self.last_of_slice = Some(record.clone()),
+                false => tournament.replay(record.key(), |index| parts[index].next_key()),
+            }
             match &mut self.sum {
                 Some(Sum::Hash(hash)) => hash.add(&record),
                 Some(Sum::Usage(usage)) => usage.add(&record),
@@ -281,13 +282,12 @@ impl Gathering {
             return Some(self.wait_for(Incomplete::Slice(shard, chunk)));
         }
         let part = &mut self.parts[index];
-        assert!(part.head() == Head::Unknown);
+        assert!(part.needs_slice());
         part.requested = false;
         part.is_sparse = chunk.records.len() < part.max_keys.div_ceil(2);
         part.buffer = chunk.records.into_iter();
         part.ended = chunk.resume_after.is_none();
         part.after = chunk.resume_after;
-        self.head_changed(index);
         None
     }
 
