@@ -31,6 +31,7 @@ pub use output::{Output, Ticket};
 use owner::Owner;
 use read::barrier::{BarrierWaiter, ReadBarrier};
 use read::counts::Counts;
+pub(crate) use read::direct::DirectRead;
 use read::driver::PendingLookup;
 use read::historical::PastReads;
 use read::merging::{Gathering, Sum};
@@ -88,6 +89,8 @@ pub struct Replica {
     /// Reads in progress, by a number of their own, which changes when a read restarts.
     reads: ByToken<Gathering>,
     next_read: u64,
+    /// The reads that can go on, if they are [lent](Replica::lend_reads).
+    runnable_reads: Option<VecDeque<u64>>,
     counts: Counts,
     /// Shard reads, and their cores, that wait for this core's share of a received snapshot.
     deferred_reads: Vec<(usize, Message)>,
@@ -148,6 +151,7 @@ impl Replica {
             applied_index,
             reads: ByToken::default(),
             next_read: 1,
+            runnable_reads: None,
             counts: Counts::default(),
             deferred_reads: Vec::new(),
             looking_up: HashMap::new(),

@@ -183,13 +183,20 @@ impl Replica {
             Ok(step) => step.into_iter().collect(),
             Err(error) => return self.end_read(number, error, out),
         };
-        let result = read.advance(&mut self.counts, &mut steps);
-        if steps.is_empty() && result.is_none() {
-            return;
+        if let Some(runnable) = &mut self.runnable_reads {
+            runnable.push_back(number);
+        } else if let Some(response) = read.advance(&mut self.counts, &mut steps) {
+            let read = self.reads.remove(&number).expect("just seen");
+            return self.complete_read(read, response, out);
         }
-        let (token, range, revision) = (read.token, read.request.range.clone(), read.revision);
+        self.request_steps(number, steps, out);
+    }
+
+    /// Sends the steps of a read to their shards, or to the log.
+    pub(super) fn request_steps(&mut self, number: u64, steps: Vec<ReadStep>, out: &mut Output) {
         for step in steps {
-            let range = range.clone();
+            let read = &self.reads[&number];
+            let (range, revision) = (read.request.range.clone(), read.revision);
             match step {
                 ReadStep::Slice { shard, after, max_keys } => {
                     let slice = Slice { range, revision, after, max_keys };
@@ -207,21 +214,25 @@ impl Replica {
                 ReadStep::Lookup { target, lookups } => self.look_up(number, target, lookups, out),
             }
         }
-        if let Some(response) = result
-            && let Some(read) = self.reads.remove(&number)
-        {
-            let result = match read.sum {
-                None => return self.read_done(token, read.past, Ok(response), out),
-                Some(Sum::Usage(usage)) => Response::Usage(usage.largest()),
-                Some(Sum::Hash(hash)) => Response::HashKv(HashKv {
-                    hash: hash.value(),
-                    revision,
-                    compacted_revision: self.shared.compacted_revision(),
-                    current_revision: response.revision,
-                }),
-            };
-            self.respond(token, Ok(result), out);
-        }
+    }
+
+    pub(super) fn complete_read(
+        &mut self,
+        read: Gathering,
+        response: RangeResponse,
+        out: &mut Output,
+    ) {
+        let result = match read.sum {
+            None => return self.read_done(read.token, read.past, Ok(response), out),
+            Some(Sum::Usage(usage)) => Response::Usage(usage.largest()),
+            Some(Sum::Hash(hash)) => Response::HashKv(HashKv {
+                hash: hash.value(),
+                revision: read.revision,
+                compacted_revision: self.shared.compacted_revision(),
+                current_revision: response.revision,
+            }),
+        };
+        self.respond(read.token, Ok(result), out);
     }
 
     /// Fails a read. One at the newest revision that a compaction overtook restarts instead, since

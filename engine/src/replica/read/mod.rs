@@ -4,6 +4,8 @@
 pub(super) mod barrier;
 pub(super) mod counts;
 pub(super) mod direct;
+#[cfg(test)]
+mod direct_tests;
 pub(super) mod driver;
 pub(super) mod historical;
 #[cfg(test)]

@@ -67,16 +67,6 @@ impl CoreState {
         }
     }
 
-    /// Sends a message of the replica, or queues it if this core can serve it.
-    pub(super) fn route(&self, core: usize, message: Message) {
-        if Replica::is_shard_read(&message) {
-            self.shard_reads.borrow_mut().push_back((core, message));
-            self.has_shard_reads.raise();
-        } else {
-            self.send(core, message);
-        }
-    }
-
     pub(super) fn send(&self, core: usize, message: Message) {
         let is_effect = matches!(message, Message::Effect { .. });
         let visible_at = match &message {

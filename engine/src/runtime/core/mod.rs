@@ -34,7 +34,7 @@ use super::replicas::Replicas;
 use super::wal::WalHandle;
 use super::{simulated, spawn_local};
 use crate::cluster::MemberInfo;
-use crate::message::{ByToken, Message, Token};
+use crate::message::{ByToken, Token};
 use crate::mvcc::Lookup;
 use crate::peer::PeerMessage;
 use crate::replica::{Member, Output, Replica};
@@ -75,9 +75,7 @@ pub(super) struct CoreState {
     is_busy: Cell<bool>,
     /// Raised whenever this core has been woken to read its rings.
     has_received: Flag,
-    /// Slices to read from other cores' shards. The limit on reads in progress bounds them.
-    shard_reads: RefCell<VecDeque<(usize, Message)>>,
-    has_shard_reads: Flag,
+    has_runnable_reads: Flag,
     /// The WAL. Only core 0 has it.
     wal: Option<WalHandle>,
     /// Set when snapshotting must stop; `snapshots_stopped` is raised once it has.
@@ -118,6 +116,7 @@ impl CoreState {
         history: HistoryReader,
     ) -> Rc<CoreState> {
         let shared = Arc::clone(replica.borrow().shared());
+        replica.borrow_mut().lend_reads();
         Rc::new(CoreState {
             number,
             shared,
@@ -128,8 +127,7 @@ impl CoreState {
             has_cores_to_wake: Flag::default(),
             is_busy: Cell::new(false),
             has_received: Flag::default(),
-            shard_reads: RefCell::default(),
-            has_shard_reads: Flag::default(),
+            has_runnable_reads: Flag::default(),
             snapshots_stop: Cell::new(false),
             snapshots_stopped: Flag::default(),
             wal,
@@ -208,7 +206,7 @@ impl CoreState {
     pub(super) fn start(self: &Rc<Self>) {
         spawn_local(Rc::clone(self).exchange_messages());
         spawn_local(Rc::clone(self).wake_cores());
-        spawn_local(Rc::clone(self).read_other_shards());
+        spawn_local(Rc::clone(self).run_reads());
         spawn_local(Rc::clone(self).resume_work());
         spawn_local(Rc::clone(self).compact());
         spawn_local(Rc::clone(self).relocate());
@@ -239,6 +237,9 @@ impl CoreState {
         let mut replica = self.replica.borrow_mut();
         let result = act(&mut replica, &mut out);
         let interest_rose = replica.take_interest_rose();
+        if replica.has_runnable_reads() {
+            self.has_runnable_reads.raise();
+        }
         drop(replica);
         if let Some(host) = simulated::host() {
             host.stepped(self.number, &self.shared, &mut out);
@@ -262,7 +263,7 @@ impl CoreState {
             commits.for_each(|(batch, summary)| self.broadcast(batch, summary));
         }
         if !out.messages.is_empty() {
-            out.messages.drain(..).for_each(|(core, message)| self.route(core, message));
+            out.messages.drain(..).for_each(|(core, message)| self.send(core, message));
         }
         // Tasks run in the order of their wake-ups, and the leader's flush has a round trip to spare.
         if !out.peer.is_empty() || out.members.is_some() {

@@ -23,11 +23,15 @@ impl CoreState {
     /// Submits a request to the replica and waits for the response.
     pub(in crate::runtime) async fn submit(self: &Rc<Self>, request: Request) -> Outcome {
         let may_write = may_write(&request);
+        let is_range = matches!(request, Request::Range(_));
         let token = self.next_token.get();
         self.next_token.set(token + 1);
         self.slots.borrow_mut().insert(token, Slot::default());
         let _forget = ForgetSlot { core: self, token };
         self.drive(|replica, out| replica.request(token, request, monotonic_ms(), out));
+        if is_range {
+            self.run_read_of(token);
+        }
         poll_fn(|context| {
             let mut slots = self.slots.borrow_mut();
             let slot = slots.get_mut(&token).expect("forgotten only when this is done");

@@ -1,56 +1,46 @@
-//! Reads any core's shard on this core.
+//! Reads any core's shard on this core, so that its owner need not wake up.
 
 use std::rc::Rc;
 
 use super::CoreState;
 use crate::error::StoreError;
-use crate::message::Message;
+use crate::message::Token;
 use crate::record::{Record, Revision};
-use crate::replica::Replica;
+use crate::replica::{DirectRead, Replica};
 use crate::request::{KeyRange, RangeRequest, RangeResponse};
 use crate::runtime::local::AbortOnPanic;
 use crate::runtime::timer::monotonic_ms;
-use crate::runtime::yield_now;
+use crate::runtime::{simulated, yield_now};
 
-/// Slices that are read before yielding to other tasks.
-const SLICES_AT_ONCE: usize = 128;
-
-/// Slices that are merged under one lock of this core's replica, during which other cores cannot read
-/// its shard.
-const SLICES_PER_STEP: usize = 16;
+/// Keys that are read before yielding to other tasks: a page of 500, from any number of shards.
+const KEYS_AT_ONCE: usize = 1024;
 
 impl CoreState {
-    /// Reads slices of other cores' shards on this core, so that their owners need not wake up.
-    pub(super) async fn read_other_shards(self: Rc<Self>) {
-        let mut slices = Vec::new();
+    /// Continues the reads that can go on, in turn.
+    pub(super) async fn run_reads(self: Rc<Self>) {
         loop {
-            self.has_shard_reads.lowered().await;
-            // The next slices of these reads wait for the next round.
-            let count = self.shard_reads.borrow().len().min(SLICES_AT_ONCE);
-            for _ in 0..count {
-                let (core, read) = self.shard_reads.borrow_mut().pop_front().expect("counted");
-                match self.with_replica_of(core, |owner| owner.read_shard_directly(&read)) {
-                    Some(slice) => slices.push((core, slice)),
-                    None => self.send(core, read),
-                }
-                if slices.len() == SLICES_PER_STEP {
-                    self.receive_slices(&mut slices);
-                }
+            self.has_runnable_reads.lowered().await;
+            let mut keys_left = simulated::at_most(KEYS_AT_ONCE);
+            while keys_left > 0 {
+                let Some(read) = self.replica.borrow_mut().take_next_read() else { break };
+                self.run_read(read, &mut keys_left);
             }
-            self.receive_slices(&mut slices);
-            if !self.shard_reads.borrow().is_empty() {
-                self.has_shard_reads.raise();
+            if keys_left == 0 {
                 yield_now().await;
             }
         }
     }
 
-    fn receive_slices(self: &Rc<Self>, slices: &mut Vec<(usize, Message)>) {
-        if !slices.is_empty() {
-            self.drive(|replica, out| {
-                replica.receive_slices(slices.drain(..), monotonic_ms(), out)
-            });
-        }
+    /// Begins the read of a request that has just been submitted, so that a page needs no other task.
+    pub(super) fn run_read_of(self: &Rc<Self>, token: Token) {
+        let Some(read) = self.replica.borrow_mut().take_read_of(token) else { return };
+        self.run_read(read, &mut simulated::at_most(KEYS_AT_ONCE));
+    }
+
+    fn run_read(self: &Rc<Self>, mut read: DirectRead, keys_left: &mut usize) {
+        let _guard = AbortOnPanic;
+        read.run(keys_left, |core| self.replica.try_borrow(core));
+        self.drive(|replica, out| replica.return_read(read, monotonic_ms(), out));
     }
 
     /// Reads from the replica of any core; `None` if that core is changing it.
