@@ -46,6 +46,18 @@ pub(crate) const RESERVED_BYTES: u64 = 256 << 10;
 /// freed.
 pub(crate) const UNREAD_COMMITS: u64 = 256;
 
+/// A member keeps as many bytes for a core that is held as may be uncommitted, and at least these:
+/// what a leader sends at once, so that ordinary bursts pass. The limit applies to the commits that
+/// the core has not read, and again to a follower's entries that wait to be applied.
+pub(crate) const BACKLOG_BYTES_MIN: usize = PEER_WINDOW_BYTES;
+
+/// What a commit or an entry in a backlog takes besides its records.
+pub(crate) const BACKLOG_OVERHEAD_BYTES: usize = 512;
+
+/// Commits that fit into the backlog whatever their size. The bulk of a huge one is the data that it
+/// deletes, which was in memory before.
+pub(crate) const BACKLOG_COMMITS_MIN: usize = 16;
+
 /// Bytes of recent committed batches held in memory, so that watchers can catch up without reading
 /// the log.
 pub const WATCH_RING_BYTES: usize = 64 << 20;

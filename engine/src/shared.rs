@@ -86,6 +86,8 @@ struct Uncommitted {
     revision: AtomicI64,
     /// Bytes of effects taken and not yet committed.
     bytes: AtomicUsize,
+    /// Bytes of the commits that some core has not read.
+    unread_bytes: AtomicUsize,
     /// A bit for each other core that has writes to evaluate or to send in its present round, and
     /// [`GATHERS`]. It only decides when a batch is packed, so it need not be exact.
     busy_cores: AtomicU64,
@@ -142,6 +144,7 @@ impl Shared {
             uncommitted: CacheLine(Uncommitted {
                 revision: revision.into(),
                 bytes: 0.into(),
+                unread_bytes: 0.into(),
                 busy_cores: 0.into(),
             }),
             committed: CacheLine(Committed {
@@ -289,13 +292,33 @@ impl Shared {
         assert!(before >= bytes, "committed more than was taken");
     }
 
-    /// Whether so much waits for the disk that new writes have to be refused.
+    /// Whether so much waits for the disk, or for a core, that new writes have to be refused.
     pub fn is_overloaded(&self) -> bool {
         let open = self.uncommitted.revision.load(Ordering::Relaxed)
             - self.committed.revision.load(Ordering::Relaxed);
         let max_bytes = self.uncommitted_bytes_max.load(Ordering::Relaxed);
         open > limits::UNCOMMITTED_REVISIONS
             || self.uncommitted.bytes.load(Ordering::Relaxed) > max_bytes
+            || self.unread_commits_are_full()
+    }
+
+    /// The limit on what waits for a core that is held.
+    pub(crate) fn backlog_bytes_max(&self) -> usize {
+        self.uncommitted_bytes_max.load(Ordering::Relaxed).max(limits::BACKLOG_BYTES_MIN)
+    }
+
+    /// Counts a commit until every core has read it. Returns the new total.
+    pub(crate) fn add_unread(&self, bytes: usize) -> usize {
+        self.uncommitted.unread_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes
+    }
+
+    pub(crate) fn remove_unread(&self, bytes: usize) {
+        self.uncommitted.unread_bytes.fetch_sub(bytes, Ordering::Relaxed);
+    }
+
+    /// Whether a core is so far behind that a leader must refuse writes, and a follower stop applying.
+    pub(crate) fn unread_commits_are_full(&self) -> bool {
+        self.uncommitted.unread_bytes.load(Ordering::Relaxed) > self.backlog_bytes_max()
     }
 
     pub(crate) fn set_uncommitted_bytes_max(&self, bytes: usize) {

@@ -32,6 +32,8 @@ struct Waiting {
     own: Option<Own>,
     /// Its payload is unreadable and must be repaired from a peer.
     is_absent: bool,
+    /// The size of the entries before it. Only differences have a meaning.
+    offset_bytes: usize,
 }
 
 #[derive(Debug)]
@@ -115,6 +117,12 @@ impl Tail {
             && self.write_bytes < limits::LAGGING_DISK_BYTES
     }
 
+    /// The size of the entries between the oldest and the newest, so that one huge entry is no backlog.
+    pub(crate) fn waiting_bytes(&self) -> usize {
+        let ends = self.entries.get(1).zip(self.entries.back());
+        ends.map_or(0, |(first, last)| last.offset_bytes - first.offset_bytes)
+    }
+
     pub(crate) fn durable_index(&self) -> u64 {
         self.durable_index
     }
@@ -129,7 +137,10 @@ impl Tail {
         assert_eq!(entry.index, self.last_index() + 1, "entries come in order");
         assert_eq!(entry.revision_before, self.last_revision(), "entry {}", entry.index);
         assert!(entry.revision_after >= entry.revision_before, "entry {}", entry.index);
-        self.entries.push_back(Waiting { entry, own, is_absent: false });
+        let offset_bytes = self.entries.back().map_or(0, |last| {
+            last.offset_bytes + last.entry.payload.len() + limits::BACKLOG_OVERHEAD_BYTES
+        });
+        self.entries.push_back(Waiting { entry, own, is_absent: false, offset_bytes });
     }
 
     /// Takes an entry that Raft wants written: a known one, the next one, or one that replaces
@@ -164,7 +175,7 @@ impl Tail {
         if repaired.revision_after != waiting.entry.revision_after {
             return None;
         }
-        *waiting = Waiting { entry: repaired.clone(), own: None, is_absent: false };
+        (waiting.entry, waiting.own, waiting.is_absent) = (repaired.clone(), None, false);
         Some(repaired)
     }
 

@@ -8,7 +8,7 @@ use crate::effect::{Batch, Change, Control, Item};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Summary {
     /// The approximate size of its records in memory, previous versions included.
-    pub(super) bytes: usize,
+    pub(crate) bytes: usize,
     /// The changes of its effects; a bulk deletion counts for none.
     pub(crate) changes: usize,
     pub(crate) has_controls: bool,

@@ -1,6 +1,6 @@
 //! Core 0's handling of leadership changes and of messages from peers.
 
-use mainstay_raft::Message as RaftMessage;
+use mainstay_raft::{Body, Message as RaftMessage};
 
 use super::raft_driver::Phase;
 use crate::error::StoreError;
@@ -63,13 +63,26 @@ impl Member {
     }
 
     /// Passes a peer's message to Raft.
-    pub(crate) fn step(&mut self, from: u64, message: RaftMessage) {
+    pub(crate) fn step(&mut self, from: u64, message: RaftMessage, shared: &Shared) {
         if !self.is_clustered() || !Sequencer::is_well_formed(&message) {
+            return;
+        }
+        // The leader goes on with the other members, and sends the entries again. Heartbeats pass.
+        if matches!(message.body, Body::Append { .. }) && self.backlog_is_full(shared) {
             return;
         }
         // Raft drops invalid messages: the sender is faulty or from another cluster.
         let _ = self.sequencer.node_mut().step(from, message);
         self.cluster.raft_pending = true;
+    }
+
+    /// Whether too many entries wait for this member's cores. Those that wait for a commit or a repair
+    /// do not suffice, because they may need the next append.
+    fn backlog_is_full(&self, shared: &Shared) -> bool {
+        self.sequencer.tail().waiting_bytes() > shared.backlog_bytes_max()
+            && (!self.cluster.applying.is_empty()
+                || shared.unread_commits_are_full()
+                || matches!(self.cluster.phase, Phase::SteppingDown { .. }))
     }
 
     /// Everything up to the write of this number is durable.

@@ -228,7 +228,12 @@ impl Member {
 
     /// Starts applying committed entries, up to the in-progress limit.
     fn begin_applying(&mut self, shared: &Shared, mail: &mut Outbox<'_>) {
-        let may_apply = matches!(self.cluster.phase, Phase::Following | Phase::Leading { .. });
+        let may_apply = match self.cluster.phase {
+            // It continues with Raft's next message or tick. A leader refuses new writes instead.
+            Phase::Following => !shared.unread_commits_are_full(),
+            Phase::Leading { .. } => true,
+            Phase::SingleNode | Phase::SteppingDown { .. } => false,
+        };
         if !may_apply || self.cluster.installing {
             return;
         }
@@ -369,7 +374,7 @@ impl Replica {
         let member = self.member.as_mut().expect("only core 0 has peers");
         member.cluster.peer_activity.note(from, now_ms);
         match message {
-            PeerMessage::Raft(message) => member.step(from, message),
+            PeerMessage::Raft(message) => member.step(from, message, &self.shared),
             PeerMessage::Answer { number, outcome, index } => {
                 let applied = self.shared.committed_index();
                 let mut mail = Outbox { own: &mut self.own, out };

@@ -5,6 +5,8 @@ pub(super) mod collect;
 pub(super) mod committing;
 pub(super) mod coordinator;
 pub(super) mod forwarding;
+#[cfg(test)]
+mod held_tests;
 pub(super) mod offloaded;
 pub(super) mod responses;
 #[cfg(test)]

@@ -8,15 +8,17 @@
 //! * While the log is full, neither that nor an effect wakes core 0: the next completed write does.
 //! * While core 0 holds a batch back for busy cores, only the last of them wakes it.
 //!
-//! Every core also reads its rings at each tick, and after [`UNREAD_COMMITS`] commits.
+//! Every core also reads its rings at each tick, after [`UNREAD_COMMITS`] commits, and while unread
+//! commits take a quarter of their limit.
 
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::{Ordering, fence};
 
 use super::CoreState;
 use super::peer_hashes::HashRequest;
-use crate::effect::{Effect, SharedBatch};
-use crate::limits::{RING_SLOTS, UNREAD_COMMITS};
+use crate::effect::{Effect, Item, SharedBatch};
+use crate::limits::{BACKLOG_COMMITS_MIN, BACKLOG_OVERHEAD_BYTES, RING_SLOTS, UNREAD_COMMITS};
 use crate::message::{LeadershipEpoch, Message};
 use crate::record::Revision;
 use crate::replica::{Output, Replica};
@@ -24,6 +26,7 @@ use crate::runtime::mesh::{Mesh, Received, cores_in};
 use crate::runtime::timer::monotonic_ms;
 use crate::runtime::{simulated, spawn_local};
 use crate::sequencer::EncodedEffect;
+use crate::shared::Shared;
 use crate::watch::Summary;
 
 /// Messages received from one ring before yielding to other tasks.
@@ -44,6 +47,15 @@ pub(in crate::runtime) enum Envelope {
 pub(in crate::runtime) struct Commit {
     batch: SharedBatch,
     summary: Summary,
+    /// What it counts as unread, until the last core has passed it.
+    bytes: usize,
+    shared: Arc<Shared>,
+}
+
+impl Drop for Commit {
+    fn drop(&mut self) {
+        self.shared.remove_unread(self.bytes);
+    }
 }
 
 pub(in crate::runtime) type CoreMesh = Mesh<Envelope, Commit>;
@@ -55,13 +67,17 @@ impl CoreState {
         if others.is_empty() {
             return;
         }
-        let number = self.mesh.publish(Commit { batch, summary: summary.clone() });
+        let max_bytes = self.shared.backlog_bytes_max();
+        let bytes = bytes_of(&batch, &summary).min(max_bytes / BACKLOG_COMMITS_MIN);
+        let is_crowded = self.shared.add_unread(bytes) > max_bytes / 4;
+        let shared = Arc::clone(&self.shared);
+        let number = self.mesh.publish(Commit { batch, summary: summary.clone(), bytes, shared });
         // A core publishes a new interest and then reads the commits: either it finds the batch, or
         // this finds the interest.
         fence(Ordering::SeqCst);
         for core in others {
             let has_turn = (number + core as u64).is_multiple_of(UNREAD_COMMITS);
-            if self.shared.take_wake_up(core, &summary) || has_turn {
+            if self.shared.take_wake_up(core, &summary) || has_turn || is_crowded {
                 self.wake_soon(core);
             }
         }
@@ -235,6 +251,16 @@ enum AfterStep {
     /// Responses that this core has sent may wait for a commit that never comes.
     WakeOthers,
     Relay(HashRequest),
+}
+
+/// The approximate size of a commit in memory.
+fn bytes_of(batch: &SharedBatch, summary: &Summary) -> usize {
+    let items = if summary.has_controls { &batch.items[..] } else { &[] };
+    let controls = items.iter().map(|item| match item {
+        Item::Control(control) => control.bytes(),
+        Item::Effect(_) | Item::Deletion(_) => 0,
+    });
+    BACKLOG_OVERHEAD_BYTES + summary.bytes + controls.sum::<usize>()
 }
 
 fn is_part_of_write(message: &Message) -> bool {
