@@ -112,6 +112,16 @@ pub const LEASE_TTL_MAX: i64 = 9_000_000_000;
 /// raised to it.
 pub const LEASE_TTL_MIN: i64 = 2;
 
+/// Milliseconds between a core's ticks, at which leases expire: etcd's interval.
+pub(crate) const TICK_MS: u64 = 500;
+
+/// A core whose tick is this many milliseconds late was held. Timers are far more exact.
+pub(crate) const LATE_TICK_MS: u64 = TICK_MS / 2;
+
+/// Milliseconds by which a held core may delay the expiry of leases: etcd's request timeout, after
+/// which a client has given up its renewal.
+pub(crate) const LEASE_DELAY_MS: u64 = 7_000;
+
 /// Seconds between checkpoints of a lease's remaining time, as in etcd. Leases with no longer a TTL
 /// get none.
 pub const LEASE_CHECKPOINT_SECONDS: i64 = 300;

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering,
 
 use crate::alarms::Alarms;
 use crate::durations::{DurationCounts, Durations};
+use crate::lease::LeaseClock;
 use crate::limits;
 use crate::log::replay::Reached;
 use crate::memory_quota::{MemoryQuota, SharedQuota};
@@ -44,6 +45,7 @@ pub struct Shared {
     /// The limit on [`Uncommitted::bytes`].
     uncommitted_bytes_max: AtomicUsize,
     alarms: Alarms,
+    lease_clock: LeaseClock,
     /// The member that leads, as far as this one knows; 0 for none.
     leader: AtomicU64,
     leader_changes: AtomicU64,
@@ -164,6 +166,7 @@ impl Shared {
             reserved_bytes: (0..cores).map(|_| AtomicU64::new(0)).collect(),
             uncommitted_bytes_max: AtomicUsize::new(limits::UNCOMMITTED_BYTES),
             alarms: Alarms::default(),
+            lease_clock: LeaseClock::new(cores),
             leader: AtomicU64::new(0),
             leader_changes: AtomicU64::new(0),
             member: AtomicU64::new(0),
@@ -374,6 +377,10 @@ impl Shared {
 
     pub(crate) fn alarms(&self) -> &Alarms {
         &self.alarms
+    }
+
+    pub(crate) fn lease_clock(&self) -> &LeaseClock {
+        &self.lease_clock
     }
 
     /// The member that leads, as far as this one knows; 0 for none.

@@ -2,10 +2,12 @@
 //! which of its keys are attached. Expiry is processed in slices.
 
 mod attachments;
+mod clock;
 mod expiry;
 mod table;
 #[cfg(test)]
 mod tests;
 
 pub use attachments::Attachments;
+pub(crate) use clock::LeaseClock;
 pub use table::{LeaseTable, Renewal, Time};

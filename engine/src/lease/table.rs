@@ -184,13 +184,6 @@ impl LeaseTable {
         }
     }
 
-    /// Adds time during which no renewal was served to all leases.
-    pub(crate) fn extend(&mut self, extra_ms: u64) {
-        for lease in self.leases.values_mut() {
-            lease.expires_ms = lease.expires_ms.saturating_add(extra_ms);
-        }
-    }
-
     /// Whether the lease is in force.
     pub fn exists(&self, id: LeaseId) -> bool {
         self.leases.get(&id).is_some_and(|lease| lease.state == State::Granted)
@@ -201,10 +194,20 @@ impl LeaseTable {
     /// # Errors
     /// `LeaseNotFound`, also if it has expired and awaits revocation.
     pub fn keep_alive(&mut self, id: LeaseId, now_ms: u64) -> Result<Renewal, StoreError> {
+        self.renew(id, now_ms, now_ms)
+    }
+
+    /// Like [`keep_alive`](Self::keep_alive), for a request that may have waited since `sent_ms`.
+    pub(crate) fn renew(
+        &mut self,
+        id: LeaseId,
+        sent_ms: u64,
+        now_ms: u64,
+    ) -> Result<Renewal, StoreError> {
         let lease = self
             .leases
             .get_mut(&id)
-            .filter(|lease| lease.state == State::Granted && lease.expires_ms > now_ms)
+            .filter(|lease| lease.state == State::Granted && lease.expires_ms > sent_ms)
             .ok_or(StoreError::LeaseNotFound(id))?;
         self.starts += 1;
         lease.start = self.starts;

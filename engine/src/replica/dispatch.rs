@@ -172,17 +172,19 @@ impl Member {
                     return self.submit(Work::Revoke { leases: vec![(id, Some(ticket))] }, mail);
                 }
             },
-            Request::LeaseKeepAlive { id } => match self.leases.keep_alive(id, now_ms) {
-                Err(error) => Err(error),
-                Ok(keep_alive_result) => {
-                    if let Some(control) = keep_alive_result.checkpoint {
-                        let ticket = Some(ticket);
-                        let pending = Pending::Lease { ticket, control: control.clone() };
-                        return self.order(control, 0, pending);
+            Request::LeaseKeepAlive { id } => {
+                match self.leases.renew(id, shared.lease_clock().time_ms(now_ms), now_ms) {
+                    Err(error) => Err(error),
+                    Ok(keep_alive_result) => {
+                        if let Some(control) = keep_alive_result.checkpoint {
+                            let ticket = Some(ticket);
+                            let pending = Pending::Lease { ticket, control: control.clone() };
+                            return self.order(control, 0, pending);
+                        }
+                        Ok(Response::TimeToLive(keep_alive_result.ttl))
                     }
-                    Ok(Response::TimeToLive(keep_alive_result.ttl))
                 }
-            },
+            }
             Request::LeaseTimeToLive { id, keys: true } if self.leases.exists(id) => {
                 return self.submit(Work::LeaseKeys { ticket, lease: id }, mail);
             }

@@ -228,12 +228,13 @@ impl Member {
             self.expiring = false;
         }
         if self.expiring {
-            let expired = self.leases.expired(now_ms, limits::REVOKED_AT_ONCE);
+            let lease_ms = shared.lease_clock().time_ms(now_ms);
+            let expired = self.leases.expired(lease_ms, limits::REVOKED_AT_ONCE);
             if !expired.is_empty() {
                 let leases = expired.into_iter().map(|lease| (lease, None)).collect();
                 self.submit(Work::Revoke { leases }, mail);
             }
-            self.expiring = self.leases.next_expiry_ms().is_some_and(|at_ms| at_ms <= now_ms);
+            self.expiring = self.leases.next_expiry_ms().is_some_and(|at_ms| at_ms <= lease_ms);
         }
         if self.checkpoint_slices > 0 {
             self.checkpoint_slices -= 1;

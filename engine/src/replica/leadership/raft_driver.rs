@@ -337,16 +337,6 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
-    /// The core was held for this long. If the leader would have changed otherwise, etcd leases get
-    /// more time, as an election would have given them.
-    pub(crate) fn was_held(&mut self, held_ms: u64) {
-        let member = self.member.as_mut().expect("only core 0 has raft");
-        let Rules { election_ms, request_timeout_ms, .. } = member.cluster.rules;
-        if member.leads() && held_ms >= election_ms {
-            member.leases.extend(held_ms.min(request_timeout_ms));
-        }
-    }
-
     /// Reports a broken peer connection. If that peer is the leader, an election may start early.
     pub fn peer_lost(&mut self, peer: u64, now_ms: u64, out: &mut Output) {
         if let Some(member) = &mut self.member

@@ -5,14 +5,12 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::CoreState;
+use crate::limits::TICK_MS;
 use crate::replica::{Heavy, Member};
 use crate::runtime::thread::on_a_thread;
 use crate::runtime::timer::{monotonic_ms, sleep};
 use crate::runtime::wal::WalHandle;
 use crate::runtime::yield_now;
-
-/// Lease expiry check interval, as in etcd.
-const TICK: Duration = Duration::from_millis(500);
 
 impl CoreState {
     pub(super) async fn resume_work(self: Rc<Self>) {
@@ -70,8 +68,11 @@ impl CoreState {
     }
 
     pub(super) async fn tick(self: Rc<Self>) {
+        let mut due_ms = monotonic_ms();
         loop {
-            sleep(TICK).await;
+            self.shared.lease_clock().tick(self.number, due_ms, monotonic_ms());
+            due_ms = monotonic_ms() + TICK_MS;
+            sleep(Duration::from_millis(TICK_MS)).await;
             self.drive(|replica, out| replica.tick(monotonic_ms(), out));
             self.refresh_facts();
             self.check_space();

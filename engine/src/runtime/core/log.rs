@@ -120,16 +120,15 @@ impl CoreState {
         }
     }
 
-    /// Takes the time for which a server's task has held the core off the clocks of Raft and of leases,
-    /// since the peers' messages and the renewals are still unread. Whatever runs first after a hold
-    /// calls this. Raft's lease reads would be unsafe with it, and the server does not use them.
+    /// Takes the time for which a server's task has held the core off Raft's clock, since the peers'
+    /// messages are still unread. Whatever runs first after a hold calls this. Raft's lease reads would
+    /// be unsafe with it, and the server does not use them.
     #[inline]
     pub(super) fn discount_hold(&self) {
         if self.connected.borrow().as_ref().is_some_and(Connected::take_stood_in) {
             let (now_ms, interval_ms) = (monotonic_ms(), self.heartbeat.get().as_millis() as u64);
             // One tick stays due.
-            let ticked_ms = self.ticked_ms.get().max(now_ms.saturating_sub(interval_ms));
-            self.replica.borrow_mut().was_held(ticked_ms - self.ticked_ms.replace(ticked_ms));
+            self.ticked_ms.update(|ticked_ms| ticked_ms.max(now_ms.saturating_sub(interval_ms)));
         }
     }
 
