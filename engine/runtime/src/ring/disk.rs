@@ -3,7 +3,7 @@
 use std::io;
 use std::rc::Rc;
 
-use io_uring::{Submitter, squeue};
+use io_uring::{EnterFlags, Submitter, squeue};
 
 use super::Ring;
 
@@ -36,6 +36,13 @@ impl CoreRing {
         self.0.disk_operations.set(self.0.disk_operations.get() + entries.len());
         // SAFETY: see above.
         unsafe { self.0.push(entries) };
+    }
+
+    /// Passes the queued operations to the kernel now. Makes a system call only if there are any.
+    pub fn submit(&self) {
+        if self.0.has_submissions() {
+            self.0.enter_with(EnterFlags::empty(), 0, None);
+        }
     }
 
     pub fn has_completions(&self) -> bool {

@@ -9,6 +9,7 @@ use std::thread::JoinHandle;
 
 use bytes::Bytes;
 use mainstay_raft::{EntryKind, Membership};
+use mainstay_runtime::ring::disk::CoreRing;
 
 use super::prepare::Preparer;
 use super::ring::{RingOptions, RingWriter, check_polled_writes};
@@ -353,8 +354,12 @@ impl LogWriter {
         let shared = Arc::clone(&self.shared);
         poll_fn(move |context| {
             let mut state = shared.lock();
-            if state.placed() > after {
-                return Poll::Ready(state.placed());
+            let placed = state.placed();
+            if placed > after {
+                drop(state);
+                // The newest may be queued in this core's ring, if the poller has not run since.
+                CoreRing::current().iter().for_each(CoreRing::submit);
+                return Poll::Ready(placed);
             }
             if !state.placed_wakers.iter().any(|waker| waker.will_wake(context.waker())) {
                 state.placed_wakers.push(context.waker().clone());

@@ -99,6 +99,26 @@ fn batches_are_written_from_where_they_were_encoded() {
 }
 
 #[test]
+fn a_write_that_has_begun_needs_nothing_more_from_its_core() {
+    on_a_core(|| async {
+        let directory = TestDirectory::new();
+        let mut log = open(&directory, false, RingOptions::default());
+        log.writer.append(encode(&batch(1, 10))).unwrap();
+        assert_eq!(log.writer.durable(0).await, Ok(1));
+        log.writer.append(encode(&batch(2, 100))).unwrap();
+        // The writer runs before a task that an earlier write has woken.
+        lock(&log.writer.ring.as_ref().unwrap().0).step();
+        assert_eq!(log.writer.begun(1).await, 2);
+        let segment = directory.0.join("member/wal").join(crate::log::segment::file_name(1));
+        let deadline_ms = timer::monotonic_ms() + 30_000;
+        while !std::fs::read(&segment).unwrap().windows(100).any(|value| value == [2; 100]) {
+            assert!(timer::monotonic_ms() < deadline_ms, "the kernel does not have the write");
+            std::thread::sleep(Duration::from_millis(1));
+        }
+    });
+}
+
+#[test]
 fn dropping_the_writer_finishes_its_appends() {
     on_a_core(|| async {
         let directory = TestDirectory::new();
