@@ -289,7 +289,8 @@ pub const LOG_KEYS_AT_ONCE: usize = 4096;
 pub const LOOKUPS_AT_ONCE: usize = 1024;
 
 /// Bytes of previous values that are read from the log for one batch of a watcher, unless a single
-/// revision has more. A read at an old revision may take as much when memory is short.
+/// revision has more. Such a batch, and a read at an old revision, may take as much when memory is
+/// short.
 pub(crate) const LOOKUP_BYTES: usize = 8 << 20;
 
 /// Lookups of older versions that may be running or queued per core; a read that needs more is

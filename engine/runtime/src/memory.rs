@@ -62,7 +62,7 @@ fn anonymous_pages(statm: &str) -> Option<u64> {
     Some(field(1)?.saturating_sub(field(2)?))
 }
 
-/// The result of the last [`measure`].
+/// The result of the last [`measure`], and what was claimed since.
 pub fn used_bytes() -> u64 {
     USED_BYTES.load(Ordering::Relaxed)
 }
@@ -71,6 +71,17 @@ pub fn used_bytes() -> u64 {
 pub fn room_bytes() -> usize {
     let room = BUDGET_BYTES.load(Ordering::Relaxed).saturating_sub(used_bytes());
     usize::try_from(room).unwrap_or(usize::MAX)
+}
+
+/// Counts `new_bytes` as used until the next [`measure`], for a request that then holds `total_bytes`.
+/// Refuses if less than that total would stay free, since a response is copied when it is encoded.
+#[doc(hidden)]
+pub fn claim(new_bytes: usize, total_bytes: usize) -> bool {
+    let Some(budget_bytes) = budget_bytes() else { return true };
+    let add = |used: u64| {
+        Some(used + new_bytes as u64).filter(|used| used + total_bytes as u64 <= budget_bytes)
+    };
+    USED_BYTES.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
 }
 
 pub fn level() -> Level {

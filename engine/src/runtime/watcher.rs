@@ -9,12 +9,13 @@ use futures_util::future::{FutureExt as _, LocalBoxFuture};
 
 use super::core::CoreState;
 use super::disk::HistoryError;
+use super::memory;
 use crate::error::StoreError;
 use crate::limits;
 use crate::mvcc::Lookup;
 use crate::record::Revision;
 use crate::request::{WatchBatch, WatchRequest};
-use crate::watch::{Backlog, FromLog, Step, WatcherId};
+use crate::watch::{Backlog, FromLog, Step, WatcherId, bytes_of_record};
 
 /// A cursor into the store's history.
 ///
@@ -54,7 +55,7 @@ impl Watcher {
     ///
     /// # Errors
     /// `Compacted` if the next revision has been compacted, and `HistoryUnreadable` if it is only
-    /// on a disk that is damaged or stalled.
+    /// on a disk that is damaged or stalled, or too large for the memory budget.
     pub async fn next(&mut self, max_bytes: usize) -> Result<WatchBatch, StoreError> {
         poll_fn(|context| self.poll_next(context, max_bytes)).await
     }
@@ -67,7 +68,7 @@ impl Watcher {
     ) -> Poll<Result<WatchBatch, StoreError>> {
         loop {
             if let Some(batch) = ready!(self.poll_log(context))? {
-                return Poll::Ready(Ok(batch));
+                return Poll::Ready(self.within_budget(batch));
             }
             if self.core.wait_if_synced(self.id, context.waker()) {
                 return Poll::Pending;
@@ -79,7 +80,7 @@ impl Watcher {
                 self.core.mark_synced(self.id);
             }
             match step {
-                Step::Batch(batch) => return Poll::Ready(Ok(batch)),
+                Step::Batch(batch) => return Poll::Ready(self.within_budget(batch)),
                 Step::Wait => assert!(synced.is_some(), "a watcher that waits has no events"),
                 Step::Behind { from_revision } => {
                     let read = read_log(self.core.clone(), self.id, from_revision, max_bytes);
@@ -111,6 +112,21 @@ impl Watcher {
         self.core.with_hub(|hub| hub.skip_backlog(self.id));
         self.core.mark_synced(self.id);
         self.core.wait_if_synced(self.id, waker);
+    }
+
+    /// Ends the watch if there is no room for its reader's copy of a batch. A revision cannot be split,
+    /// and that of a range deletion has no limit.
+    fn within_budget(&mut self, batch: WatchBatch) -> Result<WatchBatch, StoreError> {
+        let [_, .., last] = &batch.events[..] else { return Ok(batch) };
+        let records =
+            batch.events.iter().flat_map(|event| event.previous.iter().chain([&event.record]));
+        let bytes = records.map(bytes_of_record).sum();
+        if bytes <= limits::LOOKUP_BYTES || memory::claim(bytes, bytes) {
+            return Ok(batch);
+        }
+        let error = no_room(last.record.mod_revision());
+        self.from_log = Some(Box::pin(future::ready(Err(error.clone()))));
+        Err(error)
     }
 
     fn poll_log(
@@ -210,8 +226,12 @@ async fn with_previous(core: Rc<CoreState>, from_log: FromLog, mut at_once: usiz
             continue;
         };
         missing = &missing[count..];
+        let new_bytes: usize = found.iter().flatten().map(bytes_of_record).sum();
+        bytes += new_bytes;
+        if bytes > limits::LOOKUP_BYTES && !memory::claim(new_bytes, bytes) {
+            return Err(no_room(revision));
+        }
         for (number, found) in numbers.into_iter().zip(found) {
-            bytes += found.as_ref().map_or(0, |record| record.key_and_value().len());
             batch.events[number].previous = found.filter(|record| !record.is_tombstone());
         }
     }
@@ -225,6 +245,13 @@ async fn read_rest(core: Rc<CoreState>, Rest { from_log, at_once }: Rest) -> Log
         return Err(StoreError::Compacted { requested: 0, compacted });
     }
     with_previous(core, from_log, at_once).await
+}
+
+fn no_room(revision: Revision) -> StoreError {
+    StoreError::HistoryUnreadable(format!(
+        "the memory budget (--max-memory-bytes) has no room for the events of revision {revision}: \
+         read the keys again, and watch from a later revision"
+    ))
 }
 
 fn unreadable(error: HistoryError) -> StoreError {

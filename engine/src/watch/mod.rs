@@ -17,4 +17,5 @@ pub use hub::Backlog;
 pub use hub::{FromLog, Step, WatchHub, WatcherId};
 pub(crate) use page::Page;
 pub(crate) use prefix_filter::{PrefixFilter, SharedFilter};
+pub(crate) use ring::bytes_of_record;
 pub(crate) use summary::{ChangeSummary, Summary};

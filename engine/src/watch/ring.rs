@@ -148,6 +148,6 @@ fn records_of(batch: &Batch) -> impl Iterator<Item = &Record> {
 }
 
 /// A record's approximate size in memory or on the wire.
-pub(super) fn bytes_of_record(record: &Record) -> usize {
+pub(crate) fn bytes_of_record(record: &Record) -> usize {
     64 + record.key().len() + record.value().len()
 }
