@@ -62,6 +62,18 @@ impl Replica {
         self.advance_read(number, out, |_| Ok(None));
     }
 
+    /// Adds the `bytes` that a lookup has found to those that its request keeps, and returns the sum.
+    /// Counts and aggregates keep none.
+    pub(crate) fn add_found_bytes(&mut self, id: u64, bytes: usize) -> usize {
+        let PendingLookup { read, target, .. } = &self.looking_up[&id];
+        let read = self.reads.get_mut(read).filter(|read| read.sum.is_none());
+        let (Some(read), LookupTarget::SliceOf(_)) = (read, target) else { return 0 };
+        let past = self.past.get_mut(&read.token);
+        let total = past.map_or(&mut read.found_bytes, |past| &mut past.found_bytes);
+        *total += bytes;
+        *total
+    }
+
     /// Delivers the results of a lookup from [`Output`], one per key.
     pub fn history_found(
         &mut self,

@@ -22,6 +22,8 @@ pub(crate) struct PastReads {
     outcomes: Vec<Result<RangeResponse, StoreError>>,
     /// Set for a serializable transaction, all of whose ranges are read ahead.
     local: Option<LocalView>,
+    /// The size of the records that its ranges have read from the log.
+    pub(super) found_bytes: usize,
 }
 
 impl PastReads {
@@ -30,8 +32,16 @@ impl PastReads {
         waiting: VecDeque<RangeRequest>,
         local: Option<LocalView>,
     ) -> PastReads {
-        let outcomes = Vec::new();
-        PastReads { transaction, waiting, reading: false, beginning: false, outcomes, local }
+        let (outcomes, found_bytes) = (Vec::new(), 0);
+        PastReads {
+            transaction,
+            waiting,
+            reading: false,
+            beginning: false,
+            outcomes,
+            local,
+            found_bytes,
+        }
     }
 }
 

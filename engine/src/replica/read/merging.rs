@@ -93,6 +93,8 @@ pub(crate) struct Gathering {
     pub(crate) sum: Option<Sum>,
     /// The outcome is for a transaction that waits for it.
     pub(crate) past: bool,
+    /// The size of the records that it has read from the log.
+    pub(crate) found_bytes: usize,
     /// Slices that wait for what is looked up.
     incomplete: Vec<Incomplete>,
     /// `None` until counting has begun.
@@ -181,6 +183,7 @@ impl Gathering {
             merged: Vec::new(),
             sum: None,
             past: false,
+            found_bytes: 0,
             incomplete: Vec::new(),
             count: None,
             counts_missing: 0,

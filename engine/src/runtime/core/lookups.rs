@@ -10,6 +10,7 @@ use crate::record::Record;
 use crate::runtime::disk::HistoryError;
 use crate::runtime::timer::monotonic_ms;
 use crate::runtime::{memory, spawn_local};
+use crate::watch::bytes_of_record;
 
 /// `None` if the memory budget has no room for the versions.
 type Found = Result<Option<Vec<Option<Record>>>, HistoryError>;
@@ -81,9 +82,18 @@ impl CoreState {
         });
         let text =
             "the memory budget has no room for these old versions: read them in smaller pages";
-        let found = found
-            .and_then(|found| found.ok_or_else(|| StoreError::HistoryUnreadable(text.to_owned())));
+        let found = found.and_then(|found| {
+            let found = found.filter(|found| self.may_keep(id, found));
+            found.ok_or_else(|| StoreError::HistoryUnreadable(text.to_owned()))
+        });
         self.drive(|replica, out| replica.history_found(id, found, monotonic_ms(), out));
+    }
+
+    /// Whether there is room for these versions, with those that the request has found before.
+    fn may_keep(&self, id: u64, found: &[Option<Record>]) -> bool {
+        let bytes = found.iter().flatten().map(bytes_of_record).sum();
+        let total_bytes = self.replica.borrow_mut().add_found_bytes(id, bytes);
+        total_bytes <= LOOKUP_BYTES || memory::claim(bytes, total_bytes)
     }
 
     /// Takes the next batch of queued lookups.
