@@ -33,6 +33,7 @@ pub mod membership;
 mod methods;
 pub mod metrics;
 mod offload;
+mod previous_values;
 mod range_stream;
 mod snapshot;
 mod snapshot_file;

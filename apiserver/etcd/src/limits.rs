@@ -32,6 +32,12 @@ pub(super) const INLINE_RESPONSE_BYTES: usize = 4 << 20;
 pub(super) const INLINE_ITEMS: usize = 8192;
 pub(super) const INLINE_GATEWAY_BYTES: usize = 128 << 10;
 
+/// What a record takes in a response besides its key and value, until that is encoded.
+pub(super) const RESPONSE_RECORD_BYTES: usize = 128;
+
+/// Copies of a response on a follower: the leader's message, its records, and their encoding.
+pub(super) const FORWARDED_RESPONSE_COPIES: usize = 3;
+
 /// The maximum nesting of a response converted to JSON: prost's limit for requests.
 pub(super) const GATEWAY_DEPTH: usize = 100;
 

@@ -118,7 +118,8 @@ pub(crate) fn refuses_input() -> bool {
 
 /// Whether the process's memory budget has room for a buffer of `bytes`. What clients hold may be newer
 /// than the last measurement, so it is added.
-pub(crate) fn fits(bytes: usize) -> bool {
+#[doc(hidden)]
+pub fn fits(bytes: usize) -> bool {
     let used = memory::used_bytes() + RESERVED.load(Ordering::Relaxed) as u64;
     memory::budget_bytes().is_none_or(|budget| used + bytes as u64 <= budget)
 }

@@ -177,11 +177,25 @@ fn data_above_the_budget_opens_and_its_memory_is_returned() {
         let whole = client.unary::<_, RangeResponse>(RANGE, &keys_of(b'a')).await;
         let refusal = whole.map(drop).expect_err("a second copy of the data does not fit");
         assert!(refusal.message.contains("--max-memory-bytes"), "{refusal:?}");
+        let RangeRequest { key, range_end, .. } = keys_of(b'a');
+        let returning = DeleteRangeRequest { key, range_end, prev_kv: true };
+        let success = vec![operation(Request::DeleteRange(returning.clone()))];
+        let transaction = TxnRequest { success, ..Default::default() };
+        for refusal in [
+            client.unary::<_, DeleteRangeResponse>(DELETE, &returning).await.map(drop),
+            client.unary::<_, TxnResponse>(TXN, &transaction).await.map(drop),
+        ] {
+            let refusal = refusal.expect_err("the previous values do not fit either");
+            assert!(refusal.message.starts_with("nothing was deleted"), "{refusal:?}");
+        }
         let page = RangeRequest { limit: 100, ..keys_of(b'a') };
         let page: RangeResponse = client.unary(RANGE, &page).await.expect("pages are served");
         assert_eq!((page.kvs.len(), page.count), (100, 12_000));
+        let few = DeleteRangeRequest { range_end: "a00000010".into(), ..returning };
+        let few: DeleteRangeResponse = client.unary(DELETE, &few).await.expect("a few values fit");
+        assert_eq!(few.prev_kvs.len(), 10);
         let full = server.memory_bytes();
-        assert_eq!(delete_all(&client, b'a').await, 12_000);
+        assert_eq!(delete_all(&client, b'a').await, 11_990);
         let deadline = Instant::now() + Duration::from_secs(60);
         while server.memory_bytes() > full - 80 * MIB {
             assert!(
