@@ -166,7 +166,8 @@ impl World {
         let (life, now_us) = (self.life(id), self.now_us());
         if self.operator.clock_jump.take_if(|jump| jump.0 == life && jump.1 <= now_us).is_some() {
             let clock = &self.machine_mut(id).process.clock;
-            clock.set(clock.get().advanced(6_000_000));
+            // Leases lose six seconds. The first seven look like a held core, which they wait for.
+            clock.set(clock.get().advanced(13_000_000));
         }
         if self.machine_mut(id).installing.take_if(|index| applied >= *index).is_some() {
             self.report.installed += 1;
