@@ -9,7 +9,7 @@ use mainstay_machinery::patch::apply::Versions;
 use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::GenericRegistry;
-use super::create::{dedup_owners_after_admission, warn_of_repeated_owners};
+use super::create::warn_of_repeated_owners;
 use super::current::Current;
 use super::patch::{PatchKind, read_configuration};
 use super::patched::Patch;
@@ -186,7 +186,7 @@ impl GenericRegistry {
         old: &Object,
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        let mut new = match edit {
+        let new = match edit {
             Edit::Replace(object) => {
                 let (mut new, validation) = (object.clone(), context.options.field_validation);
                 let unknown = target.entry.check_body(&mut new, Some(old), validation)?;
@@ -198,7 +198,6 @@ impl GenericRegistry {
                 GenericRegistry::applied(target, versions, Some(old), applied, context)?
             }
         };
-        dedup_owners_after_admission(&mut new, context);
         check_name(target, &new)?;
         Ok(new)
     }

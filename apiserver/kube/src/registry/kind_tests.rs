@@ -89,6 +89,37 @@ fn the_finalizers_of_a_scale_need_a_domain() {
 }
 
 #[test]
+fn every_eviction_warns_of_the_status_of_its_pod() {
+    let world = World::new();
+    let (target, _) = bound_pod(&world);
+    let status = json!({"status": {"podIPs": [{"ip": "2001:DB8::2"}]}});
+    merge(&world, &through("status", target.clone()), status).unwrap();
+    let eviction = into_object(json!({"metadata": {"name": "p"}}));
+    for _ in 0..2 {
+        let context = world.context();
+        done(world.0.evict(&target, &eviction, DeleteOptions::default(), &context)).unwrap();
+        let warnings = context.warnings.take();
+        assert!(warnings.iter().any(|one| one.starts_with("status.podIPs[0].ip")), "{warnings:?}");
+    }
+}
+
+#[test]
+fn a_patch_that_repeats_an_owner_takes_over_its_reference() {
+    let world = World::new();
+    let owner = json!({"apiVersion": "v1", "kind": "Secret", "name": "s", "uid": "1"});
+    let map = json!({"metadata": {"name": "m", "ownerReferences": [owner]}});
+    world.create("", "configmaps", map).unwrap();
+    let body = json!({"metadata": {"ownerReferences": [owner, owner]}}).to_string();
+    let (target, mut context) = (world.target("", "configmaps", "m"), world.context());
+    context.field_manager = "second".to_owned();
+    let saved = done(world.0.patch(&target, PatchKind::Merge, body.as_bytes(), &context)).unwrap();
+    let metadata = &saved.object["metadata"];
+    assert_eq!(metadata["ownerReferences"], json!([owner]));
+    assert!(metadata["managedFields"].to_string().contains("second"), "{metadata}");
+    assert_eq!(context.warnings.take().len(), 1);
+}
+
+#[test]
 fn a_pod_is_marked_before_it_is_removed() {
     let world = World::new();
     let (target, created) = bound_pod(&world);

@@ -155,8 +155,8 @@ impl GenericRegistry {
         if self.admission.mutate_update(target, &mut new, old, context).await? {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
-            dedup_owners_after_admission(&mut new, context);
         }
+        dedup_owners_after_admission(&mut new, context);
         let prepared = self.compute(target, context, is_large, [old], |target, context, [old]| {
             GenericRegistry::prepare(target, new, old, context)
         });

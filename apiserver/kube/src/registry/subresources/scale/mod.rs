@@ -12,6 +12,7 @@ use crate::catalog::scale::missing_replicas;
 use crate::metadata::managed;
 use crate::metadata::new_object::check_namespace;
 use crate::registry::GenericRegistry;
+use crate::registry::create::dedup_owners_after_admission;
 use crate::registry::edit::{Edit, check_uid};
 use crate::registry::patch::PatchKind;
 use crate::registry::update::{Change, check_name, check_version, requested_version};
@@ -112,6 +113,9 @@ impl GenericRegistry {
                 &mut scale,
                 context,
             );
+        }
+        if !matches!(edit, Edit::Replace(_)) {
+            dedup_owners_after_admission(&mut scale, context);
         }
         let replicas = object::integer_at(&scale, &["spec", "replicas"]);
         if let (Some(path), UNSET) = (missing, replicas) {
