@@ -17,8 +17,8 @@ pub(crate) const SOURCE_CHARACTERS: usize = 100_000;
 /// The nesting depth of brackets, which the parser handles recursively.
 pub(crate) const NESTING: u32 = 100;
 /// The depth of the syntax tree, including operator chains and macros. The checker and evaluator
-/// recurse on a 2 MiB stack.
-pub(crate) const DEPTH: u16 = 250;
+/// recurse on a 2 MiB stack. Kubernetes allows a chain of 250 operands such as `self.a`.
+pub(crate) const DEPTH: u16 = 251;
 /// The nodes of an expression. Chained macros can double the tree at each step.
 pub(crate) const NODES: u32 = 200_000;
 /// The errors reported for one expression.

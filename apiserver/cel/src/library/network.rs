@@ -195,25 +195,58 @@ fn ipv4_problem(text: &str) -> String {
     "IPv4 address too short".to_owned()
 }
 
+/// The first mistake, from the left, in a text that is no IPv6 address.
 fn ipv6_problem(text: &str) -> String {
-    let mut at = 0;
-    for field in text.split(':') {
-        let rest = quoted(&text.as_bytes()[at..]);
-        let digits = field.bytes().take_while(u8::is_ascii_hexdigit).count();
-        if digits > 4 {
-            return format!("each group must have 4 or less digits (at {rest})");
+    const GROUPS: usize = 8;
+    let at = |problem: &str, rest: &str| format!("{problem} (at {})", quoted(rest.as_bytes()));
+    let plain = match text.split_once('%') {
+        Some((_, "")) => return "zone must be a non-empty string".to_owned(),
+        Some((plain, _)) => plain,
+        None => text,
+    };
+    let mut has_gap = plain.starts_with("::");
+    let (mut rest, mut groups) = (plain.strip_prefix("::").unwrap_or(plain), 0);
+    while groups < GROUPS && !rest.is_empty() {
+        let after = rest.trim_start_matches(|one: char| one.is_ascii_hexdigit());
+        match rest.len() - after.len() {
+            0 => return at("each colon-separated field must have at least one digit", rest),
+            1..=4 => groups += 1,
+            _ => return at("each group must have 4 or less digits", rest),
         }
-        if digits == 0 && !field.is_empty() {
-            return format!("each colon-separated field must have at least one digit (at {rest})");
+        if after.starts_with('.') {
+            groups += 1;
+            if !has_gap && groups != GROUPS {
+                return at(
+                    "embedded IPv4 address must replace the final 2 fields of the address",
+                    rest,
+                );
+            } else if groups > GROUPS {
+                return at(
+                    "too many hex fields to fit an embedded IPv4 at the end of the address",
+                    rest,
+                );
+            } else if rest.parse::<std::net::Ipv4Addr>().is_err() {
+                return ipv4_problem(rest);
+            }
+            rest = "";
+        } else if let Some(next) = after.strip_prefix("::") {
+            if std::mem::replace(&mut has_gap, true) {
+                return at("multiple :: in address", &after[1..]);
+            }
+            rest = next;
+        } else {
+            rest = match after.strip_prefix(':') {
+                Some("") => return at("colon must be followed by more characters", after),
+                Some(next) => next,
+                None if after.is_empty() => after,
+                None => return at("unexpected character, want colon", after),
+            };
         }
-        at += field.len() + 1;
     }
-    if let Some((at, _)) = text.match_indices("::").nth(1) {
-        return format!("multiple :: in address (at {})", quoted(&text.as_bytes()[at + 1..]));
-    }
-    match text.split(':').count() > 8 {
-        true => "trailing garbage after address".to_owned(),
-        false => "address string too short".to_owned(),
+    match (rest, groups) {
+        ("", GROUPS) if has_gap => "the :: must expand to at least one field of zeros".to_owned(),
+        ("", _) => "address string too short".to_owned(),
+        _ => at("trailing garbage after address", rest),
     }
 }
 

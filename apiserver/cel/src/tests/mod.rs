@@ -172,6 +172,34 @@ fn empty_sums_offsets_and_the_zero_time_are_as_in_kube_apiserver() {
 }
 
 #[test]
+fn a_bad_ipv6_address_is_refused_for_its_first_mistake() {
+    for (address, problem) in [
+        ("1:::2", r#"at least one digit (at ":2")"#),
+        (":1", r#"at least one digit (at ":1")"#),
+        ("1:", r#"followed by more characters (at ":")"#),
+        ("1:2x", r#"want colon (at "x")"#),
+        ("::1%", "zone must be a non-empty string"),
+        ("1:2%e", "address string too short"),
+        ("1:2:3:4:5:6:7:8:9", r#"trailing garbage after address (at "9")"#),
+        ("1:2:3:4::5:6:7:8", "must expand to at least one field"),
+        ("1:2:3:4:5:6:7:8::", "must expand to at least one field"),
+        ("1:1.2.3.4", r#"final 2 fields of the address (at "1.2.3.4")"#),
+        ("1::2:3:4:5:6:7:1.2.3.4", "too many hex fields"),
+        ("::1.2.3.999", "IPv4 field has value >255"),
+    ] {
+        let found = run(&format!("ip('{address}')"));
+        assert!(found.contains(problem), "{address}: {found}");
+    }
+}
+
+#[test]
+fn a_chain_may_have_250_operands() {
+    let chain = |operands| run(&vec!["object.a"; operands].join(" + "));
+    assert!(chain(250).starts_with("250\t"), "{}", chain(250));
+    assert!(chain(251).contains("max recursion depth exceeded"));
+}
+
+#[test]
 fn limits_are_those_of_kubernetes() {
     const { assert!(limits::COST_PER_CALL < limits::COST_OF_MATCH_CONDITIONS) };
     const { assert!(limits::COST_OF_MATCH_CONDITIONS < limits::COST_PER_OBJECT) };
