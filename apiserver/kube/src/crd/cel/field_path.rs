@@ -41,6 +41,10 @@ fn step(path: &str) -> Result<(String, &str), ()> {
             }
             '\\' => match characters.next().map(|(_, escaped)| escaped) {
                 Some(escaped @ ('\'' | '\\')) => name.push(escaped),
+                Some('a') => name.push('\x07'),
+                Some('b') => name.push('\x08'),
+                Some('f') => name.push('\x0c'),
+                Some('v') => name.push('\x0b'),
                 Some('n') => name.push('\n'),
                 Some('r') => name.push('\r'),
                 Some('t') => name.push('\t'),
@@ -68,6 +72,8 @@ mod tests {
             (".spec.c", Ok("spec.c")),
             (".spec['a-b']", Ok("spec.a-b")),
             (".labels['x.y']", Ok("labels[x.y]")),
+            (r".labels['\a\b\f\n\r\t\v\'']", Ok("labels[\x07\x08\x0c\n\r\t\x0b']")),
+            (r".labels['\x']", Err(())),
             ("['spec'].c", Ok("spec.c")),
             (".spec.nope", Err(())),
             ("spec", Err(())),
