@@ -24,6 +24,7 @@ mod stored;
 mod types;
 pub(crate) mod v1beta1;
 pub mod validate;
+mod waivers;
 mod walk;
 
 pub use custom_type::{CustomType, Row, ScalePaths};

@@ -14,6 +14,7 @@ use rustls::pki_types::pem::PemObject as _;
 use std::collections::{BTreeSet, HashSet};
 
 use super::v1beta1::SHARED_FIELDS;
+use super::waivers::{Requirement, Waivers};
 use super::{
     approval, defaults, embedded, flag, is_same_everywhere, schema_rules, str_field, walk,
 };
@@ -32,23 +33,15 @@ pub fn definition(definition: &Object) -> Errors {
         let detail = "must be spec.names.plural+\".\"+spec.group";
         errors.push(FieldError::invalid("metadata.name", name, detail));
     }
-    errors.extend(spec_errors(&spec));
+    errors.extend(spec_errors(&spec, &mut Waivers::default()));
     errors.extend(outside_spec(definition, None));
     errors
 }
 
-/// Validates an update. A stored CRD may predate a rule, so errors that it has as well are ignored.
+/// Validates an update.
 pub fn change(new: &Object, old: &Object) -> Errors {
     let (spec, old_spec) = (FieldRef::of(new, "spec"), FieldRef::of(old, "spec"));
-    let mut errors = Errors::new();
-    if spec.value() != old_spec.value() {
-        errors = spec_errors(&spec);
-    }
-    if !errors.is_empty() && !adds_unchecked_rules(&spec, &old_spec) {
-        let identity = |error: &FieldError| (error.field.clone(), error.message());
-        let existing: HashSet<_> = spec_errors(&old_spec).iter().map(identity).collect();
-        errors.retain(|error| !existing.contains(&identity(error)));
-    }
+    let mut errors = changed_spec_errors(&spec, &old_spec);
     let fixed = [&["scope"][..], &["names", "kind"], &["group"], &["names", "plural"]];
     let is_established = super::definition::is_true(old, "Established");
     for path in &fixed[if is_established { 0 } else { 2 }..] {
@@ -62,16 +55,53 @@ pub fn change(new: &Object, old: &Object) -> Errors {
     errors
 }
 
+/// A stored CRD may predate a rule. So an update is exempt from the requirements that it breaks,
+/// and may keep its other errors.
+fn changed_spec_errors(spec: &FieldRef<'_>, old_spec: &FieldRef<'_>) -> Errors {
+    if spec.value() == old_spec.value() || spec_errors(spec, &mut Waivers::default()).is_empty() {
+        return Errors::new();
+    }
+    let mut strict = Waivers::default();
+    spec_errors(old_spec, &mut strict);
+    let mut waived = strict.into_broken();
+    let preserves = |spec: &FieldRef<'_>| spec.child("preserveUnknownFields").is_true();
+    waived.retain(|requirement| match requirement {
+        Requirement::Schemas => preserves(spec),
+        Requirement::Structural => preserves(spec) && !schemas(spec).any(needs_structure),
+        _ => true,
+    });
+    let stored_versions = walk::list(old_spec.value(), "versions");
+    let mut errors = spec_errors(spec, &mut Waivers::new(&waived, stored_versions));
+    // Pruning by a schema that is missing or not structural would remove data.
+    let starts_pruning = preserves(old_spec) && !preserves(spec);
+    if !errors.is_empty() && !starts_pruning && !adds_unchecked_rules(spec, old_spec) {
+        let identity = |error: &FieldError| (error.field.clone(), error.message());
+        let existing = spec_errors(old_spec, &mut Waivers::new(&waived, &[]));
+        let existing: HashSet<_> = existing.iter().map(identity).collect();
+        errors.retain(|error| !existing.contains(&identity(error)));
+    }
+    errors
+}
+
+fn schemas<'a>(spec: &FieldRef<'a>) -> impl Iterator<Item = &'a Value> + use<'a> {
+    let versions = walk::list(spec.value(), "versions").iter();
+    versions.map(|version| &version["schema"]["openAPIV3Schema"])
+}
+
+/// Whether a schema has defaults or extensions, which are defined for structural schemas only.
+fn needs_structure(schema: &Value) -> bool {
+    let is_extended = |node: &Value| {
+        let mut keywords = node.as_object().into_iter().flatten();
+        keywords.any(|(keyword, _)| keyword.starts_with("x-kubernetes-"))
+    };
+    defaults::has_any(schema) || walk::any_node(schema, &is_extended)
+}
+
 /// Whether a changed schema has rules and is not structural, so that they cannot be compiled.
 fn adds_unchecked_rules(spec: &FieldRef<'_>, old_spec: &FieldRef<'_>) -> bool {
-    let schemas = |spec: &FieldRef<'_>| -> Vec<Value> {
-        let versions = spec.value()["versions"].as_array().into_iter().flatten();
-        versions.map(|version| version["schema"]["openAPIV3Schema"].clone()).collect()
-    };
-    let stored = schemas(old_spec);
-    schemas(spec).iter().any(|schema| {
+    schemas(spec).any(|schema| {
         super::cel::has_rules(schema)
-            && !stored.contains(schema)
+            && !schemas(old_spec).any(|stored| stored == schema)
             && !schema_rules::is_structural(schema)
     })
 }
@@ -107,21 +137,21 @@ fn outside_spec(definition: &Object, old: Option<&Object>) -> Errors {
     errors
 }
 
-fn spec_errors(spec: &FieldRef<'_>) -> Errors {
+fn spec_errors(spec: &FieldRef<'_>, waivers: &mut Waivers<'_>) -> Errors {
     let mut errors = Errors::new();
     group(&spec.child("group"), &mut errors);
     common::one_of(&spec.child("scope"), &SCOPES, &mut errors);
-    versions(spec, &mut errors);
+    versions(spec, waivers, &mut errors);
     for name in ["plural", "singular", "kind", "listKind"] {
         common::required(&spec.descend(&["names", name]), &mut errors);
     }
     name_syntax(&spec.child("names"), &mut errors);
-    common_parts(spec, &mut errors);
+    common_parts(spec, waivers, &mut errors);
     let strategy = spec.descend(&["conversion", "strategy"]);
     if spec.child("preserveUnknownFields").is_true() && strategy.text() != "None" {
         errors.push(strategy.invalid_text("must be None if spec.preserveUnknownFields is true"));
     }
-    conversion(&spec.child("conversion"), &mut errors);
+    conversion(&spec.child("conversion"), waivers, &mut errors);
     errors
 }
 
@@ -138,13 +168,13 @@ fn group(group: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-fn versions(spec: &FieldRef<'_>, errors: &mut Errors) {
+fn versions(spec: &FieldRef<'_>, waivers: &mut Waivers<'_>, errors: &mut Errors) {
     let list = spec.child("versions");
     let versions = list.items();
     for version in &versions {
         let schema = version.descend(&["schema", "openAPIV3Schema"]);
         if !schema.is_set() {
-            errors.push(schema.required(""));
+            waivers.check(Requirement::Schemas, errors, |errors| errors.push(schema.required("")));
         }
     }
     let preserves = spec.child("preserveUnknownFields");
@@ -156,7 +186,7 @@ fn versions(spec: &FieldRef<'_>, errors: &mut Errors) {
     let differing: Vec<&str> = SHARED_FIELDS
         .iter()
         .map(|(field, _)| *field)
-        .filter(|field| !is_same_everywhere(list.value(), field))
+        .filter(|field| !is_shared(list.value(), field))
         .collect();
     for version in &versions {
         dns_label(&version.child("name"), errors);
@@ -167,6 +197,7 @@ fn versions(spec: &FieldRef<'_>, errors: &mut Errors) {
                 field,
                 &format!("{}.{field}", version.path()),
                 has_status(version),
+                waivers,
                 errors,
             );
         }
@@ -196,14 +227,26 @@ fn dns_label(name: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
+/// Whether one validation of a field holds for all versions.
+fn is_shared(versions: &Value, field: &str) -> bool {
+    is_same_everywhere(versions, field)
+        && (field != "selectableFields" || is_same_everywhere(versions, "schema"))
+}
+
 /// Validates the fields that all versions share.
-fn common_parts(spec: &FieldRef<'_>, errors: &mut Errors) {
+fn common_parts(spec: &FieldRef<'_>, waivers: &mut Waivers<'_>, errors: &mut Errors) {
     let list = spec.child("versions");
     let Some(first) = list.items().into_iter().next() else { return };
-    for (field, common) in
-        SHARED_FIELDS.iter().filter(|(field, _)| is_same_everywhere(list.value(), field))
+    for (field, common) in SHARED_FIELDS.iter().filter(|(field, _)| is_shared(list.value(), field))
     {
-        part(&first, field, &format!("spec.{common}"), list.items().iter().any(has_status), errors);
+        part(
+            &first,
+            field,
+            &format!("spec.{common}"),
+            list.items().iter().any(has_status),
+            waivers,
+            errors,
+        );
     }
 }
 
@@ -211,14 +254,23 @@ fn has_status(version: &FieldRef<'_>) -> bool {
     version.descend(&["subresources", "status"]).is_set()
 }
 
-fn part(version: &FieldRef<'_>, field: &str, path: &str, has_status: bool, errors: &mut Errors) {
+fn part(
+    version: &FieldRef<'_>,
+    field: &str,
+    path: &str,
+    has_status: bool,
+    waivers: &mut Waivers<'_>,
+    errors: &mut Errors,
+) {
     match field {
         "schema" => {
             let schema = version.descend(&["schema", "openAPIV3Schema"]);
             if schema.is_set() {
+                let is_unchanged = waivers.is_unchanged(version.value());
                 schema_rules::schema(
                     &schema.with_path(format!("{path}.openAPIV3Schema")),
-                    has_status,
+                    schema_rules::Version { has_status, is_unchanged },
+                    waivers,
                     errors,
                 );
             }
@@ -254,7 +306,9 @@ fn invalid_versions(list: &FieldRef<'_>, detail: &str) -> FieldError {
             )
         })
         .collect();
-    FieldError::invalid_raw(list.path(), &format!("[{}]", versions.join(",")), detail)
+    let shown =
+        if versions.is_empty() { "null".to_owned() } else { format!("[{}]", versions.join(",")) };
+    FieldError::invalid_raw(list.path(), &shown, detail)
 }
 
 fn columns(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
@@ -409,7 +463,7 @@ fn name_syntax(all: &FieldRef<'_>, errors: &mut Errors) {
     all.child("categories").items().iter().for_each(|name| dns_label(name, errors));
 }
 
-fn conversion(conversion: &FieldRef<'_>, errors: &mut Errors) {
+fn conversion(conversion: &FieldRef<'_>, waivers: &mut Waivers<'_>, errors: &mut Errors) {
     common::one_of(&conversion.child("strategy"), &["None", "Webhook"], errors);
     let webhook = conversion.child("webhook");
     let client = webhook.child("clientConfig").with_path("spec.conversion.webhookClientConfig");
@@ -437,7 +491,8 @@ fn conversion(conversion: &FieldRef<'_>, errors: &mut Errors) {
     if unique.is_empty() {
         errors.push(versions.required(""));
     } else if !unique.contains("v1") && !unique.contains("v1beta1") {
-        errors.push(versions.invalid("must include at least one of v1, v1beta1"));
+        let error = versions.invalid("must include at least one of v1, v1beta1");
+        waivers.check(Requirement::ReviewVersions, errors, |errors| errors.push(error));
     }
 }
 
@@ -467,3 +522,6 @@ fn stored_versions(definition: &Object, errors: &mut Errors) {
         )));
     }
 }
+
+#[cfg(test)]
+mod tests;

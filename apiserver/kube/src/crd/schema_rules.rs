@@ -11,6 +11,7 @@ use mainstay_json::Value;
 
 pub(crate) use self::structural::is_int_or_string;
 use super::cel;
+use super::waivers::{Requirement, Waivers};
 use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 
 /// The keywords that a root may have if there is a status subresource, whose writes are validated
@@ -40,23 +41,32 @@ const ROOT_KEYWORDS_WITH_STATUS: [(&str, &str); 22] = [
     ("x-kubernetes-validations", "XValidations"),
 ];
 
+/// What the validation of a schema depends on in its version.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Version {
+    pub(super) has_status: bool,
+    pub(super) is_unchanged: bool,
+}
+
 /// Validates a root schema.
-pub(super) fn schema(schema: &FieldRef<'_>, has_status: bool, errors: &mut Errors) {
+pub(super) fn schema(
+    schema: &FieldRef<'_>,
+    version: Version,
+    waivers: &mut Waivers<'_>,
+    errors: &mut Errors,
+) {
     let before = errors.len();
-    if has_status {
+    if version.has_status {
         root_with_status(schema, errors);
     }
     if schema.child("nullable").is_true() {
         errors.push(schema.child("nullable").forbidden("nullable cannot be true at the root"));
     }
     let mut keyword_errors = Errors::new();
-    let unsupported = keywords::check(schema, &mut keyword_errors);
-    if unsupported.is_none() {
-        let structural_errors = structural::check(schema);
-        if structural_errors.is_empty() {
-            default_values::check(schema, errors);
-        }
-        errors.extend(structural_errors);
+    let unsupported = keywords::check(schema, waivers, &mut keyword_errors);
+    let structure = |errors: &mut Errors| errors.extend(structural::check(schema));
+    if unsupported.is_none() && waivers.check(Requirement::Structural, errors, structure) {
+        default_values::check(schema, errors);
     }
     errors.extend(keyword_errors);
     if errors.len() == before {
@@ -67,6 +77,7 @@ pub(super) fn schema(schema: &FieldRef<'_>, has_status: bool, errors: &mut Error
                 );
             }
             // CEL types can only be derived from a valid schema.
+            None if version.is_unchanged => cel::checks::stored_expressions(schema, errors),
             None => cel::checks::expressions(schema, errors),
         }
     }
@@ -79,7 +90,8 @@ pub(crate) fn is_structural(schema: &Value) -> bool {
 
 /// Why a schema is not structural. The error is a keyword that no CRD may use.
 pub(super) fn structural_violations(schema: &FieldRef<'_>) -> Result<Errors, &'static str> {
-    keywords::check(schema, &mut Errors::new()).map_or_else(|| Ok(structural::check(schema)), Err)
+    keywords::check(schema, &mut Waivers::default(), &mut Errors::new())
+        .map_or_else(|| Ok(structural::check(schema)), Err)
 }
 
 fn root_with_status(schema: &FieldRef<'_>, errors: &mut Errors) {
@@ -137,7 +149,12 @@ mod tests {
 
     fn messages(value: Value) -> Vec<String> {
         let mut errors = Errors::new();
-        schema(&FieldRef::at("s", &value), false, &mut errors);
+        schema(
+            &FieldRef::at("s", &value),
+            Version::default(),
+            &mut Waivers::default(),
+            &mut errors,
+        );
         errors.iter().map(|error| format!("{}: {}", error.field, error.message())).collect()
     }
 

@@ -62,10 +62,20 @@ pub fn texts(schema: &FieldRef<'_>, errors: &mut Errors) {
 
 /// Compiles all rules of an otherwise valid schema and checks their estimated cost.
 pub fn expressions(schema: &FieldRef<'_>, errors: &mut Errors) {
+    check_expressions(schema, COST_PER_RULE, errors);
+}
+
+/// Like [`expressions`], for a schema that is already stored. Its rules may predate the limit on
+/// the cost of each, or have had a lower estimate.
+pub(crate) fn stored_expressions(schema: &FieldRef<'_>, errors: &mut Errors) {
+    check_expressions(schema, u64::MAX, errors);
+}
+
+fn check_expressions(schema: &FieldRef<'_>, cost_per_rule: u64, errors: &mut Errors) {
     if !super::has_rules(schema.value()) {
         return;
     }
-    let mut checks = Checks { errors, total: 0, expensive: Vec::new() };
+    let mut checks = Checks { errors, cost_per_rule, total: 0, expensive: Vec::new() };
     let declared = Declared::from_schema(schema.value(), ROOT_TYPE, true);
     checks.node(schema, declared.as_ref(), &Scope { count: Some(1), uncorrelated: None });
     if checks.total <= COST_PER_SCHEMA {
@@ -93,6 +103,7 @@ struct Scope {
 
 struct Checks<'e> {
     errors: &'e mut Errors,
+    cost_per_rule: u64,
     total: u64,
     expensive: Vec<(u64, String)>,
 }
@@ -190,8 +201,8 @@ impl Checks<'_> {
     }
 
     fn cost(&mut self, position: &FieldRef<'_>, what: &str, cost: u64) {
-        if cost > COST_PER_RULE {
-            self.errors.push(position.forbidden(too_expensive(what, cost, COST_PER_RULE)));
+        if cost > self.cost_per_rule {
+            self.errors.push(position.forbidden(too_expensive(what, cost, self.cost_per_rule)));
         }
         self.total = self.total.saturating_add(cost);
         // Rules below 1% of the schema's limit are not reported as contributors.

@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use mainstay_json::Value;
 
 use super::{alternatives, property, require, subschema};
+use crate::crd::waivers::{Requirement, Waivers};
 use crate::crd::{cel, embedded, flag};
 use mainstay_resources::validation::field_ref::{Errors, FieldRef};
 
@@ -14,8 +15,12 @@ const TYPES: [&str; 6] = ["array", "boolean", "integer", "number", "object", "st
 
 /// Checks all nodes of a root schema. Returns a keyword that keeps the schema from having a
 /// structure at all, if there is one.
-pub(super) fn check(root: &FieldRef<'_>, errors: &mut Errors) -> Option<&'static str> {
-    let mut checker = Checker { errors, unsupported: None };
+pub(super) fn check(
+    root: &FieldRef<'_>,
+    waivers: &mut Waivers<'_>,
+    errors: &mut Errors,
+) -> Option<&'static str> {
+    let mut checker = Checker { waivers, errors, unsupported: None };
     checker.node(root, Scope { is_root: true, ..Scope::default() });
     checker.unsupported
 }
@@ -30,25 +35,28 @@ struct Scope<'a> {
     forbids_defaults: Option<&'a str>,
 }
 
-struct Checker<'a> {
+struct Checker<'a, 'stored> {
+    waivers: &'a mut Waivers<'stored>,
     errors: &'a mut Errors,
     unsupported: Option<&'static str>,
 }
 
-impl Checker<'_> {
+impl Checker<'_, '_> {
     fn node(&mut self, schema: &FieldRef<'_>, scope: Scope<'_>) {
         self.supported(schema);
         position(schema, scope, self.errors);
         self.children(schema, scope);
         map_type(schema, self.errors);
-        list_type(schema, self.errors);
+        list_type(schema, self.waivers, self.errors);
         cel::checks::texts(schema, self.errors);
     }
 
     fn supported(&mut self, schema: &FieldRef<'_>) {
         let value = schema.value();
         if value["type"].as_str().is_some_and(|kind| !TYPES.contains(&kind)) {
-            self.errors.push(schema.child("type").unsupported(&TYPES));
+            self.waivers.check(Requirement::KnownTypes, self.errors, |errors| {
+                errors.push(schema.child("type").unsupported(&TYPES))
+            });
         }
         for keyword in UNSUPPORTED.into_iter().filter(|keyword| value.get(*keyword).is_some()) {
             self.errors
@@ -135,7 +143,7 @@ fn map_type(schema: &FieldRef<'_>, errors: &mut Errors) {
     }
 }
 
-fn list_type(schema: &FieldRef<'_>, errors: &mut Errors) {
+fn list_type(schema: &FieldRef<'_>, waivers: &mut Waivers<'_>, errors: &mut Errors) {
     let (kind, keys) =
         (schema.child("x-kubernetes-list-type"), schema.child("x-kubernetes-list-map-keys"));
     if kind.is_set() {
@@ -150,7 +158,9 @@ fn list_type(schema: &FieldRef<'_>, errors: &mut Errors) {
         }
     }
     if kind.text() == "set" && schema.value()["type"] == "array" {
-        set_items(&schema.child("items"), errors);
+        waivers.check(Requirement::AtomicSetItems, errors, |errors| {
+            set_items(&schema.child("items"), errors)
+        });
     }
     if !keys.is_empty() {
         require(&kind, "map", "must be map if x-kubernetes-list-map-keys is non-empty", errors);
@@ -158,13 +168,16 @@ fn list_type(schema: &FieldRef<'_>, errors: &mut Errors) {
     if kind.text() == "map" {
         map_list_items(&schema.child("items"), &keys, errors);
     }
-    if matches!(kind.text(), "set" | "map") && flag(&schema.value()["items"], "nullable") {
-        let detail = format!("cannot be nullable when x-kubernetes-list-type is {}", kind.text());
-        errors.push(schema.descend(&["items", "nullable"]).forbidden(detail));
-    }
-    if kind.text() == "map" {
-        key_presence(&schema.child("items"), &keys, errors);
-    }
+    waivers.check(Requirement::ListItemsHaveKeys, errors, |errors| {
+        if matches!(kind.text(), "set" | "map") && flag(&schema.value()["items"], "nullable") {
+            let detail =
+                format!("cannot be nullable when x-kubernetes-list-type is {}", kind.text());
+            errors.push(schema.descend(&["items", "nullable"]).forbidden(detail));
+        }
+        if kind.text() == "map" {
+            key_presence(&schema.child("items"), &keys, errors);
+        }
+    });
 }
 
 /// The items of a set must be atomic. Lists are so by default, objects are not.
