@@ -15,6 +15,8 @@ pub(super) struct Cursor {
     /// synced.
     pub(super) span: Option<(Revision, Revision)>,
     pub(super) previous: bool,
+    /// The store was compacted at `from`, so the events of that revision have no previous versions.
+    pub(super) starts_at_compaction: bool,
     no_put: bool,
     no_delete: bool,
 }
@@ -54,6 +56,7 @@ impl Cursor {
             from,
             span: (from <= head).then_some((from, head)),
             previous: request.previous,
+            starts_at_compaction: false,
             no_put: request.no_put,
             no_delete: request.no_delete,
         }
@@ -120,7 +123,7 @@ impl Cursor {
                     looked_at += records.len();
                     for record in records.iter().filter(|_| !self.no_delete) {
                         let tombstone = Record::tombstone(record.key(), deletion.revision);
-                        let previous = self.previous.then(|| record.clone());
+                        let previous = self.has_previous(deletion.revision).then(|| record.clone());
                         bytes += bytes_of_record(&tombstone)
                             + previous.as_ref().map_or(0, bytes_of_record);
                         events.push(Event { record: tombstone, previous });
@@ -163,9 +166,14 @@ impl Cursor {
         self.advance(events, page.revision_after, last, head)
     }
 
+    fn has_previous(&self, revision: Revision) -> bool {
+        self.previous && !(self.starts_at_compaction && revision == self.from)
+    }
+
     /// Returns the event's size.
     fn add_event(&self, change: &Change, events: &mut Vec<Event>) -> usize {
-        let previous = change.previous.as_ref().filter(|_| self.previous);
+        let previous =
+            change.previous.as_ref().filter(|_| self.has_previous(change.record.mod_revision()));
         events.push(Event { record: change.record.clone(), previous: previous.cloned() });
         bytes_of_record(&change.record) + previous.map_or(0, bytes_of_record)
     }

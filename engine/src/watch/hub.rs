@@ -81,6 +81,8 @@ pub struct WatchHub {
     /// The last revision that was published.
     head: Revision,
     compacted: Revision,
+    /// The last compaction that was published, whose revision may still be in the ring.
+    last_compaction: Revision,
     /// Deletions evicted from the ring, waiting to be dropped.
     gone: Vec<Arc<Deleted>>,
 }
@@ -100,6 +102,7 @@ impl WatchHub {
             next_generation: 0,
             head: revision,
             compacted,
+            last_compaction: 0,
             gone: Vec::new(),
         }
     }
@@ -143,7 +146,8 @@ impl WatchHub {
         let group = self.groups.of(&request.range);
         let generation = self.next_generation;
         self.next_generation = generation.wrapping_add(1);
-        let cursor = Cursor::new(request, from, self.head);
+        let mut cursor = Cursor::new(request, from, self.head);
+        cursor.starts_at_compaction = cursor.from == self.last_compaction;
         let after = self.groups.get(group).first;
         let watcher = Watcher { cursor, generation, group, before: None, after };
         let index = self.watchers.insert(watcher);
@@ -217,6 +221,7 @@ impl WatchHub {
                 Item::Deletion(deletion) => self.note_deletion(deletion, &mut notes),
                 Item::Control(Control::Compact { revision }) => {
                     self.compacted = self.compacted.max(*revision);
+                    self.last_compaction = *revision;
                 }
                 Item::Control(_) => {}
             }

@@ -243,6 +243,22 @@ fn compaction_ends_only_those_who_need_what_is_gone() {
 }
 
 #[test]
+fn a_watch_from_the_compacted_revision_lacks_its_previous_versions() {
+    let mut store = Store::new();
+    let mut hub = WatchHub::new(1, 0);
+    let from_3 = WatchRequest { previous: true, ..watch(KeyRange::From(Bytes::new()), 3) };
+    let earlier = hub.subscribe(&from_3, 1).expect("nothing is compacted");
+    hub.publish(store.batch(&[&["a", "b"], &["a", "-b"], &["a"]]));
+    hub.publish(store.log_batch(4, vec![Item::Control(Control::Compact { revision: 3 })]));
+    let later = hub.subscribe(&from_3, 4).expect("revision 3 is kept");
+    for (id, expected) in [(earlier, [true, true, true]), (later, [false, false, true])] {
+        let Step::Batch(batch) = hub.next(id, usize::MAX) else { panic!("there are events") };
+        let found: Vec<bool> = batch.events.iter().map(|one| one.previous.is_some()).collect();
+        assert_eq!(found, expected);
+    }
+}
+
+#[test]
 fn a_watch_begins_after_what_is_committed() {
     let mut store = Store::new();
     let mut hub = WatchHub::new(1, 0);
