@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mainstay_proto::kv::*;
+use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_tests::cpu_time::{Reading, cpu_time_of, wait_until_idle};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay};
@@ -87,6 +88,48 @@ fn a_page_of_deleted_keys_costs_the_same_however_many_follow() {
     };
     let [few, many] = sizes.map(|(letter, keys)| block_on(cost(letter, keys)));
     assert!(many < 4 * few, "{few:?} before 1,000 keys, and {many:?} before 10,000");
+}
+
+/// Such a revision is encoded on another thread, while later ones are ready.
+#[test]
+fn a_watcher_gets_a_huge_revision_whole_and_in_order() {
+    const KEYS: usize = 10_000;
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        let filled = fill(&client, b'a', KEYS, 200).await;
+        let mut streams = Vec::new();
+        for fragment in [false, true] {
+            let RangeRequest { key, range_end, .. } = keys_of(b'a');
+            let create = WatchCreateRequest {
+                key,
+                range_end,
+                fragment,
+                prev_kv: true,
+                ..Default::default()
+            };
+            let own = Client::connect(&server.etcd).await;
+            let mut stream =
+                own.stream::<WatchRequest, WatchResponse>("/etcdserverpb.Watch/Watch").await;
+            stream.send(&WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) });
+            assert!(stream.next().await.expect("created").created);
+            streams.push((fragment, stream, own));
+        }
+        assert_eq!(delete_all(&client, b'a').await, KEYS);
+        put(&client, "a", 1).await.expect("written");
+        for (fragment, mut stream, _client) in streams {
+            let (mut revisions, mut was_split) = (Vec::new(), false);
+            while revisions.len() <= KEYS {
+                let response = stream.next().await.expect("events");
+                was_split |= response.fragment;
+                let records = response.events.into_iter().map(|event| event.kv.expect("a record"));
+                revisions.extend(records.map(|record| record.mod_revision));
+            }
+            assert!(revisions == [vec![filled + 1; KEYS], vec![filled + 2]].concat());
+            assert_eq!(was_split, fragment);
+        }
+    });
 }
 
 #[test]

@@ -4,8 +4,10 @@ use bytes::Bytes;
 use mainstay_engine::request::WatchBatch;
 use mainstay_engine::{Revision, Watcher};
 use mainstay_net::usage::OpenWatch;
+use mainstay_proto::ResponseHeader;
 
 use super::message;
+use crate::offload::offload;
 use crate::{EtcdServer, limits};
 
 pub(super) struct Cursor {
@@ -19,12 +21,22 @@ pub(super) struct Cursor {
     /// The revision of its last event; 0 for none.
     pub(super) latest_event: Revision,
     pub(super) open: OpenWatch,
+    /// A [large](is_large) batch that the dispatcher has read, and left to the stream.
+    pub(super) unsent: Option<Box<WatchBatch>>,
+}
+
+/// Whether a batch is too large to encode on the executor. One revision is never split.
+pub(super) fn is_large(batch: &WatchBatch) -> bool {
+    batch.events.len() > limits::INLINE_ITEMS
+        || message::may_exceed(&batch.events, limits::INLINE_RESPONSE_BYTES)
 }
 
 impl Cursor {
     /// The revision up to which everything has been sent, provided that every returned batch was.
     pub(super) fn position(&mut self) -> Revision {
-        self.delivered = self.delivered.max(self.watcher.synced_revision().unwrap_or(0));
+        if self.unsent.is_none() {
+            self.delivered = self.delivered.max(self.watcher.synced_revision().unwrap_or(0));
+        }
         self.delivered
     }
 
@@ -36,18 +48,55 @@ impl Cursor {
         batch: &WatchBatch,
         mut send: impl FnMut(Bytes),
     ) {
+        let Some(header) = self.advance(server, batch) else { return };
+        match self.fragment_bytes(server, batch) {
+            Some(limit) => {
+                message::fragments(header, self.watch_id, &batch.events, limit)
+                    .into_iter()
+                    .for_each(send);
+            }
+            None => {
+                send(server.recent_events.borrow_mut().events(
+                    header,
+                    self.watch_id,
+                    &batch.events,
+                ));
+            }
+        }
+    }
+
+    /// Like [`deliver`](Cursor::deliver), with the messages encoded on another thread.
+    pub(super) fn deliver_large(
+        &mut self,
+        server: &EtcdServer,
+        batch: WatchBatch,
+    ) -> impl Future<Output = Vec<Bytes>> + use<> {
+        let (header, watch_id) = (self.advance(server, &batch), self.watch_id);
+        let limit = self.fragment_bytes(server, &batch);
+        offload(move || match (header, limit) {
+            (None, _) => Vec::new(),
+            (Some(header), None) => vec![message::events(header, watch_id, &batch.events)],
+            (Some(header), Some(limit)) => {
+                message::fragments(header, watch_id, &batch.events, limit)
+            }
+        })
+    }
+
+    /// Moves past a batch. Returns the header of its messages, if it has events.
+    #[inline]
+    fn advance(&mut self, server: &EtcdServer, batch: &WatchBatch) -> Option<ResponseHeader> {
         self.delivered = self.delivered.max(batch.revision);
-        let Some(last) = batch.events.last() else { return };
+        let last = batch.events.last()?;
         self.open.payer().resume();
         (self.latest_event, self.silent) = (last.record.mod_revision(), false);
         server.metrics.events_total.add(batch.events.len() as u64);
-        let header = server.header(batch.revision);
+        Some(server.header(batch.revision))
+    }
+
+    /// The size of the fragments, if the batch is sent in fragments.
+    #[inline]
+    fn fragment_bytes(&self, server: &EtcdServer, batch: &WatchBatch) -> Option<usize> {
         let limit = limits::message_bytes(server.options.request_bytes);
-        if self.fragment && message::may_exceed(&batch.events, limit) {
-            let parts = message::fragments(header, self.watch_id, &batch.events, limit);
-            parts.into_iter().for_each(send);
-        } else {
-            send(server.recent_events.borrow_mut().events(header, self.watch_id, &batch.events));
-        }
+        (self.fragment && message::may_exceed(&batch.events, limit)).then_some(limit)
     }
 }

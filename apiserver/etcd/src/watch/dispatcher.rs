@@ -20,7 +20,7 @@ use mainstay_net::ready::{self, Ready};
 use mainstay_net::usage::{self, Cost};
 use slab::Slab;
 
-use super::cursor::Cursor;
+use super::cursor::{self, Cursor};
 use crate::limits::{DISPATCH_READ_STEPS, DISPATCH_STEP_BYTES, DISPATCH_STEPS};
 use crate::{EtcdServer, limits};
 
@@ -83,6 +83,11 @@ impl Membership {
     ) -> Poll<Result<WatchBatch, StoreError>> {
         let member = &mut *self.member();
         member.permitted_at = Some(auth_version);
+        if let Some(batch) = member.cursor.unsent.take() {
+            // Later events may be waiting.
+            member.stream.wake_by_ref();
+            return Poll::Ready(Ok(*batch));
+        }
         member.read(max_bytes).0
     }
 }
@@ -165,7 +170,9 @@ impl Dispatcher {
         {
             steps += 1;
             let Some(member) = members.get_mut(slot as usize) else { continue };
-            let may_send = member.permitted_at == Some(auth_version) && member.outlet.is_open();
+            let may_send = member.permitted_at == Some(auth_version)
+                && member.outlet.is_open()
+                && member.cursor.unsent.is_none();
             let Some(backlog) = member.cursor.watcher.backlog().filter(|_| may_send) else {
                 member.stream.wake_by_ref();
                 continue;
@@ -177,6 +184,11 @@ impl Dispatcher {
             }
             steps += DISPATCH_READ_STEPS;
             if let (Poll::Ready(Ok(batch)), is_whole) = member.read(max_bytes) {
+                if cursor::is_large(&batch) {
+                    member.cursor.unsent = Some(Box::new(batch));
+                    member.stream.wake_by_ref();
+                    continue;
+                }
                 steps += member.send(server, &batch) / DISPATCH_STEP_BYTES;
                 shared = is_whole.then_some((backlog, batch));
             }

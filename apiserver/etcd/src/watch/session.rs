@@ -20,7 +20,7 @@ use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::watch::{FilterType, WatchCreateRequest, WatchRequest, WatchRequestUnion};
 
 use super::capacity::WatcherCapacity;
-use super::cursor::Cursor;
+use super::cursor::{self, Cursor};
 use super::dispatcher::Membership;
 use super::progress::Progress;
 use super::rights::Rights;
@@ -41,7 +41,7 @@ pub(crate) fn serve(
 ) -> Response<BoxedBody> {
     let session = Box::new(Session::new(server.clone(), caller.clone(), body, call));
     let (outlet, mut session) = (session.outlet.clone(), Some(session));
-    // Owns the session during a step that may block. Delivering events never blocks and needs no
+    // Owns the session during a step that may block. Delivering all but large batches needs no
     // future.
     let mut async_step: Option<LocalBoxFuture<'static, Result<Box<Session>, Status>>> = None;
     let messages = stream::poll_fn(move |context| {
@@ -186,7 +186,9 @@ impl Session {
                 return rare.map(Next::AsyncStep);
             }
             match self.watchers.poll_next(context, self.rights.version()) {
-                Poll::Ready((slot, batch)) if self.rights.have_changed() => {
+                Poll::Ready((slot, batch))
+                    if self.rights.have_changed() || batch.as_ref().is_ok_and(cursor::is_large) =>
+                {
                     return Poll::Ready(Next::AsyncStep(Trigger::Batch(slot, batch)));
                 }
                 Poll::Ready((slot, batch)) => self.deliver(slot, batch),
@@ -216,6 +218,9 @@ impl Session {
             Trigger::Request(bytes) => {
                 self.call.received(bytes.len());
                 self.request(grpc::decode(bytes)?).await?;
+            }
+            Trigger::Batch(slot, Ok(batch)) if cursor::is_large(&batch) => {
+                self.deliver_large(slot, batch).await;
             }
             Trigger::Batch(slot, batch) => self.deliver(slot, batch),
             Trigger::IntervalPassed => {
@@ -298,6 +303,7 @@ impl Session {
                     latest_event: 0,
                     watcher,
                     open: OpenWatch::begin(),
+                    unsent: None,
                 };
                 self.room.add(cost);
                 self.watchers.insert(|waker| Entry {
@@ -385,6 +391,15 @@ impl Session {
             self.held.set(self.held.bytes() + message.len());
             self.outgoing.push_back(message);
         });
+    }
+
+    async fn deliver_large(&mut self, slot: Slot, batch: WatchBatch) {
+        let Some(entry) = self.watchers.at(slot) else { return };
+        let encoding = entry.membership.cursor().deliver_large(&self.server, batch);
+        for message in encoding.await {
+            self.held.set(self.held.bytes() + message.len());
+            self.outgoing.push_back(message);
+        }
     }
 
     fn fail(&mut self, watch_id: i64, error: &StoreError) {

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use mainstay_etcd::{Kind, Method, gateway_paths};
 use mainstay_net::grpc::frame;
 use mainstay_proto::kv::{DeleteRangeRequest, Request, RequestOp, TxnRequest};
+use mainstay_proto::watch::{WatchCreateRequest, WatchRequest, WatchRequestUnion, WatchResponse};
 use mainstay_tests::cpu_time::wait_until_idle;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::users::{self, DENIED, key};
@@ -128,7 +129,18 @@ async fn use_many_keys(callers: &Callers<'_>) {
     assert_eq!(callers.post("/v3/kv/range", &format!("{{{range}}}")), "HTTP/1.1 200");
     callers.post("/v3/watch", &format!(r#"{{"create_request":{{{range},"start_revision":1}}}}"#));
     let deletion = DeleteRangeRequest { key: key("b"), range_end: key("c"), prev_kv: true };
+    let watcher = Client::connect(&callers.run.server.process.etcd).await;
+    let watcher = watcher.with_token(&callers.all[1].1);
+    let mut watch =
+        watcher.stream::<WatchRequest, WatchResponse>("/etcdserverpb.Watch/Watch").await;
+    let (key, range_end) = (deletion.key.clone(), deletion.range_end.clone());
+    let create =
+        WatchCreateRequest { key, range_end, prev_kv: true, fragment: true, ..Default::default() };
+    watch.send(&WatchRequest { request_union: Some(WatchRequestUnion::Create(create)) });
+    assert!(watch.next().await.unwrap().created);
     assert_eq!(callers.call(Method::DeleteRange, &deletion.encode_to_vec(), "all keys").await, "");
+    assert!(!watch.next().await.unwrap().events.is_empty());
+    callers.run.sent("a watch of that deletion");
 }
 
 #[test]
