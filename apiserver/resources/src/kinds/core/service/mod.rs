@@ -107,6 +107,12 @@ fn has_node_ports(spec: &Object) -> bool {
     matches!(object::text(spec, "type"), "NodePort" | "LoadBalancer")
 }
 
+/// A load balancer that allocates none has only the node ports that its client names.
+fn allocates_node_ports(spec: &Object) -> bool {
+    let declines = spec.get("allocateLoadBalancerNodePorts") == Some(&Value::Bool(false));
+    has_node_ports(spec) && !(is_load_balancer(spec) && declines)
+}
+
 fn is_load_balancer(spec: &Object) -> bool {
     object::text(spec, "type") == "LoadBalancer"
 }
@@ -162,7 +168,7 @@ fn keep_allocated_values(spec: &mut Object, before: &Object) {
             object::copy_field(before, spec, "clusterIPs");
         }
     }
-    if has_node_ports(before) && has_node_ports(spec) {
+    if allocates_node_ports(before) && allocates_node_ports(spec) {
         let claimed = node_ports(spec);
         let stored: HashMap<&str, Option<i64>> = object::list(before, "ports")
             .iter()
@@ -280,6 +286,20 @@ mod tests {
             service["status"]["loadBalancer"]["ingress"],
             json!([{"ip": "192.0.2.7", "ipMode": "VIP"}, {"hostname": "h"}])
         );
+    }
+
+    #[test]
+    fn a_load_balancer_that_allocates_no_node_ports_releases_an_omitted_one() {
+        for (allocates, expected) in [(true, json!(30001)), (false, Value::Null)] {
+            let service = |port: Value| {
+                into_object(
+                    json!({"spec": {"type": "LoadBalancer", "allocateLoadBalancerNodePorts": allocates, "ports": [port]}}),
+                )
+            };
+            let mut new = service(json!({"port": 80}));
+            prepare_update(&mut new, &service(json!({"port": 80, "nodePort": 30001})));
+            assert_eq!(new["spec"]["ports"][0]["nodePort"], expected);
+        }
     }
 
     #[test]
