@@ -18,7 +18,7 @@ use mainstay_json::{Text, Value};
 use super::IndexKey;
 use super::entries::{Entries, Scope};
 use crate::catalog::Entry;
-use crate::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY};
+use crate::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY, PACE_US};
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::storage::informer::{Event, Informer};
@@ -54,6 +54,8 @@ struct Index {
     /// The size of all indexes with a common limit, and this one's share.
     total_bytes: Option<Arc<AtomicUsize>>,
     counted_bytes: usize,
+    /// When its task last went on after yielding.
+    resumed_us: u64,
 }
 
 /// Starts an index on this core.
@@ -67,7 +69,16 @@ pub(super) fn spawn(
 ) {
     let informer = Informer::new(&reader.storage, &entry.directory(""));
     let (reader, entry, entries) = (reader.clone(), entry.clone(), Entries::new());
-    let index = Index { reader, entry, key, entries, informer, total_bytes, counted_bytes: 0 };
+    let index = Index {
+        reader,
+        entry,
+        key,
+        entries,
+        informer,
+        total_bytes,
+        counted_bytes: 0,
+        resumed_us: 0,
+    };
     let serving = async move {
         if let Err(Failure::Content) = index.serve(&mut lookups).await {
             timer::timeout(INDEX_RETRY, lookups.count()).await;
@@ -107,7 +118,15 @@ impl Index {
             {
                 let _caller_may_be_gone = lookup.reply.send(page);
             }
+            self.yield_if_due().await;
+        }
+    }
+
+    /// Yields by time. One lookup or batch per round would fall behind on a core whose rounds are long.
+    async fn yield_if_due(&mut self) {
+        if timer::monotonic_us() >= self.resumed_us + PACE_US {
             yield_now().await;
+            self.resumed_us = timer::monotonic_us();
         }
     }
 
@@ -160,7 +179,7 @@ impl Index {
                         self.entries.remove(&under, key, revision);
                     }
                 }
-                yield_now().await;
+                self.yield_if_due().await;
             }
         }
         self.account()
