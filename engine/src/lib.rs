@@ -8,6 +8,7 @@
 pub mod alarms;
 pub mod cluster;
 mod compat;
+mod directories;
 pub mod durability;
 pub mod durations;
 pub mod effect;

@@ -21,6 +21,15 @@ pub fn shard_of(hash: u64, shards: usize) -> usize {
     ((u128::from(hash) * shards as u128) >> 64) as usize
 }
 
+/// The positions of the bits that are set, ascending.
+pub(crate) fn cores_in(mut bits: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let core = (bits != 0).then(|| bits.trailing_zeros() as usize);
+        bits &= bits.wrapping_sub(1);
+        core
+    })
+}
+
 /// The cores of a store that own keys. Shards are numbered from 0, in the order of their owners.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Placement {
@@ -46,6 +55,11 @@ impl Placement {
 
     pub(crate) fn owners(self) -> Range<usize> {
         self.first_owner..self.cores
+    }
+
+    /// A bit for each of the [`owners`](Placement::owners).
+    pub(crate) fn owner_bits(self) -> u64 {
+        u64::MAX >> (u64::BITS as usize - self.shards()) << self.first_owner
     }
 
     pub(crate) fn shards(self) -> usize {
@@ -83,6 +97,7 @@ mod tests {
             let owner = |key: u32| placement.owner_of(&key.to_le_bytes());
             let owners: BTreeSet<usize> = (0..10_000).map(owner).collect();
             assert!(owners.into_iter().eq(expected.clone()), "{cores} cores");
+            assert!(cores_in(placement.owner_bits()).eq(expected.clone()));
             assert_eq!(placement.owners(), expected);
         }
     }

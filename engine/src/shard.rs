@@ -8,6 +8,7 @@ mod restoring;
 mod tests;
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use bulk_deletion::BulkDeletion;
 pub use footprint::Footprint;
@@ -15,6 +16,7 @@ use footprint::Held;
 use freeze::{Gate, Waiting};
 pub use restoring::Restoring;
 
+use crate::directories::DirectoryOwners;
 use crate::effect::{Control, Effect};
 use crate::error::StoreError;
 use crate::lease::Attachments;
@@ -86,6 +88,11 @@ impl Shard {
     /// The leases and their keys of this shard, for reading.
     pub fn attachments(&self) -> &Attachments {
         &self.attachments
+    }
+
+    /// Keeps `owners` informed of the directories of this shard, which is that of `core`.
+    pub(crate) fn publish_directories(&mut self, owners: &Arc<DirectoryOwners>, core: usize) {
+        self.mvcc.directories.publish(owners, core);
     }
 
     /// Evaluates a transaction whose keys are all of this shard, and installs what it changes.

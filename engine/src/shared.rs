@@ -1,9 +1,11 @@
 //! The atomic counters that all cores of one store share.
 
 use std::ops::Deref;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering, fence};
 
 use crate::alarms::Alarms;
+use crate::directories::DirectoryOwners;
 use crate::durations::{DurationCounts, Durations};
 use crate::lease::LeaseClock;
 use crate::limits;
@@ -22,6 +24,7 @@ use crate::watch::{PrefixFilter, SharedFilter, Summary};
 #[derive(Debug)]
 pub struct Shared {
     placement: Placement,
+    directories: Arc<DirectoryOwners>,
     uncommitted: CacheLine<Uncommitted>,
     committed: CacheLine<Committed>,
     /// The index of the newest snapshot installed from another member.
@@ -143,6 +146,7 @@ impl Shared {
     pub fn new(cores: usize, revision: Revision, compacted: Revision, index: u64) -> Shared {
         Shared {
             placement: Placement::on_all(cores),
+            directories: DirectoryOwners::new(),
             uncommitted: CacheLine(Uncommitted {
                 revision: revision.into(),
                 bytes: 0.into(),
@@ -193,6 +197,10 @@ impl Shared {
 
     pub(crate) fn placement(&self) -> Placement {
         self.placement
+    }
+
+    pub(crate) fn directories(&self) -> &Arc<DirectoryOwners> {
+        &self.directories
     }
 
     /// Raises the newest assigned revision to `revision`.

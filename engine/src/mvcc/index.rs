@@ -7,6 +7,7 @@ use super::compaction_queue::CompactionQueue;
 use super::order::Order;
 use super::relocation::Relocation;
 use super::version::{Entries, Handle, Left, Superseded, Versions, Visible};
+use crate::directories::ShardDirectories;
 use crate::error::StoreError;
 use crate::hash_index::{HashIndex, HashIndexBuilder};
 use crate::placement;
@@ -46,6 +47,7 @@ pub struct Mvcc {
     unsettled: VecDeque<(Revision, Handle)>,
     pub(super) settled: Revision,
     pub(super) relocation: Relocation,
+    pub(crate) directories: ShardDirectories,
 }
 
 impl Usage {
@@ -177,6 +179,7 @@ impl Mvcc {
     }
 
     fn add_entry(&mut self, record: Record, previous: Revision) -> Handle {
+        self.directories.add(record.key());
         let is_in_place = record.is_in_place();
         let handle = self.entries.insert(Versions::new(record, previous));
         if is_in_place {

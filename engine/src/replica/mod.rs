@@ -119,7 +119,7 @@ impl Replica {
         core: usize,
         cores: usize,
         shared: Arc<Shared>,
-        shard: Shard,
+        mut shard: Shard,
         hub: WatchHub,
         mut member: Option<Member>,
         applied_index: u64,
@@ -131,6 +131,7 @@ impl Replica {
             member.coordinator = Coordinator::new(placement);
             member.introduce(&shared);
         }
+        shard.publish_directories(shared.directories(), core);
         let epoch = LeadershipEpoch::from(!shared.is_clustered());
         Replica {
             core,

@@ -264,18 +264,10 @@ impl<T, P> Mesh<T, P> {
     }
 }
 
-/// The positions of the bits that are set, ascending.
-pub(super) fn cores_in(mut bits: u64) -> impl Iterator<Item = usize> {
-    std::iter::from_fn(move || {
-        let core = (bits != 0).then(|| bits.trailing_zeros() as usize);
-        bits &= bits.wrapping_sub(1);
-        core
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::placement::cores_in;
 
     fn receive(mesh: &Mesh<usize, usize>, mut take: impl FnMut(usize, usize)) {
         for from in cores_in(mesh.origins()) {

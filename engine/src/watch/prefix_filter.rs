@@ -6,8 +6,8 @@
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use crate::placement;
 use crate::request::KeyRange;
+use crate::{directories, placement};
 
 /// 1,024 bits: the watchers of a hundred resources match a tenth of the other directories.
 const WORDS: usize = 16;
@@ -16,9 +16,6 @@ const BITS: usize = WORDS * u64::BITS as usize;
 /// Directory levels of a key that count. The second names a Kubernetes resource or API group; the
 /// third, a namespace, would fill the filter.
 const LEVELS: usize = 2;
-
-/// Only directories within this many bytes count, which bounds the work per key.
-const DIRECTORY_BYTES: usize = 96;
 
 /// The bit of every key, for ranges that lie within no directory.
 const ROOT: usize = 0;
@@ -30,7 +27,7 @@ pub(super) struct KeyBits([u16; LEVELS]);
 impl KeyBits {
     pub(super) fn of(key: &[u8]) -> KeyBits {
         let mut bits = [ROOT as u16; LEVELS];
-        for (bit, directory) in bits.iter_mut().zip(directories(key)) {
+        for (bit, directory) in bits.iter_mut().zip(directories::of_key(key)) {
             *bit = bit_of(directory) as u16;
         }
         KeyBits(bits)
@@ -114,28 +111,13 @@ impl SharedFilter {
     }
 }
 
-/// The prefixes of `key` that end in a slash, shortest first. A leading slash does not count.
-fn directories(key: &[u8]) -> impl Iterator<Item = &[u8]> {
-    let ends = (1..key.len().min(DIRECTORY_BYTES)).filter(move |&end| key[end] == b'/');
-    ends.take(LEVELS).map(move |end| &key[..=end])
-}
-
 fn bit_of(directory: &[u8]) -> usize {
     1 + placement::hash(directory) as usize % (BITS - 1)
 }
 
 /// The bit of the deepest directory that holds all keys of `range`.
 fn bit_of_range(range: &KeyRange) -> usize {
-    let holds_range = |directory: &&[u8]| match range {
-        KeyRange::Single(_) => true,
-        KeyRange::Interval { end, .. } => {
-            let name = &directory[..directory.len() - 1];
-            // '0' follows '/', so this is the end of the whole directory.
-            end.starts_with(directory) || end.strip_prefix(name) == Some(b"0")
-        }
-        KeyRange::From(_) => false,
-    };
-    directories(range.start()).filter(holds_range).last().map_or(ROOT, bit_of)
+    directories::of_range(range).take(LEVELS).last().map_or(ROOT, bit_of)
 }
 
 #[cfg(test)]

@@ -77,12 +77,16 @@ impl Replica {
 
     /// Replaces the state with the durably installed snapshot.
     pub fn snapshot_installed(&mut self, installed: Installed, now_ms: u64, out: &mut Output) {
-        let Installed { state: State { shards, rest }, reached } = installed;
+        let Installed { state: State { mut shards, rest }, reached } = installed;
         assert_eq!(shards.len(), self.placement.cores(), "a shard for each core");
         let member = self.member.as_mut().expect("only core 0 has raft");
         member.install(rest, reached, now_ms);
         if let Some(name) = self.shared.alarms().name() {
             self.shared.alarms().apply(member.documents.get(name).map_or(&[], |content| content));
+        }
+        // A read at the snapshot's revision must not skip a core that has yet to receive its share.
+        for (core, shard) in shards.iter_mut().enumerate() {
+            shard.publish_directories(self.shared.directories(), core);
         }
         self.shared.set_installed_index(reached.index);
         self.shared.set_compacted(reached.revision);

@@ -1,5 +1,6 @@
 //! Reads that are lent to the runtime, on four cores.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use mainstay_raft::{Config, Node};
@@ -82,4 +83,27 @@ fn a_long_read_pauses() {
     let (response, turns, asked) = read(0, None);
     assert_eq!((response.records.len(), asked), (KEYS, vec![]));
     assert!(turns >= KEYS / 2048, "{turns}");
+}
+
+#[test]
+fn a_list_locks_only_the_shards_that_have_had_keys_in_its_directory() {
+    let (mut cores, mut out) = (cores_with_keys(), Output::default());
+    let quota = Record::new(b"/quotas/test/cpu", b"", 2, 2, 1, 0);
+    let owner = cores[0].placement.owner_of(quota.key());
+    cores[owner].shard.install(quota);
+    for (prefix, expected) in [("/quotas/test/", vec![owner]), ("/quotas/other/", vec![])] {
+        for count_only in [false, true] {
+            let range = KeyRange::prefix(prefix.as_bytes());
+            let request = RangeRequest { count_only, ..RangeRequest::new(range) };
+            cores[READER].request(7, Request::Range(request), 0, &mut out);
+            let (mut read, locked) = (cores[READER].take_read_of(7).unwrap(), RefCell::new(vec![]));
+            read.run(&mut 1024, |core| {
+                locked.borrow_mut().push(core);
+                Some(&cores[core])
+            });
+            cores[READER].return_read(read, 0, &mut out);
+            let Some((7, Ok(Response::Range(response)))) = out.answers.pop() else { panic!() };
+            assert_eq!((response.count, &locked.into_inner()), (expected.len(), &expected));
+        }
+    }
 }

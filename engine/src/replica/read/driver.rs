@@ -45,7 +45,12 @@ impl Replica {
         {
             return self.read_done(token, past, outcome, out);
         }
-        let shards = owner.map_or(self.placement.owners(), |owner| owner..owner + 1);
+        let shards = match owner {
+            Some(owner) => 1 << owner,
+            None => {
+                self.placement.owner_bits() & self.shared.directories().cores_of(&request.range)
+            }
+        };
         let mut read = Gathering::new((token, attempt), request, revision, committed, shards);
         read.past = past;
         self.begin_read(read, out);
@@ -135,7 +140,7 @@ impl Replica {
         };
         let mut request = RangeRequest::new(KeyRange::prefix(b""));
         request.revision = requested;
-        let shards = self.placement.owners();
+        let shards = self.placement.owner_bits();
         let mut read = Gathering::new((token, attempt), request, revision, committed, shards);
         read.sum = Some(sum);
         self.begin_read(read, out);

@@ -4,7 +4,6 @@
 //! slice. Keys are spread by their hash, so a limited read takes each shard's likely share, and
 //! returns to the few that have more. Evicted versions are looked up in the log per slice.
 
-use std::ops::Range;
 use std::vec;
 
 use bytes::Bytes;
@@ -16,6 +15,7 @@ use super::usage::UsageByPrefix;
 use crate::error::StoreError;
 use crate::message::Token;
 use crate::mvcc::range::{self, Chunk, CountChunk, Lookup};
+use crate::placement::cores_in;
 use crate::record::{Record, Revision};
 use crate::request::{RangeRequest, RangeResponse};
 
@@ -79,9 +79,10 @@ pub(crate) struct Gathering {
     pub(crate) revision: Revision,
     /// The store's revision when the read began.
     header_revision: Revision,
-    /// One for each shard, from `first_shard` on.
+    /// A bit for each shard that is read.
+    shards: u64,
+    /// One for each of these.
     parts: Vec<Part>,
-    first_shard: usize,
     /// Orders the parts, once each has shown a key or ended.
     tournament: Option<Tournament>,
     /// The last record that was merged, while the one that follows it in its part is unknown.
@@ -167,7 +168,7 @@ impl Gathering {
         request: RangeRequest,
         revision: Revision,
         header_revision: Revision,
-        shards: Range<usize>,
+        shards: u64,
     ) -> Gathering {
         Gathering {
             token,
@@ -176,8 +177,8 @@ impl Gathering {
             request,
             revision,
             header_revision,
-            parts: shards.clone().map(|_| Part::default()).collect(),
-            first_shard: shards.start,
+            shards,
+            parts: (0..shards.count_ones()).map(|_| Part::default()).collect(),
             tournament: None,
             last_of_slice: None,
             merged: Vec::new(),
@@ -219,7 +220,7 @@ impl Gathering {
     fn request_slices(&mut self, steps: &mut Vec<ReadStep>) {
         let missing = self.needed.map_or(usize::MAX, |needed| needed - self.merged.len());
         let share = likely_share(missing, self.parts.len());
-        let parts = (self.first_shard..).zip(&mut self.parts);
+        let parts = cores_in(self.shards).zip(&mut self.parts);
         for (shard, part) in parts.filter(|(_, part)| part.needs_slice() && !part.requested) {
             // Slices double, in case this shard has far more than its share. They pass over deleted
             // keys in the largest steps.
@@ -239,7 +240,7 @@ impl Gathering {
             self.count = Some(0);
             self.counts_missing = self.parts.len();
             let first = |shard| ReadStep::Count { shard, resume_from: None };
-            steps.extend((self.first_shard..).take(self.parts.len()).map(first));
+            steps.extend(cores_in(self.shards).map(first));
         }
         let next = |(shard, from)| ReadStep::Count { shard, resume_from: Some(from) };
         steps.extend(self.count_on.drain(..).map(next));
@@ -253,7 +254,7 @@ impl Gathering {
     /// Moves records to the response in key order, while every shard's next record is known.
     fn merge(&mut self) {
         let parts = &mut self.parts[..];
-        if parts.iter().any(Part::needs_slice) {
+        if parts.is_empty() || parts.iter().any(Part::needs_slice) {
             return;
         }
         let begin = || Tournament::new(parts.len(), |index| parts[index].next_key());
@@ -279,7 +280,7 @@ impl Gathering {
 
     /// Takes a slice, and returns a lookup for its evicted versions, if any.
     pub(crate) fn slice_read(&mut self, shard: usize, chunk: Chunk) -> Option<ReadStep> {
-        let index = shard - self.first_shard;
+        let index = (self.shards & ((1 << shard) - 1)).count_ones() as usize;
         assert!(self.parts[index].requested);
         if !chunk.unresolved.is_empty() {
             return Some(self.wait_for(Incomplete::Slice(shard, chunk)));

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::counts::Counts;
 use super::merging::{Gathering, ReadStep, SLICE_STEPS};
 use crate::mvcc::Mvcc;
-use crate::placement;
+use crate::placement::{self, Placement};
 use crate::record::{Record, Revision};
 use crate::request::{KeyRange, RangeRequest, RangeResponse};
 
@@ -64,7 +64,8 @@ impl Shards {
     ) -> (RangeResponse, Cost) {
         let mut request = RangeRequest::new(range.clone());
         request.limit = limit;
-        let mut read = Gathering::new((1, 1), request, revision, revision, 0..self.shards.len());
+        let shards = Placement::on_all(self.shards.len()).owner_bits();
+        let mut read = Gathering::new((1, 1), request, revision, revision, shards);
         let (mut counts, mut steps, mut cost) = (Counts::default(), Vec::new(), Cost::default());
         loop {
             if let Some(response) = read.advance(&mut counts, &mut steps) {
