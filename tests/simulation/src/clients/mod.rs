@@ -6,6 +6,8 @@ mod requests;
 pub(crate) mod translate;
 pub(crate) mod watchers;
 
+pub(crate) use requests::numbered_key;
+
 use mainstay_engine::message::{Outcome as EngineOutcome, Request as EngineRequest};
 
 use crate::checks::responses::had_no_effect;

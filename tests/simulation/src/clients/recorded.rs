@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use mainstay_engine::message::Request as EngineRequest;
 
+use super::numbered_key;
 use super::translate::to_engine;
 use crate::linearizability::history::{
     Action, Compare, Keys, Order, Read, Request, Revision, Target, Transaction,
@@ -121,7 +122,7 @@ impl RequestGenerator<'_> {
     }
 
     pub(crate) fn key(&mut self) -> Bytes {
-        Bytes::from(format!("k{:02}", self.random.below(self.swarm.keys)))
+        numbered_key(self.random.below(self.swarm.keys))
     }
 
     fn put(&mut self) -> Action {

@@ -17,6 +17,11 @@ const LEASES: usize = 5;
 /// Keys that one transaction of a bulk puts.
 pub(crate) const BULK_AT_ONCE: usize = 100;
 
+/// Keys lie in directories, so that ranges skip shards and watchers skip batches.
+pub(crate) fn numbered_key(number: usize) -> Bytes {
+    format!("k/{}/{}", number / 10, number % 10).into()
+}
+
 /// Draws requests, given the store's revisions.
 pub(crate) struct Requests<'a> {
     pub(crate) random: &'a mut Random,
@@ -103,12 +108,12 @@ impl Requests<'_> {
     }
 
     fn key(&mut self) -> Bytes {
-        Bytes::from(format!("k{:02}", self.random.below(self.swarm.keys)))
+        numbered_key(self.random.below(self.swarm.keys))
     }
 
     fn range(&mut self) -> KeyRange {
         match self.random.below(8) {
-            0 => KeyRange::prefix(b"k"),
+            0 => KeyRange::prefix(b"k/"),
             1 if self.swarm.bulk > 0 => KeyRange::prefix(b"bulk/"),
             1 => KeyRange::prefix(b""),
             2 => KeyRange::From(self.key()),

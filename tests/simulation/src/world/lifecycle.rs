@@ -44,7 +44,7 @@ impl World {
         cores: usize,
     ) -> Result<(Vec<CoreStart>, Recovery), StartError> {
         let classes =
-            if self.swarm.is_relaxed { "k00=memory,k01=replicated,k1=memory" } else { "" };
+            if self.swarm.is_relaxed { "k/0/0=memory,k/0/1=replicated,k/1/=memory" } else { "" };
         let settings = Settings {
             lease_checkpoint_seconds: self.swarm.checkpoint_seconds,
             durability: Classes::parse(classes).expect("it is well formed"),

@@ -13,6 +13,7 @@ use mainstay_raft::Node;
 
 use super::member::Machine;
 use super::{Ending, Event, Life, PendingRequest, Requester, World};
+use crate::clients::numbered_key;
 use crate::host::Notice;
 use crate::planted::Plant;
 
@@ -179,9 +180,9 @@ impl World {
     /// Reads on every core at the moment when core 0 has published an installed snapshot's
     /// revision, and the other cores still have their old shards.
     fn read_during_installation(&mut self, id: u64) {
-        let keys = (0..self.swarm.keys.min(4)).map(|key| format!("k{key:02}").into());
+        let keys = (0..self.swarm.keys.min(4)).map(numbered_key);
         let ranges: Vec<KeyRange> =
-            keys.map(KeyRange::Single).chain([KeyRange::prefix(b"k")]).collect();
+            keys.map(KeyRange::Single).chain([KeyRange::prefix(b"k/")]).collect();
         for core in 0..self.cores(id).unwrap_or(0) {
             for range in &ranges {
                 let read = RangeRequest { serializable: true, ..RangeRequest::new(range.clone()) };
