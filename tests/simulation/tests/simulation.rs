@@ -261,8 +261,9 @@ mod clusters {
                 cluster::run_drills(scenario, &[drill], None).expect("it passes without the bug");
                 Some(failure.reason).filter(|reason| !reason.starts_with("Progress"))
             };
+            // Most show in the first seed, but a late write seldom does harm.
             let reason =
-                (1..20).find_map(detect).unwrap_or_else(|| panic!("{bug:?} is not noticed"));
+                (1..300).find_map(detect).unwrap_or_else(|| panic!("{bug:?} is not noticed"));
             println!("{bug:?}: {reason:.100}");
         }
     }
