@@ -110,8 +110,9 @@ pub(crate) fn run(options: &ScalingOptions, given: &Given) -> Result<ExitCode, S
             let (peer, mut job) = (with_cores(&peer, executors), job.clone());
             let serving = usize::from(instructions::serving(executors));
             if !sets_connections && job.plan.connections >= serving {
-                // One more connection would make an executor the busiest.
+                // One more connection or client would make an executor the busiest.
                 job.plan.connections -= job.plan.connections % serving;
+                job.plan.clients -= job.plan.clients % job.plan.connections.min(job.plan.clients);
             }
             let threads =
                 instructions::per_operation(&peer, &job, options.operations, &options.dir)?;
