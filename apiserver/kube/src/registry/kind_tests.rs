@@ -70,8 +70,10 @@ fn a_status_write_to_a_flow_schema_ignores_the_fields_of_a_deletion() {
     let world = World::new();
     let schema =
         json!({"metadata": {"name": "f"}, "spec": {"priorityLevelConfiguration": {"name": "p"}}});
-    let created = world.create(GROUP, "flowschemas", schema).unwrap();
+    world.create(GROUP, "flowschemas", schema).unwrap();
     let target = through("status", world.target(GROUP, "flowschemas", "f"));
+    // The first write of the status adds its condition.
+    let created = merge(&world, &target, json!({})).unwrap();
     let patch = json!({"metadata": {"deletionGracePeriodSeconds": 2, "deletionTimestamp": later(0).seconds()}});
     assert_eq!(merge(&world, &target, patch).unwrap()["metadata"], created["metadata"]);
 }
