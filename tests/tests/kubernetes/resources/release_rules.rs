@@ -88,7 +88,9 @@ fn service_cidrs_and_claims_keep_their_status_apart_as_their_release_does() {
         assert_eq!(created["status"]["conditions"].is_array(), minor == 34, "{created}");
 
         let claims = "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims";
-        let mut claim = server.create(claims, json!({"metadata": {"name": "c"}, "spec": {}}));
+        // Updates are tracked only in an object that already has a manager.
+        let claim = json!({"metadata": {"name": "c", "labels": {"a": "b"}}, "spec": {}});
+        let mut claim = server.create(claims, claim);
         claim["metadata"]["annotations"] = json!({"a": "b"});
         let (code, written) = send(&server, "PUT", &format!("{claims}/c/status"), &claim);
         assert_eq!((code, &written["metadata"]["annotations"]), (200, &Value::Null));
