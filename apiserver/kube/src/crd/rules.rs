@@ -306,9 +306,7 @@ fn invalid_versions(list: &FieldRef<'_>, detail: &str) -> FieldError {
             )
         })
         .collect();
-    let shown =
-        if versions.is_empty() { "null".to_owned() } else { format!("[{}]", versions.join(",")) };
-    FieldError::invalid_raw(list.path(), &shown, detail)
+    FieldError::invalid_raw(list.path(), &format!("[{}]", versions.join(",")), detail)
 }
 
 fn columns(version: &FieldRef<'_>, path: &str, errors: &mut Errors) {
