@@ -39,8 +39,13 @@ pub(crate) fn is_ours(object: &Value) -> bool {
 
 impl Housekeeper {
     pub(crate) fn of(plan: &Plan) -> Result<Self, CallError> {
+        Self::at_member(plan, 0)
+    }
+
+    /// One that prefers the member with this index in the plan's endpoints.
+    pub(crate) fn at_member(plan: &Plan, member: usize) -> Result<Self, CallError> {
         let target = plan.target.as_ref().ok_or(CallError::Protocol("no API server is named"))?;
-        let client = Rc::new(Client::lazy(target, &plan.endpoints, 0, JSON));
+        let client = Rc::new(Client::lazy(target, &plan.endpoints, member, JSON));
         Ok(Self { client, timeout: plan.request_timeout })
     }
 

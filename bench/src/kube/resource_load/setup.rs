@@ -52,6 +52,11 @@ impl ResourceLoad {
         let mut sets = Vec::new();
         for set in &self.sets {
             let resource = await_resource(&housekeeper, &set.api_version, &set.kind).await?;
+            // Each server learns of a new definition by itself.
+            for member in (1..plan.endpoints.len()).filter(|_| !self.setup.is_empty()) {
+                let other = Housekeeper::at_member(plan, member)?;
+                await_resource(&other, &set.api_version, &set.kind).await?;
+            }
             let namespace =
                 if self.are_node_leases(set) { LEASE_NAMESPACE } else { &scope.namespace };
             sets.push(Location {
