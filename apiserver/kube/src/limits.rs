@@ -97,6 +97,9 @@ pub(crate) const WRITE_TURN: Duration = Duration::from_secs(1);
 /// Deletions in flight for one deletecollection: enough to share commits.
 pub(crate) const DELETIONS_IN_FLIGHT: usize = 128;
 
+/// The stored bytes of their objects. Each deletion holds a decoded copy, and all begin in one poll.
+pub(crate) const DELETION_BYTES_IN_FLIGHT: usize = 4 << 20;
+
 /// A collection of up to this many objects is deleted one by one, in key order, as by kube-apiserver.
 pub(crate) const ORDERED_DELETIONS: usize = 64;
 

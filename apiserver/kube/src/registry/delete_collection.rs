@@ -10,7 +10,7 @@ use mainstay_machinery::status::ApiError;
 use super::GenericRegistry;
 use crate::admission::Admission;
 use crate::catalog::Target;
-use crate::limits::{DELETIONS_IN_FLIGHT, ORDERED_DELETIONS};
+use crate::limits::{DELETION_BYTES_IN_FLIGHT, DELETIONS_IN_FLIGHT, ORDERED_DELETIONS};
 use crate::reader::list::ListReader;
 use crate::storage::Stored;
 use crate::write_context::Deletion;
@@ -103,7 +103,31 @@ impl GenericRegistry {
                 }
             }
         };
-        let in_flight = if chunk.len() <= ORDERED_DELETIONS { 1 } else { DELETIONS_IN_FLIGHT };
+        let in_flight = deletions_in_flight(chunk);
         stream::iter(chunk).map(delete).buffer_unordered(in_flight).try_collect().await
+    }
+}
+
+fn deletions_in_flight(chunk: &[Stored]) -> usize {
+    if chunk.len() <= ORDERED_DELETIONS {
+        return 1;
+    }
+    let largest = chunk.iter().map(|stored| stored.value.len()).fold(1, usize::max);
+    (DELETION_BYTES_IN_FLIGHT / largest).clamp(1, DELETIONS_IN_FLIGHT)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fewer_large_objects_are_deleted_at_once() {
+        for (count, bytes, expected) in
+            [(64, 100, 1), (500, 5000, 128), (500, 500_000, 8), (500, 5 << 20, 1)]
+        {
+            let value = vec![0; bytes].into();
+            let stored = Stored { key: "k".into(), value, revision: 1, stale: false, first: false };
+            assert_eq!(deletions_in_flight(&vec![stored; count]), expected, "{count} of {bytes}");
+        }
     }
 }
