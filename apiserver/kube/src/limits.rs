@@ -95,10 +95,15 @@ pub(crate) const WRITE_RETRY_MS: u64 = 34_000;
 pub(crate) const WRITE_TURN: Duration = Duration::from_secs(1);
 
 /// Deletions in flight for one deletecollection: enough to share commits.
-pub(crate) const DELETIONS_IN_FLIGHT: usize = 128;
+const DELETIONS_IN_FLIGHT: usize = 128;
 
 /// The stored bytes of their objects. Each deletion holds a decoded copy, and all begin in one poll.
-pub(crate) const DELETION_BYTES_IN_FLIGHT: usize = 4 << 20;
+const DELETION_BYTES_IN_FLIGHT: usize = 4 << 20;
+
+/// The number of deletions, or updates of orphans, that stays within both limits.
+pub(crate) fn deletions_in_flight(largest_bytes: usize) -> usize {
+    (DELETION_BYTES_IN_FLIGHT / largest_bytes.max(1)).clamp(1, DELETIONS_IN_FLIGHT)
+}
 
 /// A collection of up to this many objects is deleted one by one, in key order, as by kube-apiserver.
 pub(crate) const ORDERED_DELETIONS: usize = 64;

@@ -10,7 +10,7 @@ use mainstay_machinery::status::ApiError;
 use super::GenericRegistry;
 use crate::admission::Admission;
 use crate::catalog::Target;
-use crate::limits::{DELETION_BYTES_IN_FLIGHT, DELETIONS_IN_FLIGHT, ORDERED_DELETIONS};
+use crate::limits::{self, ORDERED_DELETIONS};
 use crate::reader::list::ListReader;
 use crate::storage::Stored;
 use crate::write_context::Deletion;
@@ -112,8 +112,7 @@ fn deletions_in_flight(chunk: &[Stored]) -> usize {
     if chunk.len() <= ORDERED_DELETIONS {
         return 1;
     }
-    let largest = chunk.iter().map(|stored| stored.value.len()).fold(1, usize::max);
-    (DELETION_BYTES_IN_FLIGHT / largest).clamp(1, DELETIONS_IN_FLIGHT)
+    limits::deletions_in_flight(chunk.iter().map(|stored| stored.value.len()).fold(0, usize::max))
 }
 
 #[cfg(test)]

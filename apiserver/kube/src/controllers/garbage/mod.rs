@@ -22,7 +22,8 @@ use super::queue::Task;
 use super::write;
 use crate::catalog::Target;
 use crate::client::Client;
-use crate::limits::DELETIONS_IN_FLIGHT;
+use crate::limits::deletions_in_flight;
+use crate::lister::Read;
 
 /// Updates the graph and returns the resulting tasks.
 pub(super) fn notice(manager: &Manager, event: &WatchEvent<'_>) -> Vec<Task> {
@@ -197,6 +198,7 @@ async fn check_terminating(manager: &Manager, key: &str) -> Result<Next, ApiErro
     let uid = object::uid(&object).to_owned();
     if metadata.has_finalizer(ORPHAN_FINALIZER) {
         let dependents = manager.graph.borrow().dependents_of(&uid);
+        let in_flight = deletions_in_flight(largest_bytes(client, &dependents).await?);
         let (uid, dependents) = (uid.as_str(), stream::iter(dependents));
         let orphan = async |key: String| {
             if let Some((target, dependent)) = load(client, &key).await? {
@@ -205,7 +207,7 @@ async fn check_terminating(manager: &Manager, key: &str) -> Result<Next, ApiErro
             Ok::<(), ApiError>(())
         };
         // One conflict does not stop the others, or a retry could make little progress.
-        let results = dependents.map(orphan).buffer_unordered(DELETIONS_IN_FLIGHT);
+        let results = dependents.map(orphan).buffer_unordered(in_flight);
         results.fold(Ok(()), async |all, one| all.and(one)).await?;
         return remove_finalizer(client, &target, object, ORPHAN_FINALIZER).await;
     }
@@ -217,6 +219,16 @@ async fn check_terminating(manager: &Manager, key: &str) -> Result<Next, ApiErro
         return Ok(Next::Done);
     }
     remove_finalizer(client, &target, object, FOREGROUND_FINALIZER).await
+}
+
+async fn largest_bytes(client: &dyn Client, keys: &[String]) -> Result<usize, ApiError> {
+    let mut largest = 0;
+    for key in keys {
+        let stored = client.records().get(key.as_bytes(), Read::Local).await?;
+        largest = stored.map_or(0, |stored| stored.value.len()).max(largest);
+        yield_now().await;
+    }
+    Ok(largest)
 }
 
 async fn load(client: &dyn Client, key: &str) -> Result<Option<(Target, Object)>, ApiError> {
