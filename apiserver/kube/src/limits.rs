@@ -433,10 +433,17 @@ pub(crate) const REMOTE_PAGE_BYTES: usize = 16 << 20;
 pub(crate) const REMOTE_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) const REMOTE_PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Bytes of changes that are held per watched resource of an external etcd, plus one etcd message.
-pub(crate) const REMOTE_HISTORY_BYTES: usize = 2 << 20;
+/// Bytes of an external etcd's latest changes that are held, plus one etcd message: 800 changes of pods.
+pub(crate) const REMOTE_HISTORY_BYTES: usize = 8 << 20;
 
-/// Additional etcd watches for watchers behind those changes, each with a history of that size.
+/// The resources for which that history knows the last change that it has dropped. With more, a watcher
+/// of a quiet resource may have to catch up.
+pub(crate) const REMOTE_EVICTED_RESOURCES: usize = 4096;
+
+/// The same bytes for watchers that catch up, and the least for the latest changes when memory is short.
+pub(crate) const REMOTE_CATCH_UP_BYTES: usize = 2 << 20;
+
+/// Additional etcd watches for watchers that catch up, each with a history of that size.
 /// Further watchers get 410 Gone and relist.
 pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
 

@@ -137,7 +137,8 @@ pub trait ChangeStream {
     /// Allows the stream to omit keys with these prefixes.
     fn pass_over(&mut self, _prefixes: &'static [&'static str]) {}
 
-    /// Asks for an empty batch whenever the stream advances without a change.
+    /// Asks for an empty batch when the stream has advanced without a change and a reader
+    /// [waits](Storage::request_progress) for that.
     #[doc(hidden)]
     fn report_progress(&mut self) {}
 }

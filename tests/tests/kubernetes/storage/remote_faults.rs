@@ -48,7 +48,8 @@ fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
         let page = http::get(&etcd.address, "/metrics").body;
         let count =
             page.lines().find_map(|line| line.strip_prefix("etcd_debugging_mvcc_watcher_total "));
-        count.unwrap().parse::<usize>().unwrap()
+        // A chunk of the page may end within this line.
+        count?.parse::<usize>().ok()
     };
     let mut client = server.api.connect();
     let created = client.create(MAPS, &json!({"metadata": {"name": "m"}}));
@@ -61,8 +62,8 @@ fn stalled_watchers_share_an_etcd_watch_block_nobody_and_miss_nothing() {
         watch
     };
     let mut watchers: Vec<Connection> = (0..2 * WATCHERS).map(|_| watch()).collect();
-    // The server's own informers, which run on every core, have about twenty.
-    until("catch-up watches have ended", || etcd_watches() < WATCHERS);
+    // The server's own informers share it too.
+    until("one etcd watch is left", || etcd_watches() == Some(1));
     watchers.truncate(WATCHERS);
 
     let filler = "x".repeat(200_000);
@@ -105,26 +106,23 @@ fn silent_members_are_avoided_and_stale_reads_need_no_quorum() {
     client.create(MAPS, &json!({"metadata": {"name": "kept"}}));
     let accounts = "/api/v1/namespaces/default/serviceaccounts";
     client.create(accounts, &json!({"metadata": {"name": "pod"}}));
-    // One watch per member, since each resource's etcd watch goes to the next one.
-    let resources = ["limitranges", "podtemplates", "endpoints"]
-        .map(|plural| format!("/api/v1/namespaces/kube-public/{plural}"));
-    let mut watches = resources.each_ref().map(|path| {
+    let ranges = "/api/v1/namespaces/kube-public/limitranges";
+    // One of the members has the etcd watch.
+    for (member, name) in ["a", "b", "c"].into_iter().enumerate() {
         let mut watch = server.api.connect();
-        watch.begin("GET", &format!("{path}?watch=1"), "", 0).unwrap();
+        let path = format!("{ranges}?watch=1&fieldSelector=metadata.name={name}");
+        watch.begin("GET", &path, "", 0).unwrap();
         watch.send("").unwrap();
         assert_eq!(watch.receive(12).unwrap(), b"HTTP/1.1 200");
-        watch
-    });
-
-    let (leader, followers) = cluster.roles();
-    cluster.pause(followers[0]);
-    until("six writes in a row succeed", || (0..6).all(|_| creates(&mut client)));
-    let template = json!({"spec": {"containers": [{"name": "c", "image": "i"}]}});
-    for (path, watch) in resources.iter().zip(&mut watches) {
-        client.create(path, &json!({"metadata": {"name": "new"}, "template": template}));
-        assert_eq!(read_events(watch, 1)[0]["object"]["metadata"]["name"], "new", "{path}");
+        cluster.pause(member);
+        until("six writes in a row succeed", || (0..6).all(|_| creates(&mut client)));
+        client.create(ranges, &json!({"metadata": {"name": name}}));
+        assert_eq!(read_events(&mut watch, 1)[0]["object"]["metadata"]["name"], name);
+        cluster.resume(member);
+        cluster.wait_healthy();
     }
 
+    let (leader, followers) = cluster.roles();
     let embedded = ApiServer::at(cluster.kubernetes(leader).unwrap(), cluster.data(leader));
     let with_token = |mut client: Connection| {
         let issued = client.create(&format!("{accounts}/pod/token"), &json!({"spec": {}}));

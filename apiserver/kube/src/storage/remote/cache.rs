@@ -1,8 +1,9 @@
-//! The watch cache in front of an external etcd: one etcd watch per resource serves the watchers of all cores.
+//! The watch cache in front of an external etcd: one etcd watch of all resources serves the watchers of all cores.
+//! So etcd sends each change once, and that watch is seldom behind the revision that a consistent list waits for.
 //!
 //! A task on the core of its first watcher drains each etcd watch into a bounded [`History`], so no watcher can exhaust the connection's
-//! flow-control window. The live history of a resource evicts its oldest changes. A watcher that needs
-//! evicted changes reads a catch-up history, whose etcd watch is closed when it is full, and moves to the
+//! flow-control window. The live history evicts its oldest changes. A watcher that needs evicted
+//! changes reads a catch-up history of its resource, whose etcd watch is closed when it is full, and moves to the
 //! live history as soon as that covers its position. A history ends with its last watcher.
 
 use std::collections::HashMap;
@@ -16,14 +17,14 @@ use std::task::{Context, Poll, Waker};
 use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::future::select;
-use mainstay_engine::runtime::{spawn_local, yield_now};
+use mainstay_engine::runtime::{memory, spawn_local, yield_now};
 
 use super::changes::EtcdWatch;
 use super::endpoints::Endpoints;
-use super::history::{History, Read, Scope};
+use super::history::{History, Read, Scope, resource_of};
 use super::progress::Progress;
-use crate::limits::{REMOTE_CATCH_UP_HISTORIES, REMOTE_HISTORY_BYTES};
-use crate::storage::{ChangeStream, Changes, LocalFuture, StorageError, keys};
+use crate::limits::{REMOTE_CATCH_UP_BYTES, REMOTE_CATCH_UP_HISTORIES, REMOTE_HISTORY_BYTES};
+use crate::storage::{ChangeStream, Changes, LocalFuture, StorageError};
 
 /// What the cores of one process share about one etcd cluster.
 #[derive(Default)]
@@ -35,7 +36,7 @@ pub struct SharedWatches {
     reports_progress: Arc<AtomicBool>,
 }
 
-/// By the key prefix of their resource.
+/// By the key prefix of their etcd watch.
 #[derive(Default)]
 struct Histories {
     live: HashMap<Bytes, Weak<SharedHistory>>,
@@ -43,8 +44,8 @@ struct Histories {
 }
 
 impl Histories {
-    fn live(&self, resource: &[u8]) -> Option<Arc<SharedHistory>> {
-        self.live.get(resource)?.upgrade().filter(|live| live.lock().is_open())
+    fn live(&self, prefix: &[u8]) -> Option<Arc<SharedHistory>> {
+        self.live.get(prefix)?.upgrade().filter(|live| live.lock().is_open())
     }
 }
 
@@ -74,7 +75,7 @@ impl Subscription {
     /// `None` if the history does not cover the revision.
     fn new(shared: Arc<SharedHistory>, scope: &Scope, from: i64) -> Option<Subscription> {
         let mut history = shared.lock();
-        let slot = history.covers(from).then(|| history.subscribe(scope.clone(), from))?;
+        let slot = history.covers(scope, from).then(|| history.subscribe(scope.clone(), from))?;
         drop(history);
         Some(Subscription { shared, slot })
     }
@@ -99,18 +100,37 @@ impl WatchCache {
         self.shared.histories.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Watches the changes from a revision on.
-    pub(super) fn watch(self: &Rc<Self>, scope: Scope, from: i64) -> Result<Cursor, StorageError> {
-        let resource = scope.key.slice(..keys::resource_prefix_len(&self.root, &scope.key));
-        let subscription = self.subscribe(&resource, &scope, from)?;
-        Ok(Cursor { cache: self.clone(), resource, scope, subscription, reported: None })
+    /// Watches the changes of a key or prefix from a revision on.
+    pub(super) fn watch(
+        self: &Rc<Self>,
+        key: &[u8],
+        single: bool,
+        from: i64,
+    ) -> Result<Cursor, StorageError> {
+        let scope = Scope::new(&self.root, Bytes::copy_from_slice(key), single);
+        let subscription = self.subscribe(&scope, from)?;
+        Ok(Cursor { cache: self.clone(), scope, subscription, reported: None })
+    }
+
+    /// The prefix of the live history that holds a key.
+    fn live_prefix<'a>(&'a self, key: &'a [u8]) -> &'a [u8] {
+        if key.starts_with(self.root.as_bytes()) { self.root.as_bytes() } else { key }
+    }
+
+    fn live(&self, key: &[u8]) -> Option<Arc<SharedHistory>> {
+        self.histories().live(self.live_prefix(key))
     }
 
     /// See [`Storage::request_progress`](crate::storage::Storage::request_progress).
     pub(super) fn request_progress(&self, key: &[u8], revision: i64) -> bool {
-        let resource = &key[..keys::resource_prefix_len(&self.root, key)];
-        let Some(live) = self.histories().live(resource) else { return false };
-        if live.lock().revision() >= revision {
+        let (Some(live), Some(resource)) = (self.live(key), resource_of(&self.root, key)) else {
+            return false;
+        };
+        let mut history = live.lock();
+        let (woken, reached) = (history.await_progress(resource, revision), history.revision());
+        drop(history);
+        woken.into_iter().for_each(Waker::wake);
+        if reached >= revision {
             return true;
         }
         live.progress.want(revision);
@@ -122,24 +142,21 @@ impl WatchCache {
         let Histories { live, catching_up } = std::mem::take(&mut *self.histories());
         let all = live.into_iter().chain(catching_up).filter_map(|(_, shared)| shared.upgrade());
         for shared in all {
-            shared.append(Err(StorageError::Compacted { oldest: 0 }));
+            shared.append(&self.root, Err(StorageError::Compacted { oldest: 0 }));
         }
     }
 
     /// Subscribes to the live history, or else to a catch-up history. When there are too many of
     /// those, the watcher has to relist.
-    fn subscribe(
-        &self,
-        resource: &Bytes,
-        scope: &Scope,
-        from: i64,
-    ) -> Result<Subscription, StorageError> {
-        let mut all = self.histories();
-        let live = all.live(resource).unwrap_or_else(|| {
+    fn subscribe(&self, scope: &Scope, from: i64) -> Result<Subscription, StorageError> {
+        let (mut all, prefix) = (self.histories(), self.live_prefix(&scope.key));
+        let resource = scope.resource.as_ref().unwrap_or(&scope.key);
+        let live = all.live(prefix).unwrap_or_else(|| {
+            let prefix = Bytes::copy_from_slice(prefix);
             // A client may name a future revision, which must not delay the others.
-            let live = self.start(resource, from.min(self.endpoints.latest_revision() + 1), true);
+            let live = self.start(&prefix, from.min(self.endpoints.latest_revision() + 1), true);
             all.live.retain(|_, other| other.strong_count() > 0);
-            all.live.insert(resource.clone(), Arc::downgrade(&live));
+            all.live.insert(prefix, Arc::downgrade(&live));
             live
         });
         let of_resource = all.catching_up.iter().filter(|(prefix, _)| prefix == resource);
@@ -161,32 +178,27 @@ impl WatchCache {
         Ok(Subscription { shared, slot })
     }
 
-    fn start(&self, resource: &Bytes, from: i64, is_live: bool) -> Arc<SharedHistory> {
+    fn start(&self, prefix: &Bytes, from: i64, is_live: bool) -> Arc<SharedHistory> {
         let (running, stopped) = oneshot::channel();
         let history = Mutex::new(History::new(from));
         let progress = Arc::new(Progress::default());
         let reports = self.shared.reports_progress.clone();
-        let watch = EtcdWatch::new(
-            self.endpoints.clone(),
-            resource.clone(),
-            from,
-            progress.clone(),
-            reports,
-        );
+        let watch =
+            EtcdWatch::new(self.endpoints.clone(), prefix.clone(), from, progress.clone(), reports);
         let shared = Arc::new(SharedHistory { history, is_live, progress, _running: running });
-        let weak = Arc::downgrade(&shared);
+        let (weak, root) = (Arc::downgrade(&shared), self.root.clone());
         spawn_local(async move {
-            select(pin!(fill(watch, weak)), stopped).await;
+            select(pin!(fill(watch, &root, weak)), stopped).await;
         });
         shared
     }
 }
 
 /// Drains an etcd watch into a history until the watch fails or a catch-up history is full.
-async fn fill(mut watch: EtcdWatch, shared: Weak<SharedHistory>) {
+async fn fill(mut watch: EtcdWatch, root: &str, shared: Weak<SharedHistory>) {
     loop {
         let batch = watch.next().await;
-        if !shared.upgrade().is_some_and(|shared| shared.append(batch)) {
+        if !shared.upgrade().is_some_and(|shared| shared.append(root, batch)) {
             return;
         }
         // The woken watchers of this core read before the next batch can evict this one.
@@ -200,19 +212,20 @@ impl SharedHistory {
     }
 
     /// Returns whether the history is still open.
-    fn append(&self, batch: Result<Changes, StorageError>) -> bool {
+    fn append(&self, root: &str, batch: Result<Changes, StorageError>) -> bool {
         let mut history = self.lock();
         if !history.is_open() {
             return false;
         }
         if self.is_live {
-            history.evict(REMOTE_HISTORY_BYTES);
+            history
+                .evict(root, memory::cache_bytes(REMOTE_HISTORY_BYTES).max(REMOTE_CATCH_UP_BYTES));
         }
         let mut woken = match batch {
             Ok(batch) => history.append(batch),
             Err(error) => history.close(Err(error)),
         };
-        if !self.is_live && history.is_open() && history.bytes() >= REMOTE_HISTORY_BYTES {
+        if !self.is_live && history.is_open() && history.bytes() >= REMOTE_CATCH_UP_BYTES {
             woken.extend(history.close(Ok(())));
         }
         if !self.is_live {
@@ -229,7 +242,6 @@ impl SharedHistory {
 /// One watcher of the cache.
 pub(super) struct Cursor {
     cache: Rc<WatchCache>,
-    resource: Bytes,
     scope: Scope,
     subscription: Subscription,
     /// If it reports progress, the revision of its last batch.
@@ -241,9 +253,9 @@ impl Cursor {
         loop {
             let Subscription { shared, slot } = &self.subscription;
             let position = shared.lock().position(*slot);
-            let is_covered = |live: Arc<SharedHistory>| live.lock().covers(position);
-            let has_caught_up = !shared.is_live
-                && self.cache.histories().live(&self.resource).is_some_and(is_covered);
+            let is_covered = |live: Arc<SharedHistory>| live.lock().covers(&self.scope, position);
+            let has_caught_up =
+                !shared.is_live && self.cache.live(&self.scope.key).is_some_and(is_covered);
             if !has_caught_up {
                 let mut history = shared.lock();
                 let mut read = history.read(*slot, context.waker());
@@ -252,7 +264,7 @@ impl Cursor {
                         revision if revision > reported => {
                             read = Read::Changes(Changes { revision, changes: Vec::new() });
                         }
-                        _ => history.wake_at_progress(context.waker()),
+                        _ => history.wake_at_progress(*slot, context.waker()),
                     }
                 }
                 match read {
@@ -266,7 +278,7 @@ impl Cursor {
                 }
             }
             let position = shared.lock().position(*slot);
-            self.subscription = self.cache.subscribe(&self.resource, &self.scope, position)?;
+            self.subscription = self.cache.subscribe(&self.scope, position)?;
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The recent changes of one resource, shared by all its watchers. Plain data: `cache` fills it.
+//! The recent changes below a key prefix, shared by all its watchers. Plain data: `cache` fills it.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 use std::task::Waker;
@@ -6,8 +6,8 @@ use std::task::Waker;
 use bytes::Bytes;
 use slab::Slab;
 
-use crate::limits::WATCH_BATCH_BYTES;
-use crate::storage::{Change, Changes, StorageError};
+use crate::limits::{REMOTE_EVICTED_RESOURCES, WATCH_BATCH_BYTES};
+use crate::storage::{Change, Changes, StorageError, keys};
 
 /// The overhead of a change beyond its key and values.
 const CHANGE_BYTES: usize = 128;
@@ -17,10 +17,26 @@ const CHANGE_BYTES: usize = 128;
 pub(super) struct Scope {
     /// One key, or a prefix.
     pub(super) key: Bytes,
-    pub(super) single: bool,
+    single: bool,
+    /// The directory of the one resource that they belong to, if there is one.
+    pub(super) resource: Option<Bytes>,
+}
+
+/// The directory of the resource that a key or prefix below `root` belongs to.
+pub(super) fn resource_of<'a>(root: &str, key: &'a [u8]) -> Option<&'a [u8]> {
+    // Any key below a resource's directory has the same one. That is not so for an API group's.
+    let length = keys::resource_prefix_len(root, key);
+    let is_whole =
+        length < key.len() || keys::resource_prefix_len(root, &[key, b"a/"].concat()) == key.len();
+    (is_whole && key.starts_with(root.as_bytes())).then(|| &key[..length])
 }
 
 impl Scope {
+    pub(super) fn new(root: &str, key: Bytes, single: bool) -> Scope {
+        let resource = resource_of(root, &key).map(|resource| key.slice_ref(resource));
+        Scope { key, single, resource }
+    }
+
     fn contains(&self, key: &[u8]) -> bool {
         if self.single { *key == self.key } else { key.starts_with(&self.key) }
     }
@@ -36,6 +52,10 @@ impl Scope {
 #[derive(Debug)]
 pub(super) struct History {
     start: i64,
+    /// The start for each resource that has lost changes, and for all others. So a busy resource does
+    /// not put the watchers of a quiet one behind.
+    resource_starts: HashMap<Bytes, i64>,
+    quiet_start: i64,
     revision: i64,
     changes: VecDeque<Change>,
     bytes: usize,
@@ -43,8 +63,9 @@ pub(super) struct History {
     end: Option<Result<(), StorageError>>,
     watchers: Slab<Watcher>,
     index: HashMap<Bytes, BTreeSet<usize>>,
-    /// Woken by the next batch, whatever it has.
-    progress_wakers: Vec<Waker>,
+    /// By resource, the watchers that report progress, and the revision that a reader waits for.
+    progress_wakers: HashMap<Bytes, Vec<Waker>>,
+    awaited: HashMap<Bytes, i64>,
 }
 
 #[derive(Debug)]
@@ -77,13 +98,16 @@ impl History {
     pub(super) fn new(start: i64) -> History {
         History {
             start,
+            resource_starts: HashMap::new(),
+            quiet_start: start,
             revision: start - 1,
             changes: VecDeque::new(),
             bytes: 0,
             end: None,
             watchers: Slab::new(),
             index: HashMap::new(),
-            progress_wakers: Vec::new(),
+            progress_wakers: HashMap::new(),
+            awaited: HashMap::new(),
         }
     }
 
@@ -95,10 +119,23 @@ impl History {
         self.revision
     }
 
-    pub(super) fn wake_at_progress(&mut self, waker: &Waker) {
-        if !self.progress_wakers.iter().any(|known| known.will_wake(waker)) {
-            self.progress_wakers.push(waker.clone());
+    /// Wakes a watcher without a change when a reader [awaits](Self::await_progress) its resource.
+    pub(super) fn wake_at_progress(&mut self, slot: usize, waker: &Waker) {
+        let Some(resource) = &self.watchers[slot].scope.resource else { return };
+        let wakers = self.progress_wakers.entry(resource.clone()).or_default();
+        if !wakers.iter().any(|known| known.will_wake(waker)) {
+            wakers.push(waker.clone());
         }
+    }
+
+    /// Has a resource's watchers report the progress up to a revision. Returns those to wake now.
+    pub(super) fn await_progress(&mut self, resource: &[u8], revision: i64) -> Vec<Waker> {
+        if revision <= self.revision {
+            return self.progress_wakers.remove(resource).unwrap_or_default();
+        }
+        let awaited = self.awaited.entry(Bytes::copy_from_slice(resource)).or_default();
+        *awaited = revision.max(*awaited);
+        Vec::new()
     }
 
     pub(super) fn is_open(&self) -> bool {
@@ -106,13 +143,18 @@ impl History {
     }
 
     /// Whether a watcher that needs the changes from this revision on can read here.
-    pub(super) fn covers(&self, revision: i64) -> bool {
-        self.start <= revision && (self.is_open() || revision <= self.revision)
+    pub(super) fn covers(&self, scope: &Scope, revision: i64) -> bool {
+        self.start_for(scope) <= revision && (self.is_open() || revision <= self.revision)
+    }
+
+    fn start_for(&self, scope: &Scope) -> i64 {
+        let Some(resource) = &scope.resource else { return self.start };
+        self.resource_starts.get(resource).copied().unwrap_or(self.quiet_start)
     }
 
     /// Appends the changes of whole revisions. Returns the wakers of the watchers that they concern.
     pub(super) fn append(&mut self, batch: Changes) -> Vec<Waker> {
-        let mut woken = std::mem::take(&mut self.progress_wakers);
+        let mut woken = Vec::new();
         for change in batch.changes {
             let key = &change.key[..];
             let directories = memchr::memchr_iter(b'/', key).map(|slash| slash + 1);
@@ -131,16 +173,29 @@ impl History {
             self.changes.push_back(change);
         }
         self.revision = self.revision.max(batch.revision);
+        self.awaited.retain(|resource, revision| {
+            woken.extend(self.progress_wakers.remove(resource).unwrap_or_default());
+            *revision > self.revision
+        });
         woken
     }
 
     /// Drops the oldest changes until at most `bytes` remain.
-    pub(super) fn evict(&mut self, bytes: usize) {
+    pub(super) fn evict(&mut self, root: &str, bytes: usize) {
         while self.bytes > bytes
             && let Some(oldest) = self.changes.pop_front()
         {
             self.bytes -= size(&oldest);
             self.start = oldest.revision + 1;
+            let Some(resource) = resource_of(root, &oldest.key) else { continue };
+            if let Some(start) = self.resource_starts.get_mut(resource) {
+                *start = self.start;
+            } else if self.resource_starts.len() < REMOTE_EVICTED_RESOURCES {
+                self.resource_starts.insert(Bytes::copy_from_slice(resource), self.start);
+            } else {
+                self.resource_starts.clear();
+                self.quiet_start = self.start;
+            }
         }
     }
 
@@ -168,6 +223,7 @@ impl History {
         if self.index.get_mut(&bucket).is_some_and(|slots| slots.remove(&slot) && slots.is_empty())
         {
             self.index.remove(&bucket);
+            self.progress_wakers.remove(&bucket);
         }
     }
 
@@ -183,9 +239,10 @@ impl History {
 
     /// Takes a watcher's next changes: whole revisions, of about [`WATCH_BATCH_BYTES`] at most.
     pub(super) fn read(&mut self, slot: usize, waker: &Waker) -> Read {
+        let start = self.start_for(&self.watchers[slot].scope);
         let watcher = &mut self.watchers[slot];
         if let Some(pending) = watcher.pending {
-            if pending < self.start {
+            if pending < start {
                 return Read::Gone;
             }
             watcher.pending = None;
@@ -230,7 +287,7 @@ mod tests {
         [("/r/", false), ("/r/a/", false), ("/r/a", false), ("/r/a/x", true), ("/r/c/", false)];
 
     fn scope((key, single): (&'static str, bool)) -> Scope {
-        Scope { key: key.into(), single }
+        Scope::new("/r/", key.into(), single)
     }
 
     fn change(key: &'static str, revision: i64) -> Change {
@@ -253,7 +310,55 @@ mod tests {
         assert_eq!(history.read(old, Waker::noop()), Read::Failed(compacted));
         assert_eq!(history.read(new, Waker::noop()), Read::Gone);
         assert_eq!(history.position(new), 9);
-        assert!(!history.covers(9));
+        assert!(!history.covers(&scope(SCOPES[0]), 9));
+    }
+
+    #[test]
+    fn a_prefix_belongs_to_a_resource_only_if_all_its_keys_do() {
+        for (key, expected) in [
+            ("/r/pods/", Some("/r/pods/")),
+            ("/r/pods/a/b", Some("/r/pods/")),
+            ("/r/a.io/things/", Some("/r/a.io/things/")),
+            ("/r/a.io/", None),
+            ("/r/services/", None),
+            ("/r/pod", None),
+            ("/r/", None),
+            ("/other/a/", None),
+        ] {
+            assert_eq!(resource_of("/r/", key.as_bytes()), expected.map(str::as_bytes), "{key}");
+        }
+    }
+
+    #[test]
+    fn a_busy_resource_does_not_put_the_watchers_of_a_quiet_one_behind() {
+        let mut history = History::new(5);
+        history.append(Changes { revision: 6, changes: vec![change("/r/a/x", 6)] });
+        history.evict("/r/", 0);
+        let covered = |history: &History, from| SCOPES.map(|one| history.covers(&scope(one), from));
+        assert_eq!(covered(&history, 4), [false; 5]);
+        assert_eq!(covered(&history, 5), [false, false, false, false, true]);
+        assert_eq!(covered(&history, 7), [true; 5]);
+
+        let of = |number| Change { key: format!("/r/{number}/x").into(), ..change("", 7) };
+        let changes = (0..REMOTE_EVICTED_RESOURCES).map(of).collect();
+        history.append(Changes { revision: 7, changes });
+        history.evict("/r/", 0);
+        assert!(history.resource_starts.is_empty());
+        assert_eq!(covered(&history, 7), [false; 5]);
+    }
+
+    #[test]
+    fn progress_wakes_only_the_watchers_of_an_awaited_resource() {
+        let mut history = History::new(1);
+        let slots = [SCOPES[1], SCOPES[4]].map(|one| history.subscribe(scope(one), 1));
+        let woken_at = |history: &mut History, revision| {
+            slots.into_iter().for_each(|slot| history.wake_at_progress(slot, Waker::noop()));
+            history.append(Changes { revision, changes: vec![change("/r/b/x", revision)] }).len()
+        };
+        assert_eq!(woken_at(&mut history, 1), 0);
+        assert_eq!(history.await_progress(b"/r/a/", 1).len(), 1);
+        assert_eq!(history.await_progress(b"/r/c/", 3).len(), 0);
+        assert_eq!([2, 3, 4].map(|revision| woken_at(&mut history, revision)), [1, 1, 0]);
     }
 
     proptest! {
@@ -274,7 +379,7 @@ mod tests {
                 let changes: Vec<Change> = keys.iter().map(|key| change(KEYS[*key], revision)).collect();
                 all.extend(changes.iter().map(|change| (revision, change.key.clone())));
                 history.append(Changes { revision, changes });
-                history.evict(3 * WATCH_BATCH_BYTES);
+                history.evict("/r/", 3 * WATCH_BATCH_BYTES);
                 let (slot, scope) = (slots[reader], scope(SCOPES[reader]));
                 match history.read(slot, Waker::noop()) {
                     Read::Changes(batch) => {

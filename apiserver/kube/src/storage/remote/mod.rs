@@ -25,7 +25,6 @@ use mainstay_proto::{KeyValue, ResponseHeader};
 
 use self::cache::WatchCache;
 use self::endpoints::{Endpoints, RANGE, had_no_effect, is_transient};
-use self::history::Scope;
 use super::leases::{SharedLease, granted_seconds};
 use super::{
     ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues,
@@ -267,8 +266,7 @@ impl Storage for Remote {
                 1.. => start_revision,
                 _ => self.newest_revision(prefix).await? + 1,
             };
-            let scope = Scope { key: Bytes::copy_from_slice(prefix), single };
-            Ok(Box::new(self.watches.watch(scope, from)?) as Box<dyn ChangeStream>)
+            Ok(Box::new(self.watches.watch(prefix, single, from)?) as Box<dyn ChangeStream>)
         })
     }
 
