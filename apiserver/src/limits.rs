@@ -19,8 +19,8 @@ pub(crate) const ETCD_STARTUP_RETRY: Duration = Duration::from_millis(500);
 pub(crate) const MEMORY_BUDGET_BYTES_MIN: u64 = 64 << 20;
 
 /// The part of the memory budget that is never data: the program's own, and the buffers and caches
-/// of a small server under load.
-pub(crate) const MEMORY_BASE_BYTES: u64 = 160 << 20;
+/// of a small server under load. With 160 MiB, one tenant brought a member of 512 MiB to 489.
+pub(crate) const MEMORY_BASE_BYTES: u64 = 224 << 20;
 
 /// The shortest and the longest interval between measurements of the memory use. It is the time in
 /// which the budget would fill at the following rate, which is more than clients can send.

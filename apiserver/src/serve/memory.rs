@@ -9,7 +9,7 @@ use std::time::Duration;
 use mainstay_engine::Store;
 use mainstay_engine::memory_quota::MemoryQuota;
 use mainstay_engine::runtime::memory::{self, Level};
-use mainstay_engine::runtime::{blocking, busy_time, spawn_local, timer};
+use mainstay_engine::runtime::{blocking, busy_time, huge_pages, spawn_local, timer};
 use mainstay_net::held;
 
 use crate::allocator::release_free_memory;
@@ -39,6 +39,9 @@ fn share_for_data(budget_bytes: u64) -> u64 {
 /// Starts the background tasks, on one core. `data` is the store with its `--quota-backend-bytes`.
 pub(super) fn start(data: Option<(Store, i64)>) {
     let Some(budget_bytes) = memory::budget_bytes() else { return };
+    if data.is_none() {
+        spawn_local(allow_huge_pages_when_large());
+    }
     let data = data.and_then(|(store, flag)| {
         let most_bytes = match flag {
             ..0 => return None,
@@ -54,6 +57,10 @@ pub(super) fn start(data: Option<(Store, i64)>) {
 
 async fn enforce(budget_bytes: u64, mut data: Option<(Store, QuotaPolicy)>) {
     loop {
+        // The allocator keeps freed memory for a second, in which large requests free 100 MiB.
+        if memory::level() > Level::Normal {
+            release_free_memory();
+        }
         let used_bytes = memory::measure();
         if let Some((store, policy)) = &mut data {
             let (was_reached, live_bytes) = (policy.is_reached, store.live_bytes());
@@ -76,19 +83,24 @@ async fn enforce(budget_bytes: u64, mut data: Option<(Store, QuotaPolicy)>) {
     }
 }
 
-/// Returns free memory to the kernel while it is short, or the server is nearly idle. A busy server
-/// would need it again at once.
+/// Returns free memory to the kernel when the server is nearly idle. A busy server would need it
+/// again at once.
 async fn release_when_idle() {
     let busy = || busy_time::per_core().into_iter().sum::<Duration>();
     loop {
         let before = busy();
         timer::sleep(MEMORY_RELEASE_INTERVAL).await;
         let is_idle = busy().saturating_sub(before) < MEMORY_RELEASE_INTERVAL / 10;
-        if memory::level() > Level::Normal
-            || (is_idle && memory::used_bytes() > MEMORY_RELEASE_BYTES)
-        {
+        if is_idle && memory::used_bytes() > MEMORY_RELEASE_BYTES {
             blocking(release_free_memory).await;
         }
+    }
+}
+
+/// For a process without a store, which would otherwise do this.
+async fn allow_huge_pages_when_large() {
+    while !huge_pages::allow_for(huge_pages::resident_bytes(), busy_time::per_core().len()) {
+        timer::sleep(MEMORY_RELEASE_INTERVAL).await;
     }
 }
 
@@ -139,7 +151,7 @@ mod tests {
     fn data_gets_a_larger_share_of_a_larger_budget() {
         let mebibytes =
             [128, 256, 512, 2048, 16_384].map(|budget| share_for_data(budget << 20) >> 20);
-        assert_eq!(mebibytes, [16, 64, 234, 1258, 10_816]);
+        assert_eq!(mebibytes, [16, 32, 192, 1216, 10_773]);
     }
 
     #[test]

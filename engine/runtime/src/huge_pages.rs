@@ -12,6 +12,10 @@ const THRESHOLD_BYTES: u64 = 48 << 20;
 /// quarter to the process.
 const THRESHOLD_BYTES_PER_EXECUTOR: u64 = 32 << 20;
 
+/// The smallest memory budget with huge pages. With those of the pool's threads they make some 50 MiB
+/// of free memory resident, which a smaller budget needs as its margin.
+const BUDGET_BYTES_MIN: u64 = 1 << 30;
+
 /// Disables huge pages. Call it before the first allocations.
 pub fn put_off() {
     // Best effort: the kernel or a sandbox may refuse.
@@ -21,12 +25,17 @@ pub fn put_off() {
 /// Enables huge pages if `bytes` reaches the threshold for so many executors, and returns whether it does.
 #[doc(hidden)]
 pub fn allow_for(bytes: u64, executors: usize) -> bool {
-    let further = executors.saturating_sub(1) as u64;
-    let is_large = bytes >= THRESHOLD_BYTES + further * THRESHOLD_BYTES_PER_EXECUTOR;
+    let is_large = is_large(bytes, executors, crate::memory::budget_bytes());
     if is_large {
         let _refused = disable_transparent_huge_pages(false);
     }
     is_large
+}
+
+fn is_large(bytes: u64, executors: usize, budget_bytes: Option<u64>) -> bool {
+    let further = executors.saturating_sub(1) as u64;
+    bytes >= THRESHOLD_BYTES + further * THRESHOLD_BYTES_PER_EXECUTOR
+        && budget_bytes.is_none_or(|budget_bytes| budget_bytes >= BUDGET_BYTES_MIN)
 }
 
 /// The resident size of this process; 0 if unknown.
@@ -46,6 +55,12 @@ mod tests {
     use rustix::thread::transparent_huge_pages_are_disabled;
 
     use super::*;
+
+    #[test]
+    fn a_small_budget_has_no_huge_pages() {
+        let budgets = [Some(512 << 20), Some(1 << 30), None];
+        assert_eq!(budgets.map(|budget| is_large(400 << 20, 1, budget)), [false, true, true]);
+    }
 
     #[test]
     fn huge_pages_are_enabled_at_the_threshold() {

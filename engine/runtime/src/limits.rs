@@ -78,6 +78,10 @@ pub const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
 /// a quarter of it. A smaller budget scales them down.
 pub(crate) const FULL_CACHES_BUDGET_BYTES: u64 = 2 << 30;
 
+/// What a small process under load may have mapped and not resident, with a margin: 170 MiB were seen with
+/// one executor. mimalloc, for one, maps 4 MiB at a time for each thread and class of large blocks.
+pub(crate) const MAPPED_UNUSED_BYTES: u64 = 256 << 20;
+
 /// While memory is short, a cache has this fraction of its size.
 pub(crate) const SHRUNK_CACHE_DIVISOR: usize = 4;
 

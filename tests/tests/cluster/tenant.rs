@@ -283,7 +283,8 @@ fn a_tenant_causes_no_election_crash_or_failed_renewal() {
         );
     };
     let (_exclusive, directory) = (one_at_a_time(), Directory::new());
-    let server = wrapped_server(directory.path(), &format!("ulimit -d {CAP_KIB}"));
+    let cap = std::env::var("MAINSTAY_TEST_TENANT_CAP").unwrap_or(format!("ulimit -d {CAP_KIB}"));
+    let server = wrapped_server(directory.path(), &cap);
     let options = Options { kubernetes: true, ..Options::three(Kind::Mainstay) };
     let mut cluster = Cluster::start_from(options, Some(&server));
     wait_for("all members serve", || (0..3).all(|one| cluster.log(one).contains("Kubernetes:")));

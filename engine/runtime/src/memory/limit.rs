@@ -4,15 +4,22 @@ use std::path::{Path, PathBuf};
 
 use rustix::process::{Resource, getrlimit};
 
+use crate::limits::MAPPED_UNUSED_BYTES;
+
 /// The smallest of the machine's memory, the limits of this process's cgroup and its ancestors, and
 /// what its resource limits leave room for. `None` if none is known.
 pub fn system_limit_bytes() -> Option<u64> {
     let read = |path: &Path| std::fs::read_to_string(path).unwrap_or_default();
-    // Both limits count mapped memory. The allocator maps about a quarter more than it uses, and the address space
-    // also holds the program, stacks and reservations.
-    let data = getrlimit(Resource::Data).current.map(|bytes| bytes - bytes / 4);
+    // Both limits count mapped memory, and the address space also holds the program, stacks and reservations.
+    let data = getrlimit(Resource::Data).current.map(resident_within);
     let address_space = getrlimit(Resource::As).current.map(|bytes| bytes / 2);
     [machine_bytes(&read), cgroup_bytes(&read), data, address_space].into_iter().flatten().min()
+}
+
+/// The resident memory that fits into so much mapped memory. The allocator maps about a quarter more
+/// than it uses, but a small process has to allow for more.
+fn resident_within(mapped_bytes: u64) -> u64 {
+    mapped_bytes - MAPPED_UNUSED_BYTES.clamp(mapped_bytes / 4, mapped_bytes / 2)
 }
 
 fn machine_bytes(read: &impl Fn(&Path) -> String) -> Option<u64> {
@@ -90,6 +97,12 @@ mod tests {
         ];
         assert_eq!(cgroup_bytes(&files(&container)), Some(500));
         assert_eq!(cgroup_bytes(&files(&[])), None);
+    }
+
+    #[test]
+    fn a_small_limit_on_mapped_memory_leaves_a_larger_margin() {
+        let mebibytes = [400, 512, 768, 1024, 4096].map(|limit| resident_within(limit << 20) >> 20);
+        assert_eq!(mebibytes, [200, 256, 512, 768, 3072]);
     }
 
     #[test]
