@@ -18,8 +18,10 @@ pub(super) const PACED_DEPTH: usize = DEPTH + 2 * INTERVALS as usize;
 
 const WAIT_US: u64 = 1000;
 
-/// Commits after which the fastest one is forgotten.
+/// Commits after which the fastest one is forgotten, and the time after which it is if they are slow.
+/// Until then a network that has become slow gets one batch per round trip.
 const WINDOW: u32 = 32;
+const WINDOW_US: u64 = 100_000;
 
 /// The depth for batches that take `latency_us` each.
 pub(super) fn depth(latency_us: u64) -> usize {
@@ -37,6 +39,8 @@ pub(super) struct CommitLatency {
     /// Of the previous window and of the current one.
     shortest_us: [Option<u64>; 2],
     commits: u32,
+    /// The sum of their latencies.
+    window_us: u64,
     last_proposed_us: u64,
 }
 
@@ -53,11 +57,13 @@ impl CommitLatency {
         let Some((_, proposed_us)) = self.timed.take_if(|(timed, _)| *timed <= index) else {
             return;
         };
-        if self.commits == WINDOW {
-            (self.commits, self.shortest_us) = (0, [self.shortest_us[1], None]);
+        if self.commits == WINDOW || self.window_us >= WINDOW_US {
+            (self.commits, self.window_us) = (0, 0);
+            self.shortest_us = [self.shortest_us[1], None];
         }
-        self.commits += 1;
         let latency_us = now_us() - proposed_us;
+        self.commits += 1;
+        self.window_us += latency_us;
         self.shortest_us[1] = Some(self.shortest_us[1].map_or(latency_us, |us| us.min(latency_us)));
     }
 
@@ -99,9 +105,12 @@ mod tests {
         };
         assert_eq!(depth_after(0, 0), DEPTH);
         assert_eq!(depth_after(1, 400), 1);
-        assert_eq!(depth_after(WINDOW, 20_000), 1, "a busy moment");
-        assert_eq!(depth_after(WINDOW, 20_000), DEPTH, "slow disks or distant peers");
+        assert_eq!(depth_after(WINDOW, 3_000), 1, "a busy moment");
+        assert_eq!(depth_after(WINDOW, 3_000), DEPTH, "slow disks");
         assert_eq!(depth_after(1, 1_500), 2);
+        assert_eq!(depth_after(1, 400), 1);
+        assert_eq!(depth_after(3, 40_000), 1, "a longer one");
+        assert_eq!(depth_after(4, 40_000), DEPTH, "distant peers");
     }
 
     #[test]
