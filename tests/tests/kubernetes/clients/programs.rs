@@ -20,9 +20,11 @@ use serde_json::{Value, json};
 const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// Errors that the programs may log, and why they are not the server's fault.
-const EXPECTED_ERRORS: [(&str, &str); 8] = [
+const EXPECTED_ERRORS: [(&str, &str); 10] = [
     ("the object has been modified", "two controllers wrote at the same time"),
     ("is not as new as written version", "a controller waits for its own write"),
+    (r#"pods \"data-0\" already exists"#, "the StatefulSet's new pod is not in the informer yet"),
+    (r#"pods \"data-1\" already exists"#, "the same for its second pod"),
     ("because it is being terminated", "a controller noticed late that its namespace ends"),
     ("resource metrics API", "no metrics server is there"),
     ("not found", "something ended before a controller came to it"),
