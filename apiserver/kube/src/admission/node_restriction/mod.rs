@@ -1,5 +1,17 @@
 //! The NodeRestriction plugin: a kubelet may write only its own Node and the objects of its own
 //! pods, and only the fields that a kubelet reports. It applies whatever RBAC grants the kubelet.
+//!
+//! * **Nodes:** no change of taints, owner references, `configSource`, or labels in Kubernetes'
+//!   domains other than the kubelet's own.
+//! * **Pods:** it creates only mirror pods that its Node controls and that refer to no API object.
+//!   Of its pods it updates only the status, without labels and claim statuses, and it may delete
+//!   and evict them.
+//! * **PersistentVolumeClaims:** only the capacity, conditions and allocated resources of the status.
+//! * **Tokens:** only for one of its pods, with an audience of that pod's projected tokens or CSI
+//!   drivers, or one that the verb `request-serviceaccounts-token-audience` grants.
+//! * **CertificateSigningRequests:** the two kubelet signers only in its own name.
+//! * **PodCertificateRequests:** only for one of its pods.
+//! * **Leases, CSINodes and ResourceSlices:** only its own.
 
 mod credentials;
 mod nodes;

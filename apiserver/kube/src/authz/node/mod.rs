@@ -1,4 +1,16 @@
 //! The Node authorizer: a kubelet may access its own Node and the objects that its pods use.
+//!
+//! It may:
+//!
+//! * read and write the Node, Lease and CSINode that have its name;
+//! * read the pods, VolumeAttachments, ResourceSlices and PodCertificateRequests that are assigned
+//!   to it. A list or watch needs the `spec.nodeName` selector;
+//! * read a Secret, ConfigMap, service account, PersistentVolumeClaim or ResourceClaim, and request
+//!   a token, if one of its pods that is not a mirror pod refers to it;
+//! * read a PersistentVolume and its node-side secrets, if one of its pods uses the claim that it
+//!   is bound to. CSI controller secrets are excluded.
+//!
+//! Other requests follow the default rules of `system:node`, not the stored role.
 
 mod relations;
 pub(crate) mod volumes;
