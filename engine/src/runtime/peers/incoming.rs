@@ -135,12 +135,14 @@ impl Inner {
         let from = peer.identity.member_id;
         let receive_messages = pin!(async {
             loop {
-                let messages = match self.events(link, session) {
-                    Ok(messages) => messages,
-                    Err(ended) => return ended,
-                };
+                let mut messages = Vec::new();
+                let decoded = self.decode(link, session, &mut messages);
+                // Also before an error: the link no longer fails the requests that these respond to.
                 if !messages.is_empty() {
                     self.handler.messages(from, messages);
+                }
+                if let Err(ended) = decoded {
+                    return ended;
                 }
                 if let Err(error) = send_output(stream, session).await {
                     return error.into();
@@ -168,9 +170,13 @@ impl Inner {
         }
     }
 
-    /// Decodes the received messages.
-    fn events(&self, link: &Link, session: &mut Session) -> Result<Vec<PeerMessage>, Ended> {
-        let mut messages = Vec::new();
+    /// Decodes the received messages, up to the first error or refusal.
+    fn decode(
+        &self,
+        link: &Link,
+        session: &mut Session,
+        messages: &mut Vec<PeerMessage>,
+    ) -> Result<(), Ended> {
         // Responses to requests that are no longer pending are dropped.
         while let Some(event) = session.next_event(&self.roster.borrow())? {
             match event {
@@ -180,7 +186,7 @@ impl Inner {
                 Event::Opened(_) | Event::Pong(_) => {}
             }
         }
-        Ok(messages)
+        Ok(())
     }
 
     /// Serves a non-member's request for the member list.

@@ -12,7 +12,7 @@ use super::*;
 use crate::cluster::MemberInfo;
 use crate::message::{Request, Response};
 use crate::peer::frame::{Kind, Reader, single};
-use crate::peer::{Hello, RefusalReason, wire};
+use crate::peer::{Hello, NEWEST_VERSION, Outbox, RefusalReason, Session, wire};
 use crate::runtime::timer::{monotonic_ms, monotonic_us};
 
 const CLUSTER: u64 = 9;
@@ -402,6 +402,26 @@ fn malformed_input_only_closes_its_connection() {
             assert!(context < 100, "the true member is not heard any more");
         }
         stop(&members);
+    });
+}
+
+#[test]
+fn messages_that_arrive_together_with_a_refusal_are_delivered() {
+    run(|| async {
+        let member = start(CLUSTER, 1, free_address());
+        let peer = Identity { cluster_id: CLUSTER, member_id: 2, ..Identity::default() };
+        let mut session = Session::dial(peer, Vec::new(), 1);
+        let mut bytes = session.take_output();
+        let mut outbox = Outbox::default();
+        outbox.connect(NEWEST_VERSION);
+        outbox.push(&read(2, 1, 7));
+        outbox.fill(&mut bytes);
+        session.refuse(RefusalReason::Removed, removed(1));
+        bytes.extend(session.take_output());
+        let sender = send_raw(member.address, bytes);
+        until("the end of the connection", || sender.is_finished()).await;
+        assert_eq!(contexts(&member.recorded), [(2, 7)]);
+        stop(&[member]);
     });
 }
 
