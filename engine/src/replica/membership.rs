@@ -145,16 +145,27 @@ impl Member {
         }
     }
 
+    /// Responds to the forwarded requests to remove this member, whose removal is committed. The
+    /// leader disconnects it, so the leader's own response may never arrive.
+    pub(super) fn confirm_own_removal(&mut self, mail: &mut Outbox<'_>) {
+        let own_id = self.sequencer.node().id();
+        for ticket in self.cluster.forwarding.take_removals(own_id) {
+            let mut members = self.members();
+            members.retain(|member| member.id != own_id);
+            reply(ticket, Ok(Response::Members(members)), mail);
+        }
+    }
+
     /// Handles a request that waited for this member to lead. A retried removal of the previous
     /// leader may already have succeeded.
     pub(super) fn decide_waiting(
         &mut self,
-        (ticket, request, removed_leader): (Ticket, Request, bool),
+        (ticket, request, may_have_removed): (Ticket, Request, bool),
         now_ms: u64,
         shared: &Shared,
         mail: &mut Outbox<'_>,
     ) {
-        if removed_leader
+        if may_have_removed
             && let Request::ChangeMember(MemberChange::Remove { id }) = &request
             && !self.sequencer.node().membership().contains(*id)
         {

@@ -213,6 +213,7 @@ impl Handler for PeerHandler {
         if let Some(connected) = self.core.take_connected() {
             connected.close();
         }
+        self.core.drive(|replica, out| replica.refused_as_removed(timer::monotonic_ms(), out));
     }
 }
 

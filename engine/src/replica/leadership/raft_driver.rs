@@ -295,6 +295,9 @@ impl Member {
         self.reconfigure(now_ms, shared, mail);
         if std::mem::take(&mut self.cluster.members_changed) {
             mail.out.members = Some(self.members().into());
+            if self.removed_members().contains(&self.sequencer.node().id()) {
+                self.confirm_own_removal(mail);
+            }
         }
         self.cluster.raft_pending
     }
@@ -350,6 +353,13 @@ impl Replica {
         self.resume(now_ms, out);
     }
 
+    /// Reports that a peer has refused this member as removed from the cluster.
+    pub(crate) fn refused_as_removed(&mut self, now_ms: u64, out: &mut Output) {
+        let member = self.member.as_mut().expect("only core 0 has peers");
+        member.confirm_own_removal(&mut Outbox { own: &mut self.own, out });
+        self.resume(now_ms, out);
+    }
+
     /// Continues as a new incarnation after Raft has found that the disk lost acknowledged entries.
     /// The incarnation must be durable.
     pub fn reincarnate(&mut self, incarnation: u64, now_ms: u64, out: &mut Output) {
@@ -368,9 +378,13 @@ impl Replica {
             PeerMessage::Answer { number, outcome, index } => {
                 let applied = self.shared.committed_index();
                 let mut mail = Outbox { own: &mut self.own, out };
-                let response = (number, outcome, index);
-                let ticket_to_respond =
-                    member.cluster.forwarding.on_response(from, response, applied, &mut mail);
+                let (response, own_id) = ((number, outcome, index), member.sequencer.node().id());
+                let ticket_to_respond = member.cluster.forwarding.on_response(
+                    (from, own_id),
+                    response,
+                    applied,
+                    &mut mail,
+                );
                 if let Some(ticket) = ticket_to_respond {
                     reply(ticket, Ok(Response::Members(member.members())), &mut mail);
                 }

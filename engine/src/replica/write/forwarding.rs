@@ -16,9 +16,9 @@ struct ForwardedRequest {
     ticket: Ticket,
     request: Request,
     deadline_ms: u64,
-    /// The request removes the leader that it was sent to, and that leader went away before
-    /// responding.
-    removed_leader: bool,
+    /// The request removes this member or the leader that it was sent to, and their connection ended
+    /// before the response, as it does when the removal succeeds.
+    may_have_removed: bool,
 }
 
 /// A response whose index this member has not applied yet.
@@ -81,14 +81,14 @@ impl Forwarding {
         if self.count() >= limits::FORWARDED_REQUESTS {
             return reply(ticket, Err(StoreError::TooManyRequests), mail);
         }
-        let forwarded = ForwardedRequest { ticket, request, deadline_ms, removed_leader: false };
+        let forwarded = ForwardedRequest { ticket, request, deadline_ms, may_have_removed: false };
         self.waiting.push_back(forwarded);
     }
 
-    /// Takes a queued request once this member is leader, with its `removed_leader` flag.
+    /// Takes a queued request once this member is leader, with its `may_have_removed` flag.
     pub(crate) fn take_waiting(&mut self) -> Option<(Ticket, Request, bool)> {
         let forwarded = self.waiting.pop_front()?;
-        Some((forwarded.ticket, forwarded.request, forwarded.removed_leader))
+        Some((forwarded.ticket, forwarded.request, forwarded.may_have_removed))
     }
 
     /// Sends the queued requests to the leader.
@@ -105,7 +105,7 @@ impl Forwarding {
     /// current member list.
     pub(crate) fn on_response(
         &mut self,
-        leader: u64,
+        (leader, own_id): (u64, u64),
         (number, outcome, index): (u64, Outcome, u64),
         applied: u64,
         mail: &mut Outbox<'_>,
@@ -115,11 +115,12 @@ impl Forwarding {
         let undone = matches!(outcome, Err(StoreError::NotLeader | StoreError::NoLeader));
         let unknown = matches!(outcome, Err(StoreError::LeaderChanged));
         let moves = matches!(forwarded.request, Request::MoveLeader { .. });
-        if forwarded.removed_leader && matches!(outcome, Err(StoreError::MemberNotFound(_))) {
+        if forwarded.may_have_removed && matches!(outcome, Err(StoreError::MemberNotFound(_))) {
             return Some(forwarded.ticket);
         }
-        forwarded.removed_leader |= unknown && removes(&forwarded.request, leader);
-        let again = unknown && (forwarded.removed_leader || is_idempotent(&forwarded.request));
+        forwarded.may_have_removed |=
+            unknown && [leader, own_id].into_iter().any(|id| removes(&forwarded.request, id));
+        let again = unknown && (forwarded.may_have_removed || is_idempotent(&forwarded.request));
         if (undone && !moves) || again {
             self.again.push(forwarded);
         } else if index <= applied {
@@ -134,6 +135,16 @@ impl Forwarding {
             });
         }
         None
+    }
+
+    /// Takes the requests to remove a member that have no response yet.
+    pub(crate) fn take_removals(&mut self, member: u64) -> Vec<Ticket> {
+        let is_removal = |forwarded: &ForwardedRequest| removes(&forwarded.request, member);
+        let (mut taken, rest): (VecDeque<_>, _) = self.waiting.drain(..).partition(is_removal);
+        self.waiting = rest;
+        taken.extend(self.again.extract_if(.., |one| is_removal(one)));
+        taken.extend(self.sent.extract_if(.., |_, one| is_removal(one)).map(|(_, one)| one));
+        taken.into_iter().map(|forwarded| forwarded.ticket).collect()
     }
 
     /// Everything up to `index` is applied here.
@@ -229,13 +240,35 @@ mod tests {
         forwarding.take(ticket, request, 1_000, &mut mail);
         forwarding.send(2, mail.out);
         let lost = (1, Err(StoreError::LeaderChanged), 0);
-        assert!(forwarding.on_response(2, lost, 0, &mut mail).is_none());
+        assert!(forwarding.on_response((2, 1), lost, 0, &mut mail).is_none());
         forwarding.tick(100, &mut mail);
         forwarding.send(3, mail.out);
         let gone = (2, Err(StoreError::MemberNotFound(2)), 0);
-        let released = forwarding.on_response(3, gone, 0, &mut mail).expect("it is done");
+        let released = forwarding.on_response((3, 1), gone, 0, &mut mail).expect("it is done");
         assert_eq!((released.core, released.token), (1, 7));
         assert!(out.messages.is_empty(), "{out:?}");
+    }
+
+    #[test]
+    fn a_members_own_removal_stays_pending_when_the_leader_disconnects() {
+        let (mut own, mut out) = (VecDeque::new(), Output::default());
+        let mut forwarding = Forwarding::default();
+        let mut mail = Outbox { own: &mut own, out: &mut out };
+        for (token, id) in [(1, 1), (2, 1), (3, 1), (4, 3)] {
+            let request = Request::ChangeMember(MemberChange::Remove { id });
+            forwarding.take(Ticket { core: 1, token }, request, 1_000, &mut mail);
+        }
+        forwarding.send(2, mail.out);
+        // The first is queued again, the second waits for a tick, and the others are still sent.
+        for number in [1, 2] {
+            forwarding.tick(100, &mut mail);
+            let lost = (number, Err(StoreError::LeaderChanged), 0);
+            assert!(forwarding.on_response((2, 1), lost, 0, &mut mail).is_none());
+        }
+        assert!(out.messages.is_empty(), "{out:?}");
+        let tokens = forwarding.take_removals(1).into_iter().map(|ticket| ticket.token);
+        assert_eq!(Vec::from_iter(tokens), [1, 2, 3]);
+        assert_eq!(forwarding.count(), 1);
     }
 
     #[test]
@@ -256,7 +289,7 @@ mod tests {
         let (mut own, mut out) = (VecDeque::new(), Output::default());
         let mut mail = Outbox { own: &mut own, out: &mut out };
         let released =
-            forwarding.on_response(2, (before, Err(StoreError::Stopped), 0), 0, &mut mail);
+            forwarding.on_response((2, 1), (before, Err(StoreError::Stopped), 0), 0, &mut mail);
         assert!(released.is_none());
         assert!(out.messages.is_empty(), "{out:?}");
     }
