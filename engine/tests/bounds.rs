@@ -193,6 +193,42 @@ fn a_lookup_of_a_few_large_values_is_refused_too() {
 }
 
 #[test]
+fn small_pages_counts_and_hashes_of_large_deleted_values_need_no_room() {
+    const COUNT: usize = 96;
+    let scratch = Scratch::new("pages");
+    scratch.on_one_core(async |store: Store| {
+        let write = async |one| store.transact(Transaction::of(one)).await.expect("written");
+        for number in 0..COUNT {
+            write(put(key(number), MIB / 4)).await;
+        }
+        // Every third key stays in memory, between those that have to be looked up.
+        let delete = |number| {
+            Operation::DeleteRange(DeleteRange {
+                range: KeyRange::Single(key(number)),
+                previous: false,
+            })
+        };
+        let success = (0..COUNT).filter(|number| number % 3 > 0).map(delete).collect();
+        store.transact(Transaction { success, ..Transaction::default() }).await.expect("deleted");
+        // A page passes over these later keys, which makes its next slice a large one.
+        for number in 0..8 {
+            write(put(format!("k-{number}").into(), 1)).await;
+        }
+    });
+    scratch.on_one_core(async |store: Store| {
+        let revision = store.revision() - 9;
+        let page = RangeRequest { revision, limit: 4, ..RangeRequest::new(KeyRange::prefix(b"k")) };
+        let page = store.range(page).await.expect("a page");
+        let keys = Vec::from_iter(page.records.iter().map(|record| record.key()));
+        assert_eq!(keys, Vec::from_iter((0..4).map(key)));
+        assert_eq!(page.count, COUNT);
+        let in_parts = store.hash_kv(revision).await.expect("a hash").hash;
+        set_room(1024 * MIB);
+        assert_eq!(store.hash_kv(revision).await.expect("a hash").hash, in_parts);
+    });
+}
+
+#[test]
 fn writes_are_refused_while_a_core_reads_no_commits() {
     let (scratch, is_held) = (Scratch::new("commits"), Arc::new(AtomicBool::new(false)));
     let ran = support::on_every_core(scratch.open(2), move |core| {

@@ -53,6 +53,16 @@ impl Chunk {
         }
     }
 
+    /// Ends the slice at the last of its first `lookups` pending lookups, if it has more.
+    pub(crate) fn truncate_to_lookups(&mut self, lookups: usize) {
+        if lookups < self.unresolved.len() {
+            self.unresolved.truncate(lookups);
+            let (slot, last) = self.unresolved.last().expect("a lookup has at least one result");
+            self.records.truncate(*slot);
+            self.resume_after = Some(last.key.clone());
+        }
+    }
+
     /// Merges lookup results, one per entry of `unresolved`.
     pub fn resolve(&mut self, found: Vec<Option<Record>>) {
         assert_eq!(self.unresolved.len(), found.len());

@@ -79,7 +79,8 @@ impl Replica {
         *total
     }
 
-    /// Delivers the results of a lookup from [`Output`], one per key.
+    /// Delivers the results of a lookup from [`Output`], one per key. They may end early, after the
+    /// first key or a later one.
     pub fn history_found(
         &mut self,
         id: u64,
@@ -95,8 +96,7 @@ impl Replica {
             // A concurrent compaction may have removed the versions from the log too.
             let committed = read.revision;
             crate::mvcc::check_revision(read.revision, compacted, committed)?;
-            read.looked_up(target, found?);
-            Ok(None)
+            Ok(read.looked_up(target, found?))
         });
         self.resume(now_ms, out);
     }

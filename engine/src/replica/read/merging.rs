@@ -315,21 +315,27 @@ impl Gathering {
         ReadStep::Lookup { target, lookups }
     }
 
-    /// Completes a slice with the result of its lookup.
-    pub(crate) fn looked_up(&mut self, target: LookupTarget, found: Vec<Option<Record>>) {
+    /// Takes the results for the first keys of a lookup. If those are not all, a slice ends early, and
+    /// a count returns a lookup of the others.
+    pub(crate) fn looked_up(
+        &mut self,
+        target: LookupTarget,
+        found: Vec<Option<Record>>,
+    ) -> Option<ReadStep> {
         let waits = self.incomplete.iter().position(|slice| slice.target() == target);
-        let nothing_missing =
-            match self.incomplete.swap_remove(waits.expect("the lookup is pending")) {
-                Incomplete::Slice(shard, mut chunk) => {
-                    chunk.resolve(found);
-                    self.slice_read(shard, chunk)
-                }
-                Incomplete::Count(shard, mut chunk) => {
-                    chunk.resolve(&found);
-                    self.slice_counted(shard, chunk)
-                }
-            };
-        assert!(nothing_missing.is_none());
+        match self.incomplete.swap_remove(waits.expect("the lookup is pending")) {
+            Incomplete::Slice(shard, mut chunk) => {
+                chunk.truncate_to_lookups(found.len());
+                chunk.resolve(found);
+                self.slice_read(shard, chunk)
+            }
+            Incomplete::Count(shard, mut chunk) => {
+                let others = chunk.unresolved.split_off(found.len());
+                chunk.resolve(&found);
+                chunk.unresolved = others;
+                self.slice_counted(shard, chunk)
+            }
+        }
     }
 }
 

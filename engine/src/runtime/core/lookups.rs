@@ -35,7 +35,11 @@ impl CoreState {
 
     async fn serve_lookup_batch(self: Rc<Self>, batch: Vec<(u64, Vec<Lookup>)>) {
         let all: Vec<Lookup> = batch.iter().flat_map(|(_, lookups)| lookups).cloned().collect();
-        match self.find_versions(all).await {
+        let found = match batch.len() {
+            1 => self.find_first_versions(all).await,
+            _ => self.find_versions(all).await,
+        };
+        match found {
             Ok(Some(found)) => {
                 let mut found = found.into_iter();
                 for (id, lookups) in batch {
@@ -53,13 +57,24 @@ impl CoreState {
             // Retry separately, so that only the reader that hit the error fails.
             Ok(None) | Err(_) => {
                 for (id, lookups) in batch {
-                    let found = self.find_versions(lookups).await;
+                    let found = self.find_first_versions(lookups).await;
                     self.complete_lookup(id, found);
                 }
             }
         }
         self.lookup_batches.set(self.lookup_batches.get() - 1);
         self.look_up.raise();
+    }
+
+    /// Finds all versions, or as many of the first as fit into memory. A count, a hash or a small page
+    /// may look up far more bytes than it keeps.
+    async fn find_first_versions(&self, mut lookups: Vec<Lookup>) -> Found {
+        loop {
+            match self.find_versions(lookups.clone()).await {
+                Ok(None) if lookups.len() > 1 => lookups.truncate(lookups.len().div_ceil(8)),
+                found => return found,
+            }
+        }
     }
 
     async fn find_versions(&self, lookups: Vec<Lookup>) -> Found {
