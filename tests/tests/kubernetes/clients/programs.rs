@@ -42,11 +42,16 @@ pub(super) struct Program {
 impl Program {
     /// Starts a client of the server whose data is in `directory`.
     pub(super) fn start(folder: &Path, name: &str, directory: &Path, flags: &[String]) -> Program {
-        let client = [
+        let mut client = vec![
             format!("--kubeconfig={}", directory.join("admin.kubeconfig").display()),
             "--kube-api-content-type=application/vnd.kubernetes.protobuf".to_owned(),
             "--secure-port=0".to_owned(),
         ];
+        if name == "kube-controller-manager" {
+            // It creates this directory, which by default is below /usr.
+            let plugins = directory.join("volume-plugins");
+            client.push(format!("--flex-volume-plugin-dir={}", plugins.display()));
+        }
         Program::spawn(folder, name, directory, &[&client, flags].concat())
     }
 
