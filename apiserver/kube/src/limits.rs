@@ -27,6 +27,11 @@ pub(crate) const HEALTH_BOOTSTRAP_WAIT: Duration = Duration::from_millis(250);
 /// the response headers.
 pub(crate) const WARNINGS_PER_REQUEST: usize = 1000;
 
+/// If a response's warnings have more characters than the first limit, each is cut to the second, as
+/// by kube-apiserver. They quote the request, and clients and proxies refuse long headers.
+pub(crate) const WHOLE_WARNINGS_CHARS: usize = 4096;
+pub(crate) const TRUNCATED_WARNING_CHARS: usize = 256;
+
 /// How long the `etcd` health check waits for storage: kube-apiserver's `--etcd-healthcheck-timeout`.
 pub(crate) const STORAGE_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 

@@ -19,6 +19,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::BoxedBody;
 
 use crate::encoding::{encode_value, has_protobuf};
+use crate::limits::{TRUNCATED_WARNING_CHARS, WHOLE_WARNINGS_CHARS};
 
 /// The header that carries the request's audit ID in every response.
 pub const AUDIT_ID: HeaderName = HeaderName::from_static("audit-id");
@@ -95,7 +96,13 @@ pub fn error(error: &ApiError, representation: Representation) -> HttpResponse {
 
 /// Adds one `Warning` header per message.
 pub fn add_warnings(headers: &mut HeaderMap, warnings: &[String]) {
+    let are_long =
+        warnings.iter().flat_map(|text| text.chars()).nth(WHOLE_WARNINGS_CHARS).is_some();
     for text in warnings {
+        let text = match text.char_indices().nth(TRUNCATED_WARNING_CHARS) {
+            Some((end, _)) if are_long => &text[..end],
+            _ => text,
+        };
         let escaped = text.replace('\\', "\\\\").replace('"', "\\\"");
         if let Ok(value) = HeaderValue::from_str(&format!("299 - \"{escaped}\"")) {
             headers.append(WARNING, value);
@@ -151,6 +158,19 @@ mod tests {
         let mut headers = HeaderMap::new();
         add_warnings(&mut headers, &["unknown field \"a\"".to_owned()]);
         assert_eq!(headers[WARNING], "299 - \"unknown field \\\"a\\\"\"");
+    }
+
+    /// The lengths are those that kube-apiserver 1.34 sends.
+    #[test]
+    fn long_warnings_are_truncated() {
+        for (chars, expected) in [(3780, [316, 3780]), (3781, [256, 256])] {
+            let mut headers = HeaderMap::new();
+            add_warnings(&mut headers, &["b".repeat(316), "é".repeat(chars)]);
+            let length = |value: &HeaderValue| {
+                str::from_utf8(value.as_bytes()).unwrap().chars().count() - "299 - \"\"".len()
+            };
+            assert_eq!(Vec::from_iter(headers.get_all(WARNING).iter().map(length)), expected);
+        }
     }
 
     #[test]
