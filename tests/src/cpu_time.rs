@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 /// The CPU time of a process at one moment.
@@ -30,11 +30,28 @@ impl Reading {
 
     /// The CPU time that the process has used since.
     pub fn used_since(&self) -> Duration {
+        self.used_by(|_| true)
+    }
+
+    /// The same for its threads of one name.
+    #[doc(hidden)]
+    pub fn used_by_thread_since(&self, name: &str) -> Duration {
+        self.used_by(|thread| {
+            fs::read_to_string(thread.join("comm")).is_ok_and(|own| own.trim_end() == name)
+        })
+    }
+
+    fn used_by(&self, counts: impl Fn(&Path) -> bool) -> Duration {
         let used = |(thread, (ns, _)): (PathBuf, (u64, bool))| {
             let before = self.threads.get(&thread).map_or(0, |old| old.0);
             Duration::from_nanos(ns.saturating_sub(before))
         };
-        Reading::of(self.pid).threads.into_iter().map(used).sum()
+        Reading::of(self.pid)
+            .threads
+            .into_iter()
+            .filter(|(thread, _)| counts(thread))
+            .map(used)
+            .sum()
     }
 
     fn is_busy(&self) -> bool {

@@ -36,9 +36,9 @@ impl GenericRegistry {
         unknown.into_iter().for_each(|warning| context.warnings.add(warning));
         check_namespace(target, &mut object)?;
         crate::metadata::new_object::wipe_new(&mut object);
-        warn_of_repeated_owners(&mut object, context);
         let tracked =
             self.compute(target, context, is_large(&object), [], |target, context, []| {
+                warn_of_repeated_owners(&mut object, context);
                 let mut object = target.entry.completed(object);
                 managed::track_update(target.entry.schema(), target, None, &mut object, context);
                 object
@@ -61,7 +61,6 @@ impl GenericRegistry {
         }
         self.admission.mutate_create(target, &mut object, context).await?;
         check_namespace(target, &mut object)?;
-        dedup_owners_after_admission(&mut object, context);
         // Only a generated name is retried, which needs a copy of the object.
         if object::meta_text(&object, "generateName").is_empty() {
             return self.create_named(target, object, context).await;
@@ -211,6 +210,7 @@ impl GenericRegistry {
 
 fn prepare(target: &Target, context: &WriteContext, mut object: Object) -> Object {
     let entry = &target.entry;
+    dedup_owners_after_admission(&mut object, context);
     entry.drop_disabled(&mut object, None);
     entry.features.apply_to(|| (entry.kind.create.prepare)(&mut object));
     for warning in (entry.kind.create.finish)(&mut object, context.now) {

@@ -130,7 +130,7 @@ impl GenericRegistry {
     ) -> Result<Option<Saved>, ApiError> {
         let others = self.versions_of_managers(&target.entry, old);
         let change = match target.subresource.as_str() {
-            "scale" => self.scaled(target, edit, old, context)?,
+            "scale" => Box::pin(self.scaled(target, edit, old, context)).await?,
             _ if others.is_empty() => {
                 self.changed_in_one_version(target, edit, old, context).await?
             }

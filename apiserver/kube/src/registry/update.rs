@@ -156,8 +156,8 @@ impl GenericRegistry {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
         }
-        dedup_owners_after_admission(&mut new, context);
         let prepared = self.compute(target, context, is_large, [old], |target, context, [old]| {
+            dedup_owners_after_admission(&mut new, context);
             GenericRegistry::prepare(target, new, old, context)
         });
         let mut new = prepared.await;

@@ -1,5 +1,6 @@
 //! Wide and large requests of users with few rights do not hold an executor.
 
+use mainstay_tests::cpu_time::{Reading, wait_until_idle};
 use serde_json::{Value, json};
 
 use super::{MAPS, RBAC, metric};
@@ -70,4 +71,47 @@ fn large_bodies_are_decoded_off_the_executor() {
         assert_eq!(response.status, status, "{path}");
         assert_no_stall(&server);
     }
+}
+
+/// Compares the executor's CPU time with that of all threads, which holds for any machine and build.
+#[test]
+fn wide_metadata_is_processed_off_the_executor() {
+    const CORE: &str = "/api/v1/namespaces/default";
+    let server = Server::start(&["--cores=1", "--disable-admission-plugins=ServiceAccount"]);
+    let (pid, mut admin) = (server.process.pid(), server.api.connect().patiently());
+    let metadata = json!({"name": "a", "labels": {"a": "b"}});
+    let pod = json!({"metadata": metadata, "spec": {"containers": [{"name": "c", "image": "i"}]}});
+    admin.create(&format!("{CORE}/pods"), &pod);
+    let controller = json!({"metadata": metadata, "spec": {"template": pod}});
+    admin.create(&format!("{CORE}/replicationcontrollers"), &controller);
+
+    let owners = json!({"metadata": {"name": "a", "ownerReferences": vec![json!({}); 100_000]}});
+    let labels: Value = many("k", 100_000).into_iter().map(|key| (key, "")).collect();
+    let binding = json!({"metadata": {"name": "a", "labels": labels}, "target": {"name": "n"}});
+    let shares = [
+        ("POST", "replicationcontrollers", &owners, 422),
+        ("PATCH", "replicationcontrollers/a", &owners, 422),
+        ("PUT", "replicationcontrollers/a/scale", &owners, 422),
+        ("PATCH", "replicationcontrollers/a/scale", &owners, 422),
+        ("POST", "pods/a/binding", &binding, 201),
+    ]
+    .map(|(method, path, body, status)| {
+        let format = if method == "PATCH" { "merge-patch+json" } else { "json" };
+        let lines = format!("Content-Type: application/{format}\r\n");
+        let url = format!("{CORE}/{path}?dryRun=All");
+        let measure = |_| {
+            let before = Reading::of(pid);
+            assert_eq!(
+                admin.ask(method, &url, &lines, Some(body.to_string())).status,
+                status,
+                "{method} {path}"
+            );
+            wait_until_idle(pid);
+            before.used_by_thread_since("mainstay-0").div_duration_f64(before.used_since())
+        };
+        // The least of three, because a virtual CPU's pauses count as CPU time.
+        (method, path, (0..3).map(measure).fold(1.0, f64::min))
+    });
+    eprintln!("the executor's shares: {shares:.2?}");
+    assert!(shares.iter().all(|(.., share)| *share > 0.0 && *share < 0.25));
 }

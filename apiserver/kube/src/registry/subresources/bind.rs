@@ -49,16 +49,7 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<Option<()>, ApiError> {
         let (old, stored) = found.ok_or_else(|| pod.not_found())?;
-        let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
-        check_identity(pod, binding, &old).map_err(conflict)?;
-        let mut new = bound(&pod.name, &old, binding, context.now).map_err(conflict)?;
-        let gates = &pod.entry.features.gates;
-        if gates.has(feature!(PodTopologyLabelsAdmission)) {
-            copy_metadata(binding, &mut new, "labels");
-        }
-        if gates.has(feature!(ClearingNominatedNodeNameAfterBinding)) {
-            object::map_mut(&mut new, "status").remove("nominatedNodeName");
-        }
+        let mut new = self.compute(pod, context, false, [&old, binding], apply_binding).await?;
         if context.options.dry_run {
             return Ok(Some(()));
         }
@@ -70,6 +61,25 @@ impl GenericRegistry {
             self.reader.remember(&pod.entry, &stored, new);
         }))
     }
+}
+
+/// The pod to store, if the binding's preconditions hold.
+fn apply_binding(
+    pod: &Target,
+    context: &WriteContext,
+    [old, binding]: [&Object; 2],
+) -> Result<Object, ApiError> {
+    let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
+    check_identity(pod, binding, old).map_err(conflict)?;
+    let mut new = bound(&pod.name, old, binding, context.now).map_err(conflict)?;
+    let gates = &pod.entry.features.gates;
+    if gates.has(feature!(PodTopologyLabelsAdmission)) {
+        copy_metadata(binding, &mut new, "labels");
+    }
+    if gates.has(feature!(ClearingNominatedNodeNameAfterBinding)) {
+        object::map_mut(&mut new, "status").remove("nominatedNodeName");
+    }
+    Ok(new)
 }
 
 /// Validates a binding. kube-apiserver reports an invalid one as a 500.

@@ -3,12 +3,14 @@
 
 mod ownership;
 
+use std::rc::Rc;
+
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, FieldError, Named};
 use mainstay_machinery::{metadata, names, object};
 
-use crate::catalog::Target;
 use crate::catalog::scale::missing_replicas;
+use crate::catalog::{Entry, Target};
 use crate::metadata::managed;
 use crate::metadata::new_object::check_namespace;
 use crate::registry::GenericRegistry;
@@ -16,6 +18,7 @@ use crate::registry::create::dedup_owners_after_admission;
 use crate::registry::edit::{Edit, check_uid};
 use crate::registry::patch::PatchKind;
 use crate::registry::update::{Change, check_name, check_version, requested_version};
+use crate::slices::is_large;
 use crate::write_context::WriteContext;
 
 #[doc(hidden)]
@@ -46,12 +49,11 @@ impl GenericRegistry {
     ) -> Result<Object, ApiError> {
         check_name(target, &scale)?;
         check_namespace(target, &mut scale)?;
-        self.modify_scale(
-            target,
-            &Edit::Replace(self.reader.catalog.scale().completed(scale)),
-            context,
-        )
-        .await
+        let of_scale = Target { entry: self.reader.catalog.scale().clone(), ..target.clone() };
+        let scale = self.reader.slices.compute_on(&of_scale, context, scale, |target, _, scale| {
+            target.entry.completed(scale)
+        });
+        self.modify_scale(target, &Edit::Replace(scale.await), context).await
     }
 
     /// Applies a patch of any kind to the object's `Scale`.
@@ -77,8 +79,8 @@ impl GenericRegistry {
         Ok(scale_of(&target.entry, &saved.object))
     }
 
-    /// The result of an edit of the `Scale` of `old`.
-    pub(in crate::registry) fn scaled(
+    /// The result of an edit of the `Scale` of `old`, from another thread if that is much work.
+    pub(in crate::registry) async fn scaled(
         &self,
         target: &Target,
         edit: &Edit,
@@ -92,8 +94,32 @@ impl GenericRegistry {
                 true => Vec::new(),
                 false => self.reader.catalog.equivalents(entry),
             };
+        let scale_entry = self.reader.catalog.scale();
+        let replaces_with_large = matches!(edit, Edit::Replace(scale) if is_large(scale));
+        if !replaces_with_large && !edit.is_large() && !is_large(old) {
+            return Self::edit_scale(target, scale_entry.clone(), others, edit, old, context);
+        }
+        let (scale_entry, edit) = (scale_entry.detached(), edit.clone());
+        let others: Vec<Entry> = others.iter().map(|other| other.detached()).collect();
+        self.compute(target, context, true, [old], move |target, context, [old]| {
+            let others = others.into_iter().map(Rc::new).collect();
+            Self::edit_scale(target, Rc::new(scale_entry), others, &edit, old, context)
+        })
+        .await
+    }
+
+    /// `others` are the other versions that the managers of `old` may have used.
+    fn edit_scale(
+        target: &Target,
+        scale_entry: Rc<Entry>,
+        others: Vec<Rc<Entry>>,
+        edit: &Edit,
+        old: &Object,
+        context: &WriteContext,
+    ) -> Result<Change, ApiError> {
+        let entry = &target.entry;
         let paths = ownership::Paths { own: entry, others };
-        let of_scale = Target { entry: self.reader.catalog.scale().clone(), ..target.clone() };
+        let of_scale = Target { entry: scale_entry, ..target.clone() };
         let (mut old_scale, missing) = (scale_of(entry, old), missing_replicas(entry, old));
         if missing.is_some() {
             object::map_mut(&mut old_scale, "spec").insert("replicas", UNSET.into());
