@@ -145,8 +145,10 @@ fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
 
         // A later page shows the first page's revision, which the index no longer has.
         let added = put(&store, "kube-system/y", pulling("a", "late")).await;
+        // The index applies a write after its response. A consistent list waits for that.
+        assert_eq!(versions(&admin.get(&of("a")).json()), [own[0], added, own[1]]);
         let again = admin.get(&of(&format!("a&limit=1&continue={token}"))).json();
-        assert_eq!((again, indexed(&mut admin)), (second, 3), "after revision {added}");
+        assert_eq!((again, indexed(&mut admin)), (second, 4), "after revision {added}");
         delete(&store, "kube-system/y").await;
 
         let mut kubelet = api.connect_as("system:node:a", &["system:nodes"]);
@@ -154,7 +156,7 @@ fn crowded_nodes_pages_watches_and_the_rights_of_nodes() {
         assert!(versions(&kubelet.get(&of("a&labelSelector=absent")).json()).is_empty());
         let events = kubelet.get(&of("a&watch=true&timeoutSeconds=1")).text();
         assert_eq!(events.matches("ADDED").count(), 2, "{events}");
-        assert_eq!(indexed(&mut admin), 6);
+        assert_eq!(indexed(&mut admin), 7);
 
         // The Secrets do not exist, so an authorized read gets 404.
         let mut read =
