@@ -10,8 +10,10 @@ use crate::ring::Ring;
 #[error("{0}")]
 pub struct Unsupported(pub(crate) String);
 
-/// Locked memory that one executor's rings need, in bytes.
+/// The lowest limit on locked memory that glommio accepts. The WAL registers as much.
 const MEMLOCK_BYTES: u64 = 512 << 10;
+/// What newer kernels count against that limit for one executor's ring, rounded up.
+const MEMLOCK_BYTES_PER_EXECUTOR: u64 = 128 << 10;
 
 /// Checks that io_uring can be set up, entered and configured. A seccomp profile may forbid each
 /// separately.
@@ -107,7 +109,7 @@ pub fn check_memlock() -> Result<(), Unsupported> {
 /// The number of executors whose rings fit the limit on locked memory, if one applies.
 #[doc(hidden)]
 pub fn executors_within_memlock() -> Option<u64> {
-    memlock_bytes().map(|bytes| bytes / MEMLOCK_BYTES)
+    memlock_bytes().map(|bytes| bytes.saturating_sub(MEMLOCK_BYTES) / MEMLOCK_BYTES_PER_EXECUTOR)
 }
 
 /// Without /proc the limit is unknown, and ring creation reports the error instead.

@@ -10,6 +10,7 @@
 pub mod affinity;
 pub mod barriers;
 pub mod busy_time;
+mod glommio_executor;
 pub mod huge_pages;
 pub mod io_backend;
 #[doc(hidden)]

@@ -88,3 +88,26 @@ fn a_killed_server_leaves_no_listener() {
         assert!(listeners().iter().all(|inode| !before.contains(inode)));
     }
 }
+
+/// glommio's rings would use up the default limit on locked memory, which the WAL needs.
+#[test]
+fn each_core_has_one_ring() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=8"]);
+    put(&server);
+    let has_threads =
+        http::get(&server.etcd, "/metrics").body.contains("{backend=\"threads\"} 1\n");
+    if has_threads || server.stderr().contains("sockets use epoll") {
+        return mainstay_tests::skip("rings per core", "sockets do not use io_uring");
+    }
+    let path = |name| format!("/proc/{}/{name}", server.pid());
+    let files = std::fs::read_dir(path("fd")).unwrap().flatten();
+    let names = files.filter_map(|file| std::fs::read_link(file.path()).ok());
+    assert_eq!(names.filter(|name| name.ends_with("anon_inode:[io_uring]")).count(), 8);
+    // Either of its two mappings keeps a ring alive too.
+    assert_eq!(std::fs::read_to_string(path("maps")).unwrap().matches("[io_uring]").count(), 16);
+    let status = std::fs::read_to_string(path("status")).unwrap();
+    let pinned = status.lines().find_map(|line| line.strip_prefix("VmPin:")?.strip_suffix("kB"));
+    assert!(pinned.unwrap().trim().parse::<u32>().unwrap() <= 512, "{status}");
+    assert!(server.stop().success());
+}
