@@ -75,6 +75,15 @@ impl<'a> Parser<'a> {
     }
 }
 
+/// The length of the value that `bytes` begins with. It checks only that value's brackets and strings.
+#[doc(hidden)]
+pub fn value_length(bytes: &[u8]) -> Option<usize> {
+    let (members, elements) = Default::default();
+    let mut parser: Parser<'_> =
+        Parser { bytes, text: None, offset: 0, depth: 0, members, elements };
+    Some(parser.skip()?.json.len())
+}
+
 impl<'a, T: Tree<'a>> Parser<'a, T> {
     /// At the beginning of a document.
     pub fn new(bytes: &'a [u8]) -> Self {

@@ -10,6 +10,7 @@ use mainstay_machinery::value;
 use memchr::memmem::{Finder, FinderRev};
 use serde::Deserialize;
 
+use super::raw_metadata;
 use crate::encoding;
 use crate::storage::keys::ROOT;
 
@@ -84,9 +85,9 @@ impl<'a> WatchEvent<'a> {
         self.old.is_some_and(|bytes| fields.iter().any(|field| may_have(bytes, field)))
     }
 
-    /// Whether the new object may be terminating, judged by a text search.
+    /// Whether the new object may be terminating.
     pub fn may_be_terminating(&self) -> bool {
-        self.new.is_some_and(|bytes| may_have(bytes, "deletionTimestamp"))
+        self.new.is_some_and(|bytes| metadata_may_have(bytes, &["deletionTimestamp"]))
     }
 }
 
@@ -94,6 +95,16 @@ impl<'a> WatchEvent<'a> {
 pub fn may_have(bytes: &[u8], field: &str) -> bool {
     bytes.starts_with(value::PROTOBUF_PREFIX)
         || memchr::memmem::find(bytes, field.as_bytes()).is_some()
+}
+
+/// Whether the metadata may have one of these fields, which are sorted.
+pub(super) fn metadata_may_have(bytes: &[u8], fields: &[&str]) -> bool {
+    let mut is_found = false;
+    let visited = raw_metadata::visit(bytes, |name, _| {
+        is_found = fields.iter().any(|field| field.as_bytes() == name);
+        !is_found && fields.last().is_some_and(|last| name.first() <= last.as_bytes().first())
+    });
+    is_found || (visited.is_none() && fields.iter().any(|field| may_have(bytes, field)))
 }
 
 fn decode(key: &str, bytes: &[u8]) -> Option<Object> {
@@ -128,6 +139,9 @@ impl Metadata {
     /// Reads the metadata of a stored value, without decoding the rest if possible.
     pub fn read(key: &str, bytes: &[u8]) -> Option<Metadata> {
         const FIELD: &[u8] = b"\"metadata\":";
+        if let Some(metadata) = Metadata::of_own_encoding(bytes) {
+            return Some(metadata);
+        }
         let head = &bytes[..bytes.len().min(METADATA_WITHIN_BYTES)];
         if bytes.starts_with(b"{\"kind\":")
             && let Some(start) = head.windows(FIELD.len()).position(|window| window == FIELD)
@@ -139,6 +153,24 @@ impl Metadata {
             }
         }
         Metadata::of(&decode(key, bytes)?)
+    }
+
+    fn of_own_encoding(bytes: &[u8]) -> Option<Metadata> {
+        fn parse<'a, T: Deserialize<'a>>(json: &'a [u8], field: &mut T) -> bool {
+            serde_json::from_slice(json).map(|value| *field = value).is_ok()
+        }
+        let (mut metadata, mut is_valid) = (Metadata::default(), true);
+        raw_metadata::visit(bytes, |name, json| {
+            is_valid = match name {
+                b"deletionTimestamp" => parse(json, &mut metadata.deletion_timestamp),
+                b"finalizers" => parse(json, &mut metadata.finalizers),
+                b"ownerReferences" => parse(json, &mut metadata.owner_references),
+                b"uid" => parse(json, &mut metadata.uid),
+                _ => true,
+            };
+            is_valid
+        })?;
+        is_valid.then_some(metadata)
     }
 
     pub fn of(object: &Object) -> Option<Metadata> {
@@ -176,6 +208,54 @@ mod tests {
             assert!(metadata.has_finalizer("f") && !metadata.is_terminating());
         }
         assert!(Metadata::read("/registry/pods/a/p", b"{").is_none());
+    }
+
+    /// Every combination of optional members, among text that resembles them.
+    #[test]
+    fn own_encoding_is_read_as_its_tree_is() {
+        use mainstay_json::json;
+        let decoy =
+            json!({"deletionTimestamp": "],\"name\":\"}", "ownerReferences": "\\", "uid": "x"});
+        let optional = [
+            ("annotations", decoy.clone()),
+            ("deletionGracePeriodSeconds", json!(30)),
+            ("deletionTimestamp", json!("t")),
+            ("finalizers", json!(["f"])),
+            ("labels", decoy.clone()),
+            (
+                "managedFields",
+                json!([{"fieldsV1": {"f:ownerReferences": {}}, "manager": "],\"name\":\""}]),
+            ),
+            ("ownerReferences", json!([{"name": "o", "uid": "o"}])),
+        ];
+        for chosen in 0..1 << optional.len() {
+            let Value::Object(mut pod) = json!({
+                "kind": "Pod", "apiVersion": "v1",
+                "metadata": {"creationTimestamp": "t", "name": "p", "uid": "u"},
+                "spec": {"args": [], "name": "c", "ownerReferences": [{"uid": "x"}]},
+            }) else {
+                unreachable!()
+            };
+            let members = optional.iter().enumerate().filter(|(bit, _)| chosen >> bit & 1 == 1);
+            for (_, (name, member)) in members {
+                mainstay_machinery::object::metadata_mut(&mut pod).insert(*name, member.clone());
+            }
+            let (bytes, expected) = (value::encode(&pod), Metadata::of(&pod).unwrap());
+            let read = Metadata::of_own_encoding(&bytes).unwrap();
+            assert_eq!(format!("{read:?}"), format!("{expected:?}"));
+            assert_eq!(metadata_may_have(&bytes, &["deletionTimestamp"]), read.is_terminating());
+            assert_eq!(metadata_may_have(&bytes, &["ownerReferences"]), !read.owners().is_empty());
+        }
+    }
+
+    #[test]
+    fn other_encodings_and_malformed_values_are_searched_whole() {
+        for metadata in [r#""name":"p","uid":"u""#, r#""annotations":{"a":["#] {
+            let pod = format!(
+                "{{\"kind\":\"Pod\",\"metadata\":{{{metadata},\"deletionTimestamp\":\"t\"}}}}\n"
+            );
+            assert!(metadata_may_have(pod.as_bytes(), &["deletionTimestamp"]), "{pod}");
+        }
     }
 
     #[test]

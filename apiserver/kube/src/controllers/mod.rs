@@ -22,6 +22,7 @@ pub mod protection;
 pub mod queue;
 pub mod quotas;
 mod ranges;
+mod raw_metadata;
 pub mod tokens;
 pub mod write;
 

@@ -30,7 +30,7 @@ use bytes::Bytes;
 use self::cache::Versions;
 use crate::limits::LIST_CHUNK_RECORDS;
 
-pub(crate) use self::codec::{Codec, Normalize};
+pub(crate) use self::codec::{Codec, Normalize, is_own_encoding};
 pub use self::error::storage_error;
 pub(crate) use self::error::{Unreadable, corruption};
 pub use self::transaction::SideWrite;

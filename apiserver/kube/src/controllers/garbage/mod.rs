@@ -15,7 +15,7 @@ use mainstay_machinery::request::options::{DeleteOptions, Propagation};
 use mainstay_machinery::status::ApiError;
 
 use self::graph::Check;
-use super::event::{Metadata, OwnerReference, WatchEvent, may_have};
+use super::event::{Metadata, OwnerReference, WatchEvent, metadata_may_have};
 use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
@@ -31,8 +31,7 @@ pub(super) fn notice(manager: &Manager, event: &WatchEvent<'_>) -> Vec<Task> {
     let checks = match event.new {
         Some(bytes) => {
             let matters = graph.knows(event.key)
-                || may_have(bytes, "ownerReferences")
-                || may_have(bytes, "deletionTimestamp");
+                || metadata_may_have(bytes, &["deletionTimestamp", "ownerReferences"]);
             let metadata = matters.then(|| Metadata::read(event.key, bytes)).flatten();
             metadata.map(|metadata| graph.put(event.key, namespace_of(event), &metadata))
         }
