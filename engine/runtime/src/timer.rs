@@ -3,29 +3,29 @@
 use std::future::Future;
 use std::pin::pin;
 use std::sync::OnceLock;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use futures_util::future::{Either, select};
+use rustix::time::{ClockId, clock_gettime};
 
 use super::simulated;
 use super::timer_queue::Timer;
 
 /// Monotonic milliseconds since the first call.
 pub fn monotonic_ms() -> u64 {
-    since_start().as_millis() as u64
+    monotonic_us() / 1000
 }
 
 /// The same clock in microseconds.
 pub fn monotonic_us() -> u64 {
-    since_start().as_micros() as u64
-}
-
-fn since_start() -> Duration {
-    static START: OnceLock<Instant> = OnceLock::new();
+    static START_US: OnceLock<u64> = OnceLock::new();
     if let Some(system) = simulated::system() {
-        return Duration::from_micros(system.monotonic_us());
+        return system.monotonic_us();
     }
-    START.get_or_init(Instant::now).elapsed()
+    // A third of the instructions of `Instant::elapsed`. A write reads the clock some fifteen times.
+    let now = clock_gettime(ClockId::Monotonic);
+    let now_us = now.tv_sec as u64 * 1_000_000 + now.tv_nsec as u64 / 1000;
+    now_us.saturating_sub(*START_US.get_or_init(|| now_us))
 }
 
 /// The time of day.
@@ -36,6 +36,14 @@ pub fn wall_clock() -> SystemTime {
 /// Resolves when `duration` has passed.
 pub async fn sleep(duration: Duration) {
     Timer::after(duration).await;
+}
+
+/// The time until the clock's next multiple of `period`. Periodic tasks that sleep for this long wake
+/// an idle core once between them, and not once each.
+#[doc(hidden)]
+pub fn until_tick(period: Duration) -> Duration {
+    let period_us = (period.as_micros() as u64).max(1);
+    Duration::from_micros(period_us - monotonic_us() % period_us)
 }
 
 /// Runs `future` for at most `duration`. On timeout, drops it and returns `None`.

@@ -174,6 +174,17 @@ mod tests {
     }
 
     #[test]
+    fn ticks_fall_on_multiples_of_their_period() {
+        for period_us in [1, 100_000, 250_000] {
+            let before_us = monotonic_us();
+            let left_us =
+                crate::timer::until_tick(Duration::from_micros(period_us)).as_micros() as u64;
+            assert!((1..=period_us).contains(&left_us));
+            assert!((before_us + left_us).next_multiple_of(period_us) <= monotonic_us() + left_us);
+        }
+    }
+
+    #[test]
     fn removing_an_timer_leaves_the_new_owner_of_its_slot() {
         let (mut timers, waker) = (Timers::new(), Waker::noop());
         let slot = timers.add((10, 0), waker.clone());

@@ -101,7 +101,7 @@ impl ClusterConfig {
 async fn recover_from_rollbacks(core: Rc<CoreState>, mut identity: Identity, file: IdentityFile) {
     let mut has_failed = false;
     loop {
-        timer::sleep(ROLLBACK_POLL).await;
+        timer::sleep(timer::until_tick(ROLLBACK_POLL)).await;
         if !core.with_member(|member| member.sequencer().node().has_lost_entries()) {
             continue;
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use mainstay_raft::{PeerState, Role};
 
 use super::core::CoreState;
-use super::timer::sleep;
+use super::timer::{sleep, until_tick};
 use crate::limits;
 use crate::replica::Member;
 
@@ -75,7 +75,7 @@ struct Observer {
 pub(super) async fn run(core: Rc<CoreState>) {
     let mut observer = Observer::default();
     loop {
-        sleep(SAMPLE_INTERVAL).await;
+        sleep(until_tick(SAMPLE_INTERVAL)).await;
         for line in observer.observe(core.with_member(Sample::of)) {
             match line {
                 Line::Info(text) => tracing::info!("{text}"),

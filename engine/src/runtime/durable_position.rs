@@ -6,7 +6,7 @@ use std::rc::Rc;
 use super::blocking;
 use super::core::CoreState;
 use super::disk::DurableFile;
-use super::timer::{monotonic_ms, sleep};
+use super::timer::{monotonic_ms, sleep, until_tick};
 use super::wal::WalHandle;
 use crate::limits::{DURABLE_RECORD_INTERVAL, DURABLE_RECORD_SYNC_MS};
 
@@ -15,7 +15,7 @@ pub(super) async fn record(core: Rc<CoreState>, mut file: DurableFile) {
     let (mut written, mut synced, mut synced_ms) = (0, 0, monotonic_ms());
     let mut has_failed = false;
     loop {
-        sleep(DURABLE_RECORD_INTERVAL).await;
+        sleep(until_tick(DURABLE_RECORD_INTERVAL)).await;
         let Some(position) = core.wal().and_then(WalHandle::durable_position) else { return };
         let sync = position > synced && monotonic_ms() - synced_ms >= DURABLE_RECORD_SYNC_MS;
         if position == written && !sync {

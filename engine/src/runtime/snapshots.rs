@@ -22,7 +22,7 @@ use super::scrub::Scrubber;
 use super::simulated;
 use super::start::SnapshotSetup;
 use super::thread::on_a_thread;
-use super::timer::{monotonic_ms, monotonic_us, sleep};
+use super::timer::{monotonic_ms, monotonic_us, sleep, until_tick};
 use super::transfers::{SnapshotSet, serve};
 use super::wal::WalHandle;
 use super::{archive_source, blocking, huge_pages, spawn_local};
@@ -135,7 +135,7 @@ impl SnapshotManager {
                     }
                 }
             }
-            sleep(TICK).await;
+            sleep(until_tick(TICK)).await;
         }
         let core = Rc::clone(&self.core);
         // Release its files before the directory is unlocked.

@@ -393,7 +393,7 @@ impl Auth {
         loop {
             // Preload for the first request after a change, which also reports any error.
             let _unreadable = self.view().await;
-            let pause = pin!(timer::sleep(limits::AUTH_CHANGE_INTERVAL));
+            let pause = pin!(timer::sleep(timer::until_tick(limits::AUTH_CHANGE_INTERVAL)));
             if let Either::Right(_) = select(pause, pin!(shutdown.requested())).await {
                 return;
             }

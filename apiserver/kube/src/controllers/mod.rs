@@ -75,5 +75,6 @@ pub async fn while_leading<F: Future<Output = ()>>(
 
 /// Waits for a condition or for shutdown.
 async fn until(shutdown: &Shutdown, condition: impl Fn() -> bool) {
-    while !condition() && timer::timeout(POLL_INTERVAL, shutdown.requested()).await.is_none() {}
+    let pause = || timer::until_tick(POLL_INTERVAL);
+    while !condition() && timer::timeout(pause(), shutdown.requested()).await.is_none() {}
 }

@@ -47,6 +47,8 @@ pub(in crate::serve) struct KeySync {
     unrecorded: Missing,
     /// What was last warned about.
     warned: Missing,
+    /// The keys that were last fingerprinted, since that derives a public key.
+    fingerprinted: Option<(Shared, Fingerprints)>,
 }
 
 impl KeySync {
@@ -57,8 +59,8 @@ impl KeySync {
         running: Fingerprints,
         in_use: Option<KeysInUse>,
     ) -> KeySync {
-        let (unrecorded, warned) = Default::default();
-        KeySync { store, data_dir, condition, running, in_use, unrecorded, warned }
+        let (unrecorded, warned, fingerprinted) = Default::default();
+        KeySync { store, data_dir, condition, running, in_use, unrecorded, warned, fingerprinted }
     }
 
     /// Warns if the data was made with other keys, now or at an earlier start. Needs no quorum.
@@ -140,13 +142,18 @@ impl KeySync {
             is_in_effect = result.is_ok();
             report.cluster = Some(cluster);
         }
-        let is_accepted = repair == Some(Repair::Publish(own.fingerprints()));
+        let is_accepted = repair == Some(Repair::Publish(self.fingerprints(&own)));
         report.missing = self.record_missing(is_in_effect, is_accepted).await?;
         // A request to publish other keys was written just before those keys.
         if is_accepted || repair == Some(Repair::Adopt) {
             Repair::remove(&self.data_dir)?;
         }
         Ok(report.update(&self.data_dir)?)
+    }
+
+    fn fingerprints(&mut self, keys: &Shared) -> Fingerprints {
+        self.fingerprinted.take_if(|(known, _)| known != keys);
+        self.fingerprinted.get_or_insert_with(|| (keys.clone(), keys.fingerprints())).1.clone()
     }
 
     /// Changes the files or the document. Returns the cluster's keys after that.
@@ -156,14 +163,14 @@ impl KeySync {
         repair: Option<&Repair>,
         condition: &Condition,
     ) -> Result<(Fingerprints, Action), SyncError> {
-        let (store, mine) = (&self.store, own.fingerprints());
+        let (store, mine) = (self.store.clone(), self.fingerprints(own));
         let mut is_current = false;
         loop {
             let (document, stored_history) =
                 (store.document(KEYS).await, store.document(HISTORY).await);
             let mut history = KeyHistory::decode(stored_history.as_deref().unwrap_or_default());
             let cluster = document.as_deref().and_then(Shared::decode);
-            let theirs = cluster.as_ref().map(Shared::fingerprints);
+            let theirs = cluster.as_ref().map(|keys| self.fingerprints(keys));
             let action = theirs.as_ref().map(|theirs| history.decide(&mine, theirs, repair));
             // Only these two are right even if this member is behind.
             if !is_current && !matches!(action, Some(Action::Keep | Action::FollowStep)) {

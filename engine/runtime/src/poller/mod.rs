@@ -160,6 +160,9 @@ impl Poller {
     }
 
     fn end_giving_way(&self, now_us: u64) {
+        if self.giving_way.borrow().is_empty() {
+            return;
+        }
         let mut tasks = self.giving_way.take();
         tasks.extract_if(.., |(until_us, _)| *until_us <= now_us).for_each(|(_, task)| task.wake());
         self.giving_way.replace(tasks);

@@ -174,8 +174,11 @@ impl SegmentBytes for SegmentFile {
         self.footer().is_some()
     }
 
-    /// Reads the enclosing blocks, because the file may be open for direct I/O.
+    /// Reads the enclosing blocks of a plain file, because it may be open for direct I/O.
     fn read(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
+        if let Form::Packed(packed) = &self.form {
+            return packed.read(offset, buffer);
+        }
         let block = BLOCK_BYTES as u64;
         let start = offset / block * block;
         let end = (offset + buffer.len() as u64).next_multiple_of(block);
