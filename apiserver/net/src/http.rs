@@ -10,7 +10,7 @@ use std::convert::Infallible;
 use std::fmt;
 use std::future::{Future, poll_fn};
 use std::net::SocketAddr;
-use std::panic::AssertUnwindSafe;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
 use std::rc::Rc;
 use std::task::Poll;
@@ -166,7 +166,7 @@ impl Server {
             let (method, path) =
                 (request.method().clone(), request.uri().path_and_query().cloned());
             let payer = Payer::default();
-            Attributed { response: catch_panic(handler(request, info)), method, path, payer }
+            Attributed { response: handler(request, info), method, path, payer }
         };
         match protocol {
             Protocol::Http1 => Box::pin(self.serve_http1(stream, prefix, info, handler)).await,
@@ -266,7 +266,8 @@ impl Server {
 }
 
 pin_project_lite::pin_project! {
-    /// A handler's future, which tells the watchdog its route and user, and keeps its meter.
+    /// A handler's future, which tells the watchdog its route and user, keeps its meter, and turns a
+    /// panic into a 500.
     struct Attributed<F> {
         #[pin]
         response: F,
@@ -286,34 +287,32 @@ impl<F: Future<Output = Response<BoxedBody>>> Future for Attributed<F> {
             user: held::current_user(),
         };
         this.payer.resume();
-        let polled = watchdog::attribute(|| this.response.poll(context), describe);
-        if polled.is_pending() {
-            this.payer.suspend(0);
+        // The response is not returned through the two wrappers, each of which would copy it.
+        let mut polled = Poll::Pending;
+        let poll = AssertUnwindSafe(|| polled = this.response.poll(context));
+        if watchdog::attribute(|| catch_unwind(poll), describe).is_err() {
+            polled = Poll::Ready(panic_response());
         }
-        polled.map(|mut response| {
-            response.body_mut().meter();
-            if held::is_dismissed() {
-                response.extensions_mut().insert(GoAway);
+        match &mut polled {
+            Poll::Pending => this.payer.suspend(0),
+            Poll::Ready(response) => {
+                response.body_mut().meter();
+                if held::is_dismissed() {
+                    response.extensions_mut().insert(GoAway);
+                }
             }
-            response
-        })
+        }
+        polled
     }
 }
 
-/// Turns a handler panic into a 500 for that request. State that is unsafe after a panic protects
-/// itself: the store aborts the process. Not an `async fn`, which would store the handler's future
-/// twice.
-fn catch_panic<F>(response: F) -> impl Future<Output = Response<BoxedBody>>
-where
-    F: Future<Output = Response<BoxedBody>>,
-{
-    AssertUnwindSafe(response).catch_unwind().map(|response| {
-        response.unwrap_or_else(|_| {
-            let mut response = Response::new(BoxedBody::full("internal server error\n"));
-            *response.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
-            response
-        })
-    })
+/// The response of a handler that panicked. State that is unsafe after a panic protects itself: the
+/// store aborts the process.
+#[cold]
+fn panic_response() -> Response<BoxedBody> {
+    let mut response = Response::new(BoxedBody::full("internal server error\n"));
+    *response.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
+    response
 }
 
 /// Drives a draining connection for at most the shutdown grace period.
@@ -349,12 +348,16 @@ mod tests {
 
     use super::*;
 
+    fn attributed<F: Future<Output = Response<BoxedBody>>>(response: F) -> Attributed<F> {
+        Attributed { response, method: http::Method::GET, path: None, payer: Payer::default() }
+    }
+
     #[test]
     fn a_panic_costs_one_request() {
-        let panics = catch_panic(async { panic!("on purpose") });
+        let panics = attributed(async { panic!("on purpose") });
         let response = panics.now_or_never().expect("no waiting");
         assert_eq!(response.status(), StatusCode::INTERNAL_SERVER_ERROR);
-        let works = catch_panic(async { Response::new(BoxedBody::empty()) });
+        let works = attributed(async { Response::new(BoxedBody::empty()) });
         assert_eq!(works.now_or_never().expect("no waiting").status(), StatusCode::OK);
     }
 

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{join, join_all};
+use futures_util::future::{Either, FutureExt as _, join, join_all, ready};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
@@ -18,7 +18,7 @@ use mainstay_kube::storage::embedded::Embedded;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::tls::Acceptor;
 use mainstay_net::trace::Tracer;
-use mainstay_net::{Bounds, Server, grpc, listener};
+use mainstay_net::{Bounds, Server, grpc, in_a_box, listener};
 
 use super::banner::Banner;
 use super::plan::Plan;
@@ -78,18 +78,15 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
                 hold::if_requested(&request);
                 let (etcd, refused) = (etcd.clone(), port.serves.refuse(&request));
                 let tracer = tracer.as_ref().filter(|_| grpc::is_grpc(request.headers())).cloned();
-                async move {
-                    match (refused, tracer) {
-                        (Some(response), _) => response,
-                        _ if port.serves == Serves::Monitoring => {
-                            Box::pin(etcd.monitor(request)).await
-                        }
-                        (None, Some(tracer)) => {
-                            Box::pin(telemetry::etcd_call(tracer, etcd, request, connection)).await
-                        }
-                        (None, None) => etcd.handle(request, connection).await,
+                // The future is moved several times, so the rare cases must not enlarge it.
+                Either::Right(match (refused, tracer) {
+                    (Some(response), _) => ready(response).boxed_local(),
+                    _ if port.serves == Serves::Monitoring => etcd.monitor(request).boxed_local(),
+                    (None, Some(tracer)) => {
+                        telemetry::etcd_call(tracer, etcd, request, connection).boxed_local()
                     }
-                }
+                    (None, None) => return Either::Left(etcd.handle(request, connection)),
+                })
             },
         );
         serving.push(Box::pin(serve) as Pin<Box<dyn Future<Output = ()>>>);
@@ -129,7 +126,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             listener,
             port.gate,
             Some(port.tls),
-            move |request, connection| kube.clone().handle(request, connection),
+            move |request, connection| in_a_box(|| kube.clone().handle(request, connection)),
         )));
     }
     if core.number == 0 {

@@ -243,7 +243,9 @@ async fn open(post: StorelessCore, config: CoreConfig) {
         listener,
         config.port.gate,
         Some(config.port.tls),
-        move |request, connection| served.clone().handle(request, connection),
+        move |request, connection| {
+            mainstay_net::in_a_box(|| served.clone().handle(request, connection))
+        },
     );
     let ready = async {
         if post.number == 0 {

@@ -7,6 +7,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use super::Map;
+use super::members::Members;
 use crate::Value;
 
 #[derive(Default)]
@@ -65,6 +66,7 @@ impl Extent {
     }
 
     /// The extent of an object or list with these values.
+    #[inline(never)]
     fn around<'a>(values: impl Iterator<Item = &'a Value>, limit: usize) -> Option<Extent> {
         let mut whole = Extent { values: 1, depth: 1 };
         for value in values {
@@ -80,7 +82,7 @@ impl Extent {
 
 impl Value {
     /// The size, or `None` if there are more than `limit` values. Looks at no more than that many.
-    #[inline]
+    #[inline(always)]
     pub fn extent(&self, limit: usize) -> Option<Extent> {
         let extent = match self {
             Value::Object(map) => map.extent(limit)?,
@@ -99,12 +101,18 @@ impl Map {
     }
 
     /// See [`Value::extent`].
+    #[inline]
     pub fn extent(&self, limit: usize) -> Option<Extent> {
         let slot = self.memo().map(|memo| &memo.extent);
         let extent = match slot.and_then(|slot| Extent::unpack(slot.load(Relaxed))) {
             Some(known) => known,
             None => {
-                let extent = Extent::around(self.values(), limit)?;
+                let extent = match self.members() {
+                    Some(Members::Few(few)) => {
+                        Extent::around(few.list.iter().map(|(_, value)| value), limit)?
+                    }
+                    _ => Extent::around(self.values(), limit)?,
+                };
                 slot.inspect(|slot| slot.store(extent.pack(), Relaxed));
                 extent
             }

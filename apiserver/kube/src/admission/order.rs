@@ -57,48 +57,42 @@ pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Re
 
 /// Runs the validating phase on the object as it would be stored.
 pub(super) async fn check(attempt: WriteRequest<'_>, object: &Object) -> Result<(), ApiError> {
+    let is_new = attempt.old.is_none();
     for plugin in attempt.settings.enabled.in_order() {
-        check_by(plugin, attempt, object).await?;
+        match plugin {
+            Plugin::NamespaceExists => simple::absent_namespace(attempt).await,
+            Plugin::LimitPodHardAntiAffinityTopology => {
+                optional::pods::check_affinity(attempt, object)
+            }
+            // A webhook may have undone what these four did in the mutating phase.
+            Plugin::ServiceAccount => service_account::check(attempt, object).await,
+            Plugin::AlwaysPullImages => optional::pods::check_pull_policies(attempt, object),
+            Plugin::PodNodeSelector if attempt.is_resource("", "pods") => {
+                node_selector::select(attempt, &mut object.clone()).await
+            }
+            Plugin::PodTolerationRestriction => {
+                optional::pods::check_tolerations(attempt, object).await
+            }
+            Plugin::Priority => priority::check_class(attempt, object).await,
+            Plugin::LimitRanger => limit_ranger::check(attempt, object).await,
+            Plugin::ImagePolicyWebhook => image_policy::check(attempt, object).await,
+            Plugin::PodSecurity => pod_security::check(attempt, object).await,
+            Plugin::EventRateLimit => event_rate::check(attempt, object),
+            Plugin::OwnerReferencesPermissionEnforcement => owners::check(attempt, object).await,
+            Plugin::PersistentVolumeClaimResize => volumes::check_size(attempt, object).await,
+            Plugin::RuntimeClass if is_new => runtime_class::check(attempt, object).await,
+            Plugin::CertificateApproval => certificates::check_approval(attempt, object).await,
+            Plugin::CertificateSigning => certificates::check_signing(attempt, object).await,
+            Plugin::ClusterTrustBundleAttest => certificates::check_bundle(attempt, object).await,
+            Plugin::CertificateSubjectRestriction => certificates::check_subject(attempt, object),
+            Plugin::DenyServiceExternalIPs => simple::external_addresses(attempt, object),
+            Plugin::PodGroupWorkloadExists if is_new => {
+                pod_groups::check_workload(attempt, object).await
+            }
+            Plugin::NodeDeclaredFeatureValidator => resize::check_features(attempt, object).await,
+            Plugin::PodResizeValidator => resize::check_room(attempt, object).await,
+            _ => continue,
+        }?;
     }
     Ok(())
-}
-
-async fn check_by(
-    plugin: Plugin,
-    attempt: WriteRequest<'_>,
-    object: &Object,
-) -> Result<(), ApiError> {
-    let is_new = attempt.old.is_none();
-    match plugin {
-        Plugin::NamespaceExists => simple::absent_namespace(attempt).await,
-        Plugin::LimitPodHardAntiAffinityTopology => optional::pods::check_affinity(attempt, object),
-        // A webhook may have undone what these four did in the mutating phase.
-        Plugin::ServiceAccount => service_account::check(attempt, object).await,
-        Plugin::AlwaysPullImages => optional::pods::check_pull_policies(attempt, object),
-        Plugin::PodNodeSelector if attempt.is_resource("", "pods") => {
-            node_selector::select(attempt, &mut object.clone()).await
-        }
-        Plugin::PodTolerationRestriction => {
-            optional::pods::check_tolerations(attempt, object).await
-        }
-        Plugin::Priority => priority::check_class(attempt, object).await,
-        Plugin::LimitRanger => limit_ranger::check(attempt, object).await,
-        Plugin::ImagePolicyWebhook => image_policy::check(attempt, object).await,
-        Plugin::PodSecurity => pod_security::check(attempt, object).await,
-        Plugin::EventRateLimit => event_rate::check(attempt, object),
-        Plugin::OwnerReferencesPermissionEnforcement => owners::check(attempt, object).await,
-        Plugin::PersistentVolumeClaimResize => volumes::check_size(attempt, object).await,
-        Plugin::RuntimeClass if is_new => runtime_class::check(attempt, object).await,
-        Plugin::CertificateApproval => certificates::check_approval(attempt, object).await,
-        Plugin::CertificateSigning => certificates::check_signing(attempt, object).await,
-        Plugin::ClusterTrustBundleAttest => certificates::check_bundle(attempt, object).await,
-        Plugin::CertificateSubjectRestriction => certificates::check_subject(attempt, object),
-        Plugin::DenyServiceExternalIPs => simple::external_addresses(attempt, object),
-        Plugin::PodGroupWorkloadExists if is_new => {
-            pod_groups::check_workload(attempt, object).await
-        }
-        Plugin::NodeDeclaredFeatureValidator => resize::check_features(attempt, object).await,
-        Plugin::PodResizeValidator => resize::check_room(attempt, object).await,
-        _ => Ok(()),
-    }
 }

@@ -100,7 +100,7 @@ pub(crate) async fn begin_write<G: 'static>(
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
     let mut trace = Scope::inherited();
     let payer = Payer::current();
-    let (working, waiting) = detached::detach(async move {
+    let write = mainstay_net::in_a_box(|| async move {
         payer.resume();
         let _guard = guard;
         let elsewhere = match handed {
@@ -118,6 +118,7 @@ pub(crate) async fn begin_write<G: 'static>(
         call.trail.annotate(&call.warnings);
         response
     });
+    let (working, waiting) = detached::detach(write);
     spawn_local(working);
     Ok(Box::pin(waiting))
 }

@@ -210,7 +210,7 @@ fn read(format: Format, bytes: &[u8]) -> Result<Document<'_>, String> {
 pub fn api_version(kind: &GroupVersionKind) -> String {
     match kind.group.as_str() {
         "" => kind.version.clone(),
-        group => format!("{group}/{}", kind.version),
+        group => [group, "/", &kind.version].concat(),
     }
 }
 

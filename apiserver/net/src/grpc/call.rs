@@ -22,7 +22,13 @@ const GRPC: &str = "application/grpc";
 
 /// Whether the content type is gRPC.
 pub fn is_grpc(headers: &HeaderMap) -> bool {
-    headers.get(CONTENT_TYPE).is_some_and(|value| value.as_bytes().starts_with(GRPC.as_bytes()))
+    content_subtype(headers).is_some()
+}
+
+/// What follows `application/grpc` in the content type. It scans, as [`field`] does.
+fn content_subtype(headers: &HeaderMap) -> Option<&[u8]> {
+    let (_, value) = headers.iter().find(|(name, _)| **name == CONTENT_TYPE)?;
+    value.as_bytes().strip_prefix(GRPC.as_bytes())
 }
 
 /// The first header with the lowercase `name`. A call has few headers, so a scan is faster than
@@ -46,10 +52,7 @@ impl<'a> Head<'a> {
     /// Validates the headers of a call. `Err` holds the response to send if they are invalid.
     pub fn of<B>(request: &'a Request<B>) -> Result<Head<'a>, Box<Response<BoxedBody>>> {
         let headers = request.headers();
-        let type_is_known = headers.get(CONTENT_TYPE).is_some_and(|value| {
-            matches!(value.as_bytes().strip_prefix(GRPC.as_bytes()), Some([] | [b'+' | b';', ..]))
-        });
-        if !type_is_known {
+        if !matches!(content_subtype(headers), Some([] | [b'+' | b';', ..])) {
             return Err(Box::new(text(
                 StatusCode::UNSUPPORTED_MEDIA_TYPE,
                 "the content-type of a gRPC request is application/grpc\n",

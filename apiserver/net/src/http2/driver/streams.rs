@@ -7,12 +7,13 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use futures_util::io::{AsyncRead, AsyncWrite};
-use http::header::{CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTER};
+use http::header::{CONTENT_LENGTH, RETRY_AFTER};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
 use http_body::Body;
 
 use super::{DriveError, Driver, HANDED, STREAMS};
 use crate::body::{BoxedBody, GoAway, RequestBody};
+use crate::grpc::is_grpc;
 use crate::http2::body;
 use crate::http2::body::BodyError;
 use crate::http2::connection::{Connection, Event, Extra};
@@ -290,11 +291,6 @@ fn over_budget_response(
     *result.status_mut() = StatusCode::TOO_MANY_REQUESTS;
     result.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
     result
-}
-
-/// gRPC responses carry no date.
-fn is_grpc(headers: &HeaderMap) -> bool {
-    headers.get(CONTENT_TYPE).is_some_and(|value| value.as_bytes().starts_with(b"application/grpc"))
 }
 
 fn content_length(headers: &HeaderMap) -> Option<u64> {
