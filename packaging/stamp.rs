@@ -1,12 +1,14 @@
-//! The build script of the package `mainstay`: tells its programs their commit.
+//! The build script of the package `mainstay`: tells its programs their commit, and orders the
+//! functions of the server.
 //!
 //! No library crate has such a script, so a new commit recompiles only the programs' `main`.
 
 mod commit;
+mod link_order;
 
 use std::path::Path;
 
-fn main() {
+fn main() -> std::io::Result<()> {
     println!("cargo::rerun-if-env-changed=MAINSTAY_COMMIT");
     let found = commit::find(Path::new("."));
     for path in found.depends_on {
@@ -16,4 +18,5 @@ fn main() {
     if let Some(commit) = found.commit.filter(|_| std::env::var_os("MAINSTAY_COMMIT").is_none()) {
         println!("cargo::rustc-env=MAINSTAY_COMMIT={commit}");
     }
+    link_order::configure()
 }
