@@ -141,12 +141,10 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<(Object, Vec<Target>), ApiError> {
         let entry = &target.entry;
-        let (Change::Untracked(new) | Change::Tracked(new)) = &change;
-        let is_large = is_large(new);
         let mut new = match change {
             Change::Tracked(new) => new,
             Change::Untracked(new) => {
-                self.compute(target, context, is_large, [old], |target, context, [old]| {
+                self.compute(target, context, is_large(&new), [old], |target, context, [old]| {
                     tracked(target, &Versions::default(), new, old, context)
                 })
                 .await
@@ -156,6 +154,7 @@ impl GenericRegistry {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
         }
+        let is_large = is_large(&new);
         let prepared = self.compute(target, context, is_large, [old], |target, context, [old]| {
             dedup_owners_after_admission(&mut new, context);
             GenericRegistry::prepare(target, new, old, context)

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use mainstay_tests::api::ApiServer;
+use mainstay_tests::cpu_time::{Reading, wait_until_idle};
 use mainstay_tests::kubernetes::{Api, Reply};
 use mainstay_tests::process::{Directory, Mainstay};
 use mainstay_tests::webhook::{Act, Webhook, base64, verdict};
@@ -36,6 +37,11 @@ fn act(path: &str, admission_review: &Value) -> Act {
                 json!([{"op": "add", "path": "/metadata/labels", "value": {"by": "webhook"}}]);
             patch(admission_review, &add)
         }
+        "/widen" => {
+            let owners = vec![json!({}); 100_000];
+            let add = json!([{"op": "add", "path": "/metadata/ownerReferences", "value": owners}]);
+            patch(admission_review, &add)
+        }
         "/lie" => Act::Answer(json!({
             "kind": "AdmissionReview", "apiVersion": "admission.k8s.io/v1",
             "response": {"uid": "somebody-else", "allowed": true},
@@ -52,7 +58,7 @@ fn act(path: &str, admission_review: &Value) -> Act {
 
 struct World {
     _directory: Directory,
-    _server: Mainstay,
+    server: Mainstay,
     api: Api,
     webhook: Webhook,
 }
@@ -68,7 +74,7 @@ impl World {
         let server = Mainstay::serve(directory.path(), &flags);
         let api = Api::new(directory.path());
         let webhook = Webhook::start(&["127.0.0.1", "hook.default.svc"], act);
-        World { _directory: directory, _server: server, api, webhook }
+        World { _directory: directory, server, api, webhook }
     }
 
     /// Configures one webhook for ConfigMaps and waits until it is called.
@@ -257,4 +263,23 @@ fn a_webhook_gets_the_credentials_for_its_host() {
     world.configure("validatingwebhookconfigurations", "/allow", &json!({}));
     assert_eq!(world.create("a").status, 201);
     assert_eq!(world.webhook.asked()[0].1["authorization"], "Bearer right");
+}
+
+#[test]
+fn an_object_that_a_webhook_widens_is_processed_off_the_executors() {
+    let world = World::new();
+    assert_eq!(world.create("a").status, 201);
+    world.configure(MUTATING, "/widen", &json!({}));
+    let measure = |_| {
+        let before = Reading::of(world.server.pid());
+        let updated = world.api.put(&format!("{MAPS}/a"), &json!({"metadata": {"name": "a"}}));
+        assert_eq!(updated.status, 422);
+        wait_until_idle(world.server.pid());
+        let executors = ["mainstay-0", "mainstay-1"].map(|name| before.used_by_thread_since(name));
+        (executors[0] + executors[1]).div_duration_f64(before.used_since())
+    };
+    // The least of three, because a virtual CPU's pauses count as CPU time.
+    let share = (0..3).map(measure).fold(1.0, f64::min);
+    eprintln!("the executors' share: {share:.2}");
+    assert!(share > 0.0 && share < 0.25);
 }
