@@ -22,7 +22,7 @@ pub fn monotonic_us() -> u64 {
     if let Some(system) = simulated::system() {
         return system.monotonic_us();
     }
-    // A third of the instructions of `Instant::elapsed`. A write reads the clock some fifteen times.
+    // Avoids the arithmetic of `Instant::elapsed`. A write reads the clock some fifteen times.
     let now = clock_gettime(ClockId::Monotonic);
     let now_us = now.tv_sec as u64 * 1_000_000 + now.tv_nsec as u64 / 1000;
     now_us.saturating_sub(*START_US.get_or_init(|| now_us))
