@@ -46,7 +46,10 @@ pub struct AbortOnPanic;
 impl Drop for AbortOnPanic {
     fn drop(&mut self) {
         if std::thread::panicking() && !simulated::is_entered() {
-            eprintln!("the store's state is no longer certain: stopping at once");
+            eprintln!(
+                "the store has panicked, so the process aborts. Start it again, which recovers from \
+                 the data directory, and report the message above as a bug"
+            );
             std::process::abort();
         }
     }

@@ -118,7 +118,8 @@ async fn recover_from_rollbacks(core: Rc<CoreState>, mut identity: Identity, fil
                 has_failed = false;
             }
             Err(error) if !std::mem::replace(&mut has_failed, true) => tracing::error!(
-                "the data directory lacks acknowledged entries, and the member cannot rejoin: {error}"
+                "the data directory lacks entries that this member has acknowledged, and the member \
+                 retries until it can record that and rejoin: {error}"
             ),
             Err(_) => {}
         }
@@ -230,11 +231,16 @@ impl RemovalShutdown {
         if self.removed.set(()).is_err() {
             return;
         }
-        tracing::warn!("the member has been permanently removed from the cluster: it stops");
+        tracing::warn!(
+            "this member has been permanently removed from the cluster, and is stopping. To rejoin, \
+             run etcdctl member add and start with an empty data directory"
+        );
         let (shutdown, file) = (self.shutdown.clone(), self.file.clone());
         spawn_local(async move {
             if let Err(error) = blocking(move || file.mark_removed()).await {
-                tracing::error!("the removal cannot be recorded: {error}");
+                tracing::error!(
+                    "cannot record this member's removal in its data directory: {error}"
+                );
             }
         });
         spawn_local(async move {

@@ -145,7 +145,9 @@ impl Observer {
         self.slow_disk_pause = self.slow_disk_pause.saturating_sub(1);
         if wait_ms >= limits::SLOW_DISK_MS && self.slow_disk_pause == 0 {
             (self.slow_disk_pause, self.has_logged_slow_disk) = (SLOW_DISK_REPEAT_SAMPLES, true);
-            let text = format!("slow disk: a WAL write has been pending for {wait_ms} ms");
+            let text = format!(
+                "slow disk: a WAL write has been pending for {wait_ms} ms. Check the disk (iostat, dmesg)"
+            );
             return Some(Line::Warning(text));
         }
         let has_recovered = wait_ms == 0 && std::mem::take(&mut self.has_logged_slow_disk);

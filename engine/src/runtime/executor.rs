@@ -84,8 +84,8 @@ pub enum StartError {
     #[error("cannot join the cluster: {0}")]
     Join(String),
     #[error(
-        "member {0:x} has already been bootstrapped, and its data are not here. Restore them; or remove the \
-         member from the cluster and add a new one"
+        "member {0:x} has already been bootstrapped, and this data directory does not have its data. \
+         Put the data back, or remove the member from the cluster and add a new one"
     )]
     Bootstrapped(u64),
     #[error("{0}")]

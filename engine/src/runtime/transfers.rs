@@ -149,10 +149,17 @@ async fn send_part(
             replica.snapshot_part(wanted.to, name, offset, data, done, monotonic_ms(), out);
         }
         Err(error) => {
-            tracing::warn!("cannot send a snapshot to a member: {error}");
+            warn_of_unreadable_snapshot(wanted.to, &error);
             replica.snapshot_unavailable(wanted.to, monotonic_ms(), out);
         }
     });
+}
+
+fn warn_of_unreadable_snapshot(to: u64, error: &dyn std::fmt::Display) {
+    tracing::warn!(
+        "cannot read the snapshot that member {to:x} needs: {error}. It is tried again; if this \
+         repeats, check this member's disk or move the leadership (etcdctl move-leader)"
+    );
 }
 
 /// Returns the prepared transfer for this request.
@@ -177,9 +184,7 @@ async fn outgoing(
         Some(file) => {
             let history = core.history.clone();
             let prepared = blocking(move || Outgoing::prepare(file, &history, &folder)).await;
-            prepared
-                .map_err(|error| tracing::warn!("cannot send a snapshot to a member: {error}"))
-                .ok()
+            prepared.map_err(|error| warn_of_unreadable_snapshot(wanted.to, &error)).ok()
         }
         None => {
             snapshots.needed.set(true);

@@ -390,7 +390,9 @@ impl WalHandle {
         if let Some(writer) = writer
             && let Err(failure) = writer.close().await
         {
-            tracing::error!("closing the log: {failure}");
+            tracing::error!(
+                "cannot close the WAL, so the next start recovers as after a crash: {failure}"
+            );
         }
     }
 }
@@ -424,7 +426,8 @@ impl SideQueue {
                     let (history, index) = (self.history.clone(), entry.index);
                     if let Err(error) = blocking(move || history.repair_blocking(&entry)).await {
                         exit_after(format!(
-                            "{error}; a damaged entry cannot be repaired: stopping at once"
+                            "cannot write the repair of WAL entry {index}: {error}. The member stops: \
+                             check the disk (dmesg, SMART), then start again or replace the member"
                         ));
                     }
                     tracing::info!("repaired entry {index} from a peer");
@@ -458,7 +461,10 @@ impl SideQueue {
             *self.partial.borrow_mut() = Some(partial);
             let Err(error) = written else { return };
             if !std::mem::replace(&mut warned, true) {
-                tracing::warn!("cannot store a snapshot from another member: {error}; retrying");
+                tracing::warn!(
+                    "cannot store the leader's snapshot: {error}. It is tried again; check the free space \
+                     and the disk of the data directory"
+                );
             }
             sleep(limits::SNAPSHOT_PART_RETRY).await;
         }

@@ -69,7 +69,7 @@ pub(super) fn row(number: u64, request: &Request, contents: &mut Contents) -> Nu
         }
         &Request::MoveLeader { to } => RequestRow::MoveLeader { to },
         Request::ClusterStatus => RequestRow::ClusterStatus,
-        Request::SnapshotSlice(_) => unreachable!("a member takes snapshots of itself alone"),
+        Request::SnapshotSlice(_) => unreachable!("snapshot slices are not forwarded"),
     };
     NumberedRequestRow { number, request }
 }

@@ -90,7 +90,7 @@ fn response_row(decode_response: &Response, contents: &mut Contents) -> OutcomeR
         Response::Done => OutcomeRow::Done,
         Response::Members(members) => OutcomeRow::Members(members::rows(members, contents)),
         Response::ClusterStatus(status) => OutcomeRow::ClusterStatus(members::status_row(status)),
-        Response::SnapshotSlice(_) => unreachable!("a member takes snapshots of itself alone"),
+        Response::SnapshotSlice(_) => unreachable!("snapshot slices are not forwarded"),
     }
 }
 
