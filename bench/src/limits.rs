@@ -48,8 +48,11 @@ const _: () = assert!(STREAM_WINDOW_BYTES <= CONNECTION_WINDOW_BYTES);
 pub const SERVER_READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout of one readiness probe.
 pub const SERVER_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Pause between probes: the resolution of the measured start time.
+/// The shortest pause between probes: the resolution of a short start time.
 pub const SERVER_PROBE_PAUSE: Duration = Duration::from_millis(2);
+/// Later pauses are the time so far divided by this. Each probe costs the starting server a
+/// connection, so a slow start would otherwise be prolonged by its measurement.
+pub(crate) const SERVER_PROBE_PAUSE_DIVISOR: u32 = 100;
 /// Time for a server to end on SIGTERM before it is killed.
 pub const SERVER_STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// The wait between a server's first response and the load of `scaling`. The first executor can

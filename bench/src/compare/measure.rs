@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::comparison::Run;
-use super::peer::Peer;
+use super::peer::{Peer, PeerKind};
 use super::subject::Subject;
 use super::testbed::Testbed;
 
@@ -72,7 +72,12 @@ pub(crate) fn measure_job(
     })?;
     let (begin, end) = sampler.samples(&request.peer.name, &subject)?;
     let ready_after = subject.ready_after();
-    subject.stop();
+    // The data is not needed again, and the others take seconds to shut down. An instrumented
+    // Mainstay writes its profile when it exits.
+    match peer.kind {
+        PeerKind::Mainstay => subject.stop(),
+        PeerKind::Etcd | PeerKind::KubeApiserver => drop(subject),
+    }
 
     let window_seconds = finished.window.as_secs_f64().max(1e-9);
     let server_cpu = end.cpu.saturating_sub(begin.cpu);

@@ -226,7 +226,7 @@ impl Server {
                 Ok(()) => return Ok(()),
                 Err(error) => last_error = error,
             }
-            std::thread::sleep(limits::SERVER_PROBE_PAUSE);
+            std::thread::sleep(probe_pause(self.started.elapsed()));
         }
         Err(format!("not ready after {:?}: {last_error}", limits::SERVER_READY_TIMEOUT))
     }
@@ -239,6 +239,11 @@ impl Drop for Server {
             let _ = self.child.wait(); // reaps; nothing is left to do on an error
         }
     }
+}
+
+/// The pause before the next probe of a server that has been starting for `elapsed`.
+pub(crate) fn probe_pause(elapsed: Duration) -> Duration {
+    limits::SERVER_PROBE_PAUSE.max(elapsed / limits::SERVER_PROBE_PAUSE_DIVISOR)
 }
 
 /// Reads one key linearizably, which succeeds only once the server is ready.
@@ -286,6 +291,18 @@ mod tests {
         std::fs::write(path.join("file"), b"x").unwrap();
         drop(directory);
         assert!(!path.exists());
+    }
+
+    #[test]
+    fn a_slow_start_gets_few_probes_and_is_timed_to_a_percent() {
+        let (mut elapsed, mut probes) = (Duration::ZERO, 0);
+        while elapsed < Duration::from_secs(10) {
+            elapsed += probe_pause(elapsed);
+            probes += 1;
+        }
+        assert!(probes < 500, "{probes} probes");
+        assert!(elapsed <= Duration::from_millis(10_100), "{elapsed:?}");
+        assert_eq!(probe_pause(Duration::from_millis(50)), limits::SERVER_PROBE_PAUSE);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use rcgen::{
 use super::client::{ApiRequest, Client, JSON};
 use super::config::{self, Target};
 use crate::compare::peer::{Peer, PeerKind};
-use crate::compare::server::{ScratchDirectory, Server, free_ports};
+use crate::compare::server::{ScratchDirectory, Server, free_ports, probe_pause};
 use crate::compare::testbed::Testbed;
 use crate::{interrupt, limits};
 
@@ -284,7 +284,7 @@ fn wait_ready(kubeconfig: &Path, members: &[Endpoint], started: Instant) -> Resu
             Ok(target) => return Ok(target.clone()),
             Err(error) => last_error = error,
         }
-        std::thread::sleep(limits::SERVER_PROBE_PAUSE);
+        std::thread::sleep(probe_pause(started.elapsed()));
     }
     Err(format!("not ready after {:?}: {last_error}", limits::SERVER_READY_TIMEOUT))
 }
