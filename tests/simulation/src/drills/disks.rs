@@ -3,14 +3,11 @@
 use mainstay_engine::message::Request;
 use mainstay_raft::Node;
 
-use super::operator::STEP_US;
+use super::operator::{ELECTION_US, STEP_US};
 use crate::world::{End, World};
 
 /// The batches that a leader has in flight to its own disk.
 const DEPTH: u64 = 4;
-
-/// The election timeout of simulated members.
-const ELECTION_US: u64 = 1_000_000;
 
 /// Attempts at a fault that needs a suitable moment.
 const ATTEMPTS: usize = 60;

@@ -11,6 +11,13 @@ use crate::world::{Life, Requester, World};
 /// The simulated time between two looks at the cluster.
 pub(crate) const STEP_US: u64 = 20_000;
 
+/// The election timeout of simulated members.
+pub(super) const ELECTION_US: u64 = 1_000_000;
+
+/// How long a fault may still act after it has ended. A full disk is noticed at a core's next tick,
+/// and a lost leadership transfer blocks proposals for one election timeout, on a clock that drifts.
+const FAULT_EFFECT_US: u64 = ELECTION_US * 5 / 4;
+
 /// The time limit for anything that a calm cluster does.
 const LIMIT_US: u64 = 60_000_000;
 
@@ -74,7 +81,7 @@ impl World {
         if !was_calm {
             // Delayed messages and writes arrive, and so do the events of paused members.
             self.run_until(resumed_us.unwrap_or(0));
-            self.run_for(slow_us.max(self.swarm.slow_write_us) as u64);
+            self.run_for(FAULT_EFFECT_US.max(slow_us.max(self.swarm.slow_write_us) as u64));
         }
         self.wait_for("the cluster settles", |world| world.settled())
     }
@@ -125,5 +132,63 @@ impl World {
             self.submit(member, 0, request, Requester::Operator);
             self.run_for(interval_us);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::caught;
+    use crate::host::Space;
+    use crate::random::Random;
+    use crate::swarm::Swarm;
+    use crate::world::End;
+
+    /// Settles directly after `fault`, which gets the leader and a follower. From then on, one
+    /// leader must commit without a pause.
+    fn assert_calm_after(fault: fn(&mut World, u64, u64)) {
+        for seed in 1..=10 {
+            let history = move || {
+                let mut random = Random::new(seed);
+                let mut swarm = Swarm::of_cluster(&mut random, Some(3), None);
+                (swarm.log.segment_bytes, swarm.log.first_segment_bytes) = (16 << 10, 16 << 10);
+                // Settling then has no delayed messages or writes to wait for.
+                (swarm.network.slow_us, swarm.slow_write_us) = (1_000, 1_000);
+                let mut world = World::new(random, swarm, false);
+                let (leader, voters) = world.settle();
+                let follower = voters.into_iter().find(|id| *id != leader).expect("three voters");
+                fault(&mut world, leader, follower);
+                world.unleash_faults();
+                let (leader, _) = world.settle();
+                for _ in 0..6 {
+                    let before = world.node(leader, Node::commit);
+                    world.write_for(leader, ELECTION_US / 2);
+                    assert_eq!(world.leader(), Some(leader), "the leader has changed");
+                    assert!(world.node(leader, Node::commit) > before, "nothing is committed");
+                }
+            };
+            assert_eq!(caught(history), Ok(()), "seed {seed}");
+        }
+    }
+
+    #[test]
+    fn settling_waits_until_a_full_disk_is_noticed() {
+        assert_calm_after(|world, leader, _| {
+            let disk = world.members[&leader].disk.clone();
+            disk.set_space(Space::Low);
+            world.wait_for("the WAL needs space", |world| {
+                world.write_for(leader, STEP_US);
+                disk.has_refused_space().then_some(())
+            });
+        });
+    }
+
+    #[test]
+    fn settling_waits_until_a_lost_transfer_times_out() {
+        assert_calm_after(|world, leader, to| {
+            world.network.cut(&[End::Member(leader)], &[End::Member(to)], true);
+            world.submit(leader, 0, Request::MoveLeader { to }, Requester::Operator);
+            world.run_for(STEP_US);
+        });
     }
 }
