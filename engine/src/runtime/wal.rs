@@ -426,8 +426,9 @@ impl SideQueue {
                     let (history, index) = (self.history.clone(), entry.index);
                     if let Err(error) = blocking(move || history.repair_blocking(&entry)).await {
                         exit_after(format!(
-                            "cannot write the repair of WAL entry {index}: {error}. The member stops: \
-                             check the disk (dmesg, SMART), then start again or replace the member"
+                            "cannot write the repair of WAL entry {index}: {error}. The member stops. \
+                             After an I/O error, check the disk (dmesg, SMART) and start again; \
+                             otherwise replace the member"
                         ));
                     }
                     tracing::info!("repaired entry {index} from a peer");
