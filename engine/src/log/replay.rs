@@ -53,7 +53,7 @@ pub struct Voter {
     /// Memberships known from other sources, by index. The first applies at the start of the log.
     /// Never empty.
     pub memberships: Vec<(u64, Membership)>,
-    /// Everything up to here is known to be committed.
+    /// Everything up to here is known to be committed, except entries that the log overwrites.
     pub commit: u64,
 }
 
@@ -159,6 +159,10 @@ pub struct Replay<S> {
     pending_bytes: usize,
     begins_after: Option<Reached>,
     behind: Behind,
+    /// The first headers of the segments that are still to be read, if [`Voter::commit`] needs them.
+    later_starts: Vec<FrameHeader>,
+    /// A later segment overwrites the entries after this index that have been read so far.
+    overwritten_after: u64,
     /// The snapshot does not match the log. Cleared if the mismatching entry is overwritten.
     snapshot_mismatch: Option<LogError>,
     /// The position of the newest entry.
@@ -186,6 +190,8 @@ impl<S: SegmentBytes> Replay<S> {
             pending_bytes: 0,
             begins_after: None,
             behind: Behind::default(),
+            later_starts: Vec::new(),
+            overwritten_after: u64::MAX,
             snapshot_mismatch: None,
             reached: Reached::default(),
             applied: Reached::default(),
@@ -218,6 +224,8 @@ impl<S: SegmentBytes> Replay<S> {
             }
             match self.scanner.next_frame()? {
                 Some(frame) => self.take(frame)?,
+                // The remaining segments were never part of the log.
+                None if self.overwritten_after < u64::MAX => self.overwritten_after = u64::MAX,
                 None => return self.snapshot_mismatch.take().map_or(Ok(None), Err),
             }
         }
@@ -227,7 +235,9 @@ impl<S: SegmentBytes> Replay<S> {
         let committed = match &self.commitment {
             Commitment::EveryEntry => u64::MAX,
             Commitment::HardState(voter) if self.is_sole_voter(voter) => u64::MAX,
-            Commitment::HardState(voter) => self.hard_state.commit.max(voter.commit),
+            Commitment::HardState(voter) => {
+                self.hard_state.commit.max(voter.commit.min(self.overwritten_after))
+            }
         };
         self.pending.pop_front_if(|first| {
             first.header.index <= committed && !matches!(first.content, Content::Absent)
@@ -251,6 +261,11 @@ impl<S: SegmentBytes> Replay<S> {
     /// The position of the newest entry read, or the one before the oldest.
     pub fn reached(&self) -> Reached {
         self.reached
+    }
+
+    /// The index of the newest committed entry read.
+    pub(crate) fn applied_index(&self) -> u64 {
+        self.applied.index
     }
 
     /// Bytes read and total bytes.
@@ -289,7 +304,23 @@ impl<S: SegmentBytes> Replay<S> {
     fn take(&mut self, frame: ScannedFrame) -> Result<(), LogError> {
         let (segment, offset) = (frame.header.segment, frame.offset);
         self.positions.push(FramePosition::of(&frame.header, offset));
+        if frame.header.kind.begins_segment() {
+            self.find_overwritten(segment)?;
+        }
         self.apply_frame(frame).map_err(|reason| inconsistent(segment, offset, reason))
+    }
+
+    /// Finds which entries up to the end of `segment` a later segment overwrites. A snapshot's end
+    /// does not commit those: a new leader may have replaced them while the snapshot was taken.
+    fn find_overwritten(&mut self, segment: u64) -> Result<(), LogError> {
+        let Commitment::HardState(voter) = &self.commitment else { return Ok(()) };
+        if self.begins_after.is_none() && voter.commit > self.behind.index {
+            self.later_starts = self.scanner.later_starts()?;
+        }
+        self.later_starts.retain(|start| start.segment > segment);
+        let indexes = self.later_starts.iter().map(|start| start.index);
+        self.overwritten_after = indexes.min().unwrap_or(u64::MAX);
+        Ok(())
     }
 
     fn apply_frame(&mut self, frame: ScannedFrame) -> Result<(), String> {

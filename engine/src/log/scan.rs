@@ -184,6 +184,17 @@ impl<S: SegmentBytes> Scanner<S> {
         Ok(None)
     }
 
+    /// The first header of each later segment that has one. It may be beyond the end of the log.
+    pub(super) fn later_starts(&mut self) -> Result<Vec<FrameHeader>, LogError> {
+        let mut starts = Vec::new();
+        for number in self.current + 1..self.segments.len() {
+            if let Found::Frame(read, _) = self.frame_at(number, 0)? {
+                starts.push(read.header);
+            }
+        }
+        Ok(starts)
+    }
+
     /// The end of the log. Valid after [`next_frame`](Scanner::next_frame) returned `None`.
     pub fn end(&self) -> LogEnd {
         assert!(self.finished, "the scan has not reached the end");
