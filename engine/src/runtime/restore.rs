@@ -228,19 +228,8 @@ impl Restored {
 
     /// The rule for which WAL entries are committed, derived from the snapshots.
     pub(super) fn commitment(&self, identity: &Identity) -> Result<Commitment, DiskError> {
-        let mut memberships = vec![(0, Membership::of_voters(&identity.voters))];
-        for file in &self.retained {
-            if let Some(membership) = file.layout().membership(&**file)? {
-                memberships.push((file.layout().header.index, membership));
-            }
-        }
-        Ok(Commitment::HardState(Voter {
-            id: identity.member_id,
-            incarnation: identity.incarnation,
-            memberships,
-            // A snapshot's last entry is committed before the snapshot completes.
-            commit: self.retained.last().map_or(0, |newest| newest.layout().footer.end.index),
-        }))
+        let snapshots = self.retained.iter().map(|file| (file.layout(), &**file));
+        Ok(Commitment::HardState(identity.voter(snapshots)?))
     }
 
     /// Raft's restart state. The caller sets the seed and options.

@@ -13,9 +13,13 @@ use std::fmt::Write as _;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use mainstay_raft::Membership;
+
 use crate::cluster::MemberInfo;
+use crate::log::replay::Voter;
 use crate::runtime::disk::error::DiskError;
 use crate::runtime::disk::fs::{self, sync_directory};
+use crate::snapshot::{Layout, SnapshotBytes, SnapshotError};
 
 /// The only supported file version.
 const VERSION: &str = "mainstay-identity 1";
@@ -33,6 +37,26 @@ pub struct Identity {
     pub voters: Vec<u64>,
     /// The members and their URLs when this file was written.
     pub members: Vec<MemberInfo>,
+}
+
+impl Identity {
+    /// What this member knows about its WAL from its snapshots, which are given oldest first.
+    pub(in crate::runtime) fn voter<'a>(
+        &self,
+        snapshots: impl IntoIterator<Item = (&'a Layout, &'a (impl SnapshotBytes + 'a))>,
+    ) -> Result<Voter, SnapshotError> {
+        let mut memberships = vec![(0, Membership::of_voters(&self.voters))];
+        let mut commit = 0;
+        for (layout, bytes) in snapshots {
+            if let Some(membership) = layout.membership(bytes)? {
+                memberships.retain(|(index, _)| *index < layout.header.index);
+                memberships.push((layout.header.index, membership));
+            }
+            // A snapshot's last entry is committed before the snapshot completes.
+            commit = layout.footer.end.index;
+        }
+        Ok(Voter { id: self.member_id, incarnation: self.incarnation, memberships, commit })
+    }
 }
 
 /// The identity of one data directory, and the marker `member/removed` beside it. Every operation

@@ -5,19 +5,18 @@ use std::io::{self, Read};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use mainstay_raft::Membership;
 use rkyv::util::AlignedVec;
 
 use super::survey::Survey;
 use crate::effect::Batch;
-use crate::log::replay::{Behind, Commitment, Replay, Voter};
+use crate::log::replay::{Behind, Commitment, Replay};
 use crate::log::scan::{CutTail, LogEnd, ScannedFrame, Scanner};
 use crate::mvcc::Settled;
 use crate::runtime::disk::DiskError;
 use crate::runtime::disk::directory::identity::{self, Identity};
 use crate::runtime::disk::directory::read_salt;
 use crate::runtime::disk::file::{SegmentReader, open_segments};
-use crate::runtime::disk::recovery::{durable, stopped};
+use crate::runtime::disk::recovery::{durable, skip_covered_segments, stopped};
 use crate::snapshot::format::{ALIGNMENT, BlockKind, parse_file_name};
 use crate::snapshot::{Document, Layout, LeaseRow, Owner, SnapshotBytes, SnapshotError};
 
@@ -56,13 +55,17 @@ impl IdleDirectory {
 
     /// The frames of the log.
     pub fn frames(&self) -> Result<Frames, DiskError> {
-        Ok(Frames { scanner: self.scanner()? })
+        Ok(Frames { scanner: self.scanner(Behind::default())? })
     }
 
     /// The WAL batches after the snapshot position `behind`.
     pub fn batches(&self, behind: Behind) -> Result<Batches, DiskError> {
-        let replay = Replay::new(self.scanner()?, self.commitment());
-        Ok(Batches { replay: replay.behind(behind) })
+        let snapshot = self.snapshot(behind.index).ok();
+        // Without the snapshot, only the earlier segments tell who the members are.
+        let scanner = self.scanner(if snapshot.is_some() { behind } else { Behind::default() })?;
+        let replay = Replay::new(scanner, self.commitment(snapshot.as_ref())?).behind(behind);
+        let snapshot_end = snapshot.map(|one| (one.bytes.name, one.layout.footer.end.index));
+        Ok(Batches { replay, snapshot_end })
     }
 
     /// The member identity, if one was written.
@@ -74,16 +77,19 @@ impl IdleDirectory {
         self.identity().map_or(0, |identity| identity.cluster_id)
     }
 
-    fn commitment(&self) -> Commitment {
-        let Some(identity) = self.identity() else { return Commitment::EveryEntry };
-        let memberships = vec![(0, Membership::of_voters(&identity.voters))];
-        let (id, incarnation) = (identity.member_id, identity.incarnation);
-        Commitment::HardState(Voter { id, incarnation, memberships, commit: 0 })
+    fn commitment(&self, snapshot: Option<&Snapshot>) -> Result<Commitment, DiskError> {
+        let Some(identity) = self.identity() else { return Ok(Commitment::EveryEntry) };
+        let mut voter = identity.voter(snapshot.map(|one| (&one.layout, &one.bytes)))?;
+        if snapshot.is_some_and(|one| one.layout.is_foreign()) {
+            // Until its installation has finished, the WAL may have other entries at its indexes.
+            voter.commit = 0;
+        }
+        Ok(Commitment::HardState(voter))
     }
 
-    fn scanner(&self) -> Result<Scanner<SegmentReader>, DiskError> {
+    fn scanner(&self, behind: Behind) -> Result<Scanner<SegmentReader>, DiskError> {
         let wal = self.path.join("member").join("wal");
-        let (_, segments) = open_segments(&wal)?;
+        let (_, segments) = skip_covered_segments(open_segments(&wal)?.1, self.salt, behind)?;
         let scanner = Scanner::new(self.salt, segments, stopped::read(&wal, self.salt))?;
         Ok(scanner.durable_up_to(durable::read(&wal, self.salt)))
     }
@@ -156,6 +162,8 @@ impl Frames {
 /// A cursor over WAL batches.
 pub struct Batches {
     replay: Replay<SegmentReader>,
+    /// The snapshot's name, and the entry at which its contents become consistent.
+    snapshot_end: Option<(String, u64)>,
 }
 
 impl Batches {
@@ -164,7 +172,13 @@ impl Batches {
         let batch = self.replay.next_batch()?;
         // Frame positions are not needed offline.
         drop(self.replay.take_positions());
-        Ok(batch)
+        let log_end = self.replay.applied_index();
+        match self.snapshot_end.take_if(|(_, end)| batch.is_none() && log_end < *end) {
+            Some((file, snapshot_end)) => {
+                Err(DiskError::LogTooShort { file, snapshot_end, log_end })
+            }
+            None => Ok(batch),
+        }
     }
 
     /// The index before the oldest entry of the WAL; 0 until a frame has been read.

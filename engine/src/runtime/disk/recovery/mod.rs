@@ -265,7 +265,7 @@ impl Recovery {
 /// Splits off the segments that the snapshot covers, judging by their first frames. Returns an
 /// index of those, and the segments to read. Reading starts in the segment with the snapshot's last
 /// entry, so that hard states after it are read too.
-fn skip_covered_segments(
+pub(super) fn skip_covered_segments(
     mut segments: Vec<SegmentReader>,
     salt: u64,
     behind: Behind,

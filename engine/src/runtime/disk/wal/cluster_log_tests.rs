@@ -16,8 +16,10 @@ use crate::log::replay::{Behind, Commitment, Reached, Replayed, Voter};
 use crate::mvcc::Lookup;
 use crate::mvcc::tests::Random;
 use crate::record::{Record, Revision};
+use crate::runtime::disk::offline::IdleDirectory;
 use crate::runtime::disk::*;
 use crate::sequencer::LogEntry;
+use crate::snapshot::{End, Header};
 
 const MEMBER: u64 = 7;
 
@@ -362,6 +364,104 @@ fn replaced_entries_are_hidden_before_what_replaces_them_is_durable() {
     let read = log.history.entries_blocking(wanted(8, 10, 1 << 20)).unwrap();
     let EntriesRead::Entries(entries) = read else { panic!("{read:?}") };
     assert!(entries.iter().all(|entry| entry.index == 8 || entry.term == 2), "{entries:?}");
+}
+
+/// A closed log of twelve entries. A new leader has overwritten entries 9 and 10, and the commit
+/// index in the log is still 8.
+fn overwritten_log(directory: &TestDirectory) -> Model {
+    let (mut log, mut model) = ten_entries(directory);
+    model.entries.truncate(8);
+    model.term = 2;
+    log.writer.append_hard_state(HardState { term: 2, vote: 8, commit: 8 }).unwrap();
+    let mut random = Random(6);
+    for _ in 0..4 {
+        log.writer.append_entry(model.next(&mut random)).unwrap();
+    }
+    sync(&log);
+    model
+}
+
+/// The first and last indexes of snapshots: before, around and after the overwritten entries.
+const SNAPSHOTS: [(u64, u64); 7] = [(3, 5), (0, 12), (5, 9), (5, 11), (8, 12), (9, 10), (11, 12)];
+
+fn batches_between(model: &Model, after: u64, last: u64) -> Vec<Batch> {
+    let mut batches = model.batches();
+    batches.retain(|batch| batch.index > after && batch.index <= last);
+    batches
+}
+
+#[test]
+fn a_snapshot_does_not_commit_entries_that_were_overwritten_while_it_was_taken() {
+    let directory = TestDirectory::new();
+    let model = overwritten_log(&directory);
+    for (first, last) in SNAPSHOTS {
+        let voter = Voter { commit: last, ..model.voter(first) };
+        let (log, batches) = open(&directory, voter, model.reached(first));
+        assert!(batches == batches_between(&model, first, last.max(8)), "{first} to {last}");
+        assert_eq!(log.replayed.applied, model.reached(last.max(8)));
+        assert!(log.replayed.pending == model.entries[last.max(8) as usize..]);
+    }
+}
+
+/// Gives the member initial `voters` and a snapshot, and reads the batches after that offline.
+fn read_offline(
+    directory: &TestDirectory,
+    voters: &[u64],
+    (first, last): (Reached, Reached),
+    membership: &Membership,
+) -> Result<Vec<Batch>, DiskError> {
+    let opened = DataDirectory::open(&directory.0).unwrap();
+    let (cluster_id, voters) = (1, voters.to_vec());
+    let identity = Identity { cluster_id, member_id: MEMBER, voters, ..Identity::default() };
+    opened.write_identity(&identity).unwrap();
+    let Reached { index, term, revision } = first;
+    let header = Header { cluster_id, index, term, revision, runs: 1, ..Header::default() };
+    let draft = opened.snapshots().unwrap().draft(&header).unwrap();
+    draft.complete(End { index: last.index, revision: last.revision }, Some(membership)).unwrap();
+    drop(opened);
+    let mut batches = IdleDirectory::open(&directory.0).unwrap().batches(first).unwrap();
+    std::iter::from_fn(|| batches.next_batch().transpose()).collect()
+}
+
+#[test]
+fn offline_reads_continue_a_snapshot_past_overwritten_entries() {
+    for (first, last) in SNAPSHOTS {
+        let directory = TestDirectory::new();
+        let model = overwritten_log(&directory);
+        let span = (model.reached(first), model.reached(last));
+        let membership = model.memberships(first).pop().unwrap().1;
+        let batches = read_offline(&directory, &[MEMBER, 8, 9], span, &membership).unwrap();
+        assert!(batches == batches_between(&model, first, last.max(8)), "{first} to {last}");
+    }
+}
+
+#[test]
+fn offline_reads_fail_if_the_log_ends_before_the_snapshot_is_consistent() {
+    let directory = TestDirectory::new();
+    let (_, model) = ten_entries(&directory);
+    let (voters, span) =
+        ([MEMBER, 8, 9], (model.reached(5), Reached { index: 11, ..model.reached(10) }));
+    let error =
+        read_offline(&directory, &voters, span, &Membership::of_voters(&voters)).unwrap_err();
+    assert!(
+        matches!(error, DiskError::LogTooShort { snapshot_end: 11, log_end: 10, .. }),
+        "{error}"
+    );
+}
+
+/// The entry that changed the members may have left the WAL.
+#[test]
+fn offline_reads_take_the_members_from_the_snapshot() {
+    let (one, three) = (&[MEMBER][..], &[MEMBER, 8, 9][..]);
+    for (initial, current, committed) in [(one, three, 8), (three, one, 10)] {
+        let directory = TestDirectory::new();
+        let (_, model) = ten_entries(&directory);
+        assert_eq!(model.memberships(10).len(), 1, "the WAL has no membership");
+        let span = (model.reached(5), model.reached(5));
+        let membership = Membership::of_voters(current);
+        let batches = read_offline(&directory, initial, span, &membership).unwrap();
+        assert!(batches == batches_between(&model, 5, committed), "{initial:?} to {current:?}");
+    }
 }
 
 #[test]
