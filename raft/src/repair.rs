@@ -14,6 +14,9 @@
 //!   has compacted it, the leader needs that snapshot. In both cases the leader steps down and
 //!   delays its next campaign, and the next leader's entries or snapshot replace the entry. A
 //!   leader never truncates its own log.
+//! * A follower that has applied it, and more than the leader's snapshot holds, cannot install that
+//!   snapshot. It forgets the damage, because the entry is committed and the leader's snapshot
+//!   covers it. A start that needs the entry finds the damage again.
 //! * If no reachable member has it, the cluster waits for one that does.
 //!
 //! A disk that cannot identify the entries that it lost counts as a lost disk.
@@ -224,6 +227,12 @@ impl Node {
     pub(crate) fn repaired(&mut self, index: u64) {
         self.repairs.being_written.remove(&index);
         self.log.damaged.remove(&index);
+    }
+
+    /// Forgets the damage up to `index`, the end of a leader's snapshot that this member does not
+    /// install.
+    pub(crate) fn give_up_repairs(&mut self, index: u64) {
+        self.log.damaged.retain(|damaged, _| *damaged > index);
     }
 
     /// Drops pending repairs from `index` on after a truncation.

@@ -168,6 +168,7 @@ impl Node {
             let index = snapshot.index.min(self.log.last_index);
             self.receiving = None;
             self.writes.forget_snapshot();
+            self.give_up_repairs(index);
             self.commit_to(index.max(self.hard_state.commit));
             self.verified = self.verified.max(index);
             self.send_append_response();

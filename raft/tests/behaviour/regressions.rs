@@ -370,3 +370,23 @@ fn signs_of_life_keep_the_leader_and_confirm_nothing() {
     assert_eq!(cluster.node(1).commit(), commit);
     assert!(!cluster.transcript.contains("reads 7"), "{}", cluster.transcript);
 }
+
+/// The leader has neither the entry nor a snapshot that the follower could install.
+#[test]
+fn damage_to_an_applied_entry_that_the_leader_has_compacted_does_not_stop_a_follower() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], Options { cache_bytes: 0, ..plain() });
+    cluster.node(1).campaign();
+    cluster.settle();
+    propose(&mut cluster, 5);
+    cluster.settle();
+    cluster.node(2).applied(6);
+    cluster.compact(1, 4);
+    cluster.damage(2, 3);
+    propose(&mut cluster, 2);
+    for _ in 0..6 {
+        cluster.tick(2, 1);
+        tick_and_settle(&mut cluster, 1);
+    }
+    assert_eq!(cluster.node(2).ready().commit, 8, "it applies later entries");
+    assert_eq!(cluster.node(1).peers()[&2].matched, 8, "it acknowledges later entries");
+}
