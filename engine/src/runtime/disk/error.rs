@@ -14,8 +14,9 @@ use crate::snapshot::SnapshotError;
 #[non_exhaustive]
 pub enum DiskError {
     #[error(
-        "cannot use the data directory {}: {operation} failed: {reason}. Give the user that runs \
-         Mainstay read and write access to it, or choose another with --data-dir", path.display()
+        "cannot use the data directory {}: {operation} failed: {reason}. Check that its disk works \
+         and has space, and that the user that runs Mainstay may read and write it; or \
+         choose another with --data-dir", path.display()
     )]
     Directory { path: PathBuf, operation: &'static str, reason: String },
     #[error(
