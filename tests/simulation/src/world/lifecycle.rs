@@ -75,6 +75,12 @@ impl World {
         match error {
             _ if is_disk_fault => self.within_us(1_000_000, Event::Start { member: id }),
             StartError::Join(_) => self.at(500_000, Event::Start { member: id }),
+            // It was removed before its first start, by an entry that may still be replaced.
+            StartError::Bootstrap(BootstrapError::NotListed { .. })
+                if self.members[&id].was_removed =>
+            {
+                self.at(500_000, Event::Start { member: id });
+            }
             StartError::Removed if self.members[&id].was_removed => {
                 self.member(id).is_retired = true;
             }
