@@ -3,6 +3,8 @@
 
 pub mod bootstrap;
 mod encoding;
+#[doc(hidden)]
+pub mod ids;
 
 use bytes::Bytes;
 use mainstay_raft::Membership;

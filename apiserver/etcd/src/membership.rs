@@ -4,8 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
-use mainstay_engine::cluster::{Initial, MemberInfo};
+use mainstay_engine::cluster::{Initial, MemberInfo, ids};
 
 /// Peer URLs by member name.
 pub type InitialCluster = BTreeMap<String, Vec<String>>;
@@ -19,22 +18,12 @@ pub fn member_id(peer_urls: &[String], token: &str, added_at: Option<u64>) -> u6
     if let Some(seconds) = added_at {
         text += &seconds.to_string();
     }
-    hash_prefix(text.as_bytes())
+    ids::hash_prefix(text.as_bytes())
 }
 
 /// Derives the cluster ID from the initial members.
 pub fn cluster_id(members: &[MemberInfo]) -> u64 {
-    let mut ids: Vec<u64> = members.iter().map(|member| member.id).collect();
-    ids.sort_unstable();
-    let bytes: Vec<u8> = ids.into_iter().flat_map(u64::to_be_bytes).collect();
-    hash_prefix(&bytes)
-}
-
-/// The first eight bytes of the SHA-1 hash, as in etcd's IDs. Not used for security.
-fn hash_prefix(bytes: &[u8]) -> u64 {
-    let hash = digest(&SHA1_FOR_LEGACY_USE_ONLY, bytes);
-    let first = hash.as_ref().first_chunk().expect("a hash has 20 bytes");
-    u64::from_be_bytes(*first)
+    ids::cluster_id(members)
 }
 
 /// Validates a peer URL as etcd does: scheme, host and port, with no path or query.

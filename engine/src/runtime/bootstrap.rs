@@ -12,7 +12,7 @@ use super::peers::{JoinError, probe_acceptance, probe_all, request_join};
 use super::restore::force_single_node;
 use super::{random, timer};
 use crate::cluster::bootstrap::{self, BootstrapError, Report};
-use crate::cluster::{Initial, MemberInfo};
+use crate::cluster::{Initial, MemberInfo, ids};
 use crate::peer::{PeerUrl, UrlError};
 use crate::replica::Member;
 
@@ -74,12 +74,14 @@ impl ClusterConfig {
                 let response = request_join(network, &options.name, parse(peer_urls)?, own)?;
                 // A member that lost its disk lost its votes too; a new incarnation signals that.
                 let has_started = response.has_started(response.member_id);
+                // The log names the voters only once they have changed.
+                let is_initial = ids::cluster_id(&response.members) == response.cluster_id;
+                let voters = response.members.iter().filter(|_| is_initial && !has_started);
                 Ok(Identity {
                     cluster_id: response.cluster_id,
                     member_id: response.member_id,
                     incarnation: if has_started { incarnation_after(0) } else { 0 },
-                    // The voters come from the log.
-                    voters: Vec::new(),
+                    voters: voters.map(|member| member.id).collect(),
                     members: response.members,
                 })
             }

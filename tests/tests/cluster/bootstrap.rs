@@ -123,3 +123,17 @@ fn member_from_an_older_copy_catches_up_and_votes_again() {
     cluster.kill(leader);
     wait_for("it is part of a quorum", || try_put(cluster.client(member), "a", "newer").is_ok());
 }
+
+#[test]
+fn initial_member_that_first_starts_as_existing_lists_all_members() {
+    let mut cluster = start(3);
+    for member in 0..3 {
+        cluster.kill(member);
+        fs::remove_dir_all(cluster.data(member)).unwrap();
+    }
+    (0..2).for_each(|member| cluster.start_member(member));
+    cluster.wait_healthy();
+    cluster.join_member(2);
+    wait_for_voters(&cluster, 0..3, 3);
+    cluster.assert_replicas_equal(put(cluster.client(2), "written", "1"));
+}

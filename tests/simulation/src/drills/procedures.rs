@@ -150,3 +150,29 @@ impl World {
         assert_eq!(self.ledger.timeouts, before.1, "requests time out without a fault");
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::caught;
+    use crate::random::Random;
+    use crate::swarm::Swarm;
+    use crate::world::World;
+
+    /// No entry names the initial members, so the member cannot learn them from the log.
+    #[test]
+    fn initial_member_that_first_starts_as_existing_knows_the_members() {
+        for seed in 1..=5 {
+            let history = move || {
+                let mut random = Random::new(seed);
+                let swarm = Swarm::of_cluster(&mut random, Some(3), None);
+                let mut world = World::new(random, swarm, false);
+                let id = *world.members.keys().next().expect("three members");
+                let voters = std::mem::take(&mut world.member(id).initial_voters);
+                assert_eq!(world.settle().1, voters);
+                assert_eq!(world.membership(id).voters, voters);
+                world.finish();
+            };
+            assert_eq!(caught(history), Ok(()), "seed {seed}");
+        }
+    }
+}

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use mainstay_engine::Revision;
-use mainstay_engine::cluster::{ClusterOptions, Initial, MemberInfo};
+use mainstay_engine::cluster::{ClusterOptions, Initial, MemberInfo, ids};
 use mainstay_engine::message::Request;
 use mainstay_engine::runtime::ClusterConfig;
 use mainstay_engine::runtime::peers::PlainNetwork;
@@ -19,9 +19,6 @@ use super::{Life, World};
 use crate::clients::watchers::Subscription;
 use crate::host::{Disk, Process};
 use crate::swarm::peer_url;
-
-/// The id that the flags of a new cluster give it.
-const CLUSTER: u64 = 7;
 
 pub(crate) struct Member {
     pub(crate) disk: Disk,
@@ -180,11 +177,8 @@ impl World {
         }
         let info =
             |&id: &u64| MemberInfo { id, peer_urls: vec![peer_url(id)], ..Default::default() };
-        Initial::New {
-            cluster_id: CLUSTER,
-            member_id: id,
-            members: voters.iter().map(info).collect(),
-        }
+        let members: Vec<MemberInfo> = voters.iter().map(info).collect();
+        Initial::New { cluster_id: ids::cluster_id(&members), member_id: id, members }
     }
 
     pub(crate) fn cluster_config(&self, id: u64) -> Option<ClusterConfig> {

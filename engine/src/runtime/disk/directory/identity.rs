@@ -32,8 +32,8 @@ pub struct Identity {
     pub member_id: u64,
     /// Changes when the member rejoins after losing its disk.
     pub incarnation: u64,
-    /// The voters at the start of the log. Empty for a joining member, which learns them from the
-    /// log.
+    /// The voters at the start of the log. Empty for a member that was added or has rejoined, which
+    /// learns them from the log.
     pub voters: Vec<u64>,
     /// The members and their URLs when this file was written.
     pub members: Vec<MemberInfo>,
