@@ -188,11 +188,38 @@ pub fn members<'a>(
     membership.members().into_iter().map(info).collect()
 }
 
-/// Gives members that have not published their peer URLs those of the initial configuration.
-pub(crate) fn add_initial_urls(members: &mut [MemberInfo], initial: &[MemberInfo]) {
-    for member in members.iter_mut().filter(|member| member.peer_urls.is_empty()) {
-        if let Some(initial) = initial.iter().find(|one| one.id == member.id) {
+/// Fills in the peer URLs and names that are not applied yet, from the list that this member started
+/// with. A name tells a joining member that it has run before, also while this one catches up.
+pub(crate) fn add_initial_attributes(members: &mut [MemberInfo], initial: &[MemberInfo]) {
+    for member in members {
+        let Some(initial) = initial.iter().find(|one| one.id == member.id) else { continue };
+        if member.peer_urls.is_empty() {
             member.peer_urls.clone_from(&initial.peer_urls);
         }
+        if member.name.is_empty() {
+            member.name.clone_from(&initial.name);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::peer::JoinResponse;
+
+    #[test]
+    fn member_that_catches_up_tells_a_joiner_that_it_has_run_before() {
+        let info = |id: u64, name: &str| MemberInfo {
+            id,
+            name: name.to_owned(),
+            peer_urls: vec![format!("url{id}")],
+            ..MemberInfo::default()
+        };
+        let at_join = [info(1, "a"), info(2, "b"), info(3, "")];
+        let mut known = members(&Membership::of_voters(&[1, 2, 3]), |_| None);
+        add_initial_attributes(&mut known, &at_join);
+        assert_eq!(known, at_join);
+        let response = JoinResponse::new(7, known, &["url2".to_owned()]);
+        assert!(response.has_started(response.member_id) && !response.has_started(3));
     }
 }

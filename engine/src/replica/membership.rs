@@ -76,11 +76,11 @@ impl Member {
     pub fn members(&self) -> Vec<MemberInfo> {
         let membership = self.sequencer.node().membership();
         let mut members = cluster::members(membership, |name| self.documents.get(name));
-        cluster::add_initial_urls(&mut members, &self.cluster.initial_members);
+        cluster::add_initial_attributes(&mut members, &self.cluster.initial_members);
         members
     }
 
-    /// Sets the URLs from the initial configuration, used for members that have not published
+    /// Sets the URLs and names of the initial configuration, used for members that have not published
     /// theirs.
     pub fn set_initial_members(&mut self, members: Vec<MemberInfo>) {
         self.cluster.initial_members = members;

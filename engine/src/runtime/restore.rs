@@ -408,7 +408,7 @@ pub(super) fn force_single_node(
     let mut log = recovery.start(options)?;
     if let Some((_, membership)) = log.replayed.memberships.last() {
         let mut members = cluster::members(membership, |name| restored.state.rest.document(name));
-        cluster::add_initial_urls(&mut members, &identity.members);
+        cluster::add_initial_attributes(&mut members, &identity.members);
         check(&members)?;
     }
     let single_node = Membership {
