@@ -34,6 +34,19 @@ impl World {
     }
 
     pub(crate) fn stall_leader_disk(&mut self, leader: u64) {
+        // A follower's WAL may still be busy after a snapshot.
+        let last = self.node(leader, Node::last_index).expect("it is up");
+        let have_all = |node: &Node| {
+            let peers = node.peers();
+            node.membership()
+                .voters
+                .iter()
+                .filter_map(|id| peers.get(id))
+                .all(|one| one.matched >= last)
+        };
+        self.wait_for("the followers' disks catch up", |world| {
+            world.node(leader, have_all)?.then_some(())
+        });
         let durable = self.node(leader, Node::last_index).expect("it is up");
         self.member(leader).disk_is_stalled = true;
         self.write_for(leader, ELECTION_US * 3 / 4);
