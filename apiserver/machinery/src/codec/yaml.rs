@@ -131,6 +131,17 @@ struct Anchored {
     node: Node<'static>,
     nodes: usize,
     bytes: usize,
+    depth: usize,
+}
+
+/// The levels of lists and mappings in a node.
+fn depth_of(node: &Node<'_>) -> usize {
+    let below = match node {
+        Node::List(elements) => elements.iter().map(depth_of).max(),
+        Node::Object(members) => members.iter().map(|(_, value)| depth_of(value)).max(),
+        _ => return 0,
+    };
+    1 + below.unwrap_or(0)
 }
 
 impl<'t> Reader<'t> {
@@ -172,15 +183,17 @@ impl<'t> Reader<'t> {
         if anchor != 0 {
             let (nodes, bytes) = (self.nodes - nodes_before, self.bytes - bytes_before);
             self.copy(bytes)?;
-            self.anchors.insert(anchor, Anchored { node: node.clone(), nodes, bytes });
+            let depth = depth_of(&node);
+            self.anchors.insert(anchor, Anchored { node: node.clone(), nodes, bytes, depth });
         }
         Ok(node)
     }
 
     fn alias(&mut self, id: usize) -> Result<Node<'static>, DecodeError> {
-        let Some(&Anchored { nodes, bytes, .. }) = self.anchors.get(&id) else {
+        let Some(&Anchored { nodes, bytes, depth, .. }) = self.anchors.get(&id) else {
             return Err(DecodeError::new("yaml: anchor contains itself"));
         };
+        self.check_depth(depth)?;
         self.count(nodes)?;
         self.copy(bytes)?;
         self.bytes += bytes;
@@ -210,14 +223,20 @@ impl<'t> Reader<'t> {
         }
     }
 
+    /// Checks that a node of this depth fits at the current position.
+    fn check_depth(&self, depth: usize) -> Result<(), DecodeError> {
+        match self.depth + depth > DEPTH {
+            true => Err(DecodeError::new("yaml: exceeded max depth")),
+            false => Ok(()),
+        }
+    }
+
     fn nested(
         &mut self,
         read: fn(&mut Self) -> Result<Node<'static>, DecodeError>,
     ) -> Result<Node<'static>, DecodeError> {
+        self.check_depth(1)?;
         self.depth += 1;
-        if self.depth > DEPTH {
-            return Err(DecodeError::new("yaml: exceeded max depth"));
-        }
         let node = read(self)?;
         self.depth -= 1;
         Ok(node)
@@ -449,6 +468,19 @@ mod tests {
         }
         let error = parse(text.as_bytes()).unwrap_err();
         assert_eq!(error.to_string(), "yaml: document contains excessive aliasing");
+    }
+
+    #[test]
+    fn aliases_count_towards_the_depth() {
+        for (open, close) in [("[", "]"), ("{k: ", " }")] {
+            let nest = |levels, inner| open.repeat(levels) + inner + &close.repeat(levels);
+            let of_depth = |depth: usize| {
+                let (a, b, c) = (nest(100, "1"), nest(100, "*a"), nest(depth - 201, "*b"));
+                parse(format!("a: &a {a}\nb: &b {b}\nc: {c}\n").as_bytes())
+            };
+            assert_eq!(depth_of(&of_depth(DEPTH).unwrap().node), DEPTH);
+            assert_eq!(of_depth(DEPTH + 1).unwrap_err().to_string(), "yaml: exceeded max depth");
+        }
     }
 
     #[test]
