@@ -10,7 +10,6 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::Response;
 use mainstay_bbolt::etcd::write::STORAGE_VERSION;
-use mainstay_bbolt::keys::Keys;
 use mainstay_engine::StoreError;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, spawn_local, timer};
@@ -68,7 +67,7 @@ pub(super) async fn serve(
 async fn prepare(server: &EtcdServer, body: RequestBody) -> Result<(SnapshotSlot, File), Status> {
     grpc::request::<_, SnapshotRequest>(body, limits::MESSAGE_BYTES).await?;
     let slot = SnapshotSlot::take()?;
-    let file = File::of(&server.store, &server.options, &Keys::default()).await?;
+    let file = File::on_request(&server.store, &server.options).await?;
     Ok((slot, file))
 }
 

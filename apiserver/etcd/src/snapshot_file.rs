@@ -4,6 +4,9 @@
 //! Only references to the versions are held, and the file is built a piece at a time.
 
 use std::collections::BTreeMap;
+use std::fs;
+use std::io::{self, Read as _};
+use std::path::Path;
 use std::sync::Arc;
 
 use aws_lc_rs::digest;
@@ -19,13 +22,12 @@ use mainstay_net::grpc::{Code, Status};
 
 use super::{EtcdServerOptions, errors, limits};
 
-/// Reads the whole state at one revision. Without a quorum that is the state that this member has
-/// applied, as in etcd: a backup is needed most when the cluster is down.
+/// Reads the whole state at one revision: with a quorum, or if `is_local`, what this member has applied.
 async fn collect(
     store: &Store,
     options: &EtcdServerOptions,
+    is_local: bool,
 ) -> Result<(Facts, Vec<Record>), Status> {
-    let is_local = !has_quorum(store).await;
     let mut leases = BTreeMap::new();
     add_leases(store, is_local, &mut leases).await?;
     let everything =
@@ -58,7 +60,7 @@ async fn collect(
 }
 
 /// Whether a linearizable read succeeds.
-async fn has_quorum(store: &Store) -> bool {
+pub(super) async fn has_quorum(store: &Store) -> bool {
     let read = timer::timeout(limits::SNAPSHOT_QUORUM_WAIT, store.members(true));
     store.leader() != 0 && matches!(read.await, Some(Ok(_)))
 }
@@ -132,13 +134,23 @@ pub(super) struct File {
 }
 
 impl File {
-    /// Captures the store's current state. `keys` are appended to the database.
-    pub(super) async fn of(
+    /// Captures the store's current state. Without a quorum that is the state that this member has
+    /// applied, as in etcd: an operator needs a backup most when the cluster is down.
+    pub(super) async fn on_request(
+        store: &Store,
+        options: &EtcdServerOptions,
+    ) -> Result<File, Status> {
+        let (facts, records) = collect(store, options, !has_quorum(store).await).await?;
+        blocking(move || File::new(&facts, records, Vec::new())).await
+    }
+
+    /// Captures the state that a quorum confirms. `keys` are appended to the database.
+    pub(super) async fn with_quorum(
         store: &Store,
         options: &EtcdServerOptions,
         keys: &Keys,
     ) -> Result<File, Status> {
-        let (facts, records) = collect(store, options).await?;
+        let (facts, records) = collect(store, options, false).await?;
         let keys = keys.encode();
         blocking(move || File::new(&facts, records, keys)).await
     }
@@ -179,6 +191,23 @@ impl File {
     }
 }
 
+/// Checks the checksum at the end of a written file. Blocks.
+pub(super) fn verify(path: &Path) -> io::Result<()> {
+    let mut file = fs::File::open(path)?;
+    let mut sum = [0; digest::SHA256_OUTPUT_LEN];
+    let mut content = (&file).take(file.metadata()?.len().saturating_sub(sum.len() as u64));
+    let mut digest = digest::Context::new(&digest::SHA256);
+    let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
+    while let length @ 1.. = content.read(&mut piece)? {
+        digest.update(&piece[..length]);
+    }
+    file.read_exact(&mut sum)?;
+    match digest.finish().as_ref() == sum {
+        true => Ok(()),
+        false => Err(io::Error::other("the file does not match its checksum when it is read back")),
+    }
+}
+
 /// Adds leases that keys refer to but that were granted and revoked during the read. They get a TTL
 /// of one second, because their keys are already deleted.
 fn with_ended(leases: &[Lease], records: &[Record]) -> Vec<Lease> {
@@ -187,4 +216,24 @@ fn with_ended(leases: &[Lease], records: &[Record]) -> Vec<Lease> {
         all.entry(id).or_insert(Lease { id, ttl: 1, remaining_ttl: 1 });
     }
     all.into_values().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_changed_or_truncated_file_is_not_verified() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let is_verified = |bytes: &[u8]| {
+            fs::write(&file, bytes).unwrap();
+            verify(file.path()).is_ok()
+        };
+        let mut bytes = vec![7; limits::SNAPSHOT_PIECE_BYTES + 5];
+        bytes.extend(digest::digest(&digest::SHA256, &bytes).as_ref());
+        assert!(is_verified(&bytes));
+        assert!(!is_verified(&bytes[..bytes.len() - 1]) && !is_verified(b""));
+        bytes[limits::SNAPSHOT_PIECE_BYTES] ^= 1;
+        assert!(!is_verified(&bytes));
+    }
 }

@@ -429,6 +429,12 @@ impl Store {
         history.disk_bytes().await
     }
 
+    /// `DATA_DIR/member`, for a file that must not outlive the data. Known once the store serves reads.
+    #[doc(hidden)]
+    pub fn member_directory(&self) -> Option<std::path::PathBuf> {
+        self.core().history.member_directory()
+    }
+
     /// Reads a document: named server state that is stored beside the keys and hidden from clients.
     pub async fn document(&self, name: &[u8]) -> Option<Bytes> {
         self.core().document(Bytes::copy_from_slice(name)).await

@@ -5,7 +5,7 @@ use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use mainstay_tests::cluster::SmallDisk;
+use mainstay_tests::cluster::{SmallDisk, free_port};
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::migration::{fill, look_at, refused, text, tool};
@@ -162,6 +162,56 @@ fn scheduled_backups_are_pruned_and_restore_with_their_keys() {
         let restore = ["snapshot", "restore", text(&kept[2]), "--data-dir", text(&etcd)];
         Etcdctl::new(&server.etcd).ok(&restore);
     }
+}
+
+#[test]
+fn retention_continues_after_a_restart_and_spares_the_backups_of_lost_data() {
+    let directory = Directory::new();
+    let [data, backups] = paths(&directory, ["data", "backups"]);
+    let peer = format!("http://127.0.0.1:{}", free_port());
+    // These flags give every new store the same cluster ID.
+    let flags = [
+        "--name=one",
+        &format!("--listen-peer-urls={peer}"),
+        &format!("--initial-advertise-peer-urls={peer}"),
+        &format!("--initial-cluster=one={peer}"),
+        &format!("--backup-dir={}", text(&backups)),
+        "--backup-interval=1s",
+        "--backup-retention=1",
+    ];
+    let run = || {
+        let server = Mainstay::store(&data, &flags);
+        server.wait_for_log("backup of revision");
+        let has_warned = server.stderr().contains("never deletes them");
+        assert!(server.stop().success());
+        let mut found = files(&backups);
+        found.retain(|file| file.extension().is_some_and(|extension| extension == "db"));
+        (found, has_warned)
+    };
+    let (first, _) = run();
+    let (second, has_warned) = run();
+    assert!(!has_warned && !second.contains(&first[0]), "{first:?}, {second:?}");
+    fs::remove_dir_all(&data).unwrap();
+    let (third, has_warned) = run();
+    assert!(second.iter().all(|file| third.contains(file)), "{second:?}, {third:?}");
+    assert!(has_warned);
+}
+
+#[test]
+fn no_backup_is_scheduled_without_a_quorum() {
+    let backups = Directory::new();
+    let mut cluster = crate::support::start(3);
+    cluster.stop(0);
+    cluster.start_member_with(0, &["--backup-dir", text(backups.path()), "--backup-interval=1s"]);
+    wait_for("a backup", || cluster.log(0).contains("backup of revision"));
+    cluster.kill(1);
+    cluster.kill(2);
+    let refusals = || cluster.log(0).matches("no quorum confirms").count();
+    let earlier = refusals();
+    wait_for("a backup fails", || refusals() > earlier);
+    let before = files(backups.path()).len();
+    wait_for("the next one fails", || refusals() > earlier + 1);
+    assert_eq!(files(backups.path()).len(), before);
 }
 
 #[test]

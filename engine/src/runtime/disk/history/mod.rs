@@ -117,13 +117,13 @@ impl HistoryReader {
     /// Total size of segments, spare segments, key indexes and snapshots. Blocks on the file
     /// system.
     pub fn disk_bytes_blocking(&self) -> u64 {
-        let wal = {
-            let index = self.lock_index();
-            index.files.values().next().and_then(|file| Some(file.path.parent()?.to_owned()))
-        };
-        let Some(wal) = wal else { return 0 };
-        let member = wal.parent().unwrap_or(&wal);
-        [wal.clone(), member.join("snap")].iter().map(|folder| folder_bytes(folder)).sum()
+        let Some(member) = self.member_directory() else { return 0 };
+        ["wal", "snap"].iter().map(|folder| folder_bytes(&member.join(folder))).sum()
+    }
+
+    /// The parent of the WAL's directory, unless the WAL has no file yet.
+    pub(in crate::runtime) fn member_directory(&self) -> Option<std::path::PathBuf> {
+        Some(self.lock_index().files.values().next()?.path.parent()?.parent()?.to_owned())
     }
 
     /// The index that precedes the oldest WAL entry.

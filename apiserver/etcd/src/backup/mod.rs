@@ -1,7 +1,9 @@
 //! Scheduled backups: files like those of `mainstayctl backup`, written by the server itself.
 //!
-//! A file is named `mainstay-CLUSTER-TIME.db`. Retention deletes only files of the same cluster id,
-//! so a store that starts empty by mistake does not delete the backups of its predecessor.
+//! A file is named `mainstay-CLUSTER-TIME.db`. It gets that name only if a quorum has confirmed its
+//! contents and it was read back, because it then replaces an older one.
+
+mod retention;
 
 use std::fs::{self, DirBuilder, File};
 use std::io::{self, Write};
@@ -19,6 +21,7 @@ use time::format_description::BorrowedFormatItem;
 use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
 
+use self::retention::OwnBackups;
 use super::archive::{self, BackupLink};
 use super::{EtcdServerOptions, limits, metrics, snapshot_file};
 
@@ -65,6 +68,18 @@ impl Schedule {
             record_success(*newest);
         }
         metrics::server().backup_interval_seconds.set(self.interval.as_secs());
+        let Some(mut own) = own_backups(store, shutdown).await else { return };
+        let others = existing.iter().map(|time| file_name(cluster_id, *time));
+        let others: Vec<String> = others.filter(|name| !own.contains(name)).collect();
+        if let Some(newest) = others.last() {
+            tracing::warn!(
+                "{} has {} backups that this data directory does not list, the newest being \
+                 {newest}. This server never deletes them. If it has lost its data, restore one of \
+                 them; see docs/backup.md",
+                self.directory.display(),
+                others.len(),
+            );
+        }
         let mut wait = match existing.last() {
             Some(newest) => {
                 self.interval.saturating_sub((now() - *newest).try_into().unwrap_or_default())
@@ -83,7 +98,7 @@ impl Schedule {
                     .max(limits::ARCHIVE_BACKUP_SPACING),
                 None => Duration::ZERO,
             };
-            wait = match self.take(link, store, options, shutdown).await {
+            wait = match self.take(&mut own, link, store, options, shutdown).await {
                 Ok(()) => self.interval,
                 Err(_) if shutdown.is_requested() => return,
                 Err(error) => {
@@ -98,17 +113,21 @@ impl Schedule {
 
     async fn take(
         &self,
+        own: &mut OwnBackups,
         link: Option<&BackupLink>,
         store: &Store,
         options: &EtcdServerOptions,
         shutdown: &Shutdown,
     ) -> io::Result<()> {
+        if !snapshot_file::has_quorum(store).await {
+            return Err(io::Error::other("no quorum confirms that this member is up to date"));
+        }
         let start = link.and_then(BackupLink::before_backup);
         let keys = match self.keys_of.clone() {
             Some(data_dir) => blocking(move || Keys::of_data_directory(&data_dir)).await?,
             None => Keys::default(),
         };
-        let contents = snapshot_file::File::of(store, options, &keys).await;
+        let contents = snapshot_file::File::with_quorum(store, options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
         let (revision, cluster_id, member_id) =
             (contents.revision, store.cluster_id(), store.member_id());
@@ -117,9 +136,10 @@ impl Schedule {
         // One name per member, so that the next attempt replaces what a crash has left.
         let draft = self.directory.join(format!(".mainstay-{member_id:016x}.part"));
         let written = write(contents, draft.clone(), shutdown).await;
-        let schedule = self.clone();
-        let path = blocking(move || {
-            if let Err(error) = written {
+        let (schedule, mut updated) = (self.clone(), own.clone());
+        let path;
+        (path, *own) = blocking(move || {
+            if let Err(error) = written.and_then(|()| snapshot_file::verify(&draft)) {
                 let _absent = fs::remove_file(&draft);
                 return Err(error);
             }
@@ -127,11 +147,17 @@ impl Schedule {
             if let Some(base) = base {
                 base.record(&target);
             }
-            schedule.prune(cluster_id, &target)?;
+            let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            if let Err(error) =
+                updated.add(&schedule.directory, (revision, name), schedule.retention)
+            {
+                tracing::error!(%error, "the retention of backups failed");
+                metrics::server().backup_failures.add(1);
+            }
             if let Err(error) = archive::prune(&schedule.directory, (cluster_id, member_id)) {
                 tracing::warn!(%error, "expired parts of the WAL archive cannot be deleted");
             }
-            Ok(target)
+            Ok((target, updated))
         })
         .await?;
         record_success(time);
@@ -160,16 +186,28 @@ impl Schedule {
             time += Duration::from_secs(1);
         }
     }
+}
 
-    /// Deletes the oldest files beyond the retention, but never `newest`, whatever the clock did.
-    fn prune(&self, cluster_id: u64, newest: &Path) -> io::Result<()> {
-        let times = list(&self.directory, cluster_id)?;
-        let paths =
-            times.iter().rev().map(|time| self.directory.join(file_name(cluster_id, *time)));
-        paths
-            .filter(|path| path != newest)
-            .skip(self.retention.saturating_sub(1))
-            .try_for_each(fs::remove_file)
+/// Reads the data directory's list as soon as the member has caught up. `None` at shutdown.
+async fn own_backups(store: &Store, shutdown: &Shutdown) -> Option<OwnBackups> {
+    loop {
+        let mut pause = limits::BACKUP_QUORUM_CHECK;
+        if snapshot_file::has_quorum(store).await
+            && let Some(member_dir) = store.member_directory()
+        {
+            let revision = store.revision();
+            match blocking(move || OwnBackups::open(&member_dir, revision)).await {
+                Ok(own) => return Some(own),
+                Err(error) => {
+                    tracing::error!(%error, "no backup is taken: DATA_DIR/member/backups is unusable");
+                    metrics::server().backup_failures.add(1);
+                    pause = limits::BACKUP_RETRY;
+                }
+            }
+        }
+        if timer::timeout(pause, shutdown.requested()).await.is_some() {
+            return None;
+        }
     }
 }
 
