@@ -19,6 +19,27 @@ pub struct Headers {
 pub struct Unreadable;
 
 impl Headers {
+    /// Removes all headers of these names, and returns them.
+    #[doc(hidden)]
+    pub fn take(&self, headers: &mut HeaderMap) -> HeaderMap {
+        let is_named = |header: &str| {
+            let has_prefix = |prefix: &String| {
+                header.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix))
+            };
+            let mut names = self.user.iter().chain(&self.uid).chain(&self.group);
+            names.any(|name| name.eq_ignore_ascii_case(header))
+                || self.extra_prefix.iter().any(has_prefix)
+        };
+        let mut taken = HeaderMap::new();
+        for (name, value) in headers.iter().filter(|(name, _)| is_named(name.as_str())) {
+            taken.append(name, value.clone());
+        }
+        for name in taken.keys() {
+            headers.remove(name);
+        }
+        taken
+    }
+
     /// The user named in the headers, if any.
     pub fn user(&self, headers: &HeaderMap) -> Result<Option<User>, Unreadable> {
         let first = |names: &[String]| {
@@ -95,6 +116,10 @@ mod tests {
         ] {
             headers.append(name, value.parse().expect("text"));
         }
+        headers.append("accept", "*/*".parse().expect("text"));
+        let taken = names.take(&mut headers);
+        assert_eq!(headers.keys().collect::<Vec<_>>(), ["accept"]);
+        headers = taken;
         let user = names.user(&headers).expect("text").expect("somebody");
         assert_eq!((user.name.as_str(), user.uid.as_str()), ("alice", "7"));
         assert_eq!(user.groups, ["dev", "ops"]);

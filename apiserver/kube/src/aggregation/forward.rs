@@ -38,13 +38,17 @@ pub async fn serve(
     let (reader, port) = (&*kube.reader, remote.port);
     let address = resolve::address(reader, &remote.namespace, &remote.service, port).await;
     let Ok(address) = address else { return unavailable() };
+    let Ok(identity) = identity(user) else {
+        let text = "the user's name or attributes cannot be sent in an HTTP header\n";
+        return response::text(StatusCode::SERVICE_UNAVAILABLE, text);
+    };
     let upstream = Upstream {
         scheme: "https",
         authority: address.to_string(),
         route: Route { address: Some(address), tls: remote.tls.clone() },
         path: call.head.uri.path().to_owned(),
         query: call.head.uri.query().map(str::to_owned),
-        identity: Some(identity(user)),
+        identity: Some(identity),
         patience: match call.info.verb {
             "watch" => proxy::RESPONSE_TIMEOUT,
             _ if call.info.is_resource => kube.options.terms.longest_request,
@@ -67,27 +71,26 @@ fn is_redirect(response: &HttpResponse) -> bool {
 }
 
 /// The request headers that identify the user to a server that trusts the proxy client certificate.
-fn identity(user: &User) -> HeaderMap {
+/// A part of them would be another identity.
+fn identity(user: &User) -> Result<HeaderMap, http::Error> {
     let mut headers = HeaderMap::new();
-    let mut add = |name: HeaderName, text: &str| {
-        if let Ok(value) = HeaderValue::from_bytes(text.as_bytes()) {
-            headers.append(name, value);
-        }
+    let mut add = |name: &str, text: &str| -> Result<bool, http::Error> {
+        Ok(headers.try_append(HeaderName::try_from(name)?, HeaderValue::try_from(text)?)?)
     };
-    add(HeaderName::from_static("x-remote-user"), &user.name);
+    add("x-remote-user", &user.name)?;
     if !user.uid.is_empty() {
-        add(HeaderName::from_static("x-remote-uid"), &user.uid);
+        add("x-remote-uid", &user.uid)?;
     }
     for group in &user.groups {
-        add(HeaderName::from_static("x-remote-group"), group);
+        add("x-remote-group", group)?;
     }
     for (key, values) in &user.extra {
         let name = format!("x-remote-extra-{}", escape(key));
-        if let Ok(name) = HeaderName::from_bytes(name.as_bytes()) {
-            values.iter().for_each(|value| add(name.clone(), value));
+        for value in values {
+            add(&name, value)?;
         }
     }
-    headers
+    Ok(headers)
 }
 
 /// Percent-encodes the bytes that are invalid in a header name.
@@ -127,7 +130,8 @@ mod tests {
             groups: vec!["dev".to_owned(), "ops".to_owned()],
             extra: [("example.org/a%".to_owned(), vec!["1".to_owned(), "2".to_owned()])].into(),
         };
-        let headers = identity(&user);
+        assert!(identity(&User { name: "a\nb".to_owned(), ..user.clone() }).is_err());
+        let headers = identity(&user).unwrap();
         let all = |name: &str| -> Vec<&str> {
             headers.get_all(name).iter().map(|value| value.to_str().unwrap()).collect()
         };

@@ -20,6 +20,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use http::HeaderMap;
+use http::request::Parts;
 use mainstay_engine::runtime::timer;
 use mainstay_gate::oidc::Authenticator;
 use mainstay_machinery::clock::Now;
@@ -41,6 +42,27 @@ pub use self::certificate::Authorities;
 pub use self::external_signer::ExternalSigner;
 pub use self::impersonated::impersonated;
 pub use self::settings::Settings;
+
+/// The headers that authentication reads.
+#[derive(Clone, Copy)]
+pub(crate) struct Credentials<'a> {
+    headers: &'a HeaderMap,
+    of_proxy: &'a HeaderMap,
+}
+
+/// The request extension to which the headers of `--requestheader-*` are moved.
+#[derive(Clone)]
+struct ProxyHeaders(HeaderMap);
+
+impl Credentials<'_> {
+    pub(crate) fn of(head: &Parts) -> Credentials<'_> {
+        let moved = head.extensions.get::<ProxyHeaders>();
+        Credentials {
+            headers: &head.headers,
+            of_proxy: moved.map_or(&head.headers, |moved| &moved.0),
+        }
+    }
+}
 
 /// One core's authenticators.
 pub struct Authentication {
@@ -123,6 +145,16 @@ impl Authentication {
         }
     }
 
+    /// Moves the front proxy's headers to where only authentication finds them. Aggregated servers
+    /// trust headers of these names on every request that this server forwards.
+    pub(crate) fn remove_proxy_headers(&self, head: &mut Parts) {
+        let Some(proxy) = &self.settings.front_proxy else { return };
+        let taken = proxy.headers.take(&mut head.headers);
+        if !taken.is_empty() {
+            head.extensions.insert(ProxyHeaders(taken));
+        }
+    }
+
     /// Authenticates a request.
     pub async fn user(
         &self,
@@ -131,7 +163,8 @@ impl Authentication {
         headers: &HeaderMap,
         path: &str,
     ) -> Result<Rc<User>, ApiError> {
-        self.authenticate(cluster, connection, headers, path, &Warnings::default()).await
+        let credentials = Credentials { headers, of_proxy: headers };
+        self.authenticate(cluster, connection, credentials, path, &Warnings::default()).await
     }
 
     /// Like [`user`](Self::user). `notes` receives what the request's credential calls for.
@@ -139,14 +172,14 @@ impl Authentication {
         &self,
         cluster: &dyn Client,
         connection: &ConnectionInfo,
-        headers: &HeaderMap,
+        Credentials { headers, of_proxy }: Credentials<'_>,
         path: &str,
         notes: &Warnings,
     ) -> Result<Rc<User>, ApiError> {
         let now = Now::new(timer::wall_clock());
         let proxy = self.settings.front_proxy.as_ref();
         // A client with an unusable certificate may present a token, but is never anonymous.
-        let is_unusable = match certificate::user(connection, headers, proxy, now.unix_seconds()) {
+        let is_unusable = match certificate::user(connection, of_proxy, proxy, now.unix_seconds()) {
             Ok(Some(user)) => return Ok(user),
             Ok(None) => false,
             Err(_) => true,

@@ -66,7 +66,8 @@ where
     B: Body<Data = Bytes> + 'static,
     B::Error: Into<BoxError>,
 {
-    let (head, body) = request.into_parts();
+    let (mut head, body) = request.into_parts();
+    kube.authentication.remove_proxy_headers(&mut head);
     let call = Rc::new(RequestContext::read(head, &connection, kube.reader.catalog.gates));
     let audit_id = call.audit_id(&kube.reader.random);
     let begun_us = timer::monotonic_us();
@@ -176,7 +177,13 @@ where
     let (headers, path) = (&call.head.headers, call.info.path.as_str());
     let user = kube
         .authentication
-        .authenticate(kube.client(), connection, headers, path, &call.warnings)
+        .authenticate(
+            kube.client(),
+            connection,
+            authn::Credentials::of(&call.head),
+            path,
+            &call.warnings,
+        )
         .await;
     let mut user = user.inspect_err(|_| charge(call, UNAUTHENTICATED))?;
     if let Some(tracer) = &kube.deployment.tracer {

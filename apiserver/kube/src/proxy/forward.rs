@@ -78,6 +78,11 @@ pub async fn forward(
     *request.uri_mut() = upstream.url()?;
     *request.headers_mut() = call.head.headers.clone();
     remove_credentials(request.headers_mut());
+    let is_upgrade = wants_upgrade(request.headers());
+    if !is_upgrade {
+        remove_hop_by_hop(request.headers_mut());
+    }
+    // Only now, or a client could remove these headers by naming them in `Connection`.
     add_forwarded_for(request.headers_mut(), connection);
     if let Some(identity) = &upstream.identity {
         request.headers_mut().extend(identity.clone());
@@ -88,7 +93,7 @@ pub async fn forward(
         let (method, url) = (request.method().clone(), request.uri().clone());
         Span::http_client(&method, &url, request.headers_mut())
     });
-    if wants_upgrade(request.headers()) {
+    if is_upgrade {
         return upgrade(kube, connection, &upstream, request).await;
     }
     if upstream.must_upgrade {
@@ -98,7 +103,6 @@ pub async fn forward(
     if upstream.path.is_empty() && reads {
         return Ok(redirect_to_root(&call.head.uri));
     }
-    remove_hop_by_hop(request.headers_mut());
     request.headers_mut().remove(header::EXPECT);
     let links = upstream.prefix.as_deref().map(|prefix| {
         let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok());

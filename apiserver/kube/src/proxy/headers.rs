@@ -45,9 +45,10 @@ pub(super) fn remove_credentials(headers: &mut HeaderMap) {
     for name in ours {
         headers.remove(name);
     }
-    let protocols =
-        headers.get(header::SEC_WEBSOCKET_PROTOCOL).and_then(|value| value.to_str().ok());
-    if let Some(protocols) = protocols.filter(|all| all.contains(BEARER_PROTOCOL)) {
+    let lines = headers.get_all(header::SEC_WEBSOCKET_PROTOCOL).iter();
+    let lines: Vec<_> = lines.map(|line| String::from_utf8_lossy(line.as_bytes())).collect();
+    let protocols = lines.join(",");
+    if protocols.contains(BEARER_PROTOCOL) {
         let others = protocols.split(',').map(str::trim);
         let others: Vec<&str> = others.filter(|one| !one.starts_with(BEARER_PROTOCOL)).collect();
         let others = HeaderValue::from_str(&others.join(", ")).expect("parts of a header");
@@ -94,6 +95,7 @@ mod tests {
             ("authorization", "Bearer x"),
             ("impersonate-user", "x"),
             ("x-remote-group", "system:masters"),
+            ("sec-websocket-protocol", "v4.channel.k8s.io"),
             (
                 "sec-websocket-protocol",
                 "base64url.bearer.authorization.k8s.io.abc, v5.channel.k8s.io",
@@ -108,7 +110,7 @@ mod tests {
         let connection = ConnectionInfo { peer_address: client, ..Default::default() };
         add_forwarded_for(&mut sent, &connection);
         let expected = headers(&[
-            ("sec-websocket-protocol", "v5.channel.k8s.io"),
+            ("sec-websocket-protocol", "v4.channel.k8s.io, v5.channel.k8s.io"),
             ("x-forwarded-for", "10.0.0.9, 192.0.2.7"),
             ("accept", "x"),
         ]);
