@@ -4,6 +4,7 @@ use http::HeaderValue;
 use http::request::Parts;
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::request::field_selector::FieldSelector;
+use mainstay_machinery::request::label_selector::LabelSelector;
 use mainstay_machinery::request::negotiation::{Offer, Representation, Shape};
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::request::query::Query;
@@ -45,8 +46,10 @@ impl RequestContext {
         }
         let query = Query::parse(head.uri.query().unwrap_or(""));
         let watch = query.boolean("watch").unwrap_or(false);
-        let fields = query.get("fieldSelector").and_then(|text| FieldSelector::parse(text).ok());
+        let fields =
+            query.get("fieldSelector").and_then(|text| FieldSelector::parse_sorted(text).ok());
         let name = fields.as_ref().and_then(|fields| fields.exact("metadata.name"));
+        let name = name.filter(|_| has_valid_list_options(&query));
         let info = path::parse(&head.method, head.uri.path(), watch, name);
         RequestContext {
             head,
@@ -129,4 +132,12 @@ impl RequestContext {
             ["curl", "Wget", "Mozilla/5.0"].iter().any(|name| agent.starts_with(name.as_bytes()));
         self.query.boolean("pretty").unwrap_or(is_interactive)
     }
+}
+
+/// kube-apiserver takes no name from the selector of a list whose options it cannot decode.
+fn has_valid_list_options(query: &Query) -> bool {
+    ["limit", "timeoutSeconds"]
+        .iter()
+        .all(|name| query.get(name).is_none_or(|text| text.parse::<i64>().is_ok()))
+        && LabelSelector::parse(query.text("labelSelector")).is_ok()
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use http::StatusCode;
 use http::header::{HeaderMap, HeaderName, HeaderValue, LOCATION};
+use mainstay_machinery::request::path::percent_encode;
 use mainstay_net::client::Route;
 use mainstay_net::{BoxedBody, ConnectionInfo};
 
@@ -46,7 +47,7 @@ pub async fn serve(
         scheme: "https",
         authority: address.to_string(),
         route: Route { address: Some(address), tls: remote.tls.clone() },
-        path: call.head.uri.path().to_owned(),
+        path: percent_encode(&call.info.path),
         query: call.head.uri.query().map(str::to_owned),
         identity: Some(identity),
         patience: match call.info.verb {

@@ -83,7 +83,8 @@ impl<'a> Attributes<'a> {
         if !info.is_resource {
             return Attributes { verb: info.verb, path: &info.path, ..Attributes::default() };
         }
-        let selects = matches!(info.verb, "list" | "watch" | "deletecollection");
+        let selects =
+            !info.legacy_watch && matches!(info.verb, "list" | "watch" | "deletecollection");
         let selector = |name| if selects { query.text(name) } else { "" };
         Attributes {
             verb: info.verb,

@@ -115,7 +115,7 @@ fn request_report(request: &Request<Detail>, place: Option<usize>, clock: Clock)
         report.details = [
             detail.user.clone(),
             info.verb.to_owned(),
-            info.path.clone(),
+            call.head.uri.path().to_owned(),
             info.namespace.to_string(),
             info.name.to_string(),
             info.group_version(),

@@ -15,7 +15,7 @@ use http_body_util::BodyExt as _;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::feature;
 use mainstay_machinery::request::negotiation::Offer;
-use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::request::path::{RequestInfo, has_valid_escapes};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::trace::Scope;
@@ -67,6 +67,10 @@ where
     B::Error: Into<BoxError>,
 {
     let (mut head, body) = request.into_parts();
+    if !has_valid_escapes(head.uri.path()) {
+        let text = "400 Bad Request: invalid URL escape";
+        return response::text(http::StatusCode::BAD_REQUEST, text);
+    }
     kube.authentication.remove_proxy_headers(&mut head);
     let call = Rc::new(RequestContext::read(head, &connection, kube.reader.catalog.gates));
     let audit_id = call.audit_id(&kube.reader.random);

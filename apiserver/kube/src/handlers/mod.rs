@@ -189,7 +189,7 @@ impl ResourceRequest<'_> {
             }
         });
         let describe = || Activity {
-            route: format!("{} {}", call.head.method, call.info.path),
+            route: format!("{} {}", call.head.method, call.head.uri.path()),
             user: user.name.clone(),
         };
         let watched =

@@ -22,7 +22,8 @@ pub(super) fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<T
     if entry.custom.is_some() && is_of_other_scope(row.namespaced, info) {
         return Ok(None);
     }
-    let is_collection = info.name.is_empty() || matches!(info.verb, "list" | "watch");
+    let is_collection =
+        info.name.is_empty() || (matches!(info.verb, "list" | "watch") && !info.legacy_watch);
     let misplaced = if row.namespaced {
         info.namespace.is_empty() && !is_collection
     } else {
@@ -30,7 +31,8 @@ pub(super) fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<T
     };
     // What can only be created has no path of its own.
     let is_unnamed = !is_collection && row.verbs.iter().all(|verb| verb == "create");
-    if misplaced || is_unnamed || info.surplus || info.malformed {
+    let is_unrouted = info.verb == "proxy" || (info.legacy_watch && !info.subresource.is_empty());
+    if misplaced || is_unnamed || is_unrouted || info.surplus || info.malformed {
         return Err(ApiError::no_such_path());
     }
     let verbs = if info.subresource.is_empty() {
@@ -45,6 +47,7 @@ pub(super) fn find_target(kube: &Kube, call: &RequestContext) -> Result<Option<T
         "create" => needs_namespace || (!info.name.is_empty() && info.subresource.is_empty()),
         "update" | "patch" => info.name.is_empty(),
         "deletecollection" => needs_namespace,
+        "get" | "list" | "watch" => call.head.method != http::Method::GET,
         _ => false,
     };
     if !allowed || misused {

@@ -17,7 +17,7 @@ mod translate;
 use std::rc::Rc;
 
 use http::StatusCode;
-use mainstay_machinery::request::path::RequestInfo;
+use mainstay_machinery::request::path::{RequestInfo, percent_encode};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::{BoxedBody, ConnectionInfo};
 
@@ -43,6 +43,7 @@ pub fn is_connection(info: &RequestInfo) -> bool {
     let of_pod = ["attach", "exec", "log", "portforward", "proxy"];
     info.is_resource
         && info.group.is_empty()
+        && !info.legacy_watch
         && match info.resource.as_str() {
             "pods" => of_pod.contains(&info.subresource.as_str()),
             "nodes" | "services" => info.subresource == "proxy",
@@ -72,7 +73,7 @@ pub async fn serve(
         return Err(ApiError::no_such_path());
     }
     let is_proxy = info.subresource == "proxy";
-    if info.surplus && !is_proxy {
+    if (info.surplus && !is_proxy) || !info.path.starts_with("/api/") {
         return Err(ApiError::no_such_path());
     }
     let methods: &[&str] = match info.subresource.as_str() {
@@ -94,7 +95,7 @@ pub async fn serve(
         subresource: info.subresource.clone(),
     };
     if info.subresource != "log" {
-        let path = if is_proxy { split_path(call.head.uri.path()).1 } else { "" };
+        let path = if is_proxy { split_path(&info.path).1 } else { "" };
         kube.admission.admit_connection(&target, user, &call.warnings, &call.query, path).await?;
     }
     let request = ProxyRequest { kube, call, connection, target };
@@ -111,14 +112,14 @@ async fn proxy(request: &ProxyRequest<'_>, body: BoxedBody) -> Result<HttpRespon
         "pods" => locate::pod(request).await?,
         _ => locate::service(request).await?,
     };
-    let (prefix, path) = split_path(request.call.head.uri.path());
+    let (prefix, path) = split_path(&request.call.info.path);
     let upstream = Upstream {
         scheme: backend.scheme,
         authority: backend.authority,
         route: backend.route,
-        path: path.to_owned(),
+        path: percent_encode(path),
         query: request.call.head.uri.query().map(str::to_owned),
-        prefix: Some(prefix.to_owned()),
+        prefix: Some(percent_encode(prefix)),
         ..Upstream::default()
     };
     forward(request.kube, request.call, request.connection, upstream, body).await

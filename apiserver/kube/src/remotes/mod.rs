@@ -98,7 +98,7 @@ pub fn find<'a>(remotes: &'a [Arc<Remote>], info: &RequestInfo) -> Option<&'a Ar
     if remotes.is_empty() {
         return None;
     }
-    let mut parts = info.path.trim_start_matches('/').split('/');
+    let mut parts = info.path.split('/').skip(1);
     let (Some("apis"), Some(group), Some(version)) = (parts.next(), parts.next(), parts.next())
     else {
         return None;

@@ -1,6 +1,7 @@
 //! Derives the verb and resource of a request from its method and path.
-
-use std::borrow::Cow;
+//!
+//! Aggregated servers derive them again, so every rule here must be kube-apiserver's: the path is
+//! decoded before it is split, and an empty segment counts.
 
 use http::Method;
 use mainstay_json::Text;
@@ -8,8 +9,8 @@ use mainstay_json::Text;
 /// The parts of a request's path, before it is known whether such a resource exists.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct RequestInfo {
-    /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`; for paths
-    /// that are no resource the method in lower case.
+    /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`, `proxy`, or
+    /// empty for any other method; for paths that are no resource the method in lower case.
     pub verb: &'static str,
     /// Below `/api/VERSION/` or `/apis/GROUP/VERSION/`, with a resource.
     pub is_resource: bool,
@@ -21,11 +22,11 @@ pub struct RequestInfo {
     /// Empty for cluster scope and for all namespaces.
     pub namespace: Text,
     pub name: Text,
-    /// The path as sent.
+    /// The percent-decoded path.
     pub path: String,
     /// There are segments after the subresource.
     pub surplus: bool,
-    /// The path has an empty segment in its middle.
+    /// The path has an empty segment before its end, other than the namespace.
     pub malformed: bool,
     /// The legacy form `/api/v1/watch/...`.
     pub legacy_watch: bool,
@@ -57,65 +58,80 @@ const TYPICAL_SEGMENTS: usize = 8;
 /// Parses a path. `watch` and `name_selector` come from the query: `watch=1` turns a list into a
 /// watch, and a field selector on `metadata.name` sets the name of a list or watch.
 pub fn parse(method: &Method, path: &str, watch: bool, name_selector: Option<&str>) -> RequestInfo {
-    let mut info =
-        RequestInfo { verb: plain_verb(method), path: path.to_owned(), ..RequestInfo::default() };
-    let trimmed = path.strip_prefix('/').unwrap_or(path);
-    let trimmed = trimmed.strip_suffix('/').unwrap_or(trimmed);
-    let parts = parts(trimmed);
-    info.malformed = parts.iter().any(|part| part.is_empty()) && !trimmed.is_empty();
-    let mut rest = match parts.first().map(AsRef::as_ref) {
+    let path = percent_decode(path);
+    let mut info = parse_decoded(method, &path, watch, name_selector);
+    info.path = path;
+    info
+}
+
+fn parse_decoded(
+    method: &Method,
+    path: &str,
+    watch: bool,
+    name_selector: Option<&str>,
+) -> RequestInfo {
+    let mut info = RequestInfo { verb: plain_verb(method), ..RequestInfo::default() };
+    let parts = parts(path.trim_matches('/'));
+    info.malformed = path.starts_with("//")
+        || parts.windows(2).any(|pair| pair[1].is_empty() && pair[0] != "namespaces");
+    let mut rest = match parts.first().copied() {
         Some("api") if parts.len() >= 3 => {
-            info.version = Text::from(parts[1].as_ref());
+            info.version = Text::from(parts[1]);
             &parts[2..]
         }
         Some("apis") if parts.len() >= 4 => {
-            info.group = Text::from(parts[1].as_ref());
-            info.version = Text::from(parts[2].as_ref());
+            info.group = Text::from(parts[1]);
+            info.version = Text::from(parts[2]);
             &parts[3..]
         }
         _ => return info,
     };
     info.is_resource = true;
-    if rest[0] == "watch" && rest.len() > 1 {
-        info.legacy_watch = true;
+    if rest.len() > 1
+        && let Some(verb) = ["watch", "proxy"].into_iter().find(|verb| rest[0] == *verb)
+    {
         rest = &rest[1..];
+        read_resource(&mut info, rest);
+        (info.verb, info.legacy_watch) = (verb, verb == "watch");
+        if !info.legacy_watch {
+            info.subresource = Text::default();
+        }
+        return info;
     }
     read_resource(&mut info, rest);
     info.verb = resource_verb(method, &info, watch);
-    if let ("list" | "watch", true, Some(name)) = (info.verb, info.name.is_empty(), name_selector) {
+    if let ("list" | "watch", Some(name)) = (info.verb, name_selector)
+        && crate::names::path_segment(name).is_empty()
+    {
         info.name = name.into();
     }
     info
 }
 
-/// The percent-decoded segments of a path.
-fn parts(path: &str) -> Vec<Cow<'_, str>> {
+/// The segments of a path.
+fn parts(path: &str) -> Vec<&str> {
     let mut parts = Vec::with_capacity(TYPICAL_SEGMENTS);
-    let has_escapes = path.contains('%');
-    let part = |part| if has_escapes { decoded(part) } else { Cow::Borrowed(part) };
     let mut start = 0;
     for end in memchr::memchr_iter(b'/', path.as_bytes()) {
-        parts.push(part(&path[start..end]));
+        parts.push(&path[start..end]);
         start = end + 1;
     }
-    parts.push(part(&path[start..]));
+    parts.push(&path[start..]);
     parts
 }
 
 /// `namespaces/NS/pods/NAME/status`, `namespaces/NS`, `nodes/NAME/status`.
-fn read_resource(info: &mut RequestInfo, rest: &[Cow<'_, str>]) {
+fn read_resource(info: &mut RequestInfo, rest: &[&str]) {
     const OF_A_NAMESPACE: [&str; 2] = ["status", "finalize"];
     let mut rest = rest;
     if rest[0] == "namespaces" && rest.len() > 1 {
-        info.namespace = Text::from(rest[1].as_ref());
-        let names_namespace =
-            rest.len() == 2 || (rest.len() == 3 && OF_A_NAMESPACE.contains(&rest[2].as_ref()));
-        if !names_namespace {
+        info.namespace = Text::from(rest[1]);
+        if rest.len() > 2 && !OF_A_NAMESPACE.contains(&rest[2]) {
             rest = &rest[2..];
         }
     }
     let mut parts = rest.iter();
-    let mut next = || parts.next().map(|part| Text::from(part.as_ref())).unwrap_or_default();
+    let mut next = || parts.next().map(|part| Text::from(*part)).unwrap_or_default();
     info.resource = next();
     info.name = next();
     info.subresource = next();
@@ -139,27 +155,42 @@ fn plain_verb(method: &Method) -> &'static str {
 fn resource_verb(method: &Method, info: &RequestInfo, watch: bool) -> &'static str {
     match method.as_str() {
         "POST" => "create",
-        "GET" if info.legacy_watch => "watch",
-        "GET" if info.name.is_empty() && watch => "watch",
-        "GET" if info.name.is_empty() => "list",
-        "GET" => "get",
-        "HEAD" if info.subresource == "proxy" => "get",
+        "GET" | "HEAD" if !info.name.is_empty() => "get",
+        "GET" | "HEAD" if watch => "watch",
+        "GET" | "HEAD" => "list",
         "PUT" => "update",
         "PATCH" => "patch",
         "DELETE" if info.name.is_empty() => "deletecollection",
         "DELETE" => "delete",
-        _ => plain_verb(method),
+        _ => "",
     }
+}
+
+/// Encodes a decoded path as Go does.
+#[doc(hidden)]
+pub fn percent_encode(path: &str) -> String {
+    let mut encoded = String::with_capacity(path.len());
+    for byte in path.bytes() {
+        match byte.is_ascii_alphanumeric() || b"-_.~$&+,/:;=@".contains(&byte) {
+            true => encoded.push(byte.into()),
+            false => encoded += &format!("%{byte:02X}"),
+        }
+    }
+    encoded
+}
+
+/// Whether two hexadecimal digits follow every percent sign.
+#[doc(hidden)]
+pub fn has_valid_escapes(text: &str) -> bool {
+    let bytes = text.as_bytes();
+    memchr::memchr_iter(b'%', bytes)
+        .all(|at| bytes.get(at + 1..at + 3).and_then(hexadecimal).is_some())
 }
 
 /// Decodes percent escapes, leaving invalid ones unchanged.
 pub fn percent_decode(text: &str) -> String {
-    decoded(text).into_owned()
-}
-
-fn decoded(text: &str) -> Cow<'_, str> {
     if !text.contains('%') {
-        return Cow::Borrowed(text);
+        return text.to_owned();
     }
     let bytes = text.as_bytes();
     let mut decoded = Vec::with_capacity(bytes.len());
@@ -177,7 +208,7 @@ fn decoded(text: &str) -> Cow<'_, str> {
             }
         }
     }
-    Cow::Owned(String::from_utf8_lossy(&decoded).into_owned())
+    String::from_utf8_lossy(&decoded).into_owned()
 }
 
 fn hexadecimal(two: &[u8]) -> Option<u8> {
@@ -200,6 +231,12 @@ mod tests {
         let cases: &[(&str, &str, Parts)] = &[
             ("GET", "/api/v1/pods", ["list", "", "v1", "pods", "", "", ""]),
             ("GET", "/api/v1/namespaces/n/pods/p", ["get", "", "v1", "pods", "", "n", "p"]),
+            ("GET", "/api/v1/nodes/n%2Fproxy", ["get", "", "v1", "nodes", "proxy", "", "n"]),
+            ("GET", "/api/v1/namespaces//pods", ["list", "", "v1", "pods", "", "", ""]),
+            ("HEAD", "/api/v1/pods//", ["list", "", "v1", "pods", "", "", ""]),
+            ("OPTIONS", "/api/v1/pods", ["", "", "v1", "pods", "", "", ""]),
+            ("DELETE", "/api/v1/watch/nodes/n", ["watch", "", "v1", "nodes", "", "", "n"]),
+            ("GET", "/api/v1/proxy/nodes/n/a", ["proxy", "", "v1", "nodes", "", "", "n"]),
             ("GET", "/api/v1/namespaces", ["list", "", "v1", "namespaces", "", "", ""]),
             ("GET", "/api/v1/namespaces/n", ["get", "", "v1", "namespaces", "", "n", "n"]),
             (

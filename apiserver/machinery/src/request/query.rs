@@ -2,7 +2,7 @@
 
 use mainstay_json::Text;
 
-use super::path::percent_decode;
+use super::path::{has_valid_escapes, percent_decode};
 use crate::status::ApiError;
 
 /// Parsed parameters.
@@ -10,8 +10,12 @@ use crate::status::ApiError;
 pub struct Query(Vec<(Text, Text)>);
 
 impl Query {
+    /// Drops a parameter with a semicolon or an invalid escape. Go servers do, so a request to one
+    /// must not be authorized by such a selector.
     pub fn parse(query: &str) -> Query {
-        let pairs = query.split('&').filter(|pair| !pair.is_empty());
+        let is_valid =
+            |pair: &&str| !pair.is_empty() && !pair.contains(';') && has_valid_escapes(pair);
+        let pairs = query.split('&').filter(is_valid);
         Query(
             pairs
                 .map(|pair| {
