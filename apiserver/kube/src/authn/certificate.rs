@@ -11,7 +11,7 @@ use mainstay_gate::names::CREDENTIAL_ID;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
 use mainstay_net::metrics::{Histogram, REGISTRY};
-use mainstay_net::tls::{ClientVerifier, Material, Rules, TlsError, common_name};
+use mainstay_net::tls::{ClientVerifier, Material, Rules, Subject, TlsError, common_name};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
@@ -120,12 +120,16 @@ impl Peer {
 
 fn user_in(certificate: &CertificateDer<'static>) -> Option<User> {
     let (_, parsed) = X509Certificate::from_der(certificate).ok()?;
-    let name = common_name(certificate).filter(|name| !name.is_empty())?;
-    let groups = parsed.subject().iter_organization().filter_map(|group| group.as_str().ok());
-    let groups = groups.map(str::to_owned).collect();
+    let mut subject = Subject::decode(parsed.subject())?;
+    let name = subject.common_names.pop().filter(|name| !name.is_empty())?;
+    let uid = match &subject.uids[..] {
+        [] => String::new(),
+        [uid] if !uid.is_empty() => uid.clone(),
+        _ => return None,
+    };
     let id = format!("X509SHA256={}", sha256_hex(certificate));
     let extra = BTreeMap::from([(CREDENTIAL_ID.to_owned(), vec![id])]);
-    Some(User { name, groups, extra, ..User::default() })
+    Some(User { name, uid, groups: subject.organizations, extra })
 }
 
 fn sha256_hex(bytes: &[u8]) -> String {

@@ -14,6 +14,7 @@ use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use super::{bundle, subject};
+use crate::tls::Subject;
 
 /// Allows for slow client clocks, as kube-controller-manager does.
 const BACKDATE: Duration = Duration::minutes(5);
@@ -43,19 +44,19 @@ fn der(pem: &[u8]) -> Result<CertificateSigningRequestDer<'static>, RequestError
         .map_err(|_| invalid("PEM block type must be CERTIFICATE REQUEST"))
 }
 
+fn subject_of(request: &X509CertificationRequest<'_>) -> Result<Subject, RequestError> {
+    Subject::decode(&request.certification_request_info.subject)
+        .ok_or_else(|| invalid("the subject has an invalid string or an unsupported string type"))
+}
+
 /// Parses a PEM request. Its signature is verified when it is signed.
 pub fn requested(pem: &[u8]) -> Result<RequestedIdentity, RequestError> {
     let der = der(pem)?;
     let (_, request) = X509CertificationRequest::from_der(&der).map_err(invalid)?;
-    let subject = &request.certification_request_info.subject;
-    // A common name that cannot be decoded is an error, because other software might decode it as
-    // any identity.
-    let common_name = subject.iter_common_name().last().map(|name| name.as_str()).transpose();
-    let common_name = common_name.map_err(invalid)?;
-    let organizations = subject.iter_organization().filter_map(|name| name.as_str().ok());
+    let mut subject = subject_of(&request)?;
     let mut requested = RequestedIdentity {
-        common_name: common_name.unwrap_or("").to_owned(),
-        organizations: organizations.map(str::to_owned).collect(),
+        common_name: subject.common_names.pop().unwrap_or_default(),
+        organizations: subject.organizations,
         ..RequestedIdentity::default()
     };
     for extension in request.requested_extensions().into_iter().flatten() {
@@ -145,12 +146,8 @@ impl Signer {
         let (_, request) = X509CertificationRequest::from_der(&der).map_err(invalid)?;
         let subject = &request.certification_request_info.subject;
         // What is signed must be what `requested` showed to the approver and the signer's checks.
-        let has_hidden_names = subject.iter_common_name().count() > 1
-            || subject.iter_organization().any(|name| name.as_str().is_err());
-        if has_hidden_names {
-            return Err(invalid(
-                "the subject has several common names or an unreadable organization",
-            ));
+        if subject_of(&request)?.common_names.len() > 1 {
+            return Err(invalid("the subject has several common names"));
         }
         self.with_subject(&certificate, subject.as_raw()).map_err(invalid)
     }

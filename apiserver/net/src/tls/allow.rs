@@ -3,14 +3,13 @@
 use rustls::pki_types::CertificateDer;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-use super::host_name;
+use super::{Subject, host_name};
 
 /// The subject's common name. As in Go, the last one counts if there are several, so that the
 /// allowlist and the user name agree.
 pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
     let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
-    let name = certificate.subject().iter_common_name().last()?;
-    name.as_str().ok().map(str::to_owned)
+    Subject::decode(certificate.subject())?.common_names.pop()
 }
 
 /// A certificate must have one of these names. If both lists are empty, any name is allowed.

@@ -17,6 +17,7 @@ mod policy;
 mod reload;
 mod server_verifier;
 mod signature;
+mod subject;
 mod tickets;
 
 use std::io;
@@ -43,6 +44,8 @@ use rustls::pki_types::UnixTime;
 use rustls::{ServerConfig, ServerConnection};
 pub(crate) use server_verifier::ServerVerifier;
 pub(crate) use signature::certified_key;
+#[doc(hidden)]
+pub use subject::Subject;
 
 use super::http::{ConnectionInfo, Protocol};
 use super::limits;
