@@ -2,6 +2,7 @@
 //! groups. The listener verifies against all CAs together; this module determines whether the
 //! client CA or the front proxy CA signed it.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -11,8 +12,10 @@ use mainstay_gate::names::CREDENTIAL_ID;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
 use mainstay_net::metrics::{Histogram, REGISTRY};
-use mainstay_net::tls::{ClientVerifier, Material, Rules, Subject, TlsError, common_name};
-use rustls::pki_types::{CertificateDer, UnixTime};
+use mainstay_net::tls::{
+    ClientVerifier, Material, PresentedChain, Rules, Subject, TlsError, Verdict, common_name,
+};
+use rustls::pki_types::CertificateDer;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use super::User;
@@ -44,7 +47,7 @@ static EXPIRATION: Histogram<0> = Histogram::new(
 
 /// A set of certificate authorities.
 #[derive(Debug)]
-pub struct Authorities(Option<ClientVerifier>);
+pub struct Authorities(Option<Arc<ClientVerifier>>);
 
 impl Authorities {
     /// Uses only the client CAs of `material`.
@@ -52,23 +55,28 @@ impl Authorities {
         if material.client_authorities.is_empty() {
             return Ok(Arc::new(Authorities(None)));
         }
-        Ok(Arc::new(Authorities(Some(ClientVerifier::new(material, rules)?))))
+        Ok(Arc::new(Authorities(Some(Arc::new(ClientVerifier::new(material, rules)?)))))
     }
 
-    fn verify(&self, chain: &[CertificateDer<'static>], now_unix_seconds: u64) -> bool {
-        let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now_unix_seconds));
-        self.0.as_ref().is_some_and(|all| all.accepts(chain, now))
+    fn verify(&self, verdict: &mut Verdict, chain: &[CertificateDer<'static>], now: i64) -> bool {
+        self.0.as_ref().is_some_and(|verifier| verdict.is_valid(verifier, chain, now))
     }
 }
 
-/// The identity in a certificate, read once per connection.
+/// The identity in a certificate, read once per connection, and whether it is trusted.
+#[derive(Default)]
 struct Peer {
     user: Option<Rc<User>>,
     /// The expiry, in Unix seconds.
     ends_at: i64,
+    has_proxy_name: bool,
+    /// The Unix second for which the following fields hold.
+    checked_at: Option<i64>,
     /// Whether the front proxy CA signed it, and whether the client CA did.
     is_proxy: bool,
     is_user: bool,
+    as_proxy: Verdict,
+    as_user: Verdict,
 }
 
 /// The user of the connection's certificate, or the one that a front proxy asserts. `None` without
@@ -79,14 +87,14 @@ pub(super) fn user(
     proxy: Option<&FrontProxy>,
     now_unix_seconds: i64,
 ) -> Result<Option<Rc<User>>, ApiError> {
-    if connection.peer_certificates.is_empty() {
-        return Ok(None);
+    let peer = connection.remembered(|| Peer::read(connection, proxy).map(RefCell::new));
+    let Some(mut peer) = (*peer).as_ref().map(RefCell::borrow_mut) else { return Ok(None) };
+    if peer.checked_at != Some(now_unix_seconds) {
+        peer.check(connection, proxy, now_unix_seconds);
     }
-    let peer = connection.remembered(|| Peer::read(connection, proxy, now_unix_seconds));
-    EXPIRATION.observe([], (peer.ends_at - now_unix_seconds) as f64);
-    // The connection may have outlived its certificate.
-    if now_unix_seconds > peer.ends_at {
-        return Err(ApiError::unauthorized());
+    // Anybody can present an invalid certificate, and must not raise an alert with it.
+    if peer.is_user || peer.is_proxy {
+        EXPIRATION.observe([], (peer.ends_at - now_unix_seconds) as f64);
     }
     if let Some(proxy) = proxy.filter(|_| peer.is_proxy) {
         let asserted = proxy.headers.user(headers).map_err(|_| ApiError::unauthorized())?;
@@ -101,20 +109,37 @@ pub(super) fn user(
 }
 
 impl Peer {
-    fn read(connection: &ConnectionInfo, proxy: Option<&FrontProxy>, now: i64) -> Peer {
-        let chain = connection.peer_certificates.as_slice();
-        let parsed = chain.first().and_then(|own| X509Certificate::from_der(own).ok());
-        let ends_at = parsed.map_or(0, |(_, own)| own.validity().not_after.timestamp());
-        let now = now.unsigned_abs();
-        let is_proxy = proxy.is_some_and(|proxy| {
-            let name = chain.first().and_then(common_name).unwrap_or_default();
-            (proxy.allowed_names.is_empty() || proxy.allowed_names.contains(&name))
-                && proxy.authorities.current().verify(chain, now)
-        });
-        let is_user =
-            proxy.is_none_or(|proxy| proxy.client_authorities.current().verify(chain, now));
-        let user = chain.first().and_then(user_in).map(|user| Rc::new(user.known()));
-        Peer { user, ends_at, is_proxy, is_user }
+    /// `None` without a certificate.
+    fn read(connection: &ConnectionInfo, proxy: Option<&FrontProxy>) -> Option<Peer> {
+        let presented = PresentedChain::of(connection);
+        let leaf = presented.unverified(connection).first()?;
+        let parsed = X509Certificate::from_der(leaf);
+        Some(Peer {
+            user: user_in(leaf).map(|user| Rc::new(user.known())),
+            ends_at: parsed.map_or(0, |(_, leaf)| leaf.validity().not_after.timestamp()),
+            has_proxy_name: proxy.is_some_and(|FrontProxy { allowed_names, .. }| {
+                allowed_names.is_empty()
+                    || allowed_names.contains(&common_name(leaf).unwrap_or_default())
+            }),
+            ..Peer::default()
+        })
+    }
+
+    /// The connection may have outlived its certificate, an intermediate or its CA.
+    fn check(&mut self, connection: &ConnectionInfo, proxy: Option<&FrontProxy>, now: i64) {
+        let presented = PresentedChain::of(connection);
+        let chain = presented.unverified(connection);
+        let is_valid = now <= self.ends_at && presented.is_valid(connection, now);
+        self.is_proxy = is_valid
+            && self.has_proxy_name
+            && proxy.is_some_and(|proxy| {
+                proxy.authorities.current().verify(&mut self.as_proxy, chain, now)
+            });
+        self.is_user = is_valid
+            && proxy.is_none_or(|proxy| {
+                proxy.client_authorities.current().verify(&mut self.as_user, chain, now)
+            });
+        self.checked_at = Some(now);
     }
 }
 

@@ -26,7 +26,6 @@ use mainstay_gate::oidc::Authenticator;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::ConnectionInfo;
-use mainstay_net::tls::has_rejected_certificate;
 
 use crate::client::Client;
 use crate::egress::{Clients, IssuerSelections};
@@ -191,7 +190,6 @@ impl Authentication {
                 Box::pin(self.authenticate_token(cluster, &token, audiences, now, notes)).await;
             return known.map(|known| Rc::new(known.user)).map_err(|_| ApiError::unauthorized());
         }
-        let is_unusable = is_unusable || has_rejected_certificate(connection);
         match !is_unusable && self.settings.anonymous.allows(path) {
             true => Ok(Rc::new(User::anonymous())),
             false => Err(ApiError::unauthorized()),

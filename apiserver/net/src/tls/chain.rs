@@ -5,6 +5,8 @@
 //! certificate policies. A chain that webpki refuses is therefore validated again here, from the
 //! start. Signatures use webpki's algorithms, so SHA-1 and RSA below 2048 bits stay refused.
 
+use std::ops::Range;
+
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, UnixTime};
 use time::OffsetDateTime;
@@ -51,6 +53,7 @@ pub(crate) enum ChainError {
 #[derive(Debug)]
 pub(crate) struct TrustStore {
     roots: Vec<CertificateDer<'static>>,
+    pub(super) root_validities: Vec<Range<i64>>,
     /// Issuer names and serial numbers.
     revoked: Vec<(Vec<u8>, Vec<u8>)>,
     pub(crate) algorithms: WebPkiSupportedAlgorithms,
@@ -69,6 +72,12 @@ impl<'a> Certificate<'a> {
     }
 }
 
+/// The Unix seconds in which a certificate is valid.
+pub(super) fn validity(certificate: &CertificateDer<'_>) -> Option<Range<i64>> {
+    let parsed = Certificate::parse(certificate)?.parsed;
+    Some(parsed.validity().not_before.timestamp()..parsed.validity().not_after.timestamp() + 1)
+}
+
 impl TrustStore {
     /// # Errors
     /// A revocation list cannot be parsed.
@@ -85,7 +94,8 @@ impl TrustStore {
                 revoked.push((list.issuer().as_raw().to_vec(), entry.raw_serial().to_vec()));
             }
         }
-        Ok(TrustStore { roots, revoked, algorithms })
+        let root_validities = roots.iter().filter_map(validity).collect();
+        Ok(TrustStore { roots, root_validities, revoked, algorithms })
     }
 
     /// Checks that `leaf` chains to a root, or is one. Does not check its names.

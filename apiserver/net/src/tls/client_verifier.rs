@@ -1,5 +1,6 @@
 //! Verification of client certificates.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use rustls::client::danger::HandshakeSignatureValid;
@@ -9,7 +10,7 @@ use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, SignatureScheme};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-use super::chain::{ChainError, TrustStore, Usage};
+use super::chain::{ChainError, TrustStore, Usage, validity};
 use super::config::{Material, Rules, authorities, revocation_lists, trust_store};
 use super::{AllowedNames, TlsError, signature};
 
@@ -47,6 +48,17 @@ impl ClientVerifier {
         chain.split_first().is_some_and(|(leaf, others)| self.check(leaf, others, now).is_ok())
     }
 
+    /// The Unix seconds around `now` in which no CA and no part of `chain` expires or becomes valid.
+    pub(super) fn period_around(&self, chain: &[CertificateDer<'_>], now: i64) -> Range<i64> {
+        let roots = self.trust.root_validities.iter().cloned();
+        let changes =
+            chain.iter().filter_map(validity).chain(roots).flat_map(|one| [one.start, one.end]);
+        changes.fold(i64::MIN..i64::MAX, |period, change| match change <= now {
+            true => period.start.max(change)..period.end,
+            false => period.start..period.end.min(change),
+        })
+    }
+
     fn check(
         &self,
         leaf: &CertificateDer<'_>,
@@ -60,7 +72,16 @@ impl ClientVerifier {
             return Err(Refusal(error, ChainError::WeakKey(bits).to_string()));
         }
         match self.webpki.verify_client_cert(leaf, intermediates, now) {
-            Ok(_) => {}
+            Ok(_) => {
+                // Unlike Go, webpki trusts a root at any time.
+                let is_current = |root: &Range<i64>| root.contains(&now.as_secs().cast_signed());
+                if !self.trust.root_validities.iter().all(is_current)
+                    && let Err(cause @ ChainError::Validity(_)) =
+                        self.trust.verify(leaf, intermediates, Usage::Client, now)
+                {
+                    return Err(Refusal(CertificateError::Expired.into(), cause.to_string()));
+                }
+            }
             Err(error @ Error::InvalidCertificate(CertificateError::Revoked)) => {
                 return Err(Refusal(error, ChainError::Revoked.to_string()));
             }

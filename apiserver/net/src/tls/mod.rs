@@ -19,6 +19,7 @@ mod server_verifier;
 mod signature;
 mod subject;
 mod tickets;
+mod verdict;
 
 use std::io;
 use std::path::PathBuf;
@@ -40,12 +41,13 @@ pub use named::Named;
 pub(crate) use piecewise::Piecewise;
 pub use policy::{CipherName, Curve, TlsPolicy, Version};
 pub use reload::{Files, Make, NamedFiles, Reloading};
-use rustls::pki_types::UnixTime;
 use rustls::{ServerConfig, ServerConnection};
 pub(crate) use server_verifier::ServerVerifier;
 pub(crate) use signature::certified_key;
 #[doc(hidden)]
 pub use subject::Subject;
+#[doc(hidden)]
+pub use verdict::{PresentedChain, Verdict};
 
 use super::http::{ConnectionInfo, Protocol};
 use super::limits;
@@ -98,13 +100,10 @@ enum Source {
     Deferred(Arc<Reloading<DeferredConfig>>),
 }
 
-/// Whether a connection's client sent a certificate that is not valid.
-struct Rejected(bool);
-
 /// Whether an [`Acceptor::deferring`] found the client's certificate invalid. The connection then
 /// has no `peer_certificates`.
 pub fn has_rejected_certificate(connection: &ConnectionInfo) -> bool {
-    connection.remembered(|| Rejected(false)).0
+    !PresentedChain::of(connection).rejected.is_empty()
 }
 
 impl Acceptor {
@@ -130,20 +129,16 @@ impl Acceptor {
         self.resume(stream, None, info).await
     }
 
-    /// The configuration, and the verifier of client certificates if it runs after the handshake.
-    fn current(&self) -> (Arc<ServerConfig>, Option<Arc<ClientVerifier>>) {
+    fn current(&self) -> Arc<ServerConfig> {
         match &self.0 {
-            Source::Strict(source) => (source.current(), None),
-            Source::Deferred(source) => {
-                let current = source.current();
-                (current.config.clone(), current.verifier.clone())
-            }
+            Source::Strict(source) => source.current(),
+            Source::Deferred(source) => source.current().config.clone(),
         }
     }
 
     /// A session for another thread to begin.
     pub(crate) fn begin(&self) -> Result<ServerConnection, rustls::Error> {
-        ServerConnection::new(self.current().0)
+        ServerConnection::new(self.current())
     }
 
     /// Like [`accept`](Self::accept), for a session that may have [begun](Self::begin).
@@ -156,8 +151,7 @@ impl Acceptor {
     where
         S: AsyncRead + AsyncWrite + Unpin,
     {
-        let (config, deferred) = self.current();
-        let handshake = TlsAcceptor::from(config).accept_with(stream, |session| {
+        let handshake = TlsAcceptor::from(self.current()).accept_with(stream, |session| {
             if let Some(begun) = begun {
                 *session = *begun;
             }
@@ -177,13 +171,10 @@ impl Acceptor {
             _ => None,
         };
         let chain = session.peer_certificates().unwrap_or_default();
-        let now = timer::wall_clock().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-        if let (Some(deferred), [leaf, others @ ..]) = (deferred, chain)
-            && deferred.verify(leaf, others, UnixTime::since_unix_epoch(now)).is_err()
-        {
-            info.remembered(|| Rejected(true));
-        } else {
-            info.peer_certificates = chain.iter().map(|link| link.clone().into_owned()).collect();
+        info.peer_certificates = chain.iter().map(|link| link.clone().into_owned()).collect();
+        if let Source::Deferred(source) = &self.0 {
+            let now = time::OffsetDateTime::from(timer::wall_clock()).unix_timestamp();
+            PresentedChain::record(source.clone(), info, now);
         }
         Ok(Box::new(stream))
     }

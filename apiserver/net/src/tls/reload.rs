@@ -1,7 +1,7 @@
 //! Reloads certificates, keys and revocation lists when their files change.
 //!
 //! Each handshake asks for the current configuration, and at most once per second one of them
-//! checks the files. Established connections are unaffected.
+//! checks the files. Established connections keep their session; `verdict` verifies their clients again.
 
 use std::fs;
 use std::os::unix::fs::MetadataExt;
