@@ -122,6 +122,9 @@ impl Expression {
 
     /// Evaluates the expression with `subject` as its variable.
     pub fn evaluate(&self, subject: &Value) -> Result<Value, String> {
+        let converted = (self.subject != Subject::Access)
+            .then(|| crate::claims::for_expression(subject, &self.source));
+        let subject = converted.as_ref().unwrap_or(subject);
         let variables =
             Variables::new().with(self.subject.variable(), mainstay_cel::Value::json(subject));
         let mut budget = Budget::new(limits::COST_OF_MATCH_CONDITIONS);

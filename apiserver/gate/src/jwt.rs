@@ -37,6 +37,11 @@ impl<'a> Unverified<'a> {
 
     /// The claims, if they are well formed and one of `keys` signed them with one of `algorithms`.
     pub fn verify(&self, keys: &[PublicKey], algorithms: &[&str]) -> Option<&Value> {
+        self.signed_claims(keys, algorithms).filter(|claims| has_valid_types(claims))
+    }
+
+    /// Like [`verify`](Self::verify), for a caller that checks the types of the claims.
+    pub(crate) fn signed_claims(&self, keys: &[PublicKey], algorithms: &[&str]) -> Option<&Value> {
         let Token { algorithm, key_id, message, signature, .. } = &self.token;
         let algorithm = algorithm.as_str();
         if !algorithms.contains(&algorithm) || !ALGORITHMS.contains(&algorithm) {
@@ -44,7 +49,7 @@ impl<'a> Unverified<'a> {
         }
         let mut keys = keys.iter().filter(|key| key_id.is_empty() || key.id == *key_id);
         let signed = keys.any(|key| key.verifies(algorithm, message, signature));
-        (signed && has_valid_types(&self.claims)).then_some(&self.claims)
+        signed.then_some(&self.claims)
     }
 }
 

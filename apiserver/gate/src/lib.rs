@@ -5,6 +5,7 @@
 
 pub mod abac;
 pub mod bootstrap_token;
+mod claims;
 mod compat;
 pub mod configuration;
 pub mod discovery;

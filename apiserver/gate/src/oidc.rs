@@ -2,8 +2,9 @@
 
 use mainstay_json::{Value, json};
 
+use crate::claims::{Registered, string, strings};
 use crate::expression::{Condition, Expression};
-use crate::jwt::{self, LEEWAY_SECONDS, Unverified};
+use crate::jwt::{LEEWAY_SECONDS, Unverified};
 use crate::key::PublicKey;
 use crate::{User, names};
 
@@ -90,28 +91,44 @@ impl Authenticator {
         keys: &[PublicKey],
         now_unix_seconds: i64,
     ) -> Result<&'a Value, String> {
-        let algorithms: Vec<&str> = self.algorithms.iter().map(String::as_str).collect();
-        let claims = token.verify(keys, &algorithms).ok_or(
+        self.verify_if_signed(token, keys, now_unix_seconds).ok_or(
             "oidc: verify token: failed to verify signature: failed to verify id token signature",
-        )?;
-        let audiences = jwt::audiences(claims);
+        )?
+    }
+
+    /// Like [`verify`](Self::verify), but `None` if none of `keys` signed the token.
+    #[doc(hidden)]
+    pub fn verify_if_signed<'a>(
+        &self,
+        token: &'a Unverified<'_>,
+        keys: &[PublicKey],
+        now_unix_seconds: i64,
+    ) -> Option<Result<&'a Value, String>> {
+        let algorithms: Vec<&str> = self.algorithms.iter().map(String::as_str).collect();
+        let claims = token.signed_claims(keys, &algorithms)?;
+        Some(self.check_registered(claims, now_unix_seconds).map(|()| claims))
+    }
+
+    fn check_registered(&self, claims: &Value, now: i64) -> Result<(), String> {
+        let Registered { audiences, expiry, not_before } =
+            Registered::read(claims).map_err(|name| {
+                format!("oidc: verify token: oidc: failed to unmarshal claims: {name:?} is invalid")
+            })?;
         if !audiences.iter().any(|audience| self.audiences.contains(audience)) {
             return Err(format!(
                 "oidc: verify token: oidc: expected audience in {:?} got {audiences:?}",
                 self.audiences
             ));
         }
-        let time = |name: &str| claims[name].as_f64();
-        let now = now_unix_seconds as f64;
         // Clock skew is tolerated for `nbf` but not for `exp`, as OIDC libraries do.
         // `now` is rounded down, so a token that ends in this second may have ended.
-        if time("exp").is_none_or(|end| now >= end.floor()) {
+        if expiry.is_none_or(|end| now >= end) {
             return Err("oidc: verify token: oidc: token is expired".to_owned());
         }
-        if time("nbf").is_some_and(|start| now + (LEEWAY_SECONDS as f64) < start) {
+        if not_before.is_some_and(|start| now.saturating_add(LEEWAY_SECONDS) < start) {
             return Err("oidc: verify token: oidc: token is not valid yet".to_owned());
         }
-        Ok(claims)
+        Ok(())
     }
 
     /// Maps claims to a user and applies the validation rules.
@@ -121,8 +138,8 @@ impl Authenticator {
             user.groups = match source {
                 Source::Claim { name, prefix } => match claims.get(name) {
                     None => Vec::new(),
-                    Some(value) => texts(value)
-                        .ok_or_else(|| format!("oidc: parse groups claim {name:?}: no texts"))?
+                    Some(value) => strings(value)
+                        .ok_or_else(|| format!("oidc: parse groups claim {name:?}: must be a string or a list of strings"))?
                         .into_iter()
                         .map(|group| format!("{prefix}{group}"))
                         .collect(),
@@ -139,7 +156,7 @@ impl Authenticator {
                 Source::Expression(expression) => one_text(expression, claims, "uid")?,
             };
         }
-        if let Some(id) = text_claim(claims, "jti") {
+        if let Some(id) = text_claim(claims, "jti").filter(|id| !id.is_empty()) {
             user.extra.insert(names::CREDENTIAL_ID.to_owned(), vec![format!("JTI={id}")]);
         }
         for Extra { key, value } in &self.extra {
@@ -205,10 +222,10 @@ impl Authenticator {
 }
 
 fn text_claim(claims: &Value, name: &str) -> Option<String> {
-    claims.get(name)?.as_str().map(str::to_owned)
+    string(claims.get(name)?)
 }
 
-/// A string or a list of strings.
+/// The result of an expression as a list. Unlike in a claim, null is not a string.
 fn texts(value: &Value) -> Option<Vec<String>> {
     match value {
         Value::String(one) => Some(vec![one.clone().into()]),
@@ -245,6 +262,7 @@ fn evaluate_strings(
 mod tests {
     use super::*;
     use crate::expression::Subject;
+    use crate::jwt;
     use crate::signer::Signer;
 
     fn authenticator() -> Authenticator {
@@ -277,6 +295,8 @@ mod tests {
         assert_eq!(user.extra[names::CREDENTIAL_ID], ["JTI=7"]);
         let one = json!({"sub": "alice", "groups": "dev"});
         assert_eq!(plain.user(&one).expect("a user").groups, ["g:dev"]);
+        let none = json!({"sub": "alice", "groups": null});
+        assert!(plain.user(&none).expect("a user").groups.is_empty());
         let by_mail = Authenticator { user_name: Source::claim("email", ""), ..plain.clone() };
         assert_eq!(by_mail.user(&claims), Err("oidc: email not verified".to_owned()));
         let expression = |source: &str| Expression::new(source, Subject::Claims).expect(source);

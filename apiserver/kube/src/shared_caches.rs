@@ -4,6 +4,7 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use crate::admission::extension::SharedExtensions;
+use crate::authn::oidc_keys::KeySets;
 use crate::authz::node::volumes::VolumeSecrets;
 use crate::authz::rbac::Policy;
 use crate::controllers::crd::ParsedDefinitions;
@@ -21,6 +22,7 @@ pub(crate) struct SharedCaches {
     pub(crate) feeds: Arc<FeedTable>,
     pub(crate) indexes: Arc<IndexTable>,
     pub(crate) definitions: Arc<ParsedDefinitions>,
+    pub(crate) oidc_keys: Arc<KeySets>,
     pub(crate) policy: Arc<Policy>,
     pub(crate) volume_secrets: Arc<VolumeSecrets>,
     pub(crate) extensions: Arc<SharedExtensions>,

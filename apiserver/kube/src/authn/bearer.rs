@@ -139,7 +139,7 @@ impl Authentication {
 
     /// Runs the OIDC and webhook authenticators, unless their result is cached.
     async fn authenticate_remotely(&self, token: &str, audiences: &[String]) -> TokenResult {
-        let key = format!("{token} {audiences:?}");
+        let key = format!("{token} {audiences:?} {}", self.key_sets.withdrawals());
         let known = self.reviewed.borrow_mut().get(&key);
         if let Some(cached) = known.filter(|cached| timer::monotonic_ms() < cached.until_ms) {
             return Ok(cached.known);

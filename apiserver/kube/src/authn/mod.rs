@@ -8,6 +8,7 @@ pub mod configuration;
 mod external_signer;
 mod impersonated;
 mod oidc;
+pub(crate) mod oidc_keys;
 pub(crate) mod oidc_metrics;
 pub mod settings;
 pub mod token_request;
@@ -76,13 +77,20 @@ pub struct Authentication {
     /// The results of the OIDC and webhook authenticators.
     reviewed: RefCell<ReviewCache<bearer::CachedResult>>,
     providers: RefCell<Rc<[oidc::Provider]>>,
+    key_sets: Arc<oidc_keys::KeySets>,
     /// For the OIDC and webhook authenticators.
     http: Clients,
 }
 
 impl Authentication {
     pub fn new(settings: Arc<Settings>) -> Authentication {
-        Authentication::with_http(settings, Clients::default(), &IssuerSelections::new(), None)
+        Authentication::with_http(
+            settings,
+            Clients::default(),
+            &IssuerSelections::new(),
+            None,
+            Arc::default(),
+        )
     }
 
     pub(crate) fn with_http(
@@ -90,8 +98,10 @@ impl Authentication {
         http: Clients,
         selections: &IssuerSelections,
         signer: Option<Arc<ExternalSigner>>,
+        key_sets: Arc<oidc_keys::KeySets>,
     ) -> Authentication {
         let authentication = Authentication {
+            key_sets,
             http,
             signer,
             verified_with: Cell::new(0),
@@ -123,7 +133,8 @@ impl Authentication {
         selections: &IssuerSelections,
     ) -> Rc<[oidc::Provider]> {
         let provider = |one: &Arc<Authenticator>| {
-            oidc::Provider::configured(one, self.http.of(selections.get(&one.issuer).copied()))
+            let client = self.http.of(selections.get(&one.issuer).copied());
+            oidc::Provider::configured(one, client, &self.key_sets)
         };
         authenticators.iter().map(provider).collect()
     }

@@ -1,14 +1,13 @@
 //! Authenticates OpenID Connect tokens. A provider's keys are fetched on first use, and again when
 //! none of them verifies a token.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::lock::Mutex;
 use http::Request;
 use http::header::{ACCEPT, AUTHORIZATION};
 use mainstay_engine::runtime::timer;
@@ -21,11 +20,10 @@ use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_net::client::{Bounds, Client, Route, TlsOptions};
 
+use super::oidc_keys::{KeySet, KeySets};
 use super::oidc_metrics;
 use crate::identity::hash_label;
 
-/// The minimum interval between key fetches, because any client can send such a token.
-const FETCH_INTERVAL_MS: u64 = 10_000;
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 const DOCUMENT_BYTES: usize = 1 << 20;
 /// The most issuers of distributed claims that are cached per provider.
@@ -38,22 +36,22 @@ pub(super) struct Provider {
     issuer_hash: Option<String>,
     client: Client,
     route: Route,
-    keys: RefCell<Rc<[PublicKey]>>,
-    /// Serializes fetches; waiters use the fetched keys.
-    fetching: Mutex<()>,
-    /// `None` before the first fetch.
-    fetched_at_ms: Cell<Option<u64>>,
+    keys: Arc<KeySet>,
     /// The issuers of distributed claims.
     others: RefCell<BTreeMap<String, Rc<Provider>>>,
 }
 
 impl Provider {
-    pub(super) fn configured(authenticator: &Arc<Authenticator>, client: &Client) -> Provider {
+    pub(super) fn configured(
+        authenticator: &Arc<Authenticator>,
+        client: &Client,
+        keys: &Arc<KeySets>,
+    ) -> Provider {
         let issuer_hash = Some(hash_label(authenticator.issuer.as_bytes()));
-        Provider { issuer_hash, ..Provider::new(authenticator, client) }
+        Provider { issuer_hash, ..Provider::new(authenticator, client, keys) }
     }
 
-    fn new(authenticator: &Arc<Authenticator>, client: &Client) -> Provider {
+    fn new(authenticator: &Arc<Authenticator>, client: &Client, keys: &Arc<KeySets>) -> Provider {
         let authorities = authenticator.authorities.as_ref().map(|pem| pem.as_bytes().to_vec());
         let tls = TlsOptions { authorities, ..TlsOptions::default() };
         Provider {
@@ -61,9 +59,7 @@ impl Provider {
             issuer_hash: None,
             client: client.clone(),
             route: Route { address: None, tls: Arc::new(tls) },
-            keys: RefCell::new(Rc::from([])),
-            fetching: Mutex::new(()),
-            fetched_at_ms: Cell::new(None),
+            keys: keys.of(authenticator),
             others: RefCell::default(),
         }
     }
@@ -74,9 +70,7 @@ impl Provider {
 
     /// Whether both reach the same issuer at the same URL with the same trust.
     pub(super) fn is_like(&self, other: &Provider) -> bool {
-        let (one, other) = (&self.authenticator, &other.authenticator);
-        (&one.issuer, &one.discovery_url, &one.authorities)
-            == (&other.issuer, &other.discovery_url, &other.authorities)
+        Arc::ptr_eq(&self.keys, &other.keys)
     }
 
     /// Authenticates a token; `None` if it is from another issuer.
@@ -108,16 +102,15 @@ impl Provider {
 
     /// Verifies a token and returns its claims.
     async fn claims(&self, token: &Unverified<'_>, now: Now) -> Result<Value, String> {
-        let verify =
-            |keys: &[PublicKey]| self.authenticator.verify(token, keys, now.unix_seconds());
-        let known = self.keys.borrow().clone();
-        match verify(&known) {
-            // A new key may have the old one's ID, or none.
-            Err(reason) if reason.contains("failed to verify signature") => {
-                verify(&self.refreshed_keys().await?).cloned()
-            }
-            verified => verified.cloned(),
+        let now = now.unix_seconds();
+        if let Some(verified) =
+            self.authenticator.verify_if_signed(token, &self.keys.current(), now)
+        {
+            return verified.cloned();
         }
+        // A new key may have the old one's ID, or none.
+        self.keys.refresh(self.fetch_and_record()).await?;
+        self.authenticator.verify(token, &self.keys.current(), now).cloned()
     }
 
     /// Resolves a distributed claim, which arrives in a token of this or another issuer.
@@ -151,24 +144,18 @@ impl Provider {
             others.clear();
         }
         let make = || {
-            Rc::new(Provider::new(&Arc::new(self.authenticator.of_issuer(issuer)), &self.client))
+            let authenticator = Arc::new(self.authenticator.of_issuer(issuer));
+            Rc::new(Provider::new(&authenticator, &self.client, &self.keys.all))
         };
         others.entry(issuer.to_owned()).or_insert_with(make).clone()
     }
 
-    async fn refreshed_keys(&self) -> Result<Rc<[PublicKey]>, String> {
-        let _turn = self.fetching.lock().await;
-        let now_ms = timer::monotonic_ms();
-        let is_early = |at: u64| now_ms.saturating_sub(at) < FETCH_INTERVAL_MS;
-        if !self.fetched_at_ms.get().is_some_and(is_early) {
-            self.fetched_at_ms.set(Some(now_ms));
-            let fetched = self.fetch().await;
-            if let Some(hash) = &self.issuer_hash {
-                oidc_metrics::fetched(hash, fetched.as_ref().ok().map(|(_, text)| &text[..]));
-            }
-            self.keys.replace(fetched?.0.into());
+    async fn fetch_and_record(&self) -> Result<Vec<PublicKey>, String> {
+        let fetched = self.fetch().await;
+        if let Some(hash) = &self.issuer_hash {
+            oidc_metrics::fetched(hash, fetched.as_ref().ok().map(|(_, text)| &text[..]));
         }
-        Ok(self.keys.borrow().clone())
+        Ok(fetched?.0)
     }
 
     /// The URL of the provider's keys, from its discovery document.
@@ -189,10 +176,11 @@ impl Provider {
         let url = self.discover().await?;
         let (key_set, text) = self.read(&url).await?;
         let keys = from_jwks(&key_set);
-        match keys.is_empty() {
-            true => Err(format!("oidc: {url} has no key that can be used")),
-            false => Ok((keys, text)),
+        // The old keys are withdrawn all the same.
+        if keys.is_empty() {
+            tracing::warn!(url, "an OpenID Connect provider has no key that can be used");
         }
+        Ok((keys, text))
     }
 
     /// Fetches a JSON document from the provider, and returns its text too.
