@@ -222,6 +222,10 @@ impl AuditContext {
         self.0.borrow().is_some()
     }
 
+    pub(crate) fn records_bodies(&self) -> bool {
+        self.0.borrow().as_ref().is_some_and(|record| record.ruling.level >= Level::Request)
+    }
+
     /// Starts the record after authentication, if the policy asks for one. Returns the error
     /// response if a strict backend fails.
     pub async fn begin(

@@ -1,7 +1,7 @@
 //! Decodes the body of a write, on another thread if it is large.
 
 use bytes::Bytes;
-use mainstay_machinery::codec::{Decoded, ObjectError, yaml};
+use mainstay_machinery::codec::{Decoded, ObjectError};
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::schema::{GroupVersionKind, Schema};
@@ -74,17 +74,6 @@ impl ResourceRequest<'_> {
             decoded.strict_errors.extend(strict_errors(filters.unknown.apply(type_id, sent, None)));
         }
         self.read(kind, context, decoded)
-    }
-
-    /// Gives the audit record a body that is no object: a patch, or the options of a deletion.
-    pub(super) async fn audit_body(&self, body: &Bytes) {
-        if !is_large_body(body) || !self.call.trail.is_enabled() {
-            return self.call.trail.sent(body);
-        }
-        let body = body.clone();
-        let parsing = self.kube.reader.slices.offload(move || yaml::parse_untyped(&body).ok());
-        let parsed = Box::pin(parsing).await;
-        self.call.trail.sent_value(|| parsed);
     }
 
     /// Accepts a decoded body. Unknown and duplicate fields are errors or warnings according to

@@ -16,7 +16,6 @@ impl ResourceRequest<'_> {
         &self,
         body: &Bytes,
     ) -> Result<(WriteOptions, BodyKind, Bytes), ApiError> {
-        self.audit_body(body).await;
         let content_type = self.call.header(http::header::CONTENT_TYPE);
         let gates = self.call.gates();
         let applied = if is_large_body(body) {
@@ -31,12 +30,23 @@ impl ResourceRequest<'_> {
             (None, Some(kind)) => (kind, body),
             (None, None) => return Err(unsupported_patch()),
         };
+        self.audit_patch(kind, body).await;
         if kind == PatchKind::Strategic && self.target.entry.custom.is_some() {
             return Err(ApiError::unsupported_media_type(&CUSTOM_PATCHES));
         }
 
         let options = WriteOptions::read_patch(&self.call.query, kind == PatchKind::Apply)?;
         Ok((options, BodyKind::Patch(kind), body.clone()))
+    }
+
+    async fn audit_patch(&self, kind: PatchKind, body: &Bytes) {
+        if !self.call.trail.records_bodies() {
+            return;
+        }
+        let (is_large, body) = (is_large_body(body), body.clone());
+        let parsing = self.kube.reader.slices.offload_if(is_large, move || kind.value_of(&body));
+        let parsed = Box::pin(parsing).await;
+        self.call.trail.sent_value(|| parsed);
     }
 }
 

@@ -8,6 +8,7 @@ use mainstay_machinery::status::ApiError;
 
 use super::GenericRegistry;
 use super::edit::Edit;
+use super::patched::Patch;
 use super::update::Saved;
 use crate::catalog::Target;
 use crate::slices::is_large_body;
@@ -31,6 +32,14 @@ impl PatchKind {
             "application/strategic-merge-patch+json" => Some(PatchKind::Strategic),
             "application/apply-patch+yaml" => Some(PatchKind::Apply),
             _ => None,
+        }
+    }
+
+    /// The patch as it is applied, or `None` if it cannot be parsed.
+    pub(crate) fn value_of(self, body: &[u8]) -> Option<Value> {
+        match self {
+            PatchKind::Apply => yaml::parse_patch(body).ok().map(|(value, _)| value),
+            _ => Patch::read(self, body).ok().map(|patch| patch.value),
         }
     }
 }
