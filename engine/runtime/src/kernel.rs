@@ -12,8 +12,9 @@ pub struct Unsupported(pub(crate) String);
 
 /// The lowest limit on locked memory that glommio accepts. The WAL registers as much.
 const MEMLOCK_BYTES: u64 = 512 << 10;
-/// What newer kernels count against that limit for one executor's ring, rounded up.
-const MEMLOCK_BYTES_PER_EXECUTOR: u64 = 128 << 10;
+/// What newer kernels count against that limit for one executor, rounded up: 128 KiB for its own ring,
+/// and the queues and 64 KiB of buffers for each of glommio's three idle ones.
+const MEMLOCK_BYTES_PER_EXECUTOR: u64 = 384 << 10;
 
 /// Checks that io_uring can be set up, entered and configured. A seccomp profile may forbid each
 /// separately.

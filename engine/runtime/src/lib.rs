@@ -10,7 +10,6 @@
 pub mod affinity;
 pub mod barriers;
 pub mod busy_time;
-mod glommio_executor;
 pub mod huge_pages;
 pub mod io_backend;
 #[doc(hidden)]

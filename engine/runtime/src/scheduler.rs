@@ -8,13 +8,17 @@ use std::cell::Cell;
 use std::io;
 use std::sync::Once;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
-use super::glommio_executor::GlommioExecutor;
 use super::io_backend::{self, IoBackend};
 use super::poller::Poller;
 use super::polling::Polling;
 use super::ring::Ring;
 use super::{kernel, run_queue, tasks, timer_queue};
+
+/// glommio's preemption timer must never fire. The poller handles all events, and glommio 0.12
+/// parks with runnable tasks if the timer expires while its thread is descheduled.
+const PREEMPT_NEVER: Duration = Duration::from_secs(20 * 365 * 24 * 3600);
 
 thread_local! {
     static BACKEND: Cell<IoBackend> = const { Cell::new(IoBackend::Threads) };
@@ -84,10 +88,15 @@ fn run_with<F: Future>(
     })
 }
 
-fn open_io_uring(polling: Polling) -> io::Result<(GlommioExecutor, Option<Ring>)> {
+fn open_io_uring(polling: Polling) -> io::Result<(glommio::LocalExecutor, Option<Ring>)> {
     // The ring comes first: glommio takes what locked memory it can get, and works without.
     let ring = Ring::new(polling);
-    let executor = GlommioExecutor::new()?;
+    // glommio only schedules. It gets no thread for blocking work, and the smallest rings.
+    let builder = glommio::LocalExecutorBuilder::default().io_memory(0).ring_depth(8);
+    let builder = builder.blocking_thread_pool_placement(glommio::PoolPlacement::Custom(vec![]));
+    let executor = builder.preempt_timer(PREEMPT_NEVER).make();
+    let executor =
+        executor.map_err(|error| io::Error::other(format!("cannot set up io_uring: {error}")))?;
     if let Err(error) = &ring {
         static LOGGED: Once = Once::new();
         let reason = kernel::core_ring_refusal(error);
@@ -129,7 +138,7 @@ pub(crate) fn on_core<F: Future<Output = ()> + 'static>(
     let (sender, ended) = std::sync::mpsc::channel();
     std::thread::spawn(move || sender.send(run_with(backend, polling, None, test)));
     // The timeout is on this thread: a timer on the core would mask a lost wake-up.
-    match ended.recv_timeout(std::time::Duration::from_secs(120)) {
+    match ended.recv_timeout(Duration::from_secs(120)) {
         Ok(result) => result.expect("the core starts"),
         Err(error) => panic!("the test hung or panicked on {backend:?}, {polling:?}: {error}"),
     }

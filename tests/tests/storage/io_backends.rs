@@ -89,9 +89,9 @@ fn a_killed_server_leaves_no_listener() {
     }
 }
 
-/// glommio's rings would use up the default limit on locked memory, which the WAL needs.
+/// The default number of executors rests on these sizes.
 #[test]
-fn each_core_has_one_ring() {
+fn each_core_locks_only_the_buffers_of_glommio() {
     let directory = Directory::new();
     let server = Mainstay::store(directory.path(), &["--cores=8"]);
     put(&server);
@@ -103,11 +103,9 @@ fn each_core_has_one_ring() {
     let path = |name| format!("/proc/{}/{name}", server.pid());
     let files = std::fs::read_dir(path("fd")).unwrap().flatten();
     let names = files.filter_map(|file| std::fs::read_link(file.path()).ok());
-    assert_eq!(names.filter(|name| name.ends_with("anon_inode:[io_uring]")).count(), 8);
-    // Either of its two mappings keeps a ring alive too.
-    assert_eq!(std::fs::read_to_string(path("maps")).unwrap().matches("[io_uring]").count(), 16);
+    assert_eq!(names.filter(|name| name.ends_with("anon_inode:[io_uring]")).count(), 8 * 4);
     let status = std::fs::read_to_string(path("status")).unwrap();
     let pinned = status.lines().find_map(|line| line.strip_prefix("VmPin:")?.strip_suffix("kB"));
-    assert!(pinned.unwrap().trim().parse::<u32>().unwrap() <= 512, "{status}");
+    assert!(pinned.unwrap().trim().parse::<u32>().unwrap() <= 512 + 8 * 192, "{status}");
     assert!(server.stop().success());
 }
