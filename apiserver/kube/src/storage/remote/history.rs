@@ -1,6 +1,6 @@
 //! The recent changes below a key prefix, shared by all its watchers. Plain data: `cache` fills it.
 
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::task::Waker;
 
 use bytes::Bytes;
@@ -63,8 +63,9 @@ pub(super) struct History {
     end: Option<Result<(), StorageError>>,
     watchers: Slab<Watcher>,
     index: HashMap<Bytes, BTreeSet<usize>>,
-    /// By resource, the watchers that report progress, and the revision that a reader waits for.
-    progress_wakers: HashMap<Bytes, Vec<Waker>>,
+    /// By resource, the slots of the watchers that report progress, and the revision that a reader
+    /// waits for.
+    progress_wakers: HashMap<Bytes, BTreeMap<usize, Waker>>,
     awaited: HashMap<Bytes, i64>,
 }
 
@@ -122,16 +123,18 @@ impl History {
     /// Wakes a watcher without a change when a reader [awaits](Self::await_progress) its resource.
     pub(super) fn wake_at_progress(&mut self, slot: usize, waker: &Waker) {
         let Some(resource) = &self.watchers[slot].scope.resource else { return };
-        let wakers = self.progress_wakers.entry(resource.clone()).or_default();
-        if !wakers.iter().any(|known| known.will_wake(waker)) {
-            wakers.push(waker.clone());
-        }
+        self.progress_wakers.entry(resource.clone()).or_default().insert(slot, waker.clone());
     }
 
     /// Has a resource's watchers report the progress up to a revision. Returns those to wake now.
     pub(super) fn await_progress(&mut self, resource: &[u8], revision: i64) -> Vec<Waker> {
         if revision <= self.revision {
-            return self.progress_wakers.remove(resource).unwrap_or_default();
+            return self
+                .progress_wakers
+                .remove(resource)
+                .unwrap_or_default()
+                .into_values()
+                .collect();
         }
         let awaited = self.awaited.entry(Bytes::copy_from_slice(resource)).or_default();
         *awaited = revision.max(*awaited);
@@ -174,7 +177,7 @@ impl History {
         }
         self.revision = self.revision.max(batch.revision);
         self.awaited.retain(|resource, revision| {
-            woken.extend(self.progress_wakers.remove(resource).unwrap_or_default());
+            woken.extend(self.progress_wakers.remove(resource).unwrap_or_default().into_values());
             *revision > self.revision
         });
         woken
@@ -219,11 +222,18 @@ impl History {
     }
 
     pub(super) fn unsubscribe(&mut self, slot: usize) {
-        let bucket = self.watchers.remove(slot).scope.bucket();
+        let scope = self.watchers.remove(slot).scope;
+        if let Some(resource) = &scope.resource
+            && let Some(wakers) = self.progress_wakers.get_mut(resource)
+            && wakers.remove(&slot).is_some()
+            && wakers.is_empty()
+        {
+            self.progress_wakers.remove(resource);
+        }
+        let bucket = scope.bucket();
         if self.index.get_mut(&bucket).is_some_and(|slots| slots.remove(&slot) && slots.is_empty())
         {
             self.index.remove(&bucket);
-            self.progress_wakers.remove(&bucket);
         }
     }
 
