@@ -20,7 +20,7 @@ use mainstay_machinery::clock::Now;
 use mainstay_machinery::object;
 use mainstay_machinery::object::into_object;
 use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 use mainstay_net::readiness::Condition;
 use mainstay_resources::address_range::AddressRange;
 
@@ -175,7 +175,7 @@ fn unless_refused(result: Result<(), ApiError>) -> Result<(), ApiError> {
     let Err(error) = result else { return Ok(()) };
     let status = error.status();
     let is_refusal = (error.code().is_client_error() && status.reason != "Conflict")
-        || status.message.contains("webhook \"");
+        || error.is_from(Origin::AdmissionWebhook);
     if !is_refusal {
         return Err(error);
     }

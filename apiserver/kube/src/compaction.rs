@@ -44,7 +44,7 @@ async fn round(
     };
     let written = match storage.write(write).await {
         // A full store refuses the key and accepts compaction, which is what frees its space.
-        Err(StorageError::Unavailable(reason)) if reason.contains("database space exceeded") => {
+        Err(error) if error.is_no_space() => {
             let current = storage.revision(b"");
             return match storage.compact(current).await {
                 Ok(()) | Err(StorageError::Compacted { .. }) => Ok((last_version, 0)),

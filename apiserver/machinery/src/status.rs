@@ -10,7 +10,35 @@ use crate::limits::LISTED_ERRORS;
 
 /// A request's failure. Boxed to keep every `Result` small.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ApiError(Box<Status>);
+pub struct ApiError(Box<Failure>);
+
+#[derive(Debug, Clone)]
+struct Failure {
+    status: Status,
+    origin: Option<Origin>,
+}
+
+/// Errors are equal if a client cannot tell them apart.
+impl PartialEq for Failure {
+    fn eq(&self, other: &Failure) -> bool {
+        self.status == other.status
+    }
+}
+
+/// Where an error comes from, if the server acts on that and the `Status` does not tell. Its message
+/// cannot tell either, because it may quote a user or a webhook.
+#[doc(hidden)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Origin {
+    AdmissionWebhook,
+    /// The configuration of a server-side apply does not fit the schema.
+    AppliedConfiguration,
+    /// The object is too large to be stored.
+    ObjectSize,
+    /// A stored value cannot be decrypted or decoded.
+    CorruptObject,
+}
 
 /// The fields of a failure `Status`.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -58,37 +86,47 @@ impl Named<'_> {
 
 impl ApiError {
     pub fn new(code: StatusCode, reason: &'static str, message: impl Into<String>) -> ApiError {
-        ApiError(Box::new(Status {
-            code: code.as_u16(),
-            reason: Cow::Borrowed(reason),
-            message: message.into(),
-            ..Status::default()
-        }))
+        ApiError::of(code.as_u16(), Cow::Borrowed(reason), message.into())
+    }
+
+    fn of(code: u16, reason: Cow<'static, str>, message: String) -> ApiError {
+        let status = Status { code, reason, message, ..Status::default() };
+        ApiError(Box::new(Failure { status, origin: None }))
+    }
+
+    #[doc(hidden)]
+    pub fn with_origin(mut self, origin: Origin) -> ApiError {
+        self.0.origin = Some(origin);
+        self
+    }
+
+    #[doc(hidden)]
+    pub fn is_from(&self, origin: Origin) -> bool {
+        self.0.origin == Some(origin)
     }
 
     /// An error whose code and reason come from elsewhere, such as a webhook.
     pub fn with_reason(code: u16, reason: String, message: String) -> ApiError {
-        let reason = Cow::Owned(reason);
-        ApiError(Box::new(Status { code, reason, message, ..Status::default() }))
+        ApiError::of(code, Cow::Owned(reason), message)
     }
 
     pub fn status(&self) -> &Status {
-        &self.0
+        &self.0.status
     }
 
     pub fn code(&self) -> StatusCode {
-        StatusCode::from_u16(self.0.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+        StatusCode::from_u16(self.0.status.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
     /// Sets the details.
     pub fn with_details(mut self, details: Map) -> ApiError {
-        self.0.details = Some(details);
+        self.0.status.details = Some(details);
         self
     }
 
     /// Sets the continue token.
     pub fn with_continue(mut self, token: String) -> ApiError {
-        self.0.continue_token = Some(token);
+        self.0.status.continue_token = Some(token);
         self
     }
 
@@ -98,7 +136,7 @@ impl ApiError {
 
     /// Prepends `prefix` and a colon to the message.
     pub fn prefixed(mut self, prefix: &str) -> ApiError {
-        self.0.message = format!("{prefix}: {}", self.0.message);
+        self.0.status.message = format!("{prefix}: {}", self.0.status.message);
         self
     }
 
@@ -141,9 +179,9 @@ impl ApiError {
     /// Turns an AlreadyExists error into the one for an exhausted `generateName`.
     pub fn without_a_free_name(mut self) -> ApiError {
         let detail_text = ", the server was not able to generate a unique name for the object";
-        self.0.message.push_str(detail_text);
-        self.0.retry_after_seconds = Some(1);
-        let details = self.0.details.get_or_insert_default();
+        self.0.status.message.push_str(detail_text);
+        self.0.status.retry_after_seconds = Some(1);
+        let details = self.0.status.details.get_or_insert_default();
         details.insert("retryAfterSeconds", 1.into());
         self
     }
@@ -226,7 +264,7 @@ impl ApiError {
         let mut details = Map::new();
         // With any `Retry-After`, client-go repeats a write that may have taken effect.
         if retry_after_seconds > 0 {
-            error.0.retry_after_seconds = Some(retry_after_seconds);
+            error.0.status.retry_after_seconds = Some(retry_after_seconds);
             details.insert("retryAfterSeconds", retry_after_seconds.into());
         }
         error.with_details(details)
@@ -239,7 +277,7 @@ impl ApiError {
         let causes = json!([{
             "reason": "ResourceVersionTooLarge", "message": "Too large resource version",
         }]);
-        let details = error.0.details.get_or_insert_default();
+        let details = error.0.status.details.get_or_insert_default();
         details.insert("causes", causes);
         error
     }
@@ -247,7 +285,7 @@ impl ApiError {
     pub fn too_many_requests(message: impl Into<String>, retry_after_seconds: u32) -> ApiError {
         let mut error =
             ApiError::new(StatusCode::TOO_MANY_REQUESTS, "TooManyRequests", message.into());
-        error.0.retry_after_seconds = Some(retry_after_seconds);
+        error.0.status.retry_after_seconds = Some(retry_after_seconds);
         let mut details = Map::new();
         details.insert("retryAfterSeconds", retry_after_seconds.into());
         error.with_details(details)
@@ -277,27 +315,27 @@ impl ApiError {
         let mut status = Map::new();
         status.insert("kind", "Status".into());
         status.insert("apiVersion", "v1".into());
-        let metadata = match &self.0.continue_token {
+        let metadata = match &self.0.status.continue_token {
             Some(token) => json!({"continue": token}),
             None => json!({}),
         };
         status.insert("metadata", metadata);
         status.insert("status", "Failure".into());
-        status.insert("message", self.0.message.as_str().into());
-        if !self.0.reason.is_empty() {
-            status.insert("reason", self.0.reason.as_ref().into());
+        status.insert("message", self.0.status.message.as_str().into());
+        if !self.0.status.reason.is_empty() {
+            status.insert("reason", self.0.status.reason.as_ref().into());
         }
-        if let Some(details) = &self.0.details {
+        if let Some(details) = &self.0.status.details {
             status.insert("details", details.clone().into());
         }
-        status.insert("code", self.0.code.into());
+        status.insert("code", self.0.status.code.into());
         status.into()
     }
 }
 
 impl std::fmt::Display for ApiError {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str(&self.0.message)
+        formatter.write_str(&self.0.status.message)
     }
 }
 

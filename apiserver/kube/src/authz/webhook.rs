@@ -8,7 +8,6 @@ use mainstay_gate::expression::{Condition, all_hold};
 use mainstay_json::{Value, json};
 use mainstay_machinery::request::field_selector::FieldSelector;
 use mainstay_machinery::request::label_selector::LabelSelector;
-use mainstay_net::client::Failure;
 use mainstay_net::metrics::{Counter, Histogram, REGISTRY};
 
 use super::authorizers::{Decision, Verdict};
@@ -95,10 +94,10 @@ impl Webhook {
             "kind": "SubjectAccessReview", "metadata": {}, "spec": in_version(spec, &self.version),
         });
         let begun_us = timer::monotonic_us();
-        let result = self.reviewer.review(&authorization.http, &review).await;
+        let result = self.reviewer.call(&authorization.http, &review).await;
         let outcome = match &result {
             Ok(_) => "success",
-            Err(error) if error.ends_with(&Failure::Deadline.to_string()) => "timeout",
+            Err(error) if error.is_timeout => "timeout",
             Err(_) => "error",
         };
         let labels = [self.name.as_str(), outcome];
@@ -110,7 +109,7 @@ impl Webhook {
                 if self.on_failure == Verdict::NoOpinion {
                     FAILED_OPEN.add(labels, 1);
                 }
-                return failed(error);
+                return failed(error.reason);
             }
         };
         let decision = read(&response["status"]);

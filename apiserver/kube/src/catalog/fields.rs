@@ -8,7 +8,7 @@ use mainstay_machinery::gates::Gates;
 use mainstay_machinery::object::{self, Object};
 use mainstay_machinery::request::options::FieldValidation;
 use mainstay_machinery::schema::RestrictedFields;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 
 use super::Entry;
 use crate::limits::WARNINGS_PER_REQUEST;
@@ -76,7 +76,8 @@ impl Entry {
             "failed to create typed patch object ({namespace}/{name}; {}/{}, Kind={}): .{path}: \
              field not declared in schema",
             row.group, row.version, row.kind
-        )))
+        ))
+        .with_origin(Origin::AppliedConfiguration))
     }
 
     /// Drops the fields whose gate is off, and any unknown ones that admission has added.

@@ -11,7 +11,7 @@ use mainstay_machinery::patch::apply::{
     ApplyError, Conflict, FieldFilter, Request, Versions, update_managed_fields,
 };
 use mainstay_machinery::schema::{Schema, TypeId};
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 
 use crate::catalog::Target;
 use crate::write_context::WriteContext;
@@ -139,6 +139,9 @@ pub(crate) fn apply_across(
 fn apply_error(error: ApplyError) -> ApiError {
     match error {
         ApplyError::BadRequest(text) => ApiError::bad_request(text),
+        error if error.is_schema_mismatch() => {
+            ApiError::internal(error.to_string()).with_origin(Origin::AppliedConfiguration)
+        }
         ApplyError::Internal(text) => ApiError::internal(text),
         ApplyError::Conflicts(conflicts) => {
             let causes: Vec<Value> = conflicts

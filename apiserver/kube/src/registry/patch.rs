@@ -4,7 +4,7 @@ use mainstay_json::Value;
 use mainstay_machinery::codec::yaml;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::options::FieldValidation;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 
 use super::GenericRegistry;
 use super::edit::Edit;
@@ -119,7 +119,7 @@ impl GenericRegistry {
 /// Whether a configuration does not fit the schema. That gets 500, as from kube-apiserver, unless YAML
 /// tags chose the types of its values.
 fn is_misfit(error: &ApiError) -> bool {
-    error.status().message.starts_with("failed to create typed patch object")
+    error.is_from(Origin::AppliedConfiguration)
 }
 
 /// Parses the body of an apply. Duplicate keys are handled according to `fieldValidation`.

@@ -5,15 +5,12 @@
 
 use bytes::Bytes;
 use mainstay_machinery::object::{self, Object};
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 
 use super::GenericRegistry;
 use crate::catalog::Entry;
 use crate::encoding::smaller_as_protobuf;
-
-const TOO_LARGE: &str = "etcdserver: request is too large";
-/// What gRPC says of a message that etcd did not even read.
-const TOO_LARGE_FOR_GRPC: &str = "message larger than max";
+use crate::storage::TOO_LARGE;
 
 impl GenericRegistry {
     /// Refuses `new`, encoded as `value`, if it is above the limit. The limit does not apply to an
@@ -42,7 +39,8 @@ impl GenericRegistry {
         }
         Err(ApiError::internal(format!(
             "{TOO_LARGE}: the object has {bytes} bytes, and --max-request-bytes allows {limit}"
-        )))
+        ))
+        .with_origin(Origin::ObjectSize))
     }
 
     /// Encodes a large object again, on another thread.
@@ -56,9 +54,7 @@ impl GenericRegistry {
 }
 
 pub(super) fn is_too_large(error: &ApiError) -> bool {
-    let message = &error.status().message;
-    error.code().is_server_error()
-        && (message.contains(TOO_LARGE) || message.contains(TOO_LARGE_FOR_GRPC))
+    error.is_from(Origin::ObjectSize)
 }
 
 /// Whether an apply is creating the object.

@@ -313,9 +313,7 @@ fn to_storage_error(error: StoreError) -> StorageError {
         }
         StoreError::TooManyRequests => StorageError::Busy,
         // The messages that operators know from etcd.
-        StoreError::NoSpace => {
-            StorageError::Unavailable("etcdserver: mvcc: database space exceeded".to_owned())
-        }
+        StoreError::NoSpace => StorageError::Unavailable(super::error::NO_SPACE.to_owned()),
         StoreError::Corrupt => StorageError::Unavailable("etcdserver: corrupt cluster".to_owned()),
         other => StorageError::Unavailable(other.to_string()),
     }

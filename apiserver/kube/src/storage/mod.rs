@@ -32,7 +32,7 @@ use crate::limits::LIST_CHUNK_RECORDS;
 
 pub(crate) use self::codec::{Codec, Normalize, is_own_encoding};
 pub use self::error::storage_error;
-pub(crate) use self::error::{Unreadable, corruption};
+pub(crate) use self::error::{TOO_LARGE, Unreadable, corruption};
 pub use self::transaction::SideWrite;
 pub use self::write_queue::WriteQueues;
 pub(crate) use self::write_queue::{Attempts, time_left, with_deadline};

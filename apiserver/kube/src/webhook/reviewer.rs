@@ -34,8 +34,9 @@ pub struct Reviewer {
 }
 
 /// Why a call failed, and whether a retry may help.
-struct ReviewError {
-    reason: String,
+pub(crate) struct ReviewError {
+    pub(crate) reason: String,
+    pub(crate) is_timeout: bool,
     is_transient: bool,
 }
 
@@ -76,10 +77,14 @@ impl Reviewer {
 
     /// Sends a review and returns it with its status.
     pub async fn review(&self, client: &Client, review: &Value) -> Result<Value, String> {
+        self.call(client, review).await.map_err(|error| error.reason)
+    }
+
+    pub(crate) async fn call(&self, client: &Client, review: &Value) -> Result<Value, ReviewError> {
         let response = self.review_with_retries(client, review).await;
         let was_failing = self.is_failing.swap(response.is_err(), Ordering::Relaxed);
         match &response {
-            Err(reason) if !was_failing => {
+            Err(ReviewError { reason, .. }) if !was_failing => {
                 tracing::error!("a webhook does not respond: {reason}");
             }
             Ok(_) if was_failing => {
@@ -90,13 +95,17 @@ impl Reviewer {
         response
     }
 
-    async fn review_with_retries(&self, client: &Client, review: &Value) -> Result<Value, String> {
+    async fn review_with_retries(
+        &self,
+        client: &Client,
+        review: &Value,
+    ) -> Result<Value, ReviewError> {
         let body = Bytes::from(review.to_string());
         let mut delay = self.first_delay;
         for attempt in 1.. {
             match self.try_once(client, &body).await {
                 Ok(response) => return Ok(response),
-                Err(error) if !error.is_transient || attempt == TRIES => return Err(error.reason),
+                Err(error) if !error.is_transient || attempt == TRIES => return Err(error),
                 Err(_) => {
                     timer::sleep(delay).await;
                     delay = delay.mul_f64(DELAY_GROWTH);
@@ -110,6 +119,7 @@ impl Reviewer {
         let response = self.post(client, body).await?;
         serde_json::from_slice(&response).map_err(|error| ReviewError {
             reason: format!("{} returned no JSON: {error}", self.url),
+            is_timeout: false,
             is_transient: false,
         })
     }
@@ -120,7 +130,8 @@ impl Reviewer {
     }
 
     async fn post(&self, client: &Client, body: &Bytes) -> Result<Bytes, ReviewError> {
-        let permanent = |reason: String| ReviewError { reason, is_transient: false };
+        let permanent =
+            |reason: String| ReviewError { reason, is_timeout: false, is_transient: false };
         let mut request = Request::post(self.url.as_str()).header(CONTENT_TYPE, "application/json");
         if let Some(authorization) = &self.authorization {
             request = request.header(AUTHORIZATION, authorization);
@@ -129,6 +140,7 @@ impl Reviewer {
         let bounds = Bounds { timeout: self.timeout, answer_bytes: RESPONSE_BYTES, redirects: 0 };
         let response = client.fetch(request, &self.route, bounds).await;
         let response = response.map_err(|error| ReviewError {
+            is_timeout: matches!(error.failure, Failure::Deadline),
             is_transient: matches!(error.failure, Failure::Closed | Failure::Broken(_)),
             reason: error.to_string(),
         })?;
@@ -137,6 +149,7 @@ impl Reviewer {
             let body = &response.body()[..response.body().len().min(EXCERPT_BYTES)];
             return Err(ReviewError {
                 reason: format!("{} returned {code}: {}", self.url, String::from_utf8_lossy(body)),
+                is_timeout: false,
                 is_transient: matches!(
                     code,
                     StatusCode::INTERNAL_SERVER_ERROR

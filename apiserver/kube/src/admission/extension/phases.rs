@@ -6,7 +6,7 @@ use std::time::Duration;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::feature;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::status::{ApiError, Origin};
 
 use super::attributes::{AdmissionRequest, Objects};
 use super::cache::ConfigCache;
@@ -47,7 +47,9 @@ impl Extensions {
         }
         if is_on(request, Plugin::MutatingAdmissionWebhook) {
             let hooks = self.mutating_webhooks.get(request).await?;
-            has_changed |= webhook::mutating::run(&hooks, request, object, old, rounds).await?;
+            has_changed |= webhook::mutating::run(&hooks, request, object, old, rounds)
+                .await
+                .map_err(of_webhook)?;
         }
         Ok(has_changed)
     }
@@ -64,10 +66,14 @@ impl Extensions {
         }
         if is_on(request, Plugin::ValidatingAdmissionWebhook) {
             let hooks = self.validating_webhooks.get(request).await?;
-            webhook::validating::run(&hooks, request, objects).await?;
+            webhook::validating::run(&hooks, request, objects).await.map_err(of_webhook)?;
         }
         Ok(())
     }
+}
+
+fn of_webhook(error: ApiError) -> ApiError {
+    error.with_origin(Origin::AdmissionWebhook)
 }
 
 fn is_on(request: &AdmissionRequest<'_>, plugin: Plugin) -> bool {

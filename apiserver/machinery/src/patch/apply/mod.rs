@@ -182,12 +182,23 @@ fn check_configuration(request: &Request<'_>, applied: &Value) -> Result<(), App
     validate::validate(Types::new(request.schema), &kind, applied).map_err(|error| {
         let meta = |name: &str| metadata(name).and_then(Value::as_str).unwrap_or_default();
         ApplyError::Internal(format!(
-            "failed to create typed patch object ({}/{}; {}): {error}",
+            "{SCHEMA_MISMATCH} ({}/{}; {}): {error}",
             meta("namespace"),
             meta("name"),
             described(),
         ))
     })
+}
+
+/// [`ApplyError`] is released and cannot gain a variant, so the start of its text stands for one.
+const SCHEMA_MISMATCH: &str = "failed to create typed patch object";
+
+impl ApplyError {
+    /// Whether the applied configuration does not fit the schema.
+    #[doc(hidden)]
+    pub fn is_schema_mismatch(&self) -> bool {
+        matches!(self, ApplyError::Internal(text) if text.starts_with(SCHEMA_MISMATCH))
+    }
 }
 
 /// Assigns all fields of an untracked object to `before-first-apply`.
