@@ -19,10 +19,10 @@ LATENCY = "apiserver.latency.k8s.io/"
 
 
 class AuditLog:
-    def __init__(self, stack, directory, name):
+    def __init__(self, stack, directory, name, rules=POLICY):
         policy, path = (os.path.join(directory, f"{name}-audit.{suffix}") for suffix in ("json", "log"))
         with open(policy, "w") as file:
-            json.dump(POLICY, file)
+            json.dump(rules, file)
         self.flags = [f"--audit-policy-file={policy}", f"--audit-log-path={path}", "--audit-log-maxsize=10000"]
         self.file, self.rest = stack.enter_context(open(path, "a+")), ""
 

@@ -49,16 +49,29 @@ fn both_servers_read_what_the_other_stored() {
 
 #[test]
 fn versions_webhooks_policies_and_audit_combine_as_in_kube_apiserver() {
-    const WHAT: &str = "features in combination against kube-apiserver";
+    let arguments = ["differential.combinations", "--seed=1", "--sequences=20"];
+    compare("features in combination against kube-apiserver", &arguments);
+}
+
+#[test]
+fn users_and_paths_are_decided_as_in_kube_apiserver() {
+    let seed = std::env::var("MAINSTAY_TEST_SEED").unwrap_or_else(|_| "1".to_owned());
+    let arguments = ["differential.edge", "--seed", &seed, "--requests=600"];
+    compare("identity against kube-apiserver", &arguments);
+}
+
+/// Runs a Python module that takes both servers as its last arguments.
+fn compare(what: &str, arguments: &[&str]) {
     let Some(folder) = std::env::var_os("MAINSTAY_TEST_KUBE_BIN") else {
-        return skip(WHAT, "MAINSTAY_TEST_KUBE_BIN is not set");
+        return skip(what, "MAINSTAY_TEST_KUBE_BIN is not set");
     };
-    if !etcd::is_present(WHAT) {
+    if !etcd::is_present(what) {
         return;
     }
     let output = Command::new("python3")
         .current_dir(env!("CARGO_MANIFEST_DIR"))
-        .args(["-B", "-m", "differential.combinations", "--seed=1", "--sequences=20"])
+        .args(["-B", "-m"])
+        .args(arguments)
         .arg(process::binary())
         .arg(std::path::Path::new(&folder).join("kube-apiserver"))
         .output()

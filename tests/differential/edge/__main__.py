@@ -1,0 +1,87 @@
+"""Compares how kube-apiserver and Mainstay decide who sends a request, and what it asks for.
+
+Run it from the `tests` directory as `python3 -m differential.edge MAINSTAY KUBE_APISERVER`. For each request it compares the
+status, the user, the authorized attributes, and what an aggregated server receives.
+"""
+
+import argparse
+import collections
+import contextlib
+import random
+import signal
+import sys
+import tempfile
+
+from .pki import named
+from .requests import GENERATORS, WHO_AM_I
+from .setup import Request, Setup, until
+
+# Which of these a malformed request gets depends on the router and the release. kube-apiserver also uses 500.
+UNSERVED = {400, 404, 405}
+
+
+def arguments():
+    parser = argparse.ArgumentParser(prog="python3 -m differential.edge", description=__doc__)
+    parser.add_argument("mainstay", help="the server under test")
+    parser.add_argument("kube_apiserver", help="the reference")
+    parser.add_argument("--seed", type=int, default=random.randrange(2**32), help="default: a random one")
+    parser.add_argument("--requests", type=int, default=5000)
+    return parser.parse_args()
+
+
+def is_listed(request, reference):
+    """What docs/compatibility.md lists as served although kube-apiserver finds it malformed."""
+    has_empty_limit = "limit=" in request.path.split("&")
+    return (reference["code"] == 400 and has_empty_limit) or (reference["code"] == 405 and not reference["object"])
+
+
+def judge(request, reference, ours):
+    if reference == ours:
+        return "identical"
+    if {**reference, "code": 0} == {**ours, "code": 0} and ours["code"] in UNSERVED and reference["code"] in {500, *UNSERVED}:
+        return "refused with another status"
+    if ours == {**reference, "code": 200} and is_listed(request, reference):
+        return "listed"
+    return "different"
+
+
+def check_revocation(setup):
+    """Removing a CA or a signing key ends access on connections that are open."""
+    def has_status(server, connections, expected, key=None):
+        requests = (Request(*WHO_AM_I, token=key and key.token(setup.claims())) for _ in connections)
+        return all(setup.observe(server, *pair)["code"] == expected for pair in zip(requests, connections))
+
+    certificate = setup.leaf.save(setup.removed.issue(named("joe"), setup.leaf))
+    targets = [(server, [setup.connect(server, certificate)], [setup.connect(server) for _ in range(4)]) for server in setup.servers]
+    for server, certified, plain in targets:
+        assert has_status(server, certified, 201) and has_status(server, plain, 201, setup.users), server.name
+    setup.backend.keys = [setup.front.jwk()]
+    authority = setup.users.authority()
+    with open(setup.client_authorities, "w") as file:
+        file.write(authority)
+    for server, certified, plain in targets:
+        until(f"{server.name} has the new key", lambda: has_status(server, plain[:1], 201, setup.front))
+        until(f"{server.name} refuses the withdrawn key", lambda: has_status(server, plain, 401, setup.users))
+        until(f"{server.name} refuses the removed CA", lambda: has_status(server, certified, 401))
+
+
+def main():
+    options = arguments()
+    print(f"seed {options.seed}", flush=True)
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    results = collections.Counter()
+    with contextlib.ExitStack() as stack:
+        setup = Setup(stack, stack.enter_context(tempfile.TemporaryDirectory(prefix="mainstay-differential-")), options)
+        for number in range(options.requests):
+            generate = GENERATORS[number % len(GENERATORS)]
+            request = generate(random.Random(f"{options.seed}/{number}"), setup)
+            reference, ours = (setup.observe(server, request) for server in setup.servers)
+            results[result := judge(request, reference, ours)] += 1
+            if result == "different":
+                print(f"{generate.__name__} {number}: {request!a}\n  expected {reference!a}\n  got      {ours!a}")
+        print(", ".join(f"{count} {result}" for result, count in results.most_common()), flush=True)
+        check_revocation(setup)
+    return 1 if results["different"] else 0
+
+
+sys.exit(main())
