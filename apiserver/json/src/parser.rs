@@ -44,8 +44,18 @@ pub fn parse_exact(bytes: &[u8], interned: Option<(usize, &str)>) -> Option<Valu
     value::read(bytes, interned, true)
 }
 
+/// Parses a document that encloses objects of the full [`DEPTH`]: a list, a table or a review.
+#[doc(hidden)]
+pub fn parse_enclosing<'a, T: Tree<'a>>(bytes: &'a [u8]) -> Result<T, DecodeError> {
+    const ENCLOSING_LEVELS: usize = 3;
+    read_with(Parser { depth_max: DEPTH + ENCLOSING_LEVELS, ..Parser::new(bytes) })
+}
+
 fn read<'a, T: Tree<'a>>(bytes: &'a [u8]) -> Result<T, DecodeError> {
-    let mut parser = Parser::new(bytes);
+    read_with(Parser::new(bytes))
+}
+
+fn read_with<'a, T: Tree<'a>>(mut parser: Parser<'a, T>) -> Result<T, DecodeError> {
     let tree = parser.value()?;
     parser.skip_space();
     match parser.peek() {
@@ -61,6 +71,7 @@ pub struct Parser<'a, T: Tree<'a> = Node<'a>> {
     text: Option<&'a str>,
     offset: usize,
     depth: usize,
+    depth_max: usize,
     /// A stack of the members of all open objects. Each drains its own when it closes, so it is
     /// allocated once at its exact size.
     members: Vec<(T::Name, T)>,
@@ -80,15 +91,37 @@ impl<'a> Parser<'a> {
 pub fn value_length(bytes: &[u8]) -> Option<usize> {
     let (members, elements) = Default::default();
     let mut parser: Parser<'_> =
-        Parser { bytes, text: None, offset: 0, depth: 0, members, elements };
+        Parser { bytes, text: None, offset: 0, depth: 0, depth_max: DEPTH, members, elements };
     Some(parser.skip()?.json.len())
+}
+
+/// The length of the string that `text` begins with, or of all of it if the string does not end.
+#[doc(hidden)]
+pub fn string_length(text: &[u8]) -> usize {
+    let mut length = 1;
+    while let Some(found) = text.get(length..).and_then(|rest| memchr::memchr2(b'"', b'\\', rest)) {
+        length += found + 1;
+        if text[length - 1] == b'"' {
+            return length;
+        }
+        length += 1;
+    }
+    text.len()
 }
 
 impl<'a, T: Tree<'a>> Parser<'a, T> {
     /// At the beginning of a document.
     pub fn new(bytes: &'a [u8]) -> Self {
         let text = str::from_utf8(bytes).ok();
-        Parser { bytes, text, offset: 0, depth: 0, members: Vec::new(), elements: Vec::new() }
+        Parser {
+            bytes,
+            text,
+            offset: 0,
+            depth: 0,
+            depth_max: DEPTH,
+            members: Vec::new(),
+            elements: Vec::new(),
+        }
     }
 
     fn value(&mut self) -> Result<T, DecodeError> {
@@ -107,7 +140,7 @@ impl<'a, T: Tree<'a>> Parser<'a, T> {
 
     fn nested(&mut self, read: fn(&mut Self) -> Result<T, DecodeError>) -> Result<T, DecodeError> {
         self.depth += 1;
-        if self.depth > DEPTH {
+        if self.depth > self.depth_max {
             return Err(DecodeError::new("exceeded max depth"));
         }
         self.offset += 1;
@@ -427,6 +460,8 @@ mod tests {
     fn depth_is_bounded() {
         let deep = "[".repeat(DEPTH) + &"]".repeat(DEPTH);
         assert!(parse(deep.as_bytes()).is_ok());
+        assert!(parse_enclosing::<Value>(format!("[[[{deep}]]]").as_bytes()).is_ok());
+        assert!(parse_enclosing::<Value>(format!("[[[[{deep}]]]]").as_bytes()).is_err());
         let deeper = format!("[{deep}]");
         assert_eq!(parse(deeper.as_bytes()).unwrap_err().to_string(), "exceeded max depth");
     }

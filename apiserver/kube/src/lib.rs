@@ -19,6 +19,7 @@ mod compat;
 pub mod config_file;
 pub mod controllers;
 pub mod crd;
+mod depth;
 pub mod detached;
 pub mod discovery;
 #[doc(hidden)]

@@ -4,6 +4,10 @@ use std::time::Duration;
 
 // Requests and responses
 
+/// The JSON that a schema's defaults may add to one object: as much as a client could send. A large
+/// default for each element of a long list would add terabytes.
+pub(crate) const DEFAULTS_BYTES: usize = BODY_BYTES;
+
 /// The largest request body, bytes: kube-apiserver's limit.
 pub(crate) const BODY_BYTES: usize = 3 * 1024 * 1024;
 

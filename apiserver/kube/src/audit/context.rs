@@ -181,7 +181,7 @@ fn read(body: &[u8], headers: &HeaderMap) -> Option<Value> {
     if content_type.contains("yaml") {
         return yaml::parse_untyped(body).ok();
     }
-    content_type.contains("json").then(|| serde_json::from_slice(body).ok()).flatten()
+    content_type.contains("json").then(|| mainstay_json::parser::parse_enclosing(body).ok())?
 }
 
 fn without_managed_fields(value: &mut Value) {

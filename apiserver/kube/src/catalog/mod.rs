@@ -139,6 +139,10 @@ impl Entry {
                 let mut decoded = decoded.map_err(|error| {
                     ApiError::bad_request(self.features.reword_decoding(error.to_string()))
                 })?;
+                // JSON that is embedded in protobuf adds its depth to that of the message.
+                if let (Format::Protobuf, Value::Object(object)) = (format, &decoded.value) {
+                    crate::depth::check(object)?;
+                }
                 reset::keep_from_body(format, body, &mut decoded.value);
                 Ok(decoded)
             }

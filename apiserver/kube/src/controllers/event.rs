@@ -111,7 +111,7 @@ fn decode(key: &str, bytes: &[u8]) -> Option<Object> {
     if bytes.starts_with(value::PROTOBUF_PREFIX) {
         return encoding::decode_stored_protobuf(Schema::builtin(), key.as_bytes(), bytes).ok();
     }
-    value::decode(key.as_bytes(), bytes, 0).ok()
+    crate::depth::decode(key.as_bytes(), bytes, 0).ok()
 }
 
 /// The metadata that the garbage collector needs.

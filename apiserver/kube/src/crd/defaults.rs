@@ -3,41 +3,71 @@
 use mainstay_json::{Map, Value};
 
 use super::{flag, walk};
+use crate::limits::DEFAULTS_BYTES;
 
-/// Defaults values that are absent, or null without being nullable.
+/// Defaults values that are absent, or null without being nullable, up to 3 MiB of them.
 pub fn apply(value: &mut Value, schema: &Value) {
-    match value {
-        Value::Object(members) => apply_to_fields(members, schema),
-        Value::Array(list) => {
-            let Some(items) = schema.get("items") else { return };
-            list.iter_mut().for_each(|value| apply_to_element(value, items));
-        }
-        _ => {}
-    }
+    Defaulter::default().value(value, schema);
 }
 
+/// Stops when it has added more than [`DEFAULTS_BYTES`]. Such an object is served, and not stored.
 pub(super) fn apply_to_fields(members: &mut Map, schema: &Value) {
-    for (key, schema) in schema["properties"].as_object().into_iter().flatten() {
-        if let Some(default) = schema.get("default")
-            && !members.contains_key(key)
-        {
-            members.insert(key.clone(), default.clone());
-        }
-    }
-    for (key, value) in members.iter_mut() {
-        if let Some(schema) = walk::field_schema(schema, key) {
-            apply_to_element(value, schema);
-        }
-    }
+    Defaulter::default().fields(members, schema);
 }
 
-fn apply_to_element(value: &mut Value, schema: &Value) {
-    if is_wrong_null(value, schema)
-        && let Some(default) = schema.get("default")
-    {
-        *value = default.clone();
+/// Its methods return `None` at the limit.
+#[derive(Default)]
+struct Defaulter {
+    added_bytes: usize,
+    encoded: Vec<u8>,
+}
+
+impl Defaulter {
+    fn value(&mut self, value: &mut Value, schema: &Value) -> Option<()> {
+        match value {
+            Value::Object(members) => self.fields(members, schema),
+            Value::Array(list) if let Some(items) = schema.get("items") => {
+                list.iter_mut().try_for_each(|value| self.element(value, items))
+            }
+            _ => Some(()),
+        }
     }
-    apply(value, schema);
+
+    fn fields(&mut self, members: &mut Map, schema: &Value) -> Option<()> {
+        for (key, schema) in schema["properties"].as_object().into_iter().flatten() {
+            if let Some(default) = schema.get("default")
+                && !members.contains_key(key)
+            {
+                members.insert(key.clone(), self.copy(default)?);
+                self.added_bytes += key.len() + r#""":"#.len();
+            }
+        }
+        for (key, value) in members.iter_mut() {
+            if let Some(schema) = walk::field_schema(schema, key) {
+                self.element(value, schema)?;
+            }
+        }
+        Some(())
+    }
+
+    fn element(&mut self, value: &mut Value, schema: &Value) -> Option<()> {
+        if is_wrong_null(value, schema)
+            && let Some(default) = schema.get("default")
+        {
+            *value = self.copy(default)?;
+        }
+        self.value(value, schema)
+    }
+
+    fn copy(&mut self, default: &Value) -> Option<Value> {
+        if self.added_bytes > DEFAULTS_BYTES {
+            return None;
+        }
+        self.encoded.clear();
+        default.write(&mut self.encoded);
+        self.added_bytes += self.encoded.len();
+        Some(default.clone())
+    }
 }
 
 fn is_wrong_null(value: &Value, schema: &Value) -> bool {

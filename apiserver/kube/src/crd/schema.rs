@@ -42,7 +42,7 @@ impl Packed {
         let mut unpacker = DeflateDecoder::new(Vec::new());
         unpacker.write_all(&self.0).expect("the bytes are our own");
         let json = unpacker.finish().expect("the bytes are our own");
-        serde_json::from_slice(&json).expect("the bytes are our own")
+        mainstay_json::parser::parse_value(&json).expect("it was part of a decoded object")
     }
 }
 

@@ -112,7 +112,8 @@ impl ObjectReader {
             value::set_revision(&mut object, revision);
             object
         } else {
-            value::decode(key, bytes, revision).map_err(|error| undecodable(error.to_string()))?
+            crate::depth::decode(key, bytes, revision)
+                .map_err(|error| undecodable(error.to_string()))?
         };
         Ok(object)
     }

@@ -54,6 +54,6 @@ fn decode(key: &[u8], bytes: &[u8]) -> Result<Object, String> {
     }
     match bytes.starts_with(value::PROTOBUF_PREFIX) {
         true => decode_stored_protobuf(Schema::builtin(), key, bytes),
-        false => value::decode(key, bytes, 0).map_err(|error| error.to_string()),
+        false => crate::depth::decode(key, bytes, 0).map_err(|error| error.to_string()),
     }
 }

@@ -11,7 +11,7 @@ use super::ObjectReader;
 use crate::catalog::Entry;
 use crate::crd::conversion::Conversion;
 use crate::encoding;
-use crate::limits::{CONVERSION_BYTES, REMOTE_JSON_BYTES};
+use crate::limits::{CONVERSION_BYTES, DEFAULTS_BYTES, REMOTE_JSON_BYTES};
 use crate::slices::is_large;
 use crate::storage::Stored;
 
@@ -50,7 +50,7 @@ impl ObjectReader {
         let mut waiting: Vec<(&mut Bytes, Object)> = Vec::new();
         let mut bytes = 0;
         for stored in values {
-            let decoded = value::decode(b"", stored, 0);
+            let decoded = crate::depth::decode(b"", stored, 0);
             let mut object = decoded.map_err(|error| ApiError::internal(error.to_string()))?;
             object::metadata_mut(&mut object).remove("resourceVersion");
             if object::text(&object, "apiVersion") == entry.api_version {
@@ -96,13 +96,13 @@ impl ObjectReader {
         };
         let is_embedded = self.storage.is_embedded();
         if !is_large(object) {
-            return Ok(encode_converted(entry, object, is_embedded));
+            return encode_converted(entry, object, is_embedded);
         }
         let object = object.clone();
         let encoding = self.compute_elsewhere(entry, move |_, entry| {
             encode_converted(entry, &object, is_embedded)
         });
-        Ok(Box::pin(encoding).await)
+        Box::pin(encoding).await
     }
 
     /// Converts an object between two versions of its resource. A webhook's result gets no defaults.
@@ -157,7 +157,7 @@ fn complete_unconverted(entry: &Entry, stored: &mut Bytes) -> Result<(), ApiErro
         return Ok(());
     };
     if entry.is_converted_to_store() && is_in_other_version(entry, stored) {
-        let decoded = value::decode(b"", stored, 0);
+        let decoded = crate::depth::decode(b"", stored, 0);
         let mut object = decoded.map_err(|error| ApiError::internal(error.to_string()))?;
         if object::text(&object, "apiVersion") == entry.api_version {
             custom.complete_stored(&mut object);
@@ -174,14 +174,32 @@ fn is_in_other_version(entry: &Entry, value: &[u8]) -> bool {
 }
 
 /// The bytes to store for an object that needs no conversion webhook.
-fn encode_converted(entry: &Entry, object: &Object, is_embedded: bool) -> Bytes {
-    if entry.api_version != entry.stored_api_version() {
-        return value::encode(&entry.to_stored(object.clone()));
+fn encode_converted(entry: &Entry, object: &Object, is_embedded: bool) -> Result<Bytes, ApiError> {
+    crate::depth::check(object)?;
+    let is_stored_version = entry.api_version == entry.stored_api_version();
+    let json = match is_stored_version {
+        true => value::encode(object),
+        false => value::encode(&entry.to_stored(object.clone())),
+    };
+    if json.len() > DEFAULTS_BYTES && lacks_defaults(entry, object) {
+        return Err(
+            ApiError::too_large(DEFAULTS_BYTES).prefixed("the schema's defaults add too much")
+        );
     }
-    let json = value::encode(object);
     // JSON's escapes and base64 can exceed a limit that kube-apiserver's protobuf stays within.
-    if json.len() > REMOTE_JSON_BYTES && !is_embedded {
-        return encoding::smaller_as_protobuf(entry, object, json);
+    if json.len() > REMOTE_JSON_BYTES && !is_embedded && is_stored_version {
+        return Ok(encoding::smaller_as_protobuf(entry, object, json));
     }
-    json
+    Ok(json)
+}
+
+/// Whether defaulting has stopped at its limit. That must not keep an object from being deleted.
+fn lacks_defaults(entry: &Entry, object: &Object) -> bool {
+    let Some(custom) = &entry.custom else { return false };
+    if object::is_being_deleted(object) || object::text(object, "apiVersion") != entry.api_version {
+        return false;
+    }
+    let mut completed = object.clone();
+    custom.complete(&mut completed);
+    completed != *object
 }

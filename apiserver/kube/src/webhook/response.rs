@@ -26,7 +26,7 @@ pub(super) fn read(response: &Response<Bytes>) -> Result<Value, String> {
             kind.unwrap_or("application/json")
         ));
     }
-    let reason = match mainstay_json::parser::parse(body) {
+    let reason = match mainstay_json::parser::parse_enclosing(body) {
         Ok(node @ (Node::Object(_) | Node::Null)) => return Ok(node.into_value()),
         Ok(node) => no_object(&node),
         // client-go falls back to YAML, in which nearly any text is a string.

@@ -5,6 +5,7 @@ mod growth;
 mod memory;
 mod slow_clients;
 mod stalls;
+mod trees;
 
 use mainstay_tests::http;
 use serde_json::{Value, json};
