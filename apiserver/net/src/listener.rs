@@ -14,7 +14,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::{Either, select};
 use http::{Request, Response};
-use mainstay_runtime::net::{Listener, Stream};
+use mainstay_runtime::net::{DescriptorClass, Listener, Stream};
 use mainstay_runtime::{spawn_local, timer};
 
 use super::body::{BoxedBody, RequestBody};
@@ -133,6 +133,15 @@ async fn accept<H, F>(
         };
         match accepted {
             Ok((stream, begun)) => {
+                let class = stream.descriptor_class();
+                if class != DescriptorClass::Clients {
+                    limiter.log_refusal(timer::monotonic_ms());
+                }
+                let lifetime = match class {
+                    DescriptorClass::Clients => None,
+                    DescriptorClass::Probes => Some(limits::DISMISSED_GRACE),
+                    DescriptorClass::Peers | DescriptorClass::Files => continue,
+                };
                 let ip = stream.peer_address().map(|peer| peer.ip());
                 let listener = Arc::as_ptr(&limiter).addr();
                 let account = Account::new(Name::Address { listener, ip });
@@ -148,7 +157,13 @@ async fn accept<H, F>(
                     // A panic in a streamed response closes only its own connection.
                     let connection =
                         AssertUnwindSafe(connection(server, stream, begun, acceptor, handler));
-                    account.serve(pin!(connection.catch_unwind())).await;
+                    let connection = pin!(connection.catch_unwind());
+                    match lifetime {
+                        None => account.serve(connection).await,
+                        Some(lifetime) => {
+                            _ = timer::timeout(lifetime, account.serve(connection)).await
+                        }
+                    }
                     drop(guard);
                 });
             }

@@ -67,8 +67,8 @@ impl ConnectionLimiter {
             let (open, most) = (self.open.load(Ordering::Relaxed), self.most);
             tracing::warn!(
                 "no room for more clients: {open} connections are open (--max-connections is \
-                     {most}), or all that clients may make this process hold is in use \
-                     (--max-held-bytes); {refused} refused so far"
+                     {most}), or few file descriptors are left (`ulimit -n`), or all that clients may \
+                     make this process hold is in use (--max-held-bytes); {refused} refused so far"
             );
         }
     }

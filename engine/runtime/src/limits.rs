@@ -6,6 +6,10 @@ use std::time::Duration;
 /// Cores that one store may use. The mesh between them is quadratic.
 pub const CORES: usize = 64;
 
+/// File descriptors that clients cannot keep, and at most a quarter of all. Half are for files: enough
+/// for the WAL to grow by tens of GiB while clients hold the rest.
+pub(crate) const RESERVED_DESCRIPTORS: u64 = 2048;
+
 /// Threads per core for blocking work: log lookups and reads, and that of the API layers.
 pub const BLOCKING_THREADS: usize = 4;
 

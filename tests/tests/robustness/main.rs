@@ -10,3 +10,4 @@ mod hostile_requests;
 mod hostile_tokens;
 mod hostile_users;
 mod http2;
+mod resources;

@@ -7,6 +7,7 @@
 mod balancer;
 mod batches;
 mod completions;
+mod descriptors;
 mod listeners;
 mod ports;
 pub(super) mod readiness;
@@ -27,6 +28,8 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use balancer::{Balancer, Counted, Share};
+#[doc(hidden)]
+pub use descriptors::DescriptorClass;
 use futures_util::io::{AsyncRead, AsyncWrite};
 pub use ports::check_free;
 use readiness::{Direction, Watched};
@@ -88,7 +91,8 @@ impl Listener {
     }
 
     fn poll_accept(&self, context: &Context<'_>) -> Poll<io::Result<(Socket, Option<Counted>)>> {
-        let accept = || self.socket.accept(context);
+        let accept =
+            || self.socket.accept(context).map(|socket| socket.and_then(descriptors::admit));
         let Some(share) = &self.share else { return accept().map_ok(|socket| (socket, None)) };
         let mut next = share.take(context.waker());
         // This ends when the other cores have as many connections, or full queues.
@@ -122,6 +126,7 @@ impl Batching {
 
 impl Stream {
     fn new(socket: Socket, is_unix: bool) -> io::Result<Stream> {
+        let socket = descriptors::admit(socket)?;
         if !is_unix {
             // Nagle's algorithm would delay small responses.
             socket.set_tcp_nodelay(true)?;
@@ -170,6 +175,12 @@ impl Stream {
     pub fn peer_address(&self) -> Option<SocketAddr> {
         let address = self.socket.socket().peer_addr().ok()?.as_socket()?;
         Some(SocketAddr::new(address.ip().to_canonical(), address.port()))
+    }
+
+    /// Who may keep this connection, given how few descriptors were left.
+    #[doc(hidden)]
+    pub fn descriptor_class(&self) -> DescriptorClass {
+        DescriptorClass::of(self.socket.socket())
     }
 
     /// The batching switch, for the protocol layer above TLS.

@@ -39,7 +39,7 @@ impl SpareListener {
         let (socket, counted) = match balancer.and_then(|(balancer, core)| balancer.pop(*core)) {
             Some((socket, counted)) => (socket, Some(counted)),
             None => (
-                self.socket.accept().ok()?.0,
+                super::descriptors::admit(self.socket.accept().ok()?.0).ok()?,
                 balancer.map(|(balancer, core)| balancer.count(*core)),
             ),
         };
