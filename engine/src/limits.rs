@@ -180,6 +180,11 @@ pub(crate) const SMALL_GROWTH_BYTES: usize = 4 << 10;
 /// Requests queued for the coordinator. Each may have the maximum request size.
 pub const COORDINATED_REQUESTS: usize = 1024;
 
+/// The pauses after which a transaction that found that queue full is submitted again. Together they are
+/// shorter than etcd's request timeout.
+pub(crate) const COORDINATED_PAUSES_MS: [u64; 11] =
+    [5, 10, 20, 40, 80, 160, 320, 640, 1000, 1000, 1000];
+
 /// Revoked or expired leases that end as one job, which counts as one queued request. Their keys
 /// are frozen together until the job is committed.
 pub(crate) const REVOKED_AT_ONCE: usize = 256;

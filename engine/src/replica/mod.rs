@@ -29,6 +29,7 @@ pub use member::Member;
 use output::Outbox;
 pub use output::{Output, Ticket};
 use owner::Owner;
+pub(crate) use owner::has_one_key;
 use read::barrier::{BarrierWaiter, ReadBarrier};
 use read::counts::Counts;
 pub(crate) use read::direct::DirectRead;

@@ -29,6 +29,23 @@ pub(super) fn of_transaction(transaction: &Transaction, placement: Placement) ->
     if one { Owner::One(owner.unwrap_or(placement.owner_of_shard(0))) } else { Owner::Many }
 }
 
+/// Whether it names at most one key, so that no member needs its coordinator, whatever its cores.
+pub(crate) fn has_one_key(transaction: &Transaction) -> bool {
+    fn single(range: &KeyRange) -> Option<&[u8]> {
+        if let KeyRange::Single(key) = range { Some(key) } else { None }
+    }
+    let operations = transaction.success.iter().chain(&transaction.failure);
+    let mut keys = transaction.compares.iter().map(|compare| single(&compare.range)).chain(
+        operations.map(|operation| match operation {
+            Operation::Range(request) => single(&request.range),
+            Operation::Put(put) => Some(&put.key[..]),
+            Operation::DeleteRange(delete) => single(&delete.range),
+            Operation::Transaction(_) | Operation::Past(_) => None,
+        }),
+    );
+    keys.next().is_none_or(|first| first.is_some() && keys.all(|key| key == first))
+}
+
 /// Every set of keys that a transaction looks at or changes, both branches.
 pub(super) fn visit_ranges(transaction: &Transaction, visit: &mut dyn FnMut(&KeyRange)) {
     for compare in &transaction.compares {

@@ -3,15 +3,16 @@
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 
 use super::core::CoreState;
-use super::random;
 use super::start::Identity;
 use super::stop::StopProgress;
 pub use super::watcher::Watcher;
+use super::{random, timer};
 use crate::alarms::AlarmDocument;
 use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
@@ -168,8 +169,28 @@ impl Store {
         &self,
         transaction: Transaction,
     ) -> impl Future<Output = Result<TransactionResponse, StoreError>> {
-        let pending = self.core().submit(Request::Transact(transaction));
+        let pending = match crate::replica::has_one_key(&transaction) {
+            true => self.core().submit(Request::Transact(transaction)).left_future(),
+            false => Box::pin(self.submit_when_there_is_room(transaction)).right_future(),
+        };
         pending.map(|outcome| expect_response!(outcome, Response::Transact(response) => response))
+    }
+
+    /// The coordinator's queue is short, and may be on another member. So the rest of a burst waits here,
+    /// where a cancelled request frees its memory. A transaction that was refused has had no effect.
+    async fn submit_when_there_is_room(
+        &self,
+        transaction: Transaction,
+    ) -> Result<Response, StoreError> {
+        for pause_ms in crate::limits::COORDINATED_PAUSES_MS {
+            match self.core().submit(Request::Transact(transaction.clone())).await {
+                Err(StoreError::TooManyRequests) => {
+                    timer::sleep(Duration::from_millis(pause_ms)).await
+                }
+                outcome => return outcome,
+            }
+        }
+        self.core().submit(Request::Transact(transaction)).await
     }
 
     /// Compacts history up to and including `revision` and returns the store's revision. With

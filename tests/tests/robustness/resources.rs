@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::net::TcpStream;
 use std::process::Command;
 
-use mainstay_proto::kv::{PutRequest, PutResponse};
+use mainstay_proto::kv::{PutRequest, PutResponse, Request, RequestOp, TxnRequest, TxnResponse};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::{http, users};
@@ -43,4 +43,36 @@ fn idle_connections_leave_descriptors_for_the_wal_and_for_probes() {
         assert_eq!(http::get(&server.etcd, "/livez").status, 200);
     });
     assert!(server.stop().success());
+}
+
+#[test]
+fn a_burst_of_transactions_across_cores_is_served_exactly_once() {
+    const CLIENTS: usize = 60;
+    const TRANSACTIONS: usize = 6000;
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=4"]);
+    block_on(async {
+        let clients =
+            futures_util::future::join_all((0..CLIENTS).map(|_| Client::connect(&server.etcd)))
+                .await;
+        let transact = async |number: usize| {
+            let put = |side| Request::Put(users::put(&format!("{side}/{number}")));
+            let success = ["a", "b", "c"].map(|side| RequestOp { request: Some(put(side)) }).into();
+            let request = TxnRequest { success, ..TxnRequest::default() };
+            let response: TxnResponse = clients[number % CLIENTS]
+                .unary("/etcdserverpb.KV/Txn", &request)
+                .await
+                .expect("it is served");
+            response.header.expect("a header").revision
+        };
+        // The requests gather in the sockets meanwhile.
+        server.signal("STOP");
+        let resume = async {
+            tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+            server.signal("CONT");
+        };
+        let (revisions, ()) =
+            tokio::join!(futures_util::future::join_all((0..TRANSACTIONS).map(transact)), resume);
+        assert_eq!(revisions.into_iter().max(), Some(1 + TRANSACTIONS as i64));
+    });
 }
