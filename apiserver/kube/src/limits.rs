@@ -155,6 +155,9 @@ pub(crate) const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// Records read from the store at a time for a list: bounds the memory of a list to a chunk.
 pub(crate) const LIST_CHUNK_RECORDS: usize = 500;
 
+/// The decrypted or transcoded values at which such a chunk ends early. 500 typical pods fit.
+pub(crate) const LIST_COPIED_BYTES: usize = 4 << 20;
+
 /// List items decoded before the core runs other tasks: a few milliseconds.
 pub(crate) const LIST_DECODED_AT_ONCE: usize = 100;
 

@@ -1,19 +1,21 @@
 //! Reading many objects at one revision, a chunk at a time.
 
+use std::cell::RefCell;
 use std::rc::Rc;
 
 use mainstay_machinery::request::options::{ListOptions, VersionMatch};
 use mainstay_machinery::status::ApiError;
+use mainstay_net::held::Held;
 
 use super::ObjectReader;
 use super::index::{Freshness, Scope, Term, indexed_list};
 use super::selectable::SelectableFields;
 use super::selection::Selection;
 use crate::catalog::Target;
-use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS};
+use crate::limits::{BY_NODE_FEW, LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
 use crate::slices::{Pace, is_wide};
 use crate::storage::continue_token::ContinueToken;
-use crate::storage::{StorageError, Stored, storage_error};
+use crate::storage::{StorageError, Stored, records_after, storage_error};
 
 /// A list's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,6 +50,10 @@ pub struct ListReader {
     finished: bool,
     /// The client accepts any revision (`resourceVersion=0`).
     allows_stale: bool,
+    /// The number of records that the next chunk asks for.
+    chunk_records: usize,
+    /// Charges the user for the values that were copied for the latest chunk, or for the page.
+    copies: Rc<RefCell<Held>>,
 }
 
 #[derive(Clone)]
@@ -88,6 +94,8 @@ impl ListReader {
             left: usize::MAX,
             finished: false,
             allows_stale: options.resource_version == Some(0),
+            chunk_records: LIST_CHUNK_RECORDS,
+            copies: Rc::new(RefCell::new(Held::connection())),
         };
         let has_token = !options.continue_token.is_empty();
         if start.revision > 0 {
@@ -151,20 +159,21 @@ impl ListReader {
         if self.limit == 0 {
             return Ok(ListHead { revision: self.revision, continue_token: None, remaining: None });
         }
-        let again = (self.limit > LIST_CHUNK_RECORDS).then(|| self.clone());
-        let head = self.find_end().await?;
-        if let Some(again) = again.filter(|_| self.page.len() > LIST_CHUNK_RECORDS) {
-            *self = ListReader { left: self.limit, ..again };
+        let start = self.next_key.clone();
+        let (head, is_kept) = self.find_end().await?;
+        if !is_kept {
+            (self.next_key, self.left, self.finished) = (start, self.limit, false);
         }
         Ok(head)
     }
 
-    /// Scans up to the limit, keeping one chunk of matches plus one that signals more.
-    async fn find_end(&mut self) -> Result<ListHead, ApiError> {
+    /// Scans up to the limit. Keeps the matches if they fit into a chunk, and returns whether they do.
+    async fn find_end(&mut self) -> Result<(ListHead, bool), ApiError> {
         let mut head = ListHead { revision: self.revision, continue_token: None, remaining: None };
-        let mut count = 0;
+        let (mut count, mut copied_bytes, mut is_kept) = (0, 0, true);
         while let Some(chunk) = self.next().await? {
             let mut pace = self.reader.slices.pace();
+            let has_copies = self.copies.borrow().bytes() > 0;
             let mut behind = chunk.remaining + chunk.items.len();
             for stored in chunk.items {
                 behind -= 1;
@@ -176,8 +185,12 @@ impl ListReader {
                     head.continue_token = Some(self.token_after(&stored.key));
                     head.remaining = self.selection.selects_all().then_some(behind);
                 }
-                if self.page.len() <= LIST_CHUNK_RECORDS {
+                is_kept &= count <= LIST_CHUNK_RECORDS && copied_bytes < LIST_COPIED_BYTES;
+                if is_kept {
+                    copied_bytes += if has_copies { stored.value.len() } else { 0 };
                     self.page.push(stored);
+                } else {
+                    self.page.clear();
                 }
                 if count == self.limit {
                     self.finished = true;
@@ -185,7 +198,8 @@ impl ListReader {
                 }
             }
         }
-        Ok(head)
+        self.copies.borrow_mut().set(copied_bytes);
+        Ok((head, is_kept))
     }
 
     /// The next selected objects; `None` at the end. Never an empty chunk in between.
@@ -262,9 +276,8 @@ impl ListReader {
 
     async fn read_chunk(&mut self) -> Result<Chunk, StorageError> {
         let limit = match self.limit {
-            0 => LIST_CHUNK_RECORDS,
-            limit if self.selection.selects_all() => limit.min(LIST_CHUNK_RECORDS),
-            _ => LIST_CHUNK_RECORDS,
+            limit @ 1.. if self.selection.selects_all() => limit.min(self.chunk_records),
+            _ => self.chunk_records,
         };
         if let Some(all) = &self.indexed {
             let rest = &all[all.partition_point(|stored| stored.key < self.next_key)..];
@@ -283,18 +296,20 @@ impl ListReader {
         }
         // A given revision reads the same on every member that has reached it, so it needs no quorum.
         let local = match self.allows_stale || revision > 0 {
-            true => Some(storage.range_recent(prefix, start, limit, revision).await),
+            true => Some(storage.range_part([prefix, start], limit, revision, true).await),
             false => None,
         };
-        let page = match local {
+        let (page, copied_bytes) = match local {
             None | Some(Err(StorageError::Future { .. })) => {
-                storage.range(prefix, start, limit, revision).await?
+                storage.range_part([prefix, start], limit, revision, false).await?
             }
             Some(page) => page?,
         };
         if self.revision == 0 {
             self.revision = page.revision;
         }
+        self.chunk_records = records_after(page.items.len(), copied_bytes).min(LIST_CHUNK_RECORDS);
+        self.copies.borrow_mut().set(copied_bytes);
         Ok(Chunk { items: page.items, remaining: page.remaining })
     }
 

@@ -36,7 +36,7 @@ pub(crate) struct Informer {
 /// Pending operations are held here, so that a cancelled [`Informer::next`] loses no progress.
 enum State {
     Starting(LocalFuture<'static, ()>),
-    Listing(LocalFuture<'static, Result<Page, StorageError>>),
+    Listing(LocalFuture<'static, Result<(Page, usize), StorageError>>),
     Connecting(LocalFuture<'static, Result<Box<dyn ChangeStream>, StorageError>>),
     Watching(Box<dyn ChangeStream>),
 }
@@ -107,13 +107,17 @@ impl Informer {
                 Ok(Event::Listing)
             }
             State::Listing(page) => {
-                let Page { revision, mut items, remaining } = page.await?;
+                let (Page { revision, mut items, remaining }, copied_bytes) = page.await?;
                 if self.revision == 0 {
                     self.revision = revision;
                 }
                 self.state = match items.last().filter(|_| remaining > 0) {
                     Some(last) => {
-                        self.list_from(self.key_after(&last.key), self.limit_after(&items))
+                        let fitting = super::records_after(items.len(), copied_bytes);
+                        self.list_from(
+                            self.key_after(&last.key),
+                            self.limit_after(&items).min(fitting),
+                        )
                     }
                     None => self.connect(),
                 };
@@ -159,14 +163,14 @@ impl Informer {
         }
         let bytes: usize = page.iter().map(|stored| stored.value.len()).sum();
         let fitting = REMOTE_PAGE_BYTES.saturating_mul(page.len()) / bytes.max(1);
-        fitting.min(4 * page.len()).clamp(LIST_CHUNK_RECORDS, REMOTE_PAGE_RECORDS)
+        fitting.min(4 * page.len()).clamp(1, REMOTE_PAGE_RECORDS)
     }
 
     fn list_from(&self, start: Vec<u8>, limit: usize) -> State {
         let (storage, prefix, revision) =
             (self.storage.clone(), self.prefix.clone(), self.revision);
         State::Listing(Box::pin(async move {
-            storage.range(prefix.as_bytes(), &start, limit, revision).await
+            storage.range_part([prefix.as_bytes(), &start], limit, revision, false).await
         }))
     }
 
@@ -217,7 +221,7 @@ mod tests {
     fn pages_of_an_external_store_grow_up_to_a_size() {
         let informer = Informer::new(&(Rc::new(Memory::default()) as Rc<dyn Storage>), "/r/");
         for (count, bytes, expected) in
-            [(500, 100, 2000), (8000, 100, 10_000), (2000, 4096, 4096), (500, 1 << 20, 500)]
+            [(500, 100, 2000), (8000, 100, 10_000), (2000, 4096, 4096), (500, 1 << 20, 16)]
         {
             let value = vec![0; bytes].into();
             let stored = Stored { key: "k".into(), value, revision: 1, stale: false, first: false };

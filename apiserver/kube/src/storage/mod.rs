@@ -28,7 +28,7 @@ use std::pin::Pin;
 use bytes::Bytes;
 
 use self::cache::Versions;
-use crate::limits::LIST_CHUNK_RECORDS;
+use crate::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
 
 pub(crate) use self::codec::{Codec, Normalize, is_own_encoding};
 pub use self::error::storage_error;
@@ -206,6 +206,24 @@ pub trait Storage {
         self.range(prefix, start, limit, revision)
     }
 
+    /// [`range`](Storage::range) or [`range_recent`](Storage::range_recent), for a reader that goes on while
+    /// records remain. The page ends early if values must be copied, as to decrypt them. Also returns
+    /// the bytes of those copies.
+    #[doc(hidden)]
+    fn range_part<'a>(
+        &'a self,
+        [prefix, start]: [&'a [u8]; 2],
+        limit: usize,
+        revision: i64,
+        is_recent: bool,
+    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
+        let reading = match is_recent {
+            true => self.range_recent(prefix, start, limit, revision),
+            false => self.range(prefix, start, limit, revision),
+        };
+        Box::pin(async { Ok((reading.await?, 0)) })
+    }
+
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>>;
 
     /// Makes a write and its side writes, all or none. [`Written::Lost`] holds the current
@@ -294,6 +312,14 @@ pub trait Storage {
     }
 }
 
+/// How many records to ask for after a [part](Storage::range_part) of `records` with `copied_bytes`, so
+/// that few are read and dropped.
+pub(crate) fn records_after(records: usize, copied_bytes: usize) -> usize {
+    (LIST_COPIED_BYTES * records)
+        .checked_div(copied_bytes)
+        .map_or(usize::MAX, |fitting| fitting + 1)
+}
+
 /// Passes every record below a prefix to `each`, reading them page by page at one revision.
 pub(crate) async fn list_each<E>(
     storage: &dyn Storage,
@@ -302,11 +328,11 @@ pub(crate) async fn list_each<E>(
     mut each: impl FnMut(Stored) -> Result<(), E>,
 ) -> Result<(), E> {
     let (mut start, mut revision) = (prefix.as_bytes().to_vec(), 0);
+    let mut limit = LIST_CHUNK_RECORDS;
     loop {
-        let page = storage
-            .range(prefix.as_bytes(), &start, LIST_CHUNK_RECORDS, revision)
-            .await
-            .map_err(&to_error)?;
+        let reading = storage.range_part([prefix.as_bytes(), &start], limit, revision, false);
+        let (page, copied_bytes) = reading.await.map_err(&to_error)?;
+        limit = records_after(page.items.len(), copied_bytes).min(LIST_CHUNK_RECORDS);
         if revision == 0 {
             revision = page.revision;
         }

@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::rc::Rc;
 
 use bytes::Bytes;
+use futures_util::TryFutureExt as _;
 use mainstay_engine::runtime::yield_now;
 
 use super::cache::Versions;
@@ -11,7 +12,7 @@ use super::{
     Change, ChangeStream, Changes, LocalFuture, Page, SideWrite, Storage, StorageError, Stored,
     Usage, Write, Written,
 };
-use crate::limits::LIST_DECODED_AT_ONCE;
+use crate::limits::{LIST_COPIED_BYTES, LIST_DECODED_AT_ONCE};
 
 type Outcome<'a, T> = LocalFuture<'a, Result<T, StorageError>>;
 
@@ -81,21 +82,32 @@ async fn open_record(transform: &impl Transform, stored: Stored) -> Result<Store
     })
 }
 
-async fn open_page(transform: impl Transform, mut page: Page) -> Result<Page, StorageError> {
-    let mut count = 0;
+/// Ends the page when `most_bytes` were copied. Returns it with the bytes that were.
+async fn open_page(
+    transform: impl Transform,
+    mut page: Page,
+    most_bytes: usize,
+) -> Result<(Page, usize), StorageError> {
+    let (mut count, mut copied_bytes, mut length) = (0, 0, 0);
     for Stored { key, value, stale, .. } in &mut page.items {
+        if copied_bytes >= most_bytes {
+            break;
+        }
+        length += 1;
         *key = transform.outer_key(std::mem::take(key));
         let opened = match transform.open(key, value) {
             Some(opening) => opening.await?,
             None => continue,
         };
         (*value, *stale) = opened;
+        copied_bytes += value.len();
         count += 1;
         if count % LIST_DECODED_AT_ONCE == 0 {
             yield_now().await;
         }
     }
-    Ok(page)
+    page.remaining += page.items.drain(length..).len();
+    Ok((page, copied_bytes))
 }
 
 async fn open_changes(
@@ -137,14 +149,15 @@ impl<T: Transform> Transformed<Rc<dyn Storage>, T> {
         limit: usize,
         revision: i64,
         is_recent: bool,
-    ) -> Result<Page, StorageError> {
+        most_bytes: usize,
+    ) -> Result<(Page, usize), StorageError> {
         let transform = self.transform.within(prefix);
         let [prefix, start] = [prefix, start.max(prefix)].map(|key| transform.inner_key(key));
         let page = match is_recent {
             true => self.inner.range_recent(&prefix, &start, limit, revision).await?,
             false => self.inner.range(&prefix, &start, limit, revision).await?,
         };
-        open_page(transform, page).await
+        open_page(transform, page, most_bytes).await
     }
 
     async fn commit(
@@ -199,7 +212,7 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
     fn get_newer<'a>(&'a self, key: &'a [u8], revision: i64) -> Outcome<'a, Page> {
         Box::pin(async move {
             let page = self.inner.get_newer(&self.transform.inner_key(key), revision).await?;
-            open_page(self.transform.clone(), page).await
+            Ok(open_page(self.transform.clone(), page, usize::MAX).await?.0)
         })
     }
 
@@ -210,7 +223,10 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
         limit: usize,
         revision: i64,
     ) -> Outcome<'a, Page> {
-        Box::pin(self.read_range([prefix, start], limit, revision, false))
+        Box::pin(
+            self.read_range([prefix, start], limit, revision, false, usize::MAX)
+                .map_ok(|(page, _)| page),
+        )
     }
 
     fn range_recent<'a>(
@@ -220,7 +236,20 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
         limit: usize,
         revision: i64,
     ) -> Outcome<'a, Page> {
-        Box::pin(self.read_range([prefix, start], limit, revision, true))
+        Box::pin(
+            self.read_range([prefix, start], limit, revision, true, usize::MAX)
+                .map_ok(|(page, _)| page),
+        )
+    }
+
+    fn range_part<'a>(
+        &'a self,
+        keys: [&'a [u8]; 2],
+        limit: usize,
+        revision: i64,
+        is_recent: bool,
+    ) -> Outcome<'a, (Page, usize)> {
+        Box::pin(self.read_range(keys, limit, revision, is_recent, LIST_COPIED_BYTES))
     }
 
     fn write(&self, write: Write) -> Outcome<'_, Written> {

@@ -80,3 +80,53 @@ fn a_capped_server_refuses_growth_and_restarts_and_recovers() {
     client.create(MAPS, &config_map("more", 1));
     assert_eq!(metric(&server, "mainstay_store_no_space"), 0.0);
 }
+
+#[test]
+fn slow_lists_of_encrypted_objects_hold_only_a_part_of_them() {
+    const OBJECTS: usize = 100;
+    let directory = Directory::new();
+    let keys = json!([{"name": "one", "secret": "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="}]);
+    let configuration = json!({
+        "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
+        "resources": [{"resources": ["configmaps"], "providers": [{"aesgcm": {"keys": keys}}]}],
+    });
+    let file = directory.path().join("encryption");
+    std::fs::write(&file, configuration.to_string()).unwrap();
+    let flag = format!("--encryption-provider-config={}", file.display());
+    let server = Server::start_in(
+        directory,
+        &[
+            &flag,
+            "--max-memory-bytes=300000000",
+            "--quota-backend-bytes=-1",
+            "--max-held-bytes=1000000000",
+            "--controllers=-*",
+        ],
+    );
+    let mut client = server.api.connect().patiently();
+    for number in 0..OBJECTS {
+        assert_eq!(client.post(MAPS, &config_map(&format!("m{number:03}"), 600_000)).status, 201);
+    }
+    let before = server.process.memory_bytes();
+    let _readers = ["", "?limit=500"]
+        .repeat(4)
+        .into_iter()
+        .map(|query| {
+            let mut reader = server.api.connect().patiently();
+            reader.begin("GET", &format!("{MAPS}{query}"), "", 0).unwrap();
+            assert_eq!(reader.receive(12).unwrap(), b"HTTP/1.1 200");
+            reader
+        })
+        .collect::<Vec<_>>();
+    let grown = server.process.memory_bytes().saturating_sub(before);
+    assert!(grown < 150 << 20, "eight lists of 60 MB hold {grown} bytes");
+
+    let accept = "Accept: application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1\r\n";
+    let first = client.ask("GET", &format!("{MAPS}?limit=30"), accept, None).json();
+    assert_eq!(first["metadata"]["remainingItemCount"], OBJECTS - 30);
+    let token = first["metadata"]["continue"].as_str().unwrap();
+    let rest = client.ask("GET", &format!("{MAPS}?continue={token}"), accept, None).json();
+    let items = [&first, &rest].into_iter().flat_map(|list| list["items"].as_array().unwrap());
+    let names: Vec<_> = items.map(|item| item["metadata"]["name"].as_str().unwrap()).collect();
+    assert_eq!(names, (0..OBJECTS).map(|number| format!("m{number:03}")).collect::<Vec<_>>());
+}
