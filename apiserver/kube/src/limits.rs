@@ -4,6 +4,18 @@ use std::time::Duration;
 
 // Requests and responses
 
+/// The memory that a write reserves for each byte, value and container of its body. It covers the parsed
+/// and the typed tree, defaults, managed fields and the encoded result. A pod takes about 200 bytes for each
+/// argument, 700 for a label, 1,200 for a variable and 1,800 for an empty container with its errors.
+pub(crate) const RESERVED_PER_BODY_BYTE: usize = 4;
+pub(crate) const RESERVED_PER_VALUE: usize = 384;
+pub(crate) const RESERVED_PER_CONTAINER: usize = 768;
+
+/// The memory that a list or watch reserves for each term and value of its selectors, which are parsed,
+/// copied and indexed. Shorter queries than `UNRESERVED_QUERY_BYTES` are part of what any stream holds.
+pub(crate) const RESERVED_PER_SELECTOR_VALUE: usize = 256;
+pub(crate) const UNRESERVED_QUERY_BYTES: usize = 512;
+
 /// The JSON that a schema's defaults may add to one object: as much as a client could send. A large
 /// default for each element of a long list would add terabytes.
 pub(crate) const DEFAULTS_BYTES: usize = BODY_BYTES;

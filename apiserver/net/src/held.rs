@@ -7,6 +7,7 @@
 
 mod account;
 mod charge;
+mod reservation;
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -20,6 +21,8 @@ pub(crate) use charge::Charge;
 #[doc(hidden)]
 pub use charge::charged;
 use mainstay_runtime::memory::{self, Level};
+#[doc(hidden)]
+pub use reservation::{Reservation, ReservationError};
 
 use super::limits;
 use crate::metrics::Encoder;

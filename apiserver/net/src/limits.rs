@@ -227,6 +227,10 @@ pub(crate) const HEAVY_USER_SHARE: usize = 16;
 /// Milliseconds between searches for the user who holds most. One reads every user's total.
 pub(crate) const LARGEST_USER_MS: u64 = 100;
 
+/// The pauses between a request's attempts to reserve memory: in all, about as long as the largest
+/// request takes.
+pub(crate) const RESERVATION_PAUSES: [Duration; 20] = [Duration::from_millis(50); 20];
+
 /// How long a new connection of a user who is being refused stays open: enough for a probe or the
 /// renewal of a Lease.
 pub(crate) const DISMISSED_GRACE: Duration = Duration::from_secs(2);

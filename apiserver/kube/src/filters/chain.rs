@@ -235,7 +235,11 @@ where
         return Ok(Reply::Now(Box::pin(proxying).await));
     }
     if !is_write(&call.info) {
-        let response = handlers::dispatch(kube, call, user, Bytes::new()).await?;
+        let reservation = super::memory::reserve(call, b"").await?;
+        let mut response = handlers::dispatch(kube, call, user, Bytes::new()).await?;
+        if reservation.is_some() {
+            response = response.map(|body| body.with_guard(reservation));
+        }
         let is_watch = call.info.verb == "watch" && response.status().is_success();
         if is_watch && mainstay_net::websocket::is_requested(headers) {
             let (encoding, mut events) =
@@ -248,7 +252,7 @@ where
     }
     let body = mainstay_net::held::charged(read_body(body).await?);
     usage::add(Cost::ReceivedBytes, body.len());
-    let write = WriteInFlight::begin(kube.clone())?;
+    let write = (super::memory::reserve(call, &body).await?, WriteInFlight::begin(kube.clone())?);
     handlers::begin_write(kube, call, user, body, deadline_ms, write).await.map(Reply::Later)
 }
 

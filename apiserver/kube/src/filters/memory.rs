@@ -1,21 +1,62 @@
-//! Charges a connection's memory to its user, and refuses reads that would add to too much of it.
+//! Charges a connection's memory to its user, and reserves what a large request will allocate.
 
 use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_gate::{User, account_of, node_named};
+use mainstay_machinery::codec::{Census, Format};
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::held::{self, Pressure};
+use mainstay_net::held::{self, Pressure, Reservation, ReservationError};
+use mainstay_net::limits::HELD_BYTES_ALWAYS;
+
+use crate::limits::{
+    RESERVED_PER_BODY_BYTE, RESERVED_PER_CONTAINER, RESERVED_PER_SELECTOR_VALUE,
+    RESERVED_PER_VALUE, UNRESERVED_QUERY_BYTES,
+};
+use crate::request_context::RequestContext;
 
 /// Other requests go on. They hold little, or the network layer refuses them by their size.
 pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
     let (name, has_reserve) = account(user);
     if held::identify(name, has_reserve) == Pressure::Over && matches!(info.verb, "list" | "watch")
     {
-        let text = "the memory for clients' connections and unread responses is used up \
-                    (--max-held-bytes), please try again later";
-        return Err(ApiError::too_many_requests(text, 1));
+        return Err(used_up());
     }
     Ok(())
+}
+
+fn used_up() -> ApiError {
+    let text = "the memory for clients' connections and unread responses is used up \
+                (--max-held-bytes), please try again later";
+    ApiError::too_many_requests(text, 1)
+}
+
+/// Reserves the memory for a request's selectors and for decoding its body, unless both are small.
+pub(super) async fn reserve(
+    call: &RequestContext,
+    body: &[u8],
+) -> Result<Option<Reservation>, ApiError> {
+    let query_bytes = call.head.uri.query().map_or(0, str::len);
+    if body.len() <= HELD_BYTES_ALWAYS && query_bytes < UNRESERVED_QUERY_BYTES {
+        return Ok(None);
+    }
+    let format = match call.header(http::header::CONTENT_TYPE).split(';').next().map(str::trim) {
+        Some(name) if name.ends_with("protobuf") => Format::Protobuf,
+        Some(name) if name.ends_with("cbor") => Format::Cbor,
+        _ => Format::Json,
+    };
+    let Census { values, containers, .. } = Census::of(format, body);
+    let selectors =
+        ["labelSelector", "fieldSelector"].map(|name| call.query.text(name).split(',').count());
+    let bytes = (body.len() + query_bytes) * RESERVED_PER_BODY_BYTE
+        + values * RESERVED_PER_VALUE
+        + containers * RESERVED_PER_CONTAINER
+        + selectors.iter().sum::<usize>() * RESERVED_PER_SELECTOR_VALUE;
+    Box::pin(Reservation::new(bytes)).await.map(Some).map_err(|error| match error {
+        ReservationError::Busy => used_up(),
+        ReservationError::TooLarge { limit_bytes } => ApiError::too_large(limit_bytes).prefixed(&format!(
+            "the request needs about {bytes} bytes of memory, more than three quarters of --max-held-bytes"
+        )),
+    })
 }
 
 /// The name that a user's memory is charged to, and whether the user may use the reserve. A tenant can

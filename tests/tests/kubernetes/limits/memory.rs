@@ -130,3 +130,43 @@ fn slow_lists_of_encrypted_objects_hold_only_a_part_of_them() {
     let names: Vec<_> = items.map(|item| item["metadata"]["name"].as_str().unwrap()).collect();
     assert_eq!(names, (0..OBJECTS).map(|number| format!("m{number:03}")).collect::<Vec<_>>());
 }
+
+#[test]
+fn a_body_that_would_not_fit_into_memory_is_refused() {
+    let server = start_capped(Directory::new());
+    let mut client = server.api.connect().patiently();
+    let containers = ["{}"].repeat(900_000).join(",");
+    let pod = format!(r#"{{"metadata":{{"name":"a"}},"spec":{{"containers":[{containers}]}}}}"#);
+    let refused = client.ask("POST", "/api/v1/namespaces/default/pods", "", Some(pod));
+    assert_eq!(refused.status, 413);
+    assert!(refused.text().contains("--max-held-bytes"), "{}", refused.text());
+    client.create(MAPS, &json!({"metadata": {"name": "a"}, "data": {"a": &containers[..900_000]}}));
+}
+
+#[test]
+fn the_selectors_of_watches_are_charged_to_their_user() {
+    let server = start_capped(Directory::new());
+    let mut admin = server.api.connect();
+    let binding = json!({
+        "metadata": {"name": "tenant"}, "roleRef": {"kind": "ClusterRole", "name": "view"},
+        "subjects": [{"kind": "User", "name": "tenant"}],
+    });
+    admin.create(&format!("{}/namespaces/default/rolebindings", super::RBAC), &binding);
+    let values = (0..8000).map(|value| format!("{value:x}")).collect::<Vec<_>>().join(",");
+    let watch = |number: usize| {
+        let mut watch = server.api.connect_as("tenant", &[]);
+        watch
+            .begin("GET", &format!("{MAPS}?watch=1&labelSelector=a+in+(w{number},{values})"), "", 0)
+            .unwrap();
+        match &watch.receive(12).unwrap()[9..] {
+            b"200" => Some(watch),
+            b"429" => None,
+            other => panic!("status {}", other.escape_ascii()),
+        }
+    };
+    let watches: Vec<_> = (0..40).map_while(watch).collect();
+    assert!((2..40).contains(&watches.len()), "{} watches", watches.len());
+    admin.create(MAPS, &config_map("a", 100_000));
+    drop(watches);
+    until("their memory is released", || watch(0).is_some());
+}
