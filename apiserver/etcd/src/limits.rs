@@ -121,7 +121,11 @@ pub(super) const SNAPSHOTS: usize = 4;
 pub(super) const SNAPSHOT_STALL: Duration = Duration::from_secs(30);
 
 /// How often snapshots are checked for stalls.
-pub(super) const SNAPSHOT_STALL_CHECK: Duration = Duration::from_secs(5);
+pub(super) const SNAPSHOT_STALL_CHECK: Duration = Duration::from_millis(50);
+
+/// The part of a full memory budget by which the use may grow during a snapshot's download: half of
+/// what is left when writes are refused.
+pub(super) const SNAPSHOT_MEMORY_SHARE: u64 = 16;
 
 /// Bytes of a snapshot built at once on a blocking thread: a millisecond's work.
 pub(super) const SNAPSHOT_PIECE_BYTES: usize = 1 << 20;

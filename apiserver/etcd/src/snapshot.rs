@@ -11,6 +11,7 @@ use futures_util::stream;
 use http::Response;
 use mainstay_bbolt::etcd::write::STORAGE_VERSION;
 use mainstay_engine::StoreError;
+use mainstay_engine::runtime::memory::{self, Level};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, spawn_local, timer};
 use mainstay_net::grpc::{Code, Status};
@@ -39,10 +40,10 @@ pub(super) async fn serve(
             return grpc::refuse(&status);
         }
     };
-    let pending = Pending { file: Some(file), piece: Bytes::new(), messages: 0, slot: Some(slot) };
+    let pending = Pending { file: Some(file), piece: Bytes::new(), messages: 0, slot: Ok(slot) };
     let pending = Rc::new(RefCell::new(pending));
     let shutdown = server.shutdown.clone();
-    spawn_local(give_up_stalled(Rc::downgrade(&pending), shutdown));
+    spawn_local(supervise(Rc::downgrade(&pending), shutdown));
     let sender = Sender { server: server.clone(), permit, pending, call };
     let messages = stream::unfold(Some(sender), |sender| async {
         let mut sender = sender?;
@@ -98,33 +99,51 @@ struct Pending {
     piece: Bytes,
     /// Messages sent so far.
     messages: u64,
-    /// `None` once the stream was aborted.
-    slot: Option<SnapshotSlot>,
+    /// The reason, once the stream was aborted.
+    slot: Result<SnapshotSlot, Status>,
 }
 
 impl Pending {
     /// Aborts the stream. Returns the file, which should be dropped on a blocking thread.
-    fn give_up(&mut self) -> Option<File> {
-        self.slot = None;
+    fn give_up(&mut self, reason: Status) -> Option<File> {
+        self.slot = Err(reason);
         self.piece = Bytes::new();
         self.file.take()
     }
 }
 
-/// Frees the slot and file of a client that stopped reading. Its stream is blocked on flow control
-/// and cannot notice by itself.
-async fn give_up_stalled(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
+/// Frees the slot and file of a client that stopped reading, or whose old versions fill the memory.
+/// Its stream is blocked on flow control and cannot notice by itself.
+async fn supervise(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
     let (mut last_messages, mut since) = (0, timer::monotonic_ms());
+    let used_before = memory::used_bytes();
     while timer::timeout(limits::SNAPSHOT_STALL_CHECK, shutdown.requested()).await.is_none() {
         let Some(pending) = pending.upgrade() else { return };
         let (now, messages) = (timer::monotonic_ms(), pending.borrow().messages);
         if messages != last_messages {
             (last_messages, since) = (messages, now);
-        } else if now.saturating_sub(since) >= limits::SNAPSHOT_STALL.as_millis() as u64 {
-            let file = pending.borrow_mut().give_up();
-            return blocking(move || drop(file)).await;
         }
+        let reason = if now.saturating_sub(since) >= limits::SNAPSHOT_STALL.as_millis() as u64 {
+            stalled()
+        } else if has_filled_memory(used_before) {
+            let text = "etcdserver: the snapshot was given up: the versions that were overwritten during its \
+                        download do not fit into --max-memory-bytes. Use a faster link, or --backup-dir";
+            tracing::warn!("{text}");
+            Status::new(Code::ResourceExhausted, text)
+        } else {
+            continue;
+        };
+        let file = pending.borrow_mut().give_up(reason);
+        return blocking(move || drop(file)).await;
     }
+}
+
+/// A server that was full before the download began can still be backed up.
+fn has_filled_memory(used_before: u64) -> bool {
+    let grown = memory::used_bytes().saturating_sub(used_before);
+    memory::level() == Level::Refuse
+        && memory::budget_bytes()
+            .is_some_and(|budget| grown > budget / limits::SNAPSHOT_MEMORY_SHARE)
 }
 
 fn stalled() -> Status {
@@ -158,15 +177,14 @@ impl Sender {
             return Err(errors::STOPPED.into());
         }
         self.server.auth.renew(&self.permit).await?;
-        if self.pending.borrow().slot.is_none() {
-            return Err(stalled());
-        }
+        self.pending.borrow().slot.as_ref().map_err(Status::clone)?;
         if self.pending.borrow().piece.is_empty() {
             let file = self.pending.borrow_mut().file.take();
             let Some(file) = file else { return Ok(None) };
             let Some((file, piece)) = blocking(move || file.next()).await else { return Ok(None) };
             let mut pending = self.pending.borrow_mut();
             (pending.file, pending.piece) = (Some(file), piece);
+            pending.slot.as_ref().map_err(Status::clone)?;
         }
         let mut pending = self.pending.borrow_mut();
         pending.messages += 1;

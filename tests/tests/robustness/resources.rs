@@ -5,6 +5,7 @@ use std::net::TcpStream;
 use std::process::Command;
 
 use mainstay_proto::kv::{PutRequest, PutResponse, Request, RequestOp, TxnRequest, TxnResponse};
+use mainstay_proto::maintenance::{SnapshotRequest, SnapshotResponse};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 use mainstay_tests::{http, users};
@@ -74,5 +75,31 @@ fn a_burst_of_transactions_across_cores_is_served_exactly_once() {
         let (revisions, ()) =
             tokio::join!(futures_util::future::join_all((0..TRANSACTIONS).map(transact)), resume);
         assert_eq!(revisions.into_iter().max(), Some(1 + TRANSACTIONS as i64));
+    });
+}
+
+#[test]
+fn a_slow_snapshot_is_given_up_when_its_old_versions_fill_the_memory() {
+    let directory = Directory::new();
+    let flags = ["--cores=1", "--max-memory-bytes=200000000", "--quota-backend-bytes=-1"];
+    let server = Mainstay::store(directory.path(), &flags);
+    block_on(async {
+        let (writer, reader) =
+            (Client::connect(&server.etcd).await, Client::connect(&server.etcd).await);
+        let write_all = async || {
+            for key in 0..200 {
+                put(&writer, &key.to_string(), 500_000).await;
+            }
+        };
+        write_all().await;
+        let mut snapshot = reader
+            .open::<_, SnapshotResponse>("/etcdserverpb.Maintenance/Snapshot", &SnapshotRequest {})
+            .await;
+        assert!(snapshot.next().await.is_some());
+        write_all().await;
+        server.wait_for_log("the snapshot was given up");
+        while snapshot.next().await.is_some() {}
+        let failure = snapshot.end().await.expect("the snapshot is incomplete");
+        assert!(failure.message.contains("--max-memory-bytes"), "{failure:?}");
     });
 }
