@@ -475,6 +475,10 @@ pub(crate) const REMOTE_CATCH_UP_HISTORIES: usize = 64;
 /// read from etcd.
 pub(crate) const CACHE_RESOURCE_BYTES: usize = 2 << 30;
 
+/// The part of the memory budget for all resources in the object cache. A quarter is for clients, and the
+/// rest for history, indexes, other caches and the pages of a list that is being read.
+pub(crate) const CACHE_BUDGET_SHARE: u64 = 3;
+
 /// How long a resource stays cached without a read.
 pub(crate) const CACHE_IDLE_MS: u64 = 600_000;
 

@@ -170,3 +170,18 @@ fn the_selectors_of_watches_are_charged_to_their_user() {
     drop(watches);
     until("their memory is released", || watch(0).is_some());
 }
+
+#[test]
+fn the_copy_of_an_external_etcd_stays_within_the_budget() {
+    let (store_directory, directory) = (Directory::new(), Directory::new());
+    let store = Mainstay::store(store_directory.path(), &[]);
+    let flags = ["--cores=1", "--max-memory-bytes=134217728", "--controllers=-*"];
+    let server = Mainstay::apiserver(directory.path(), &format!("http://{}", store.etcd), &flags);
+    let mut client = ApiServer::of(&server, directory.path()).connect();
+    assert_eq!(client.get("/api/v1/configmaps?resourceVersion=0").status, 200);
+    for number in 0..100 {
+        assert_eq!(client.post(MAPS, &config_map(&format!("m{number}"), 500_000)).status, 201);
+    }
+    server.wait_for_log("reading /registry/configmaps/ from etcd instead of memory");
+    assert_eq!(client.get(&format!("{MAPS}?limit=1")).json()["metadata"]["remainingItemCount"], 99);
+}

@@ -13,10 +13,11 @@ mod versions;
 
 use std::collections::HashMap;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use mainstay_engine::runtime::spawn_local;
+use mainstay_engine::runtime::{memory, spawn_local};
 
 use self::objects::Objects;
 use self::resource::Resource;
@@ -26,18 +27,30 @@ use super::{
     ChangeStream, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Usage, Write,
     Written, keys,
 };
-use crate::limits::CACHE_PROGRESS_WAIT;
+use crate::limits::{CACHE_BUDGET_SHARE, CACHE_PROGRESS_WAIT};
 
 /// Events are many, short-lived and rarely read. kube-apiserver does not cache them either.
 const EVENTS: &[u8] = b"/registry/events/";
 
 /// The cached resources of one store, by their directories.
 #[derive(Default)]
-pub struct Resources(Mutex<HashMap<Bytes, Arc<Resource>>>);
+pub struct Resources {
+    all: Mutex<HashMap<Bytes, Arc<Resource>>>,
+    bytes: AtomicUsize,
+}
 
 impl Resources {
     fn lock(&self) -> MutexGuard<'_, HashMap<Bytes, Arc<Resource>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.all.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records a resource's size. Returns false if all are above their part of the memory budget, and
+    /// this one is the largest.
+    fn resize(&self, resource: &Resource, bytes: usize) -> bool {
+        let change = bytes.wrapping_sub(resource.bytes.swap(bytes, Ordering::Relaxed));
+        let total = self.bytes.fetch_add(change, Ordering::Relaxed).wrapping_add(change);
+        memory::budget_bytes().is_none_or(|budget| total as u64 <= budget / CACHE_BUDGET_SHARE)
+            || self.lock().values().any(|other| other.bytes.load(Ordering::Relaxed) > bytes)
     }
 
     fn of(&self, key: &[u8]) -> Option<Arc<Resource>> {
@@ -79,7 +92,7 @@ impl Cached {
         let (store, resources, filled) =
             (self.store.clone(), self.resources.clone(), resource.clone());
         spawn_local(async move {
-            filled.fill(&store, &directory).await;
+            filled.fill(&store, &directory, |bytes| resources.resize(&filled, bytes)).await;
             resources.lock().remove(directory.as_bytes());
         });
         Some(resource)

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::atomic::AtomicUsize;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -18,7 +19,11 @@ use crate::storage::informer::{Event, Informer};
 use crate::storage::{Change, Storage, StorageError, Usage};
 
 #[derive(Default)]
-pub(super) struct Resource(Mutex<State>);
+pub(super) struct Resource {
+    state: Mutex<State>,
+    /// Its part of the total of all resources.
+    pub(super) bytes: AtomicUsize,
+}
 
 #[derive(Default)]
 struct State {
@@ -39,11 +44,13 @@ enum Failure {
     Storage(#[from] StorageError),
     #[error("its objects exceed {CACHE_RESOURCE_BYTES} bytes")]
     TooLarge,
+    #[error("the cache exceeds its part of --max-memory-bytes, and this is its largest resource")]
+    OverBudget,
 }
 
 impl Resource {
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Records an acknowledged write, which reads must show from now on.
@@ -121,16 +128,28 @@ impl Resource {
     }
 
     /// Follows the store until nobody reads the resource. Returns when a read may start it again.
-    pub(super) async fn fill(&self, storage: &Rc<dyn Storage>, directory: &str) {
-        let result = self.follow(Informer::new(storage, directory).reporting_progress()).await;
+    /// `resize` is told each new size, and returns whether the resource may stay.
+    pub(super) async fn fill(
+        &self,
+        storage: &Rc<dyn Storage>,
+        directory: &str,
+        resize: impl Fn(usize) -> bool,
+    ) {
+        let result =
+            self.follow(Informer::new(storage, directory).reporting_progress(), &resize).await;
         self.end();
+        resize(0);
         if let Err(failure) = result {
             tracing::warn!("reading {directory} from etcd instead of memory: {failure}");
             timer::sleep(CACHE_RETRY).await;
         }
     }
 
-    async fn follow(&self, mut informer: Informer) -> Result<(), Failure> {
+    async fn follow(
+        &self,
+        mut informer: Informer,
+        resize: &impl Fn(usize) -> bool,
+    ) -> Result<(), Failure> {
         let (mut listed, mut used_ms) = (Objects::default(), timer::monotonic_ms());
         loop {
             let event =
@@ -158,7 +177,12 @@ impl Resource {
                 }
                 state.apply(changes, revision);
             }
-            if state.objects.as_ref().unwrap_or(&listed).bytes() > CACHE_RESOURCE_BYTES {
+            let bytes = state.objects.as_ref().unwrap_or(&listed).bytes();
+            drop(state);
+            if !resize(bytes) {
+                return Err(Failure::OverBudget);
+            }
+            if bytes > CACHE_RESOURCE_BYTES {
                 return Err(Failure::TooLarge);
             }
         }
