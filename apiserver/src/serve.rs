@@ -112,7 +112,8 @@ pub(crate) fn serve_with(
     on_ready: Option<Sender<Started>>,
 ) -> Result<(), ServeError> {
     let address = SocketAddr::new(flags.serving.bind_address, flags.serving.secure_port);
-    let address = ports::check_free(&ListenAddress::Tcp(address))?;
+    let mut reserved = Default::default();
+    let address = ports::check_free(&ListenAddress::Tcp(address), &mut reserved)?;
     let mut flags = flags.clone();
     if let ListenAddress::Tcp(address) = address {
         flags.serving.secure_port = address.port();
@@ -145,13 +146,13 @@ fn run(
     flags.io.select(&flags.polling)?;
     let mut flags = flags.clone();
     let etcd_certificates = closed_listener::apply(&mut flags);
-    let etcd = &mut flags.etcd;
+    let (etcd, mut reserved) = (&mut flags.etcd, Default::default());
     for urls in [
         &mut etcd.listen_client_urls,
         &mut etcd.listen_client_http_urls,
         &mut etcd.listen_metrics_urls,
     ] {
-        *urls = ports::reserve(urls)?;
+        *urls = ports::reserve(urls, &mut reserved)?;
     }
     let flags = &flags;
     flags.cluster.check().map_err(ServeError::Cluster)?;
@@ -196,7 +197,7 @@ fn run(
     }
     etcd_certificates.as_deref().map(closed_listener::prepare).transpose()?;
     metrics::server().set_data_dir(&flags.data_dir);
-    let cluster_config = cluster::cluster_config(flags, &opened)?;
+    let cluster_config = cluster::cluster_config(flags, &opened, &mut reserved)?;
     let server = etcd_options(flags, cluster_config.is_some())?;
     let opened = match cluster_config {
         Some(cluster_config) => opened.with_cluster(cluster_config),

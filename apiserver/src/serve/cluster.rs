@@ -26,6 +26,7 @@ const READY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 pub(super) fn cluster_config(
     flags: &StoreConfig,
     opened: &Opened,
+    reserved: &mut mainstay_engine::runtime::net::ReservedPorts,
 ) -> Result<Option<ClusterConfig>, ServeError> {
     let failed = |error| ServeError::Store { data_dir: flags.data_dir.clone(), error };
     if !flags.cluster.is_clustered() && !opened.was_clustered().map_err(failed)? {
@@ -39,7 +40,7 @@ pub(super) fn cluster_config(
     };
     let options = flags.cluster.options(&flags.name, client_urls(flags), initial);
     let listeners = flags.cluster.peer_listeners().map_err(ServeError::Cluster)?;
-    let listeners = ports::reserve(&listeners)?;
+    let listeners = ports::reserve(&listeners, reserved)?;
     let listening = listeners.iter().map(ToString::to_string);
     let exposed = exposed(listening.chain(flags.cluster.initial_advertise_peer_urls.clone()));
     if !exposed.is_empty() {

@@ -110,17 +110,25 @@ impl Serves {
 }
 
 /// Fails if the address is in use. Resolves port 0 to a free port.
-pub(super) fn check_free(address: &ListenAddress) -> Result<ListenAddress, PortError> {
+pub(super) fn check_free(
+    address: &ListenAddress,
+    reserved: &mut net::ReservedPorts,
+) -> Result<ListenAddress, PortError> {
     match address {
-        ListenAddress::Tcp(address) => net::check_free(*address).map(ListenAddress::Tcp),
+        ListenAddress::Tcp(address) => reserved.check_free(*address).map(ListenAddress::Tcp),
         ListenAddress::Unix(path) => net::check_path_free(path).map(|_| address.clone()),
     }
     .map_err(|error| PortError::new(address.clone(), error))
 }
 
 /// Applies `check_free` to each URL.
-pub(super) fn reserve(urls: &[ListenUrl]) -> Result<Vec<ListenUrl>, PortError> {
-    urls.iter().map(|url| Ok(ListenUrl { address: check_free(&url.address)?, ..*url })).collect()
+pub(super) fn reserve(
+    urls: &[ListenUrl],
+    reserved: &mut net::ReservedPorts,
+) -> Result<Vec<ListenUrl>, PortError> {
+    urls.iter()
+        .map(|url| Ok(ListenUrl { address: check_free(&url.address, reserved)?, ..*url }))
+        .collect()
 }
 
 /// The etcd API listeners.

@@ -57,7 +57,10 @@ struct CoreConfig {
 pub(crate) fn run_apiserver(flags: &ApiserverConfig) -> Result<(), ServeError> {
     let mut serve = flags.serve.clone();
     let address = SocketAddr::new(serve.serving.bind_address, serve.serving.secure_port);
-    if let ListenAddress::Tcp(free) = ports::check_free(&ListenAddress::Tcp(address))? {
+    let mut reserved = Default::default();
+    if let ListenAddress::Tcp(free) =
+        ports::check_free(&ListenAddress::Tcp(address), &mut reserved)?
+    {
         serve.serving.secure_port = free.port();
     }
     super::start_log(&serve.store)?;

@@ -74,7 +74,7 @@ fn run_with<F: Future>(
     let poller = Poller::install(ring, polling, core)?;
     let main = async move {
         spawn(poller.run());
-        let output = tasks::task(async { first().await }).await;
+        let output = tasks::task(Box::pin(async { first().await })).await;
         tasks::stop();
         timer_queue::clear();
         output

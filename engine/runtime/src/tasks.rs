@@ -4,16 +4,20 @@
 //! any other thread it goes through the core's [`Inbox`], which the [`poller`](super::poller)
 //! drains. The scheduler therefore never sees another thread.
 
-use std::cell::{Cell, OnceCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::future::poll_fn;
 use std::mem::{replace, take};
 use std::os::fd::OwnedFd;
+use std::rc::{self, Rc};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 use std::{io, ptr};
 
+use futures_util::FutureExt as _;
+use futures_util::future::LocalBoxFuture;
 use rustix::event::{EventfdFlags, eventfd};
+use slab::Slab;
 
 use super::{meter, scheduler, simulated, standby, watchdog};
 
@@ -24,6 +28,7 @@ thread_local! {
     static WAKE_UPS: Cell<u64> = const { Cell::new(0) };
     static DELIVERIES: Cell<u64> = const { Cell::new(0) };
     static IS_STOPPED: Cell<bool> = const { Cell::new(false) };
+    static SPAWNED: RefCell<Slab<rc::Weak<Spawned>>> = const { RefCell::new(Slab::new()) };
 }
 
 /// A core's tasks that other threads have woken.
@@ -31,8 +36,6 @@ pub(crate) struct Inbox {
     state: Mutex<Woken>,
     /// Lets a busy core skip the lock.
     has_tasks: AtomicBool,
-    /// An edge-triggered eventfd. It is never read: its counter has 64 bits.
-    pub(crate) wake_fd: OwnedFd,
 }
 
 #[derive(Default)]
@@ -40,19 +43,20 @@ struct Woken {
     tasks: Vec<Waker>,
     /// Whether the core needs the eventfd signal to notice new tasks.
     is_sleeping: bool,
-    /// Whether the core has stopped.
-    is_closed: bool,
+    /// An edge-triggered eventfd. It is never read: its counter has 64 bits. `None` once the core has
+    /// stopped, because wakers may outlive it.
+    wake_fd: Option<Arc<OwnedFd>>,
 }
 
 impl Inbox {
-    /// Creates the inbox of the calling thread.
-    pub(crate) fn install() -> io::Result<Arc<Inbox>> {
-        let wake_fd = eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?;
-        let (state, has_tasks) = Default::default();
-        let inbox = Arc::new(Inbox { state, has_tasks, wake_fd });
+    /// Creates the inbox of the calling thread. Returns it with the descriptor that it signals.
+    pub(crate) fn install() -> io::Result<(Arc<Inbox>, Arc<OwnedFd>)> {
+        let wake_fd = Arc::new(eventfd(0, EventfdFlags::CLOEXEC | EventfdFlags::NONBLOCK)?);
+        let state = Mutex::new(Woken { wake_fd: Some(wake_fd.clone()), ..Woken::default() });
+        let inbox = Arc::new(Inbox { state, has_tasks: AtomicBool::new(false) });
         assert!(INBOX.with(|own| own.set(inbox.clone()).is_ok()), "a thread is one core");
         HOME.set(Arc::as_ptr(&inbox));
-        Ok(inbox)
+        Ok((inbox, wake_fd))
     }
 
     fn lock(&self) -> MutexGuard<'_, Woken> {
@@ -66,16 +70,16 @@ impl Inbox {
     /// Queues a waker. Only the first one after the core fell asleep makes a system call.
     fn put(&self, task: Waker) {
         let mut woken = self.lock();
-        if woken.is_closed {
+        if woken.wake_fd.is_none() {
             // Dropping `task` may come back here.
             return drop(woken);
         }
         woken.tasks.push(task);
         self.has_tasks.store(true, Ordering::Relaxed);
-        let must_signal = take(&mut woken.is_sleeping);
+        let signalled = if take(&mut woken.is_sleeping) { woken.wake_fd.clone() } else { None };
         drop(woken);
-        if must_signal {
-            rustix::io::write(&self.wake_fd, &1u64.to_ne_bytes()).expect("an eventfd with room");
+        if let Some(wake_fd) = signalled {
+            rustix::io::write(wake_fd, &1u64.to_ne_bytes()).expect("an eventfd with room");
         }
     }
 
@@ -108,7 +112,7 @@ impl Inbox {
     /// Drops the queued wakers and all later ones.
     pub(crate) fn close(&self) {
         let mut woken = self.lock();
-        woken.is_closed = true;
+        woken.wake_fd = None;
         let tasks = take(&mut woken.tasks);
         drop(woken);
         drop(tasks);
@@ -161,9 +165,21 @@ pub(crate) fn wake_ups() -> u64 {
     WAKE_UPS.get()
 }
 
+/// A task's future, where [`stop`] can reach it. glommio drops a task only with its last waker, and a
+/// task that waits for a socket owns that waker through the socket.
+struct Spawned {
+    slot: usize,
+    future: RefCell<Option<LocalBoxFuture<'static, ()>>>,
+}
+
+impl Drop for Spawned {
+    fn drop(&mut self) {
+        let _thread_has_ended = SPAWNED.try_with(|all| all.borrow_mut().remove(self.slot));
+    }
+}
+
 /// Wraps `future` as the root future of a task on this core.
-pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
-    let mut future = Box::pin(future);
+pub(crate) fn task<F: Future + Unpin>(mut future: F) -> impl Future<Output = F::Output> {
     let inbox = INBOX.with(|own| own.get().cloned()).expect("this thread is a core");
     // Weak, so that the scheduler can drop a task that has no wakers left.
     let mut known = Weak::new();
@@ -178,7 +194,7 @@ pub(crate) fn task<F: Future>(future: F) -> impl Future<Output = F::Output> {
             known = Arc::downgrade(&relay);
             relay
         });
-        let poll = || future.as_mut().poll(&mut Context::from_waker(&relay.into()));
+        let poll = || future.poll_unpin(&mut Context::from_waker(&relay.into()));
         let _owner = standby::enter(is_serving);
         watchdog::watch(|| meter::poll_task(&mut own_meter, poll))
     })
@@ -189,9 +205,12 @@ pub(crate) fn deliveries() -> u64 {
     DELIVERIES.get()
 }
 
-/// Stops polling this core's tasks, so that its scheduler runs out of work.
+/// Drops this core's tasks, so that its scheduler runs out of work.
 pub(crate) fn stop() {
     IS_STOPPED.set(true);
+    let tasks: Vec<_> =
+        SPAWNED.with_borrow(|all| all.iter().filter_map(|(_, task)| task.upgrade()).collect());
+    tasks.into_iter().for_each(|task| drop(task.future.take()));
 }
 
 pub(crate) fn is_stopped() -> bool {
@@ -200,10 +219,24 @@ pub(crate) fn is_stopped() -> bool {
 
 /// Spawns `future` on this core and polls it once before returning.
 pub fn spawn_local<F: Future<Output = ()> + 'static>(future: F) {
+    spawn_boxed(Box::pin(future));
+}
+
+fn spawn_boxed(future: LocalBoxFuture<'static, ()>) {
     if let Some(system) = simulated::system() {
-        system.spawn(Box::pin(future));
+        system.spawn(future);
     } else if !is_stopped() {
-        scheduler::spawn(task(future));
+        let spawned = Rc::new_cyclic(|spawned| Spawned {
+            slot: SPAWNED.with_borrow_mut(|all| all.insert(spawned.clone())),
+            future: RefCell::new(Some(future)),
+        });
+        scheduler::spawn(task(poll_fn(move |context| {
+            spawned
+                .future
+                .borrow_mut()
+                .as_mut()
+                .map_or(Poll::Ready(()), |future| future.poll_unpin(context))
+        })));
     }
 }
 

@@ -31,6 +31,8 @@ use balancer::{Balancer, Counted, Share};
 #[doc(hidden)]
 pub use descriptors::DescriptorClass;
 use futures_util::io::{AsyncRead, AsyncWrite};
+#[doc(hidden)]
+pub use ports::ReservedPorts;
 pub use ports::check_free;
 use readiness::{Direction, Watched};
 pub use resolver::{look_up, look_up_name};

@@ -70,7 +70,8 @@ fn bind_exactly(address: SocketAddr, is_shared: bool) -> io::Result<Socket> {
 /// [`Listener::tcp`](super::Listener::tcp) detects a process that starts listening later.
 pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
     if address.port() == 0 {
-        return reserve(address);
+        // Reserved for the life of the process.
+        return std::mem::ManuallyDrop::new(ReservedPorts::default()).check_free(address);
     }
     // The /proc fallback takes milliseconds, because the kernel walks its whole connection table.
     let listeners = listeners::query().unwrap_or_else(|_| listed());
@@ -80,13 +81,22 @@ pub fn check_free(address: SocketAddr) -> io::Result<SocketAddr> {
     Ok(address)
 }
 
-/// Binds a kernel-chosen port for the life of the process, so that another process cannot get it
-/// before the cores listen.
-fn reserve(address: SocketAddr) -> io::Result<SocketAddr> {
-    let socket = bind(address, true)?;
-    let chosen = socket.local_addr()?.as_socket().expect("an internet address");
-    std::mem::forget(socket);
-    Ok(SocketAddr::new(address.ip(), chosen.port()))
+/// Ports that the kernel has chosen. They stay bound until this is dropped, so that another process cannot
+/// get one before the cores listen.
+#[derive(Debug, Default)]
+pub struct ReservedPorts(Vec<Socket>);
+
+impl ReservedPorts {
+    /// Like [`check_free`], and holds the port that it chooses.
+    pub fn check_free(&mut self, address: SocketAddr) -> io::Result<SocketAddr> {
+        if address.port() != 0 {
+            return check_free(address);
+        }
+        let socket = bind(address, true)?;
+        let chosen = socket.local_addr()?.as_socket().expect("an internet address");
+        self.0.push(socket);
+        Ok(SocketAddr::new(address.ip(), chosen.port()))
+    }
 }
 
 /// All listeners, from /proc.

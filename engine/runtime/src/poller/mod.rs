@@ -62,9 +62,9 @@ impl Poller {
             Polling::WithThread if ring.is_none() => Polling::Yielding,
             polling => polling,
         };
-        let inbox = Inbox::install()?;
+        let (inbox, wake_fd) = Inbox::install()?;
         let sockets = Rc::new(Sockets::new(ring.map(Ring::install))?);
-        sockets.wake_on(Source::Inbox, std::os::fd::AsFd::as_fd(&inbox.wake_fd))?;
+        sockets.wake_on(Source::Inbox, std::os::fd::AsFd::as_fd(&wake_fd))?;
         let (check_ring, polled_us, giving_way, spin) = Default::default();
         let monitor = Monitor::current();
         monitor.begin_round(monotonic_us());
