@@ -15,9 +15,12 @@ pub(crate) fn configure() -> io::Result<()> {
     let patterns = include_str!("hot-functions.txt").lines().filter(|line| !line.starts_with('#'));
     let hot: String = patterns.map(|pattern| format!("*(.text.{pattern})\n")).collect();
     let script = PathBuf::from(variable("OUT_DIR")).join("hot-functions.ld");
+    // The symbol tells `.ci/linkage` that the script was used.
     fs::write(
         &script,
-        format!("SECTIONS {{ .text : {{\n{hot}*(.text .text.*) }} }} INSERT AFTER .fini;\n"),
+        format!(
+            "SECTIONS {{ .text : {{\nmainstay_hot_functions = .;\n{hot}*(.text .text.*) }} }} INSERT AFTER .fini;\n"
+        ),
     )?;
     if linker_accepts(&script)? {
         println!("cargo::rustc-link-arg-bin=mainstay=-T{}", script.display());
