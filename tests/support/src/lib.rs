@@ -26,7 +26,10 @@ pub fn skip(what: &str, reason: impl Display) {
     let is_deferred = unlisted.is_some() && defer();
     let verb = if is_deferred { "DEFERRED" } else { "SKIPPED" };
     // The test harness captures `eprintln!`, but not writes to the handle.
-    let _lost = writeln!(std::io::stderr(), "{verb}: {what}: {reason}");
+    // `tests/run` reads this line, so it is written in one piece.
+    let (reason, thread) = (reason.to_string().replace('\n', " "), std::thread::current());
+    let line = format!("{verb}: {what}: {reason} [in {}]\n", thread.name().unwrap_or(what));
+    let _lost = std::io::stderr().write_all(line.as_bytes());
     if let Some(file) = unlisted.filter(|_| !is_deferred) {
         panic!("unexpected skip of \"{what}\" ({reason}): it is not listed in {}", file.display());
     }

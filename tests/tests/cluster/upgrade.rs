@@ -1,4 +1,5 @@
-//! A rolling upgrade from the last release, whose `mainstay` is in `MAINSTAY_TEST_RELEASED_BINARY`.
+//! Rolling upgrades from the last release, whose `mainstay` is in `MAINSTAY_TEST_RELEASED_BINARY`, and
+//! from the last one without format 4, in `MAINSTAY_TEST_FORMAT_3_BINARY`.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -25,12 +26,34 @@ fn formats(cluster: &Cluster) -> Vec<String> {
     (0..cluster.size()).map(format).collect()
 }
 
+fn program(variable: &str) -> Option<PathBuf> {
+    let path = std::env::var_os(variable).map(PathBuf::from);
+    if path.is_none() {
+        mainstay_tests::skip(WHAT, format_args!("{variable} is not set"));
+    }
+    path
+}
+
+#[test]
+fn members_of_the_last_release_are_upgraded_and_rolled_back_under_load() {
+    let Some(released) = program("MAINSTAY_TEST_RELEASED_BINARY") else { return };
+    let _exclusive = one_at_a_time();
+    let mut cluster = Cluster::start_from(Options::three(Kind::Mainstay), Some(&released));
+    let run = Run::start(&cluster, &Load::usual());
+    let (old, new) = (Some(released.as_path()), None);
+    for (member, binary) in [(0, new), (1, new), (0, old), (2, new), (0, new)] {
+        cluster.stop(member);
+        cluster.set_binary(member, binary);
+        cluster.start_member(member);
+        cluster.wait_member_healthy(member);
+        run.wait_for_responses(RESPONSES);
+    }
+    judge(WHAT, &run.finish(&cluster));
+}
+
 #[test]
 fn format_4_is_written_only_after_the_last_member_is_upgraded() {
-    let Some(released) = std::env::var_os("MAINSTAY_TEST_RELEASED_BINARY").map(PathBuf::from)
-    else {
-        return mainstay_tests::skip(WHAT, "MAINSTAY_TEST_RELEASED_BINARY is not set");
-    };
+    let Some(released) = program("MAINSTAY_TEST_FORMAT_3_BINARY") else { return };
     let _exclusive = one_at_a_time();
     let mut cluster = Cluster::start_from(Options::three(Kind::Mainstay), Some(&released));
     let run = Run::start(&cluster, &Load::usual());
