@@ -38,18 +38,17 @@ mod range_stream;
 mod snapshot;
 mod snapshot_file;
 mod standalone;
+mod unary;
 mod validate;
 mod watch;
 
 use std::cell::{Cell, RefCell};
-use std::future::Future;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 pub use auth::AuthOptions;
-use auth::{Auth, Caller, Guarded, service as users};
-use bytes::Bytes;
+use auth::{Auth, Caller, service as users};
 use futures_util::future::LocalBoxFuture;
 #[doc(hidden)]
 pub use gateway::gateway_paths;
@@ -61,16 +60,15 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::spawn_local;
 use mainstay_net::grpc::{Code, Head, Status};
 use mainstay_net::readiness::Condition;
-use mainstay_net::usage::{key_prefix, path_resource};
-use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody, grpc, in_a_box};
+use mainstay_net::usage::path_resource;
+use mainstay_net::{BoxedBody, ConnectionInfo, RequestBody, grpc};
 use mainstay_proto::ResponseHeader;
 pub use methods::{Kind, Method};
-use prost::Message;
 
 use self::access::{AccessPolicy, Verdict};
 use self::alarm::Alarms;
 use self::errors::EtcdError;
-use self::offload::{offload, offload_if};
+use self::unary::Unary;
 use crate::metrics::{CallGuard, CoreMetrics};
 
 /// The etcd version reported to clients. kube-apiserver requires 3.5.13 or newer to request watch
@@ -326,47 +324,47 @@ impl EtcdServer {
             Method::Put => call.run_write(kv::put),
             Method::DeleteRange => call.run_write(kv::delete_range),
             Method::Txn => call.run_write(kv::transaction),
-            Method::Compact => call.run(kv::compact),
+            Method::Compact => call.run_rare(kv::compact),
             Method::LeaseGrant => call.run(lease::grant),
             Method::LeaseRevoke => call.run(lease::revoke),
             Method::LeaseTimeToLive => call.run(lease::time_to_live),
             Method::LeaseLeases => call.run(lease::leases),
-            Method::MemberAdd => call.run(cluster::add),
-            Method::MemberRemove => call.run(cluster::remove),
-            Method::MemberUpdate => call.run(cluster::update),
-            Method::MemberList => call.run(cluster::list),
-            Method::MemberPromote => call.run(cluster::promote),
-            Method::Alarm => call.run(maintenance::alarm),
-            Method::Status => call.run(maintenance::status),
-            Method::Defragment => call.run(maintenance::defragment),
-            Method::Hash => call.run(maintenance::hash),
-            Method::HashKv => call.run(maintenance::hash_kv),
-            Method::MoveLeader => call.run(maintenance::move_leader),
-            Method::Downgrade => call.run(maintenance::downgrade),
+            Method::MemberAdd => call.run_rare(cluster::add),
+            Method::MemberRemove => call.run_rare(cluster::remove),
+            Method::MemberUpdate => call.run_rare(cluster::update),
+            Method::MemberList => call.run_rare(cluster::list),
+            Method::MemberPromote => call.run_rare(cluster::promote),
+            Method::Alarm => call.run_rare(maintenance::alarm),
+            Method::Status => call.run_rare(maintenance::status),
+            Method::Defragment => call.run_rare(maintenance::defragment),
+            Method::Hash => call.run_rare(maintenance::hash),
+            Method::HashKv => call.run_rare(maintenance::hash_kv),
+            Method::MoveLeader => call.run_rare(maintenance::move_leader),
+            Method::Downgrade => call.run_rare(maintenance::downgrade),
             Method::AuthEnable => call.run_as(users::enable),
             Method::AuthDisable => call.run_as(users::disable),
-            Method::AuthStatus => call.run(users::status),
-            Method::Authenticate => call.run(users::authenticate),
+            Method::AuthStatus => call.run_rare(users::status),
+            Method::Authenticate => call.run_rare(users::authenticate),
             Method::UserAdd => call.run_as(users::user_add),
-            Method::UserGet => call.run(users::user_get),
-            Method::UserList => call.run(users::user_list),
+            Method::UserGet => call.run_rare(users::user_get),
+            Method::UserList => call.run_rare(users::user_list),
             Method::UserDelete => call.run_as(users::user_delete),
             Method::UserChangePassword => call.run_as(users::user_change_password),
             Method::UserGrantRole => call.run_as(users::user_grant_role),
             Method::UserRevokeRole => call.run_as(users::user_revoke_role),
             Method::RoleAdd => call.run_as(users::role_add),
-            Method::RoleGet => call.run(users::role_get),
-            Method::RoleList => call.run(users::role_list),
+            Method::RoleGet => call.run_rare(users::role_get),
+            Method::RoleList => call.run_rare(users::role_list),
             Method::RoleDelete => call.run_as(users::role_delete),
             Method::RoleGrantPermission => call.run_as(users::role_grant_permission),
             Method::RoleRevokePermission => call.run_as(users::role_revoke_permission),
             Method::Lock => call.run(lock::lock),
-            Method::Unlock => call.run(lock::unlock),
+            Method::Unlock => call.run_rare(lock::unlock),
             Method::Campaign => call.run(election::campaign),
-            Method::Proclaim => call.run(election::proclaim),
+            Method::Proclaim => call.run_rare(election::proclaim),
             Method::Leader => call.run(election::leader),
-            Method::Resign => call.run(election::resign),
-            Method::HealthCheck => call.run(health::check),
+            Method::Resign => call.run_rare(election::resign),
+            Method::HealthCheck => call.run_rare(health::check),
             Method::RangeStream
             | Method::Watch
             | Method::LeaseKeepAlive
@@ -382,113 +380,6 @@ type ResponseFuture = LocalBoxFuture<'static, Response<BoxedBody>>;
 
 fn ready_response(response: Response<BoxedBody>) -> ResponseFuture {
     Box::pin(std::future::ready(response))
-}
-
-/// A unary call before it is dispatched to its service function.
-struct Unary {
-    server: Rc<EtcdServer>,
-    caller: Rc<Caller>,
-    timeout: Option<Duration>,
-    body: RequestBody,
-    call: CallGuard,
-}
-
-impl Unary {
-    fn run<Q, A, F>(self, handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static) -> ResponseFuture
-    where
-        Q: Message + Default + Guarded + Send + 'static,
-        A: Message + Send + 'static,
-        F: Future<Output = Result<A, Status>> + 'static,
-    {
-        in_a_box(|| self.run_checked(handle, usize::MAX))
-    }
-
-    /// Like [`run`](Unary::run), for a function that needs the caller.
-    fn run_as<Q, A, F>(
-        self,
-        handle: impl FnOnce(Rc<EtcdServer>, Rc<Caller>, Q) -> F + 'static,
-    ) -> ResponseFuture
-    where
-        Q: Message + Default + Guarded + Send + 'static,
-        A: Message + Send + 'static,
-        F: Future<Output = Result<A, Status>> + 'static,
-    {
-        let caller = self.caller.clone();
-        self.run(|server, request| handle(server, caller, request))
-    }
-
-    /// Like [`run`](Unary::run), with etcd's limit on the size of a write.
-    fn run_write<Q, A, F>(
-        self,
-        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
-    ) -> ResponseFuture
-    where
-        Q: Message + Default + Guarded + Send + 'static,
-        A: Message + Send + 'static,
-        F: Future<Output = Result<A, Status>> + 'static,
-    {
-        let limit = self.server.options.request_bytes;
-        in_a_box(|| self.run_checked(handle, limit))
-    }
-
-    async fn run_checked<Q, A, F>(
-        self,
-        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F,
-        limit: usize,
-    ) -> Response<BoxedBody>
-    where
-        Q: Message + Default + Guarded + Send + 'static,
-        A: Message + Send + 'static,
-        F: Future<Output = Result<A, Status>>,
-    {
-        let Unary { server, caller, timeout, body, call } = self;
-        let received = &call;
-        let request_bytes = server.options.request_bytes;
-        let response = async move |bytes: Bytes| {
-            let size = bytes.len();
-            let is_large = Q::HAS_OPERATIONS && size > limits::INLINE_REQUEST_BYTES;
-            let allowed = server.options.transaction_operations;
-            let decode = move || {
-                let request: Q = grpc::decode(bytes)?;
-                if is_large {
-                    request.check_operations(allowed)?;
-                }
-                Ok::<_, Status>(request)
-            };
-            let request = offload_if(is_large, decode).await?;
-            let service = || received.method().service().as_bytes();
-            server.auth.charge(&caller, request.first_key().map_or_else(service, key_prefix));
-            received.received(size);
-            server.check_leadership(&caller, request.is_served_by_learners())?;
-            validate::size(size, limit).map_err(Status::from)?;
-            if Q::WAITS {
-                let permit = server.auth.permit(&caller, request.need()?).await?;
-                let waiting = handle(server.clone(), request);
-                return Box::pin(server.auth.while_permitted(&permit, waiting)).await;
-            }
-            let permit = server.auth.admit(&caller, &request).await?;
-            let response = handle(server.clone(), request).await?;
-            if let (true, Some(permit)) = (Q::READS, permit) {
-                server.auth.renew(&permit).await?;
-            }
-            Ok(response)
-        };
-        let most = limits::message_bytes(request_bytes);
-        let result = grpc::unary_undecoded(body, timeout, most, response).await;
-        let is_wide = result.as_ref().is_ok_and(|message| kv::is_wide(message));
-        let measure = move || (result.as_ref().map_or(0, Message::encoded_len), result);
-        let (bytes, result) = offload_if(is_wide, measure).await;
-        call.sent(bytes);
-        call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
-        match result {
-            Ok(message) if is_wide || bytes > limits::INLINE_RESPONSE_BYTES => {
-                let encoded = offload(move || grpc::encode(&message));
-                Box::pin(grpc::large_response(bytes, Q::READS, encoded)).await
-            }
-            result if Q::READS => grpc::read_response(result),
-            result => grpc::write_response(result),
-        }
-    }
 }
 
 /// Whether the path belongs to a gRPC service, so that a wrong content type gets a specific error.

@@ -2,10 +2,12 @@
 //! The engine's serial core is not among these, and is not counted in their numbers.
 
 use std::pin::Pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::{Either, FutureExt as _, join, join_all, ready};
+use futures_util::future::{Either, FutureExt as _, LocalBoxFuture, join, join_all, ready};
+use http::{Request, Response};
 use mainstay_engine::runtime::net::Listener;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
@@ -18,7 +20,9 @@ use mainstay_kube::storage::embedded::Embedded;
 use mainstay_net::listen_url::ListenAddress;
 use mainstay_net::tls::Acceptor;
 use mainstay_net::trace::Tracer;
-use mainstay_net::{Bounds, Server, grpc, in_a_box, listener};
+use mainstay_net::{
+    Bounds, BoxedBody, ConnectionInfo, RequestBody, Server, grpc, in_a_box, listener,
+};
 
 use super::banner::Banner;
 use super::plan::Plan;
@@ -94,8 +98,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     if let Some(port) = made.kubernetes {
         let position = Endpoint::new(ListenAddress::Tcp(port.address), 0);
         let Some(listener) = listen(&core.shutdown, &config.banner, &position) else { return };
-        let (storage, store) =
-            (std::rc::Rc::new(Embedded::new(core.store.clone())), core.store.clone());
+        let (storage, store) = (Rc::new(Embedded::new(core.store.clone())), core.store.clone());
         let kube = Kube::with_api(
             storage,
             Some(store),
@@ -126,7 +129,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             listener,
             port.gate,
             Some(port.tls),
-            move |request, connection| in_a_box(|| kube.clone().handle(request, connection)),
+            kubernetes_handler(kube),
         )));
     }
     if core.number == 0 {
@@ -199,6 +202,14 @@ fn start_etcd_background(core: &Core, config: &CoreConfig) {
             auto_compaction::run(retention, &store, &shutdown).await;
         });
     }
+}
+
+/// One type for `serve` and `apiserver`, so that the listener and its protocols are compiled once for both.
+pub(super) fn kubernetes_handler(
+    kube: Rc<Kube>,
+) -> impl Fn(Request<RequestBody>, Rc<ConnectionInfo>) -> LocalBoxFuture<'static, Response<BoxedBody>>
++ Clone {
+    move |request, connection| in_a_box(|| kube.clone().handle(request, connection))
 }
 
 /// Starts scheduled backups and their WAL archive on core 0, as far as the flags ask for them.

@@ -26,7 +26,7 @@ use time::OffsetDateTime;
 use super::authority::startup;
 use super::banner::{Banner, banner_end};
 use super::kubernetes::{choose_api, kube_port};
-use super::per_core::{listen, wait_for_bootstrap};
+use super::per_core::{kubernetes_handler, listen, wait_for_bootstrap};
 use super::ports::{Endpoint, KubePort};
 use super::{ServeError, credentials, log_notices, ports};
 use crate::cli::{ApiserverConfig, ServersOverride};
@@ -240,15 +240,12 @@ async fn open(post: StorelessCore, config: CoreConfig) {
             Some(kube.clone()),
         ));
     }
-    let served = kube.clone();
     let serving = listener::serve(
         config.port.stop.server(&kube, config.bounds, post.cores),
         listener,
         config.port.gate,
         Some(config.port.tls),
-        move |request, connection| {
-            mainstay_net::in_a_box(|| served.clone().handle(request, connection))
-        },
+        kubernetes_handler(kube.clone()),
     );
     let ready = async {
         if post.number == 0 {

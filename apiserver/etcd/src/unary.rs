@@ -1,0 +1,226 @@
+//! What every unary call passes: decoding, limits, authorization, its service function and encoding.
+
+use std::any::Any;
+use std::rc::Rc;
+use std::time::Duration;
+
+use bytes::{Buf, BufMut, Bytes};
+use futures_util::TryFutureExt as _;
+use futures_util::future::LocalBoxFuture;
+use http::Response;
+use mainstay_net::grpc::{Code, Status};
+use mainstay_net::usage::key_prefix;
+use mainstay_net::{BoxedBody, RequestBody, grpc, in_a_box};
+use prost::encoding::{DecodeContext, WireType, skip_field};
+use prost::{DecodeError, Message};
+
+use crate::auth::{Caller, Guarded, Need};
+use crate::metrics::CallGuard;
+use crate::offload::{offload, offload_if};
+use crate::{EtcdServer, ResponseFuture, kv, limits, validate};
+
+/// A unary call before it is dispatched to its service function.
+pub(super) struct Unary {
+    pub(super) server: Rc<EtcdServer>,
+    pub(super) caller: Rc<Caller>,
+    pub(super) timeout: Option<Duration>,
+    pub(super) body: RequestBody,
+    pub(super) call: CallGuard,
+}
+
+impl Unary {
+    pub(super) fn run<Q, A, F>(
+        self,
+        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
+    ) -> ResponseFuture
+    where
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
+        F: Future<Output = Result<A, Status>> + 'static,
+    {
+        in_a_box(|| self.run_checked(grpc::decode, handle, usize::MAX))
+    }
+
+    /// Like [`run_rare`](Unary::run_rare), for a function that needs the caller.
+    pub(super) fn run_as<Q, A, F>(
+        self,
+        handle: impl FnOnce(Rc<EtcdServer>, Rc<Caller>, Q) -> F + 'static,
+    ) -> ResponseFuture
+    where
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
+        F: Future<Output = Result<A, Status>> + 'static,
+    {
+        let caller = self.caller.clone();
+        self.run_rare(|server, request| handle(server, caller, request))
+    }
+
+    /// Like [`run`](Unary::run), with etcd's limit on the size of a write.
+    pub(super) fn run_write<Q, A, F>(
+        self,
+        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
+    ) -> ResponseFuture
+    where
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
+        F: Future<Output = Result<A, Status>> + 'static,
+    {
+        let limit = self.server.options.request_bytes;
+        in_a_box(|| self.run_checked(grpc::decode, handle, limit))
+    }
+
+    /// Like [`run`](Unary::run), for the many methods where a few allocations do not matter. They share
+    /// one copy of [`run_checked`](Unary::run_checked).
+    pub(super) fn run_rare<Q, A, F>(
+        self,
+        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
+    ) -> ResponseFuture
+    where
+        Q: Message + Default + Guarded + Send + 'static,
+        A: Message + Send + 'static,
+        F: Future<Output = Result<A, Status>> + 'static,
+    {
+        const { assert!(!Q::READS && !Q::WAITS && !Q::HAS_OPERATIONS) };
+        let decode = |bytes| grpc::decode::<Q>(bytes).map(AnyRequest::of);
+        self.run_erased(
+            decode,
+            Box::new(|server, request| {
+                let request = request.message.downcast().expect("`decode` made it");
+                Box::pin(
+                    handle(server, *request).map_ok(|response| Encoded(response.encode_to_vec())),
+                )
+            }),
+        )
+    }
+
+    fn run_erased(
+        self,
+        decode: fn(Bytes) -> Result<AnyRequest, Status>,
+        handle: AnyHandler,
+    ) -> ResponseFuture {
+        in_a_box(|| self.run_checked(decode, handle, usize::MAX))
+    }
+
+    async fn run_checked<Q, A, F>(
+        self,
+        decode: impl FnOnce(Bytes) -> Result<Q, Status> + Send + 'static,
+        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F,
+        limit: usize,
+    ) -> Response<BoxedBody>
+    where
+        Q: Guarded + Send + 'static,
+        A: Message + Send + 'static,
+        F: Future<Output = Result<A, Status>>,
+    {
+        let Unary { server, caller, timeout, body, call } = self;
+        let received = &call;
+        let request_bytes = server.options.request_bytes;
+        let response = async move |bytes: Bytes| {
+            let size = bytes.len();
+            let is_large = Q::HAS_OPERATIONS && size > limits::INLINE_REQUEST_BYTES;
+            let allowed = server.options.transaction_operations;
+            let decode = move || {
+                let request: Q = decode(bytes)?;
+                if is_large {
+                    request.check_operations(allowed)?;
+                }
+                Ok::<_, Status>(request)
+            };
+            let request = offload_if(is_large, decode).await?;
+            let service = || received.method().service().as_bytes();
+            server.auth.charge(&caller, request.first_key().map_or_else(service, key_prefix));
+            received.received(size);
+            server.check_leadership(&caller, request.is_served_by_learners())?;
+            validate::size(size, limit).map_err(Status::from)?;
+            if Q::WAITS {
+                let permit = server.auth.permit(&caller, request.need()?).await?;
+                let waiting = handle(server.clone(), request);
+                return Box::pin(server.auth.while_permitted(&permit, waiting)).await;
+            }
+            let permit = server.auth.admit(&caller, &request).await?;
+            let response = handle(server.clone(), request).await?;
+            if let (true, Some(permit)) = (Q::READS, permit) {
+                server.auth.renew(&permit).await?;
+            }
+            Ok(response)
+        };
+        let most = limits::message_bytes(request_bytes);
+        let result = grpc::unary_undecoded(body, timeout, most, response).await;
+        let is_wide = result.as_ref().is_ok_and(|message| kv::is_wide(message));
+        let measure = move || (result.as_ref().map_or(0, Message::encoded_len), result);
+        let (bytes, result) = offload_if(is_wide, measure).await;
+        call.sent(bytes);
+        call.end(result.as_ref().map_or_else(|status| status.code, |_| Code::Ok));
+        match result {
+            Ok(message) if is_wide || bytes > limits::INLINE_RESPONSE_BYTES => {
+                let encoded = offload(move || grpc::encode(&message));
+                Box::pin(grpc::large_response(bytes, Q::READS, encoded)).await
+            }
+            result if Q::READS => grpc::read_response(result),
+            result => grpc::write_response(result),
+        }
+    }
+}
+
+type AnyHandler =
+    Box<dyn FnOnce(Rc<EtcdServer>, AnyRequest) -> LocalBoxFuture<'static, Result<Encoded, Status>>>;
+
+/// A request of any type, with what [`Guarded`] says of it.
+struct AnyRequest {
+    need: Result<Need, Status>,
+    first_key: Option<Vec<u8>>,
+    is_served_by_learners: bool,
+    message: Box<dyn Any + Send>,
+}
+
+impl AnyRequest {
+    fn of(message: impl Guarded + Send + 'static) -> AnyRequest {
+        AnyRequest {
+            need: message.need(),
+            first_key: message.first_key().map(<[u8]>::to_vec),
+            is_served_by_learners: message.is_served_by_learners(),
+            message: Box::new(message),
+        }
+    }
+}
+
+impl Guarded for AnyRequest {
+    fn is_served_by_learners(&self) -> bool {
+        self.is_served_by_learners
+    }
+
+    fn first_key(&self) -> Option<&[u8]> {
+        self.first_key.as_deref()
+    }
+
+    fn need(&self) -> Result<Need, Status> {
+        self.need.clone()
+    }
+}
+
+/// A response of any type, which is only written.
+struct Encoded(Vec<u8>);
+
+impl Message for Encoded {
+    fn encode_raw(&self, out: &mut impl BufMut) {
+        out.put_slice(&self.0);
+    }
+
+    fn merge_field(
+        &mut self,
+        tag: u32,
+        wire_type: WireType,
+        input: &mut impl Buf,
+        context: DecodeContext,
+    ) -> Result<(), DecodeError> {
+        skip_field(wire_type, tag, input, context)
+    }
+
+    fn encoded_len(&self) -> usize {
+        self.0.len()
+    }
+
+    fn clear(&mut self) {
+        self.0.clear();
+    }
+}
