@@ -1,14 +1,15 @@
 #!/usr/bin/env python3
-"""Writes src/released/*.rs, which uses every public item of the releases as a program could.
+"""Extends src/released/*.rs, which uses every public item of the releases as a program could.
 
-Run it after a release, with one directory of rustdoc's JSON for each commit in .ci/releases, oldest
-first. This makes one, as target/doc in a checkout of that commit:
+Run it after adding a commit to .ci/releases, with the directory of rustdoc's JSON for that commit.
+This makes one, as target/doc in a checkout of it:
 
     RUSTC_BOOTSTRAP=1 RUSTDOCFLAGS='-Z unstable-options --output-format json' \\
         cargo doc --workspace --lib --no-deps
 """
 
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -151,6 +152,18 @@ def implemented(printer, block):
     return (printer.own_type, trait) if is_promised else None
 
 
+def by_name(block, item):
+    """Names a method whose signature has private types. A generic one cannot be named without them."""
+    def has_types(generics):
+        return any("type" in one["kind"] for one in generics["params"])
+
+    if "function" in item["inner"] and has_types(item["inner"]["function"]["generics"]):
+        return []
+    # In brackets, the type's parameters take their defaults.
+    owner = "<T_>" if has_types(block["generics"]) else "T_"
+    return [f"fn {item['name']}() {{ let _ = {owner}::{item['name']}; }}"]
+
+
 def type_checks(printer, item, kind, inner):
     lines, traits = attempt(members, printer, item, kind, inner), {}
     for block in (printer.item(number)["inner"]["impl"] for number in inner["impls"]):
@@ -159,7 +172,7 @@ def type_checks(printer, item, kind, inner):
                 traits.setdefault(implementor, set()).add(trait)
             continue
         for member in map(printer.item, block["items"]):
-            lines += attempt(method, printer, block, member) or [f"fn {member['name']}() {{ let _ = T_::{member['name']}; }}"]
+            lines += attempt(method, printer, block, member) or by_name(block, member)
     bounds = ", ".join(f"{implementor}: {' + '.join(sorted(names))}" for implementor, names in traits.items())
     return lines + [f"fn traits_() where {bounds} {{}}"] * bool(traits)
 
@@ -235,8 +248,21 @@ def checks(release):
             yield scope, line
 
 
-def main(directories):
+def existing(folder):
+    """The checks of earlier releases, and the text of each crate's file."""
     seen, files = set(), {}
+    for path in folder.glob("*.rs"):
+        if path.stem != "mod":
+            text = path.read_text().removeprefix(HEADER)
+            files[path.stem] = [text]
+            for scope, body in re.findall(r"^const _: \(\) = \{ use (\S+) as T_;\n(.*?)^\};", text, re.M | re.S):
+                seen.update((scope.removeprefix("mainstay_"), line.strip()) for line in body.splitlines())
+    return seen, files
+
+
+def main(directories):
+    folder = HERE / "src/released"
+    seen, files = existing(folder)
     for directory in directories:
         blocks = {}
         for scope, line in checks(Release(directory)):
@@ -247,7 +273,6 @@ def main(directories):
             body = "".join(f"    {line}\n" for line in sorted(lines))
             path = scope if "::" in scope or scope == "mainstay" else f"mainstay_{scope}"
             files.setdefault(scope.split("::")[0], []).append(f"\nconst _: () = {{ use {path} as T_;\n{body}}};\n")
-    folder = HERE / "src/released"
     folder.mkdir(exist_ok=True)
     for crate, blocks in files.items():
         (folder / f"{crate}.rs").write_text(HEADER + "".join(blocks))

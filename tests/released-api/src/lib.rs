@@ -35,6 +35,7 @@ use mainstay_podsecurity as podsecurity;
 use mainstay_proto as proto;
 use mainstay_raft as raft;
 use mainstay_resources as resources;
+use mainstay_runtime as runtime;
 use mainstay_simulation as simulation;
 use mainstay_test_support as test_support;
 use mainstay_tests as tests;

@@ -4455,3 +4455,7 @@ const _: () = { use apiserver::testing::TestServer as T_;
     fn traits_() where T_: Debug + Send + Sync {}
     fn with_flags(_0: impl IntoIterator<Item = impl Into<std::ffi::OsString>>) -> Result<T_, apiserver::serve::ServeError> { T_::with_flags(_0) }
 };
+
+const _: () = { use apiserver::cli::IoFlags as T_;
+    fn members_(value: &T_) { members!(value, [T_ { io_backend: runtime::io_backend::IoRequest, io_uring_sqpoll: bool, io_uring_iopoll: bool }]) }
+};

@@ -1194,3 +1194,55 @@ const _: () = { use bench::result::figures::Parameters as T_;
 const _: () = { use bench::result::hdr_log::HdrLog as T_;
     fn interval<W: std::io::Write>(_0: &mut T_<W>, _1: Duration, _2: Duration, _3: &bench::load::recorder::Metrics) { <T_<W>>::interval(_0, _1, _2, _3) }
 };
+
+const _: () = { use bench::catchup::command as T_;
+    const _: () = { use bench::catchup::command::{}; };
+};
+
+const _: () = { use bench::catchup::measure as T_;
+    const _: () = { use bench::catchup::measure::{Outcome, PhaseLatency, Point}; };
+};
+
+const _: () = { use bench::cli as T_;
+    const _: () = { use bench::cli::{WorkloadName, check_members, parse_duration, run}; };
+};
+
+const _: () = { use bench::compare as T_;
+    const _: () = { use bench::compare::{command, comparison, facts, fleet, measure, page, peer, server, statistics}; };
+};
+
+const _: () = { use bench::compare::command as T_;
+    const _: () = { use bench::compare::command::{peer_facts}; };
+};
+
+const _: () = { use bench::data::command as T_;
+    const _: () = { use bench::data::command::{}; };
+};
+
+const _: () = { use bench::failover::command as T_;
+    const _: () = { use bench::failover::command::{}; };
+};
+
+const _: () = { use bench::failover::measure as T_;
+    const _: () = { use bench::failover::measure::{Kill, Outcome}; };
+};
+
+const _: () = { use bench::floor as T_;
+    const _: () = { use bench::floor::{}; };
+};
+
+const _: () = { use bench::kube as T_;
+    const _: () = { use bench::kube::{api_server, client, config, mix, nodes, objects, protobuf, watchers}; };
+};
+
+const _: () = { use bench::kube::objects as T_;
+    const _: () = { use bench::kube::objects::{LEASES, LEASE_NAMESPACE, NAMESPACE, NODES, micro_time, namespace, node_name, node_status_patch, service_account, string_member, time, with_member}; };
+};
+
+const _: () = { use bench::load::command as T_;
+    const _: () = { use bench::load::command::{Cpu}; };
+};
+
+const _: () = { use bench::start as T_;
+    const _: () = { use bench::start::{}; };
+};

@@ -2490,3 +2490,60 @@ const _: () = { use engine::snapshot::policy::RetainedSnapshot as T_;
 const _: () = { use engine::snapshot::policy::Retention as T_;
     fn of(_0: &[engine::snapshot::policy::RetainedSnapshot], _1: engine::Revision) -> T_ { T_::of(_0, _1) }
 };
+
+const _: () = { use engine::cluster::bootstrap::BootstrapError as T_;
+    fn members_(value: &T_) { members!(value, [T_::IdentityMissing {}, T_::ServedStandalone {}, T_::JoinWithData {}, T_::OtherCluster { url: String, theirs: u64, own: u64 }, T_::NotListed { url: String, id: u64 }, T_::SecondCluster { url: String }, T_::OtherMember { owner: u64, named: u64 }, T_::QuorumIsRunning { running: usize, voters: usize }, T_::RemovedFromRunning { by: u64 }, T_::DamagedWithoutQuorum { damage: String }] _) }
+};
+
+const _: () = { use engine::log::segment::SegmentBytes as T_;
+    const _: () = { struct Own_<T>(T); impl<Any_> T_ for Own_<(Any_,)> { fn sequence(self: &Self) -> u64 { panic!() } fn name(self: &Self) -> String { panic!() } fn length(self: &Self) -> u64 { panic!() } fn is_packed(self: &Self) -> bool { panic!() } fn read(self: &Self, _: u64, _: &mut [u8]) -> std::io::Result<()> { panic!() } } };
+};
+
+const _: () = { use engine::runtime::ClusterConfig as T_;
+    fn members_(value: &T_) { members!(value, [T_ { options: engine::cluster::ClusterOptions, network: Arc<dyn runtime::peer::PeerNetwork>, metrics: Arc<engine::runtime::peers::PeerMetrics> }]) }
+};
+
+const _: () = { use engine::runtime::Core as T_;
+    fn members_(value: &T_) { members!(value, [T_ { number: usize, cores: usize, store: engine::Store, shutdown: runtime::signal::Shutdown }]) }
+};
+
+const _: () = { use engine::runtime::StorelessCore as T_;
+    fn members_(value: &T_) { members!(value, [T_ { number: usize, cores: usize, shutdown: runtime::signal::Shutdown }]) }
+};
+
+const _: () = { use engine::runtime::disk::DiskError as T_;
+    fn members_(value: &T_) { members!(value, [T_::Directory { path: PathBuf, operation: &'static str, reason: String }, T_::Locked { path: PathBuf, pid: Option<u32> }, T_::WriteInFlight { file: PathBuf, seconds: u64 }, T_::NewerFormat { path: PathBuf, found: u32, supported: u32 }, T_::BadFormat { path: PathBuf, reason: String }, T_::ForeignDirectory { path: PathBuf }, T_::NotEmpty { path: PathBuf }, T_::Incomplete { path: PathBuf }, T_::NoSnapshot { log_begins_after: u64, reason: String }, T_::LogTooShort { file: String, snapshot_end: u64, log_end: u64 }, T_::SnapshotGap { index: u64, file: String }, T_::NobodyElse { index: u64 }, T_::NoLog { wal: PathBuf }, T_::Snapshot { 0: engine::snapshot::SnapshotError }, T_::Log { 0: engine::log::LogError }, T_::Failed { 0: engine::runtime::disk::LogFailure }, T_::Kernel { 0: String }] _) }
+};
+
+const _: () = { use engine::runtime::disk::HistoryError as T_;
+    fn members_(value: &T_) { members!(value, [T_::Released { requested: engine::Revision, begins_after: engine::Revision }, T_::Damaged { file: String, offset: u64, reason: String }, T_::TimedOut {}] _) }
+};
+
+const _: () = { use engine::runtime::io_backend as T_;
+    fn select(_0: runtime::io_backend::IoOptions) -> Result<runtime::io_backend::IoBackend, engine::runtime::disk::DiskError> { T_::select(_0) }
+};
+
+const _: () = { use engine::runtime::peers as T_;
+    fn probe_membership(_0: Arc<dyn runtime::peer::PeerNetwork>, _1: &str, _2: Vec<runtime::peer::PeerUrl>, _3: Vec<String>) -> Result<Option<engine::peer::JoinResponse>, engine::runtime::peers::JoinError> { T_::probe_membership(_0, _1, _2, _3) }
+    fn request_join(_0: Arc<dyn runtime::peer::PeerNetwork>, _1: &str, _2: Vec<runtime::peer::PeerUrl>, _3: Vec<String>) -> Result<engine::peer::JoinResponse, engine::runtime::peers::JoinError> { T_::request_join(_0, _1, _2, _3) }
+};
+
+const _: () = { use engine::runtime::peers::Peers as T_;
+    fn start(_0: engine::peer::Identity, _1: Arc<dyn runtime::peer::PeerNetwork>, _2: Rc<dyn engine::runtime::peers::Handler>, _3: Arc<engine::runtime::peers::PeerMetrics>) -> std::io::Result<T_> { T_::start(_0, _1, _2, _3) }
+};
+
+const _: () = { use engine::runtime::simulated::CoreStart as T_;
+    async fn start(_0: T_, _1: &runtime::signal::Shutdown) -> Result<engine::runtime::simulated::Core, engine::runtime::StartError> { T_::start(_0, _1).await }
+};
+
+const _: () = { use engine::runtime::simulated::FileHandle as T_;
+    const _: () = { struct Own_<T>(T); impl<Any_> T_ for Own_<(Any_,)> where Self: Debug + Send + Sync { fn length(self: &Self) -> std::io::Result<u64> { panic!() } fn set_length(self: &Self, _: u64) -> std::io::Result<()> { panic!() } fn read_exact_at(self: &Self, _: &mut [u8], _: u64) -> std::io::Result<()> { panic!() } fn write_all_at(self: &Self, _: &[u8], _: u64) -> std::io::Result<()> { panic!() } fn sync_data(self: &Self) -> std::io::Result<()> { panic!() } fn sync_all(self: &Self) -> std::io::Result<()> { panic!() } fn try_lock(self: &Self, _: bool) -> std::io::Result<bool> { panic!() } fn unlock(self: &Self) { panic!() } fn read_ahead(self: &Self, _: u64, _: u64) { panic!() } fn os_file(self: &Self) -> Option<&std::fs::File> { panic!() } } };
+};
+
+const _: () = { use engine::runtime::simulated::FileSystem as T_;
+    const _: () = { struct Own_<T>(T); impl<Any_> T_ for Own_<(Any_,)> { fn open(self: &Self, _: &Path, _: engine::runtime::simulated::Access) -> std::io::Result<Box<dyn engine::runtime::simulated::FileHandle>> { panic!() } fn metadata(self: &Self, _: &Path) -> std::io::Result<engine::runtime::simulated::Metadata> { panic!() } fn list(self: &Self, _: &Path) -> std::io::Result<Vec<PathBuf>> { panic!() } fn rename(self: &Self, _: &Path, _: &Path) -> std::io::Result<()> { panic!() } fn exchange(self: &Self, _: &Path, _: &Path) -> std::io::Result<()> { panic!() } fn remove_file(self: &Self, _: &Path) -> std::io::Result<()> { panic!() } fn create_directory(self: &Self, _: &Path) -> std::io::Result<()> { panic!() } fn sync_directory(self: &Self, _: &Path) -> std::io::Result<()> { panic!() } fn free_bytes(self: &Self, _: &Path) -> std::io::Result<u64> { panic!() } } };
+};
+
+const _: () = { use engine::runtime::simulated::Transport as T_;
+    const _: () = { struct Own_<T>(T); impl<Any_> T_ for Own_<(Any_,)> { fn send(self: &Self, _: u64, _: engine::peer::PeerMessage) { panic!() } fn set_members(self: &Self, _: &[engine::cluster::MemberInfo], _: Vec<u64>) { panic!() } fn stop(self: &Self) { panic!() } fn version_of(self: &Self, _: u64) -> Option<u16> { panic!() } } };
+};

@@ -155,3 +155,25 @@ const _: () = { use etcd::metrics::ServerMetrics as T_;
     fn set_data_dir(_0: &T_, _1: &Path) { T_::set_data_dir(_0, _1) }
     fn traits_() where T_: Debug + Send + Sync {}
 };
+
+const _: () = { use etcd::EtcdServer as T_;
+    fn new(_0: engine::Store, _1: etcd::EtcdServerOptions, _2: runtime::signal::Shutdown, _3: &'static etcd::metrics::CoreMetrics) -> Rc<T_> { T_::new(_0, _1, _2, _3) }
+    fn with_access(_0: engine::Store, _1: etcd::EtcdServerOptions, _2: Arc<etcd::access::AccessPolicy>, _3: runtime::signal::Shutdown, _4: &'static etcd::metrics::CoreMetrics) -> Rc<T_> { T_::with_access(_0, _1, _2, _3, _4) }
+};
+
+const _: () = { use etcd::access::AccessPolicy as T_;
+    fn members_(value: &T_) { members!(value, [T_ { host_whitelist: Option<Vec<String>>, cors: Vec<String>, own_names: Vec<String>, without_gateway: bool, serves_profiles: bool, exposure: etcd::access::Exposure; .. }]) }
+};
+
+const _: () = { use etcd::alarm::Alarms as T_;
+    async fn sync(_0: &T_, _1: &engine::Store, _2: &runtime::signal::Shutdown) { T_::sync(_0, _1, _2).await }
+    async fn watch_quota(_0: &T_, _1: &engine::Store, _2: &runtime::signal::Shutdown) { T_::watch_quota(_0, _1, _2).await }
+};
+
+const _: () = { use etcd::auto_compaction as T_;
+    async fn run(_0: etcd::auto_compaction::Retention, _1: &engine::Store, _2: &runtime::signal::Shutdown) { T_::run(_0, _1, _2).await }
+};
+
+const _: () = { use etcd::backup::Schedule as T_;
+    async fn run(_0: &T_, _1: &engine::Store, _2: &etcd::EtcdServerOptions, _3: &runtime::signal::Shutdown) { T_::run(_0, _1, _2, _3).await }
+};

@@ -2137,3 +2137,608 @@ const _: () = { use kube::watch::Interest as T_;
 const _: () = { use kube::watch::WatchRequest as T_;
     fn members_(value: &T_) { members!(value, [T_ { target: kube::registry::Target, options: machinery::request::options::ListOptions, representation: machinery::request::negotiation::Representation, include: kube::shape::IncludeObject, seconds: u64, phase: u64, held: Option<kube::fairness::Held> }]) }
 };
+
+const _: () = { use mainstay_kube as T_;
+    const _: () = { use kube::{Kube, KubeOptions, admission, aggregation, allocator, audit, authn, authz, bootstrap, catalog, compaction, config_file, controllers, crd, detached, discovery, encoding, fairness, filters, handlers, informer, metadata, metrics, options, proxy, random, reader, registry, response, server, slices, storage, watch, webhook, write_context}; };
+};
+
+const _: () = { use kube::Kube as T_;
+    fn members_(value: &T_) { members!(value, [T_ { registry: _, kubelets: kube::proxy::Kubelets, authentication: kube::authn::Authentication, options: kube::KubeOptions, store: Option<engine::Store>, shutdown: runtime::signal::Shutdown, writes_in_flight: std::cell::Cell<usize>, fairness: Rc<kube::fairness::Fairness>; .. }]) }
+    fn new(_0: engine::Store, _1: runtime::signal::Shutdown, _2: kube::KubeOptions) -> Rc<T_> { T_::new(_0, _1, _2) }
+    fn on(_0: Rc<dyn kube::storage::Storage>, _1: Option<engine::Store>, _2: runtime::signal::Shutdown, _3: kube::KubeOptions) -> Rc<T_> { T_::on(_0, _1, _2, _3) }
+};
+
+const _: () = { use kube::admission as T_;
+    const _: () = { use kube::admission::{Deletion, Settings, extension, flags, plugins, pod_groups, policy, quota, settings, webhook}; };
+};
+
+const _: () = { use kube::admission::Deletion as T_;
+    fn members_<'a>(value: &T_<'a>) { members!(value, [T_ { user: &'a gate::User, notes: &'a kube::write_context::Warnings, of_collection: bool }]) }
+};
+
+const _: () = { use kube::admission::Settings as T_;
+    fn members_(value: &T_) { members!(value, [T_ { enabled: kube::admission::plugins::Enabled, not_ready_seconds: i64, unreachable_seconds: i64, pod_security: _; .. }]) }
+};
+
+const _: () = { use kube::admission::extension::Extensions as T_;
+    async fn change(_0: &T_, _1: &kube::admission::extension::attributes::AdmissionRequest<'_>, _2: &mut Option<machinery::object::Object>, _3: Option<&machinery::object::Object>, _4: &mut kube::admission::extension::reinvocation::Rounds) -> Result<bool, machinery::status::ApiError> { T_::change(_0, _1, _2, _3, _4).await }
+    async fn check(_0: &T_, _1: &kube::admission::extension::attributes::AdmissionRequest<'_>, _2: kube::admission::extension::attributes::Objects<'_>) -> Result<(), machinery::status::ApiError> { T_::check(_0, _1, _2).await }
+    fn ignore(_0: &T_, _1: &kube::admission::extension::attributes::AdmissionRequest<'_>) -> bool { T_::ignore(_0, _1) }
+};
+
+const _: () = { use kube::admission::extension::activation::Inputs as T_;
+    fn new<'a>(_0: &'a kube::admission::extension::attributes::AdmissionRequest<'_>, _1: &'a kube::admission::extension::attributes::VersionedObjects, _2: Option<&machinery::object::Object>, _3: Option<&'a machinery::object::Object>) -> T_<'a> { <T_<'a>>::new(_0, _1, _2, _3) }
+};
+
+const _: () = { use kube::admission::extension::attributes as T_;
+    const _: () = { use kube::admission::extension::attributes::{AdmissionRequest, NAMESPACES, Objects, Operation, VersionedObjects}; };
+};
+
+const _: () = { use kube::admission::extension::attributes::AdmissionRequest as T_;
+    fn convert() { let _ = <T_>::convert; }
+    fn display_name() { let _ = <T_>::display_name; }
+    fn equivalents() { let _ = <T_>::equivalents; }
+    fn is_of_namespace() { let _ = <T_>::is_of_namespace; }
+    fn kind_in() { let _ = <T_>::kind_in; }
+    fn members_<'a, S: ?Sized>(value: &T_<'a, S>) { members!(value, [T_ { operation: kube::admission::extension::attributes::Operation, target: &'a kube::catalog::Target, name: String, user: &'a gate::User, notes: &'a kube::write_context::Warnings, dry_run: bool, options: json::Value, registry: S; .. }]) }
+    fn namespace() { let _ = <T_>::namespace; }
+    fn namespace_labels() { let _ = <T_>::namespace_labels; }
+    fn namespace_object() { let _ = <T_>::namespace_object; }
+    fn new<'a, S>(_0: S, _1: kube::admission::extension::attributes::Operation, _2: &'a kube::catalog::Target, _3: &'a gate::User, _4: &'a kube::write_context::Warnings) -> T_<'a, S> { <T_<'a, S>>::new(_0, _1, _2, _3, _4) }
+    fn read_changed() { let _ = <T_>::read_changed; }
+    fn request() { let _ = <T_>::request; }
+    fn to_version() { let _ = <T_>::to_version; }
+};
+
+const _: () = { use kube::admission::extension::attributes::VersionedObjects as T_;
+    fn members_(value: &T_) { members!(value, [T_ { entry: Rc<kube::catalog::Entry>, new: Option<machinery::object::Object>, old: Option<machinery::object::Object> }]) }
+};
+
+const _: () = { use kube::admission::extension::matching::Matching as T_;
+    async fn selects(_0: &T_, _1: &kube::admission::extension::attributes::AdmissionRequest<'_>, _2: kube::admission::extension::attributes::Objects<'_>) -> Result<bool, machinery::status::ApiError> { T_::selects(_0, _1, _2).await }
+    fn entry(_0: &T_, _1: &kube::admission::extension::attributes::AdmissionRequest<'_>) -> Option<Rc<kube::catalog::Entry>> { T_::entry(_0, _1) }
+};
+
+const _: () = { use kube::admission::extension::sync as T_;
+    const _: () = { use kube::admission::extension::sync::{}; };
+};
+
+const _: () = { use kube::admission::policy::mutating as T_;
+    async fn run(_0: &[kube::admission::policy::definition::Bound], _1: &kube::admission::extension::attributes::AdmissionRequest<'_>, _2: &mut Option<machinery::object::Object>, _3: Option<&machinery::object::Object>, _4: &mut kube::admission::extension::reinvocation::Rounds) -> Result<bool, machinery::status::ApiError> { T_::run(_0, _1, _2, _3, _4).await }
+};
+
+const _: () = { use kube::admission::policy::type_check as T_;
+    fn warnings(_0: &kube::catalog::Catalog, _1: &machinery::object::Object) -> Vec<json::Value> { T_::warnings(_0, _1) }
+};
+
+const _: () = { use kube::admission::policy::validating as T_;
+    async fn run(_0: &[kube::admission::policy::definition::Bound], _1: &kube::admission::extension::attributes::AdmissionRequest<'_>, _2: kube::admission::extension::attributes::Objects<'_>) -> Result<(), machinery::status::ApiError> { T_::run(_0, _1, _2).await }
+};
+
+const _: () = { use kube::admission::quota as T_;
+    const _: () = { use kube::admission::quota::{recount}; };
+};
+
+const _: () = { use kube::admission::webhook::hook::Hook as T_;
+    fn members_(value: &T_) { members!(value, [T_ { configuration: String, name: String, id: String, callee: kube::webhook::Callee, matching: kube::admission::extension::matching::Matching, conditions: kube::admission::extension::conditions::Conditions, fails_open: bool, takes_dry_runs: bool, timeout: Duration, version: Option<kube::admission::webhook::hook::ReviewVersion>, is_reinvoked: bool }]) }
+    fn traits_() where T_: Clone + Debug + Send + Sync {}
+};
+
+const _: () = { use kube::admission::webhook::mutating as T_;
+    async fn run(_0: &[kube::admission::webhook::hook::Hook], _1: &kube::admission::extension::attributes::AdmissionRequest<'_>, _2: &mut Option<machinery::object::Object>, _3: Option<&machinery::object::Object>, _4: &mut kube::admission::extension::reinvocation::Rounds) -> Result<bool, machinery::status::ApiError> { T_::run(_0, _1, _2, _3, _4).await }
+};
+
+const _: () = { use kube::admission::webhook::validating as T_;
+    async fn run(_0: &[kube::admission::webhook::hook::Hook], _1: &kube::admission::extension::attributes::AdmissionRequest<'_>, _2: kube::admission::extension::attributes::Objects<'_>) -> Result<(), machinery::status::ApiError> { T_::run(_0, _1, _2).await }
+};
+
+const _: () = { use kube::aggregation as T_;
+    async fn serve(_0: &kube::Kube, _1: &kube::filters::chain::RequestContext, _2: &net::ConnectionInfo, _3: &gate::User, _4: &kube::aggregation::Remote, _5: net::BoxedBody) -> kube::response::HttpResponse { T_::serve(_0, _1, _2, _3, _4, _5).await }
+};
+
+const _: () = { use kube::allocator as T_;
+    const _: () = { use kube::allocator::{PortRange, ranges_of}; };
+};
+
+const _: () = { use kube::audit::AuditContext as T_;
+    async fn begin(_0: &T_, _1: Option<&Arc<kube::audit::Auditor>>, _2: &kube::filters::chain::RequestContext, _3: &http::header::HeaderValue, _4: &gate::User, _5: &net::ConnectionInfo) -> Result<(), kube::response::HttpResponse> { T_::begin(_0, _1, _2, _3, _4, _5).await }
+    async fn finish(_0: &T_, _1: Option<&Arc<kube::audit::Auditor>>, _2: &kube::filters::chain::RequestContext, _3: &http::header::HeaderValue, _4: &net::ConnectionInfo, _5: kube::response::HttpResponse) -> kube::response::HttpResponse { T_::finish(_0, _1, _2, _3, _4, _5).await }
+};
+
+const _: () = { use kube::authn::Authentication as T_;
+    fn user() { let _ = T_::user; }
+    fn user_of_token() { let _ = T_::user_of_token; }
+};
+
+const _: () = { use kube::authn::configuration as T_;
+    async fn reload(_0: &kube::authn::Authentication, _1: &runtime::signal::Shutdown, _2: bool) { T_::reload(_0, _1, _2).await }
+};
+
+const _: () = { use kube::authn::token_request as T_;
+    const _: () = { use kube::authn::token_request::{}; };
+};
+
+const _: () = { use kube::authn::webhook::TokenWebhook as T_;
+    fn members_(value: &T_) { members!(value, [T_ { reviewer: kube::webhook::Reviewer, version: String, kept_for: Duration }]) }
+};
+
+const _: () = { use kube::authz as T_;
+    const _: () = { use kube::authz::{Attributes, Decision, Settings, authorizers, bootstrap_objects, configuration, escalation, impersonation, judge, node, rbac, reconcile, reviews, sync, webhook}; };
+};
+
+const _: () = { use kube::authz::authorizers as T_;
+    const _: () = { use kube::authz::authorizers::{Authorizer, Authorizers, Decision, Listing, Verdict, all_of}; };
+};
+
+const _: () = { use kube::authz::configuration as T_;
+    const _: () = { use kube::authz::configuration::{read, reviewer}; };
+    fn reviewer(_0: &Path, _1: Duration) -> Result<kube::webhook::Reviewer, String> { T_::reviewer(_0, _1) }
+};
+
+const _: () = { use kube::authz::escalation as T_;
+    const _: () = { use kube::authz::escalation::{}; };
+};
+
+const _: () = { use kube::authz::impersonation as T_;
+    const _: () = { use kube::authz::impersonation::{}; };
+};
+
+const _: () = { use kube::authz::node as T_;
+    const _: () = { use kube::authz::node::{node_of}; };
+};
+
+const _: () = { use kube::authz::rbac::Policy as T_;
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};
+
+const _: () = { use kube::authz::reviews as T_;
+    const _: () = { use kube::authz::reviews::{user_info}; };
+};
+
+const _: () = { use kube::authz::sync as T_;
+    const _: () = { use kube::authz::sync::{GROUP}; };
+};
+
+const _: () = { use kube::authz::webhook::Webhook as T_;
+    fn members_(value: &T_) { members!(value, [T_ { name: String, reviewer: kube::webhook::Reviewer, version: String, allowed_for: Duration, refused_for: Duration, on_failure: kube::authz::authorizers::Verdict, conditions: Vec<gate::expression::Condition> }]) }
+};
+
+const _: () = { use kube::catalog as T_;
+    const _: () = { use kube::catalog::{Catalog, Entry, Target, group_version}; };
+    fn group_version(_0: &str, _1: &str) -> String { T_::group_version(_0, _1) }
+};
+
+const _: () = { use kube::catalog::Catalog as T_;
+    fn all(_0: &T_) -> Vec<Rc<kube::catalog::Entry>> { T_::all(_0) }
+    fn custom_of(_0: &T_, _1: &str) -> Option<Rc<kube::catalog::Entry>> { T_::custom_of(_0, _1) }
+    fn definitions(_0: &T_) -> Vec<String> { T_::definitions(_0) }
+    fn entries<'this>(_0: &'this T_) -> &'this [Rc<kube::catalog::Entry>] { T_::entries(_0) }
+    fn entry<'this>(_0: &'this T_, _1: &str, _2: &str, _3: &str) -> Option<&'this Rc<kube::catalog::Entry>> { T_::entry(_0, _1, _2, _3) }
+    fn equivalents(_0: &T_, _1: &kube::catalog::Entry) -> Vec<Rc<kube::catalog::Entry>> { T_::equivalents(_0, _1) }
+    fn find(_0: &T_, _1: &str, _2: &str, _3: &str) -> Option<Rc<kube::catalog::Entry>> { T_::find(_0, _1, _2, _3) }
+    fn generation(_0: &T_) -> u64 { T_::generation(_0) }
+    fn has_builtin_group(_0: &T_, _1: &str) -> bool { T_::has_builtin_group(_0, _1) }
+    fn has_group(_0: &T_, _1: &str) -> bool { T_::has_group(_0, _1) }
+    fn members_(value: &T_) { members!(value, [T_ { schema: &'static machinery::schema::Schema; .. }]) }
+    fn new(_0: &'static machinery::schema::Schema) -> T_ { T_::new(_0) }
+    fn remove_definition(_0: &T_, _1: &str) { T_::remove_definition(_0, _1) }
+    fn set_definition(_0: &T_, _1: &machinery::object::Object) { T_::set_definition(_0, _1) }
+};
+
+const _: () = { use kube::catalog::Entry as T_;
+    fn canonicalize(_0: &T_, _1: &mut machinery::object::Object) { T_::canonicalize(_0, _1) }
+    fn canonicalize_to_store(_0: &T_, _1: &mut machinery::object::Object) { T_::canonicalize_to_store(_0, _1) }
+    fn completed(_0: &T_, _1: machinery::object::Object) -> machinery::object::Object { T_::completed(_0, _1) }
+    fn conversion<'this>(_0: &'this T_) -> Option<&'this kube::crd::conversion::Conversion> { T_::conversion(_0) }
+    fn decode_body(_0: &T_, _1: machinery::codec::Format, _2: &[u8]) -> Result<machinery::codec::Decoded, machinery::status::ApiError> { T_::decode_body(_0, _1, _2) }
+    fn decode_tree(_0: &T_, _1: &json::Value) -> Result<machinery::codec::Decoded, String> { T_::decode_tree(_0, _1) }
+    fn directory(_0: &T_, _1: &str) -> String { T_::directory(_0, _1) }
+    fn from_stored(_0: &T_, _1: machinery::object::Object) -> machinery::object::Object { T_::from_stored(_0, _1) }
+    fn gvk(_0: &T_) -> machinery::schema::GroupVersionKind { T_::gvk(_0) }
+    fn has_subresource(_0: &T_, _1: &str) -> bool { T_::has_subresource(_0, _1) }
+    fn key(_0: &T_, _1: &str, _2: &str) -> String { T_::key(_0, _1, _2) }
+    fn members_(value: &T_) { members!(value, [T_ { resource: Arc<machinery::schema::Resource>, strategy: _, api_version: String, splice: Option<machinery::value::Splice>, pulse: _, stencils: Option<Box<std::cell::RefCell<machinery::codec::protobuf::EncodingTemplates>>>, custom: Option<kube::crd::CustomType>; .. }]) }
+    fn named_kind<'this>(_0: &'this T_) -> machinery::status::Named<'this> { T_::named_kind(_0) }
+    fn named_kind_of<'a>(_0: &'a T_, _1: &'a machinery::object::Object) -> machinery::status::Named<'a> { T_::named_kind_of(_0, _1) }
+    fn named_resource<'this>(_0: &'this T_) -> machinery::status::Named<'this> { T_::named_resource(_0) }
+    fn schema<'this>(_0: &'this T_) -> &'this machinery::schema::Schema { T_::schema(_0) }
+    fn serves_as_stored(_0: &T_, _1: &[u8]) -> bool { T_::serves_as_stored(_0, _1) }
+    fn stored_api_version<'this>(_0: &'this T_) -> &'this str { T_::stored_api_version(_0) }
+    fn to_stored(_0: &T_, _1: machinery::object::Object) -> machinery::object::Object { T_::to_stored(_0, _1) }
+    fn traits_() where T_: Send {}
+};
+
+const _: () = { use kube::catalog::Target as T_;
+    fn key(_0: &T_) -> String { T_::key(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { entry: Rc<kube::catalog::Entry>, namespace: smol_str::SmolStr, name: smol_str::SmolStr, subresource: smol_str::SmolStr }]) }
+    fn not_found(_0: &T_) -> machinery::status::ApiError { T_::not_found(_0) }
+    fn resource<'this>(_0: &'this T_) -> machinery::status::Named<'this> { T_::resource(_0) }
+    fn traits_() where T_: Clone {}
+};
+
+const _: () = { use kube::compaction as T_;
+    async fn run(_0: &dyn kube::storage::Storage, _1: &runtime::signal::Shutdown, _2: Duration) { T_::run(_0, _1, _2).await }
+};
+
+const _: () = { use kube::config_file as T_;
+    const _: () = { use kube::config_file::{Shape, file_reload, parse, read}; };
+};
+
+const _: () = { use kube::config_file::file_reload as T_;
+    async fn run(_0: &Path, _1: &runtime::signal::Shutdown, _2: bool, _3: impl FnMut(&[u8]) -> Result<(), String>) { T_::run(_0, _1, _2, _3).await }
+    const _: () = { use kube::config_file::file_reload::{run}; };
+};
+
+const _: () = { use kube::controllers as T_;
+    async fn while_leading<F: Future<Output = ()>>(_0: impl Fn() -> bool, _1: &runtime::signal::Shutdown, _2: impl Fn() -> F) { T_::while_leading::<F>(_0, _1, _2).await }
+};
+
+const _: () = { use kube::controllers::manager as T_;
+    const _: () = { use kube::controllers::manager::{Next}; };
+};
+
+const _: () = { use kube::controllers::write as T_;
+    fn context(_0: &str) -> kube::write_context::WriteContext { T_::context(_0) }
+};
+
+const _: () = { use kube::crd as T_;
+    const _: () = { use kube::crd::{CLEANUP_FINALIZER, CustomType, GROUP, PLURAL, Row, ScalePaths, cel, columns, conversion, decode, defaults, definition, formats, json_path, names, prune, rules, schema, validate}; };
+};
+
+const _: () = { use kube::crd::CustomType as T_;
+    fn check_rules(_0: &T_, _1: &machinery::object::Object, _2: Option<&machinery::object::Object>, _3: &mut Vec<machinery::status::FieldError>, _4: &kube::write_context::Warnings) { T_::check_rules(_0, _1, _2, _3, _4) }
+};
+
+const _: () = { use kube::crd::Row as T_;
+    fn traits_() where T_: Clone + Debug + Send + Sync {}
+};
+
+const _: () = { use kube::crd::definition as T_;
+    const _: () = { use kube::crd::definition::{by_preference, is_true, marked_for_deletion, rows}; };
+};
+
+const _: () = { use kube::encoding as T_;
+    const _: () = { use kube::encoding::{BodyFormat, decode_delete_options, decode_stored_protobuf, decode_value, enclose, enclose_metadata, encode_value, has_protobuf, inner_annotations, list_encoder, metadata_list_encoder, stored_as_protobuf, stored_message, stored_metadata_message}; };
+    fn enclose(_0: &kube::catalog::Entry, _1: &[u8]) -> Vec<u8> { T_::enclose(_0, _1) }
+    fn inner_annotations() -> impl Iterator<Item = &'static &'static str> { T_::inner_annotations() }
+    fn list_encoder(_0: &kube::catalog::Entry) -> machinery::codec::protobuf::ListEncoder<'static> { T_::list_encoder(_0) }
+    fn stored_as_protobuf(_0: &kube::catalog::Entry, _1: &[u8], _2: i64) -> Option<Vec<u8>> { T_::stored_as_protobuf(_0, _1, _2) }
+    fn stored_message(_0: &kube::catalog::Entry, _1: &[u8], _2: i64) -> Option<Vec<u8>> { T_::stored_message(_0, _1, _2) }
+    fn stored_metadata_message(_0: &kube::catalog::Entry, _1: &[u8], _2: i64) -> Option<Vec<u8>> { T_::stored_metadata_message(_0, _1, _2) }
+};
+
+const _: () = { use kube::fairness::Fairness as T_;
+    async fn keep_counting(_0: &T_, _1: &engine::Store, _2: &runtime::signal::Shutdown) { T_::keep_counting(_0, _1, _2).await }
+    async fn run_borrowing(_0: &T_, _1: &runtime::signal::Shutdown) { T_::run_borrowing(_0, _1).await }
+    fn admit() { let _ = T_::admit; }
+};
+
+const _: () = { use kube::fairness::estimate as T_;
+    async fn keep_counting(_0: &engine::Store, _1: &kube::fairness::shared::Shared, _2: &runtime::signal::Shutdown) { T_::keep_counting(_0, _1, _2).await }
+};
+
+const _: () = { use kube::fairness::level::Detail as T_;
+    fn members_(value: &T_) { members!(value, [T_ { schema: Rc<kube::fairness::level::Schema>, user: String, call: std::rc::Weak<kube::filters::chain::RequestContext>; .. }]) }
+};
+
+const _: () = { use kube::fairness::level::Pass as T_;
+    fn acquire(_0: &Rc<kube::fairness::level::Schema>, _1: &str, _2: &Rc<kube::filters::chain::RequestContext>, _3: fairness::estimate::Seats, _4: u64) -> Result<T_, fairness::queues::Refusal> { T_::acquire(_0, _1, _2, _3, _4) }
+};
+
+const _: () = { use kube::filters as T_;
+    const _: () = { use kube::filters::{chain, cors, deadline}; };
+};
+
+const _: () = { use kube::filters::chain as T_;
+    async fn serve<B>(_0: Rc<kube::Kube>, _1: http::request::Request<B>, _2: Rc<net::ConnectionInfo>) -> kube::response::HttpResponse where B: http_body::Body<Data = Bytes> + 'static, B::Error: Into<net::BoxError> { T_::serve::<B>(_0, _1, _2).await }
+    const _: () = { use kube::filters::chain::{RequestContext, serve}; };
+};
+
+const _: () = { use kube::filters::chain::RequestContext as T_;
+    fn accept<'this>(_0: &'this T_) -> &'this str { T_::accept(_0) }
+    fn header<'this>(_0: &'this T_, _1: http::header::HeaderName) -> &'this str { T_::header(_0, _1) }
+    fn members_(value: &T_) { members!(value, [T_ { head: http::request::Parts, info: machinery::request::path::RequestInfo, query: machinery::request::query::Query, warnings: kube::write_context::Warnings, turn: kube::fairness::Turn, trail: kube::audit::AuditContext, phase: u64 }]) }
+    fn representation(_0: &T_, _1: machinery::request::negotiation::Offer) -> Result<machinery::request::negotiation::Representation, machinery::status::ApiError> { T_::representation(_0, _1) }
+};
+
+const _: () = { use kube::filters::cors as T_;
+    const _: () = { use kube::filters::cors::{CorsPolicy, CorsRequest}; };
+};
+
+const _: () = { use kube::filters::cors::CorsPolicy as T_;
+    fn new(_0: &[String], _1: &[String]) -> Result<T_, String> { T_::new(_0, _1) }
+    fn response_headers(_0: &T_, _1: &http::Method, _2: &http::header::HeaderMap) -> (kube::filters::cors::CorsRequest, http::header::HeaderMap) { T_::response_headers(_0, _1, _2) }
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};
+
+const _: () = { use kube::filters::cors::CorsRequest as T_;
+    fn members_(value: &T_) { members!(value, [T_::Beforehand {}, T_::Really {}]) }
+    fn traits_() where T_: Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::filters::deadline as T_;
+    const _: () = { use kube::filters::deadline::{of}; };
+    fn of(_0: &kube::filters::chain::RequestContext, _1: Duration) -> Result<Option<Duration>, machinery::status::ApiError> { T_::of(_0, _1) }
+};
+
+const _: () = { use kube::handlers as T_;
+    async fn dispatch(_0: &Rc<kube::Kube>, _1: &Rc<kube::filters::chain::RequestContext>, _2: Rc<gate::User>, _3: Bytes) -> Result<kube::response::HttpResponse, machinery::status::ApiError> { T_::dispatch(_0, _1, _2, _3).await }
+    const _: () = { use kube::handlers::{dispatch, health, non_resource}; };
+};
+
+const _: () = { use kube::handlers::health as T_;
+    const _: () = { use kube::handlers::health::{Check, Facts, Report, report, storage_works}; };
+    fn report(_0: &str, _1: &machinery::request::query::Query, _2: &[kube::handlers::health::Check]) -> Option<kube::handlers::health::Report> { T_::report(_0, _1, _2) }
+};
+
+const _: () = { use kube::handlers::health::Check as T_;
+    fn elsewhere(_0: String, _1: Result<(), String>) -> T_ { T_::elsewhere(_0, _1) }
+    fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::handlers::health::Facts as T_;
+    fn checks(_0: T_) -> Vec<kube::handlers::health::Check> { T_::checks(_0) }
+    fn members_(value: &T_) { members!(value, [T_ { stopping: bool, bootstrapped: bool, storage_works: bool }]) }
+    fn traits_() where T_: Clone + Copy + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::handlers::health::Report as T_;
+    fn members_(value: &T_) { members!(value, [T_ { code: u16, text: String }]) }
+    fn traits_() where T_: Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::handlers::non_resource as T_;
+    async fn serve(_0: &Rc<kube::Kube>, _1: &kube::filters::chain::RequestContext) -> Result<kube::response::HttpResponse, machinery::status::ApiError> { T_::serve(_0, _1).await }
+    const _: () = { use kube::handlers::non_resource::{serve}; };
+};
+
+const _: () = { use kube::informer as T_;
+    const _: () = { use kube::informer::{Event, Names}; };
+};
+
+const _: () = { use kube::metadata as T_;
+    const _: () = { use kube::metadata::{managed, new_object}; };
+};
+
+const _: () = { use kube::metadata::managed as T_;
+    const _: () = { use kube::metadata::managed::{apply, track_request, track_update}; };
+    fn apply(_0: &machinery::schema::Schema, _1: &kube::catalog::Target, _2: Option<&machinery::object::Object>, _3: &json::Value, _4: &kube::write_context::WriteContext) -> Result<machinery::object::Object, machinery::status::ApiError> { T_::apply(_0, _1, _2, _3, _4) }
+    fn track_request(_0: &machinery::schema::Schema, _1: machinery::schema::TypeId, _2: &str, _3: &mut machinery::object::Object, _4: &kube::write_context::WriteContext) { T_::track_request(_0, _1, _2, _3, _4) }
+    fn track_update(_0: &machinery::schema::Schema, _1: &kube::catalog::Target, _2: Option<&machinery::object::Object>, _3: &mut machinery::object::Object, _4: &kube::write_context::WriteContext) { T_::track_update(_0, _1, _2, _3, _4) }
+};
+
+const _: () = { use kube::metadata::new_object as T_;
+    const _: () = { use kube::metadata::new_object::{check_namespace, fill_new, generated_name, validate_new, wipe_new}; };
+    fn check_namespace(_0: &kube::catalog::Target, _1: &mut machinery::object::Object) -> Result<(), machinery::status::ApiError> { T_::check_namespace(_0, _1) }
+    fn fill_new(_0: &mut machinery::object::Object, _1: machinery::clock::Now, _2: &kube::random::Random) { T_::fill_new(_0, _1, _2) }
+    fn generated_name(_0: &machinery::object::Object, _1: &kube::random::Random) -> Option<String> { T_::generated_name(_0, _1) }
+    fn validate_new(_0: &machinery::object::Object, _1: &kube::catalog::Entry) -> Vec<machinery::status::FieldError> { T_::validate_new(_0, _1) }
+    fn wipe_new(_0: &mut machinery::object::Object) { T_::wipe_new(_0) }
+};
+
+const _: () = { use kube::metrics::Labels as T_;
+    fn of<'a>(_0: &'a kube::filters::chain::RequestContext, _1: &kube::catalog::Catalog) -> T_<'a> { <T_<'a>>::of(_0, _1) }
+};
+
+const _: () = { use kube::options as T_;
+    const _: () = { use kube::options::{RegistryOptions, ServingOptions, cors}; };
+};
+
+const _: () = { use kube::options::ServingOptions as T_;
+    fn members_(value: &T_) { members!(value, [T_ { longest_request: Duration, shortest_watch_seconds: u64, browsers: kube::filters::cors::CorsPolicy, connect_anew: f64, history: Option<Duration> }]) }
+};
+
+const _: () = { use kube::options::cors as T_;
+    const _: () = { use kube::options::cors::{CorsPolicy, CorsRequest}; };
+};
+
+const _: () = { use kube::proxy as T_;
+    async fn forward(_0: &kube::Kube, _1: &kube::filters::chain::RequestContext, _2: &net::ConnectionInfo, _3: kube::proxy::Upstream, _4: net::BoxedBody) -> Result<kube::response::HttpResponse, machinery::status::ApiError> { T_::forward(_0, _1, _2, _3, _4).await }
+    async fn serve(_0: &Rc<kube::Kube>, _1: &kube::filters::chain::RequestContext, _2: &net::ConnectionInfo, _3: &gate::User, _4: net::BoxedBody) -> Result<kube::response::HttpResponse, machinery::status::ApiError> { T_::serve(_0, _1, _2, _3, _4).await }
+};
+
+const _: () = { use kube::proxy::ProxyRequest as T_;
+    fn members_<'a>(value: &T_<'a>) { members!(value, [T_ { kube: &'a Rc<kube::Kube>, call: &'a kube::filters::chain::RequestContext, connection: &'a net::ConnectionInfo, target: kube::catalog::Target }]) }
+};
+
+const _: () = { use kube::reader as T_;
+    const _: () = { use kube::reader::{index, list, selectable, selection}; };
+};
+
+const _: () = { use kube::reader::index as T_;
+    const _: () = { use kube::reader::index::{Indexes, indexed_list}; };
+};
+
+const _: () = { use kube::reader::list as T_;
+    const _: () = { use kube::reader::list::{ListHead, ListReader}; };
+};
+
+const _: () = { use kube::reader::list::ListHead as T_;
+    fn members_(value: &T_) { members!(value, [T_ { revision: i64, continue_token: Option<String>, remaining: Option<usize> }]) }
+    fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::reader::list::ListReader as T_;
+    async fn head(_0: &mut T_) -> Result<kube::reader::list::ListHead, machinery::status::ApiError> { T_::head(_0).await }
+    async fn next_chunk(_0: &mut T_) -> Result<Option<Vec<kube::storage::Stored>>, machinery::status::ApiError> { T_::next_chunk(_0).await }
+    fn revision(_0: &T_) -> i64 { T_::revision(_0) }
+    fn traits_() where T_: Clone {}
+};
+
+const _: () = { use kube::reader::selectable as T_;
+    const _: () = { use kube::reader::selectable::{SelectableFields}; };
+};
+
+const _: () = { use kube::reader::selectable::SelectableFields as T_;
+    fn field() { let _ = T_::field; }
+    fn for_shape() { let _ = T_::for_shape; }
+    fn has() { let _ = T_::has; }
+    fn labels() { let _ = T_::labels; }
+    fn members_(value: &T_) { members!(value, [T_ { value: Bytes; .. }]) }
+    fn new(_0: Bytes, _1: Bytes, _2: i64) -> T_ { T_::new(_0, _1, _2) }
+    fn object() { let _ = T_::object; }
+    fn of(_0: &kube::storage::Stored) -> T_ { T_::of(_0) }
+    fn traits_() where T_: Debug + Send + Sync {}
+};
+
+const _: () = { use kube::reader::selection as T_;
+    const _: () = { use kube::reader::selection::{Selection}; };
+};
+
+const _: () = { use kube::reader::selection::Selection as T_;
+    fn exact_field<'this>(_0: &'this T_) -> Option<(&'this str, &'this str)> { T_::exact_field(_0) }
+    fn exact_label<'this>(_0: &'this T_) -> Option<(&'this str, &'this str)> { T_::exact_label(_0) }
+    fn matches() { let _ = T_::matches; }
+    fn matches_object(_0: &T_, _1: &machinery::object::Object) -> bool { T_::matches_object(_0, _1) }
+    fn matches_stored() { let _ = T_::matches_stored; }
+    fn new(_0: &kube::catalog::Target, _1: &machinery::request::options::ListOptions) -> Result<T_, machinery::status::ApiError> { T_::new(_0, _1) }
+    fn selects_all(_0: &T_) -> bool { T_::selects_all(_0) }
+    fn traits_() where T_: Clone {}
+};
+
+const _: () = { use kube::registry as T_;
+    const _: () = { use kube::registry::{FastUpdate, ValidatedRevisions, create, delete, patch, subresources, update}; };
+};
+
+const _: () = { use kube::registry::ValidatedRevisions as T_;
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};
+
+const _: () = { use kube::registry::create as T_;
+    const _: () = { use kube::registry::create::{}; };
+};
+
+const _: () = { use kube::registry::delete as T_;
+    fn success_status(_0: &kube::catalog::Target, _1: &machinery::object::Object) -> machinery::object::Object { T_::success_status(_0, _1) }
+};
+
+const _: () = { use kube::registry::subresources as T_;
+    const _: () = { use kube::registry::subresources::{scale}; };
+};
+
+const _: () = { use kube::registry::subresources::scale as T_;
+    const _: () = { use kube::registry::subresources::scale::{}; };
+};
+
+const _: () = { use kube::response as T_;
+    const _: () = { use kube::response::{AUDIT_ID, GzipStream, HttpResponse, accepts_gzip, add_no_cache, add_warnings, document, encoded, error, lists, nothing, page_not_found, shape, streamed, text}; };
+};
+
+const _: () = { use kube::response::lists as T_;
+    const _: () = { use kube::response::lists::{Style, deleted, one, saved, scale, stored, unstored}; };
+    fn deleted(_0: &kube::catalog::Entry, _1: Vec<machinery::object::Object>, _2: i64, _3: machinery::request::negotiation::Representation, _4: machinery::clock::Now) -> kube::response::HttpResponse { T_::deleted(_0, _1, _2, _3, _4) }
+    fn one(_0: &kube::catalog::Entry, _1: http::StatusCode, _2: machinery::object::Object, _3: machinery::request::negotiation::Representation, _4: kube::response::shape::IncludeObject, _5: machinery::clock::Now) -> kube::response::HttpResponse { T_::one(_0, _1, _2, _3, _4, _5) }
+    fn scale(_0: &kube::catalog::Entry, _1: machinery::object::Object, _2: machinery::request::negotiation::Representation, _3: kube::response::shape::IncludeObject, _4: machinery::clock::Now) -> kube::response::HttpResponse { T_::scale(_0, _1, _2, _3, _4) }
+    fn unstored(_0: &kube::catalog::Entry, _1: Vec<machinery::object::Object>, _2: machinery::request::negotiation::Representation, _3: kube::response::shape::IncludeObject, _4: machinery::clock::Now) -> kube::response::HttpResponse { T_::unstored(_0, _1, _2, _3, _4) }
+};
+
+const _: () = { use kube::response::lists::Style as T_;
+    fn members_(value: &T_) { members!(value, [T_ { representation: machinery::request::negotiation::Representation, include: kube::response::shape::IncludeObject, gzip: bool, now: machinery::clock::Now }]) }
+    fn traits_() where T_: Clone + Copy + Send + Sync {}
+};
+
+const _: () = { use kube::response::shape as T_;
+    const _: () = { use kube::response::shape::{IncludeObject, ShapeContext, Subject, partial, shape_item, shape_list, shape_object}; };
+    fn partial(_0: machinery::object::Object, _1: machinery::request::negotiation::MetaVersion) -> machinery::object::Object { T_::partial(_0, _1) }
+    fn shape_item(_0: &kube::response::shape::ShapeContext<'_>, _1: machinery::object::Object, _2: machinery::request::negotiation::Shape) -> json::Value { T_::shape_item(_0, _1, _2) }
+    fn shape_list(_0: &kube::response::shape::ShapeContext<'_>, _1: json::Value, _2: Vec<machinery::object::Object>, _3: machinery::request::negotiation::Shape) -> machinery::object::Object { T_::shape_list(_0, _1, _2, _3) }
+    fn shape_object(_0: &kube::response::shape::ShapeContext<'_>, _1: machinery::object::Object, _2: machinery::request::negotiation::Shape) -> machinery::object::Object { T_::shape_object(_0, _1, _2) }
+};
+
+const _: () = { use kube::response::shape::IncludeObject as T_;
+    fn members_(value: &T_) { members!(value, [T_::Nothing {}, T_::Metadata {}, T_::Whole {}]) }
+    fn read(_0: &machinery::request::query::Query) -> T_ { T_::read(_0) }
+    fn traits_() where T_: Clone + Copy + Debug + Default + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::response::shape::ShapeContext as T_;
+    fn members_<'a>(value: &T_<'a>) { members!(value, [T_ { entry: &'a kube::catalog::Entry, subject: kube::response::shape::Subject<'a>, now_unix_seconds: i64, with_columns: bool, include: kube::response::shape::IncludeObject }]) }
+};
+
+const _: () = { use kube::response::shape::Subject as T_;
+    fn SCALE<'a>() -> T_<'static> { <T_<'a>>::SCALE }
+    fn members_<'a>(value: &T_<'a>) { members!(value, [T_ { group: &'a str, plural: &'a str }]) }
+    fn of<'a>(_0: &'a kube::catalog::Entry) -> T_<'a> { <T_<'a>>::of(_0) }
+};
+
+const _: () = { use kube::storage as T_;
+    const _: () = { use kube::storage::{Change, ChangeStream, Changes, LocalFuture, Page, SideWrite, Storage, StorageError, Stored, Write, WriteQueues, Written, continue_token, embedded, encryption, keys, memory, prefix_router, prefixed, remote, storage_error}; };
+    fn storage_error(_0: kube::storage::StorageError) -> machinery::status::ApiError { T_::storage_error(_0) }
+};
+
+const _: () = { use kube::storage::Storage as T_;
+    const _: () = { struct Own_<T>(T); impl<Any_> T_ for Own_<(Any_,)> { fn get<'a>(self: &'a Self, _: &'a [u8]) -> kube::storage::LocalFuture<'a, Result<(Option<kube::storage::Stored>, i64), kube::storage::StorageError>> { panic!() } fn get_recent<'a>(self: &'a Self, _: &'a [u8]) -> kube::storage::LocalFuture<'a, Result<(Option<kube::storage::Stored>, i64), kube::storage::StorageError>> { panic!() } fn range<'a>(self: &'a Self, _: &'a [u8], _: &'a [u8], _: usize, _: i64) -> kube::storage::LocalFuture<'a, Result<kube::storage::Page, kube::storage::StorageError>> { panic!() } fn range_recent<'a>(self: &'a Self, _: &'a [u8], _: &'a [u8], _: usize, _: i64) -> kube::storage::LocalFuture<'a, Result<kube::storage::Page, kube::storage::StorageError>> { panic!() } fn write(self: &Self, _: kube::storage::Write) -> kube::storage::LocalFuture<'_, Result<kube::storage::Written, kube::storage::StorageError>> { panic!() } fn transact(self: &Self, _: kube::storage::Write, _: Vec<kube::storage::SideWrite>) -> kube::storage::LocalFuture<'_, Result<kube::storage::Written, kube::storage::StorageError>> { panic!() } fn write_queues(self: &Self) -> Option<&kube::storage::WriteQueues> { panic!() } fn watch<'a>(self: &'a Self, _: &'a [u8], _: bool, _: i64) -> kube::storage::LocalFuture<'a, Result<Box<dyn kube::storage::ChangeStream>, kube::storage::StorageError>> { panic!() } fn revision(self: &Self, _: &[u8]) -> i64 { panic!() } fn newest_revision<'a>(self: &'a Self, _: &'a [u8]) -> kube::storage::LocalFuture<'a, Result<i64, kube::storage::StorageError>> { panic!() } fn compact(self: &Self, _: i64) -> kube::storage::LocalFuture<'_, Result<(), kube::storage::StorageError>> { panic!() } fn separate_prefixes(self: &Self) -> Vec<&str> { panic!() } fn is_embedded(self: &Self) -> bool { panic!() } fn disk_is_stalled(self: &Self) -> bool { panic!() } } };
+};
+
+const _: () = { use kube::storage::encryption::reload as T_;
+    async fn run(_0: &kube::storage::encryption::reload::Configured, _1: &runtime::signal::Shutdown) { T_::run(_0, _1).await }
+};
+
+const _: () = { use kube::watch as T_;
+    const _: () = { use kube::watch::{Feed, Feeds, Interest, WatchRequest}; };
+};
+
+const _: () = { use kube::watch::Feed as T_;
+    fn members_(value: &T_) { members!(value, [T_ { entry: Rc<kube::catalog::Entry>; .. }]) }
+    fn new(_0: Rc<kube::catalog::Entry>, _1: i64) -> T_ { T_::new(_0, _1) }
+};
+
+const _: () = { use kube::watch::Interest as T_;
+    fn members_(value: &T_) { members!(value, [T_ { selection: Rc<kube::reader::selection::Selection>, directory: String, everywhere: bool }]) }
+};
+
+const _: () = { use kube::watch::WatchRequest as T_;
+    fn members_(value: &T_) { members!(value, [T_ { target: kube::catalog::Target, options: machinery::request::options::ListOptions, representation: machinery::request::negotiation::Representation, include: kube::response::shape::IncludeObject, seconds: u64, phase: u64, held: Option<kube::fairness::Held> }]) }
+};
+
+const _: () = { use kube::webhook as T_;
+    const _: () = { use kube::webhook::{Callee, ReviewCache, Reviewer, ServiceAddress}; };
+};
+
+const _: () = { use kube::webhook::Callee as T_;
+    fn read(_0: &machinery::object::Object) -> T_ { T_::read(_0) }
+    fn traits_() where T_: Clone + Debug + Send + Sync {}
+};
+
+const _: () = { use kube::webhook::ReviewCache as T_;
+    fn get<V: Clone>(_0: &mut T_<V>, _1: &str) -> Option<V> { <T_<V>>::get(_0, _1) }
+    fn new<V: Clone>(_0: usize) -> T_<V> { <T_<V>>::new(_0) }
+    fn put<V: Clone>(_0: &mut T_<V>, _1: &str, _2: V) { <T_<V>>::put(_0, _1, _2) }
+};
+
+const _: () = { use kube::webhook::Reviewer as T_;
+    async fn review(_0: &T_, _1: &net::client::Client, _2: &json::Value) -> Result<json::Value, String> { T_::review(_0, _1, _2).await }
+    async fn send(_0: &T_, _1: &net::client::Client, _2: &Bytes) -> Result<(), String> { T_::send(_0, _1, _2).await }
+    fn new(_0: gate::kubeconfig::Endpoint, _1: Duration) -> Result<T_, String> { T_::new(_0, _1) }
+    fn traits_() where T_: Clone + Debug + Send + Sync {}
+    fn with_first_delay(_0: T_, _1: Duration) -> T_ { T_::with_first_delay(_0, _1) }
+};
+
+const _: () = { use kube::webhook::ServiceAddress as T_;
+    fn members_(value: &T_) { members!(value, [T_::Address { 0: std::net::SocketAddr }, T_::Host { 0: String }]) }
+    fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::write_context as T_;
+    const _: () = { use kube::write_context::{Annotation, Deletion, Warnings, WriteContext}; };
+};
+
+const _: () = { use kube::write_context::Annotation as T_;
+    fn members_(value: &T_) { members!(value, [T_ { value: String, of_request: bool }]) }
+    fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use kube::write_context::Warnings as T_;
+    fn absorb(_0: &T_, _1: &T_) { T_::absorb(_0, _1) }
+    fn add(_0: &T_, _1: impl Into<String>) { T_::add(_0, _1) }
+    fn annotate(_0: &T_, _1: impl Into<String>, _2: impl Into<String>) { T_::annotate(_0, _1, _2) }
+    fn annotate_request(_0: &T_, _1: impl Into<String>, _2: impl Into<String>) { T_::annotate_request(_0, _1, _2) }
+    fn take(_0: &T_) -> Vec<String> { T_::take(_0) }
+    fn take_annotations(_0: &T_) -> std::collections::BTreeMap<String, kube::write_context::Annotation> { T_::take_annotations(_0) }
+    fn traits_() where T_: Debug + Default + Send {}
+};
+
+const _: () = { use kube::write_context::WriteContext as T_;
+    fn members_(value: &T_) { members!(value, [T_ { options: machinery::request::options::WriteOptions, field_manager: String, now: machinery::clock::Now, warnings: kube::write_context::Warnings, user: Rc<gate::User> }]) }
+    fn traits_() where T_: Debug {}
+};

@@ -797,3 +797,25 @@ const _: () = { use machinery::value::ValueError as T_;
     fn members_(value: &T_) { members!(value, [T_::Malformed { key: String, why: String }, T_::Protobuf { key: String }]) }
     fn traits_() where T_: Debug + Send + Sync + std::error::Error + std::fmt::Display {}
 };
+
+const _: () = { use machinery::gates as T_;
+    const _: () = { use machinery::gates::{Gates}; };
+};
+
+const _: () = { use machinery::gates::Gates as T_;
+    fn is_on() { let _ = T_::is_on; }
+};
+
+const _: () = { use machinery::limits as T_;
+    const _: () = { use machinery::limits::{ANNOTATION_BYTES, SELECTOR_BYTES}; };
+};
+
+const _: () = { use machinery::request::negotiation as T_;
+    const _: () = { use machinery::request::negotiation::{CBOR, Encoding, MetaVersion, Offer, Representation, Shape, body_types, representation}; };
+    fn body_types(_0: machinery::gates::Gates) -> Vec<&'static str> { T_::body_types(_0) }
+    fn representation(_0: &str, _1: machinery::request::negotiation::Offer, _2: machinery::gates::Gates) -> Result<machinery::request::negotiation::Representation, machinery::status::ApiError> { T_::representation(_0, _1, _2) }
+};
+
+const _: () = { use machinery::schema::Field as T_;
+    fn traits_() where T_: Clone + Debug + Send + Sync {}
+};

@@ -21,6 +21,7 @@ mod podsecurity;
 mod proto;
 mod raft;
 mod resources;
+mod runtime;
 mod simulation;
 mod test_support;
 mod tests;

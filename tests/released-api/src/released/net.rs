@@ -831,3 +831,21 @@ const _: () = { use net::websocket::Writer as T_;
     async fn send(_0: &T_, _1: net::websocket::MessageType, _2: &[u8]) -> std::io::Result<()> { T_::send(_0, _1, _2).await }
     fn traits_() where T_: Clone {}
 };
+
+const _: () = { use net::ConnectionInfo as T_;
+    fn members_(value: &T_) { members!(value, [T_ { peer_address: Option<std::net::SocketAddr>, tls: bool, peer_certificates: Vec<rustls::pki_types::CertificateDer<'static>>, protocol: Option<net::http::Protocol>, watchers: std::cell::Cell<usize>, takeover: net::raw::Takeover, batching: runtime::net::Batching, memory: net::http::Memory }]) }
+};
+
+const _: () = { use net::Server as T_;
+    fn new(_0: runtime::signal::Shutdown, _1: net::Bounds) -> T_ { T_::new(_0, _1) }
+    fn shutdown<'this>(_0: &'this T_) -> &'this runtime::signal::Shutdown { T_::shutdown(_0) }
+};
+
+const _: () = { use net::listener as T_;
+    async fn serve<H, F>(_0: net::Server, _1: runtime::net::Listener, _2: Arc<net::listener::ConnectionLimiter>, _3: Option<net::tls::Acceptor>, _4: H) where H: Fn(http::request::Request<net::RequestBody>, Rc<net::ConnectionInfo>) -> F + Clone + 'static, F: Future<Output = http::response::Response<net::BoxedBody>> + 'static { T_::serve::<H, F>(_0, _1, _2, _3, _4).await }
+};
+
+const _: () = { use net::peers as T_;
+    fn network(_0: &[net::listen_url::ListenUrl], _1: &net::peers::PeerTlsOptions) -> Result<Arc<dyn runtime::peer::PeerNetwork>, net::peers::PeerNetworkError> { T_::network(_0, _1) }
+    fn network_without_address_check(_0: &[net::listen_url::ListenUrl], _1: &net::peers::PeerTlsOptions) -> Result<Arc<dyn runtime::peer::PeerNetwork>, net::peers::PeerNetworkError> { T_::network_without_address_check(_0, _1) }
+};

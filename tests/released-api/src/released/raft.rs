@@ -223,3 +223,7 @@ const _: () = { use raft::RepairResult as T_;
     fn members_(value: &T_) { members!(value, [T_::Intact { 0: raft::Entry }, T_::Absent {}, T_::Unknown {}, T_::Compacted {}]) }
     fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
 };
+
+const _: () = { use raft::Node as T_;
+    fn ready_before_proposal(_0: &mut T_) -> raft::Ready { T_::ready_before_proposal(_0) }
+};

@@ -586,3 +586,35 @@ const _: () = { use resources::warnings as T_;
     fn of(_0: &machinery::schema::Resource, _1: &machinery::object::Object, _2: Option<&machinery::object::Object>) -> Vec<String> { T_::of(_0, _1, _2) }
     fn of_status(_0: &machinery::schema::Resource, _1: &machinery::object::Object) -> Vec<String> { T_::of_status(_0, _1) }
 };
+
+const _: () = { use mainstay_resources as T_;
+    const _: () = { use resources::{address_range, convert, expressions, fields, flow_control_defaults, immutable, quality_of_service, selector_matches, selector_text, table, validation, warnings}; };
+};
+
+const _: () = { use resources::convert as T_;
+    const _: () = { use resources::convert::{}; };
+};
+
+const _: () = { use resources::fields as T_;
+    const _: () = { use resources::fields::{text}; };
+};
+
+const _: () = { use resources::immutable as T_;
+    const _: () = { use resources::immutable::{}; };
+};
+
+const _: () = { use resources::table as T_;
+    const _: () = { use resources::table::{RowCell, age, age_of_time, duration_text}; };
+};
+
+const _: () = { use resources::validation as T_;
+    const _: () = { use resources::validation::{addresses, annotations, common, compute, containers, environment, field_ref, ratchet, scheduling, security, selectors, sources, volumes, windows}; };
+};
+
+const _: () = { use resources::validation::security as T_;
+    const _: () = { use resources::validation::security::{container, pod}; };
+};
+
+const _: () = { use resources::warnings as T_;
+    const _: () = { use resources::warnings::{}; };
+};

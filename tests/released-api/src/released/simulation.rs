@@ -242,3 +242,11 @@ const _: () = { use simulation::watch_history::WatchMessage as T_;
     fn members_(value: &T_) { members!(value, [T_::Events { 0: Vec<simulation::watch_history::Event> }, T_::Progress { 0: simulation::linearizability::history::Revision }, T_::Again { from: simulation::linearizability::history::Revision }, T_::Compacted { 0: simulation::linearizability::history::Revision }]) }
     fn traits_() where T_: Clone + Debug + Eq + PartialEq + Send + Sync {}
 };
+
+const _: () = { use simulation::cluster::Drill as T_;
+    fn members_(value: &T_) { members!(value, [T_::AddVoter {}, T_::AddLearnerAndPromote {}, T_::Remove {}, T_::Replace {}, T_::ForceNewCluster {}, T_::Restore {}, T_::OlderCopy {}, T_::StallLeaderDisk {}, T_::DamageEntries {}, T_::ReplaceEntries {}, T_::LoseDisk {}, T_::RestartAll {}, T_::SnapshotAfter { 0: u64 }, T_::RefusedChanges {}, T_::HandOver {}, T_::StopLastMember {}, T_::PowerCuts {}, T_::Traffic {}, T_::LoseTail {}, T_::LateWrites {}, T_::FailedFlush {}, T_::SlowFollower {}] _) }
+};
+
+const _: () = { use simulation::cluster::DrillBug as T_;
+    fn members_(value: &T_) { members!(value, [T_::RestoredAlone {}, T_::OldMembersAccepted {}, T_::RollbackUnnoticed {}, T_::JoinNeedsLeader {}, T_::TransferLost {}, T_::DirectorySyncSkipped {}, T_::DurablePositionUnrecorded {}, T_::LockEndsEarly {}, T_::FlushPerFrame {}] _) }
+};

@@ -1133,3 +1133,86 @@ const _: () = { use tests::transcript::Session as T_;
 const _: () = { use tests::watch_history as T_;
     const _: () = { use tests::watch_history::{Event, Truth, Watch, WatchMessage, check, check_all}; };
 };
+
+const _: () = { use mainstay_tests as T_;
+    const _: () = { use tests::{api, cluster, collector, etcd, etcdctl, extension, fuzz, grpc, history, http, kms, kube, kubectl, kubelet, kubernetes, linearizability, migration, process, proxy, python, raw, signer, simulation, skip, tls, transcript, tunnel, users, watch_history, webhook}; };
+};
+
+const _: () = { use tests::cluster as T_;
+    const _: () = { use tests::cluster::{Cluster, FaultyDisk, Frozen, Held, Kind, MEMBERS_MAX, Network, NetworkKind, Options, SmallDisk, free_port, scenario}; };
+};
+
+const _: () = { use tests::cluster::Cluster as T_;
+    fn set_binary(_0: &mut T_, _1: usize, _2: Option<&Path>) { T_::set_binary(_0, _1, _2) }
+    fn start_from(_0: tests::cluster::Options, _1: Option<&Path>) -> T_ { T_::start_from(_0, _1) }
+};
+
+const _: () = { use tests::cluster::FaultyDisk as T_;
+    fn fail_flushes(_0: &T_) { T_::fail_flushes(_0) }
+    fn flushes(_0: &T_) -> u64 { T_::flushes(_0) }
+    fn hold_writes_of<'this>(_0: &'this T_, _1: &[u8]) -> tests::cluster::Held<'this> { T_::hold_writes_of(_0, _1) }
+    fn new() -> Result<T_, String> { T_::new() }
+    fn path<'this>(_0: &'this T_) -> &'this Path { T_::path(_0) }
+    fn set_flush_time(_0: &T_, _1: Duration) { T_::set_flush_time(_0, _1) }
+    fn stall<'this>(_0: &'this T_) -> tests::cluster::Held<'this> { T_::stall(_0) }
+    fn traits_() where T_: Send + Sync {}
+};
+
+const _: () = { use tests::cluster::Held as T_;
+    fn has_request<'own>(_0: &T_<'own>) -> bool { <T_<'own>>::has_request(_0) }
+};
+
+const _: () = { use tests::collector as T_;
+    const _: () = { use tests::collector::{Collector, Span}; };
+};
+
+const _: () = { use tests::collector::Collector as T_;
+    fn find(_0: &T_, _1: impl Fn(&tests::collector::Span) -> bool) -> tests::collector::Span { T_::find(_0, _1) }
+    fn members_(value: &T_) { members!(value, [T_ { port: u16; .. }]) }
+    fn spans(_0: &T_) -> Vec<tests::collector::Span> { T_::spans(_0) }
+    fn start() -> T_ { T_::start() }
+    fn traits_() where T_: Send + Sync {}
+};
+
+const _: () = { use tests::collector::Span as T_;
+    fn attribute(_0: &T_, _1: &str) -> String { T_::attribute(_0, _1) }
+    fn members_(value: &T_) { members!(value, [T_ { trace_id: Vec<u8>, id: Vec<u8>, parent_id: Vec<u8>, name: String, start_ns: u64, end_ns: u64; .. }]) }
+    fn traits_() where T_: Clone + Debug + Default + PartialEq + Send + Sync + prost::Message {}
+};
+
+const _: () = { use tests::signer as T_;
+    const _: () = { use tests::signer::{ExternalSigner, Key, TOKEN_SECONDS}; };
+    fn TOKEN_SECONDS() { let _: i64 = T_::TOKEN_SECONDS; }
+};
+
+const _: () = { use tests::signer::ExternalSigner as T_;
+    fn keys<'this>(_0: &'this T_) -> std::sync::MutexGuard<'this, Vec<tests::signer::Key>> { T_::keys(_0) }
+    fn start(_0: &Path, _1: tests::signer::Key) -> T_ { T_::start(_0, _1) }
+    fn traits_() where T_: Send + Sync {}
+};
+
+const _: () = { use tests::signer::Key as T_;
+    fn new(_0: &str, _1: bool) -> T_ { T_::new(_0, _1) }
+    fn traits_() where T_: Send + Sync {}
+};
+
+const _: () = { use tests::tunnel as T_;
+    const _: () = { use tests::tunnel::{Ports, Protocol, Tunnel}; };
+};
+
+const _: () = { use tests::tunnel::Ports as T_;
+    fn members_(value: &T_) { members!(value, [T_ { allowed: std::collections::BTreeSet<u16>, dialed: std::collections::BTreeSet<u16>, closed: std::collections::BTreeSet<u16>; .. }]) }
+    fn traits_() where T_: Debug + Default + Send + Sync {}
+};
+
+const _: () = { use tests::tunnel::Protocol as T_;
+    fn members_(value: &T_) { members!(value, [T_::ConnectTls {}, T_::ConnectUnix {}, T_::Konnectivity {}] _) }
+    fn traits_() where T_: Clone + Copy + Debug + Eq + PartialEq + Send + Sync {}
+};
+
+const _: () = { use tests::tunnel::Tunnel as T_;
+    fn members_(value: &T_) { members!(value, [T_ { connection: serde_json::Value; .. }]) }
+    fn ports<'this>(_0: &'this T_) -> std::sync::MutexGuard<'this, tests::tunnel::Ports> { T_::ports(_0) }
+    fn start(_0: tests::tunnel::Protocol, _1: &Path) -> T_ { T_::start(_0, _1) }
+    fn traits_() where T_: Send + Sync {}
+};
