@@ -196,7 +196,7 @@ fn run(
         keep_etcd_out(&flags.data_dir);
     }
     etcd_certificates.as_deref().map(closed_listener::prepare).transpose()?;
-    metrics::server().set_data_dir(&flags.data_dir);
+    metrics::of_server().set_data_dir(&flags.data_dir);
     let cluster_config = cluster::cluster_config(flags, &opened, &mut reserved)?;
     let server = etcd_options(flags, cluster_config.is_some())?;
     let opened = match cluster_config {
@@ -226,6 +226,7 @@ fn run(
     let config = CoreConfig {
         plan: Arc::new(plan),
         options: server,
+        shares_process: on_ready.is_some(),
         banner: Arc::new(Banner::new(on_ready)),
         retention,
         backups,
@@ -263,7 +264,7 @@ fn first_start_standalone(
     failed: impl Fn(StartError) -> ServeError,
 ) -> Result<Recovered, ServeError> {
     let (made, recovered) = thread::scope(|scope| {
-        let making = scope.spawn(|| plan.make());
+        let making = scope.spawn(runtime::thread::in_this_context(|| plan.make()));
         let recovered = opened.recover();
         (making.join().unwrap_or_else(|panic| resume_unwind(panic)), recovered)
     });

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::thread::{self, JoinHandle};
 
+use mainstay_engine::runtime::context::Context;
 use mainstay_engine::runtime::signal::Shutdown;
 
 use crate::cli::{self, ServeConfig};
@@ -54,8 +55,11 @@ impl TestServer {
         let kubeconfig = flags.store.data_dir.join("admin.kubeconfig");
         let (sender, receiver) = mpsc::channel::<Started>();
         let thread = thread::Builder::new().name("mainstay".to_owned());
-        let thread =
-            thread.spawn(move || serve::serve_with(&flags, Some(sender))).map_err(failed)?;
+        let serving = move || {
+            Context::default().enter();
+            serve::serve_with(&flags, Some(sender))
+        };
+        let thread = thread.spawn(serving).map_err(failed)?;
         // A server that ends drops the sender.
         let Ok(Started { etcd_url, kubernetes_url, shutdown }) = receiver.recv() else {
             thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?;

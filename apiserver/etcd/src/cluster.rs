@@ -111,7 +111,7 @@ pub(super) async fn promote(
         return Err(standalone::refuse_promotion(&server, request.id).into());
     }
     let promoted = server.change(MemberChange::Promote { id: request.id }).await;
-    metrics::server().count_promotion(&promoted);
+    metrics::of_server().count_promotion(&promoted);
     let members = promoted.map_err(from_store)?;
     Ok(MemberPromoteResponse { header: Some(server.header(0)), members })
 }

@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use http::header::{CONTENT_TYPE, HeaderName};
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use mainstay_engine::request::{KeyRange, PrefixUsage, RangeRequest};
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_json::json;
 use mainstay_net::BoxedBody;
@@ -195,7 +196,7 @@ impl EtcdServer {
                     condition.map_or(Ok(()), |condition| condition.result())
                 }
             };
-            metrics::server().count_check(root == "/readyz", check, outcome.is_ok());
+            metrics::of_server().count_check(root == "/readyz", check, outcome.is_ok());
             healthy &= outcome.is_ok();
             // Writing to a String cannot fail.
             let _infallible = match outcome {
@@ -240,7 +241,7 @@ impl EtcdServer {
         match View::of(request.uri()) {
             View::Metrics => {
                 let disk_bytes = self.store.disk_bytes().await;
-                metrics::server()
+                metrics::of_server()
                     .set_alarms(&self.options.alarms.list(&self.store, AlarmType::None));
                 endpoint::metrics(
                     request.headers(),
@@ -264,17 +265,17 @@ impl EtcdServer {
 /// Allows one scan of all keys at a time, across all cores.
 struct Scan;
 
-static SCANNING: AtomicBool = AtomicBool::new(false);
+static SCANNING: ServerLocal<AtomicBool> = ServerLocal::new(AtomicBool::default);
 
 impl Scan {
     fn begin() -> Option<Scan> {
-        (!SCANNING.swap(true, Ordering::AcqRel)).then(|| Scan)
+        (!SCANNING.get().swap(true, Ordering::AcqRel)).then(|| Scan)
     }
 }
 
 impl Drop for Scan {
     fn drop(&mut self) {
-        SCANNING.store(false, Ordering::Release);
+        SCANNING.get().store(false, Ordering::Release);
     }
 }
 

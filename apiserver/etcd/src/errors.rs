@@ -191,7 +191,7 @@ fn is_failed_proposal(error: &StoreError) -> bool {
 /// Converts a store error to etcd's.
 pub(super) fn from_store(error: StoreError) -> Status {
     if is_failed_proposal(&error) {
-        metrics::server().failed_writes.add(1);
+        metrics::of_server().failed_writes.add(1);
     }
     match error {
         StoreError::Compacted { .. } => COMPACTED.into(),

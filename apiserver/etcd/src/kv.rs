@@ -29,7 +29,7 @@ pub(super) async fn range(
     let keys_only = request.keys_only;
     let response = server.store.range(convert::range(request)).await.map_err(|error| {
         if matches!(error, StoreError::NoLeader | StoreError::TimedOut) {
-            metrics::server().failed_read_indexes.add(1);
+            metrics::of_server().failed_read_indexes.add(1);
         }
         from_store(error)
     })?;
@@ -175,7 +175,7 @@ pub(super) async fn compact(
     request: CompactionRequest,
 ) -> Result<CompactionResponse, Status> {
     server.check_write(0).await?;
-    metrics::server().compactions.add(1);
+    metrics::of_server().compactions.add(1);
     let revision =
         server.store.compact(request.revision, request.physical).await.map_err(from_store)?;
     Ok(CompactionResponse { header: Some(server.header(revision)) })

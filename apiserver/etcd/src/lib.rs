@@ -69,7 +69,7 @@ use self::access::{AccessPolicy, Verdict};
 use self::alarm::Alarms;
 use self::errors::EtcdError;
 use self::unary::Unary;
-use crate::metrics::{CallGuard, CoreMetrics};
+use crate::metrics::{CallGuard, CoreHandle, CoreMetrics};
 
 /// The etcd version reported to clients. kube-apiserver requires 3.5.13 or newer to request watch
 /// progress.
@@ -108,7 +108,7 @@ pub struct EtcdServer {
     options: EtcdServerOptions,
     access: Arc<AccessPolicy>,
     shutdown: Shutdown,
-    metrics: &'static CoreMetrics,
+    metrics: CoreHandle,
     auth: Rc<Auth>,
     /// Present on a member that can be without a leader.
     leaderless: Option<Rc<Leaderless>>,
@@ -139,6 +139,28 @@ impl EtcdServer {
         access: Arc<AccessPolicy>,
         shutdown: Shutdown,
         metrics: &'static CoreMetrics,
+    ) -> Rc<EtcdServer> {
+        EtcdServer::start(store, options, access, shutdown, CoreHandle::Static(metrics))
+    }
+
+    /// Like [`with_access`](EtcdServer::with_access), on core `number` of the calling thread's server.
+    #[doc(hidden)]
+    pub fn on_core(
+        store: Store,
+        options: EtcdServerOptions,
+        access: Arc<AccessPolicy>,
+        shutdown: Shutdown,
+        number: usize,
+    ) -> Rc<EtcdServer> {
+        EtcdServer::start(store, options, access, shutdown, CoreHandle::of(number))
+    }
+
+    fn start(
+        store: Store,
+        options: EtcdServerOptions,
+        access: Arc<AccessPolicy>,
+        shutdown: Shutdown,
+        metrics: CoreHandle,
     ) -> Rc<EtcdServer> {
         let auth = Auth::new(store.clone(), options.auth.clone());
         spawn_local(auth.clone().notify_changes(shutdown.clone()));
@@ -188,7 +210,7 @@ impl EtcdServer {
     async fn check_write(&self, cost: u64) -> Result<(), EtcdError> {
         let checked = self.options.alarms.check(&self.store, cost).await;
         if checked.is_err() {
-            metrics::server().refused_writes.add(1);
+            metrics::of_server().refused_writes.add(1);
         }
         checked
     }

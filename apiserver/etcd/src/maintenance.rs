@@ -92,7 +92,7 @@ pub(super) async fn defragment(
     _server: Rc<EtcdServer>,
     _request: DefragmentRequest,
 ) -> Result<DefragmentResponse, Status> {
-    metrics::server().defragments.add(1);
+    metrics::of_server().defragments.add(1);
     tracing::info!("Defragment: there is nothing to defragment, compaction frees all by itself");
     Ok(DefragmentResponse { header: None })
 }

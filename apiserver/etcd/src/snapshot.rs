@@ -11,6 +11,7 @@ use futures_util::stream;
 use http::Response;
 use mainstay_bbolt::etcd::write::STORAGE_VERSION;
 use mainstay_engine::StoreError;
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::memory::{self, Level};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{blocking, spawn_local, timer};
@@ -24,7 +25,7 @@ use super::{Caller, EtcdServer, errors, limits};
 use crate::metrics::CallGuard;
 
 /// Snapshot streams in progress, across all cores.
-static SENDING: AtomicUsize = AtomicUsize::new(0);
+static SENDING: ServerLocal<AtomicUsize> = ServerLocal::new(AtomicUsize::default);
 
 pub(super) async fn serve(
     server: Rc<EtcdServer>,
@@ -78,7 +79,7 @@ struct SnapshotSlot;
 impl SnapshotSlot {
     fn take() -> Result<SnapshotSlot, Status> {
         let slot = SnapshotSlot;
-        if SENDING.fetch_add(1, Ordering::SeqCst) >= limits::SNAPSHOTS {
+        if SENDING.get().fetch_add(1, Ordering::SeqCst) >= limits::SNAPSHOTS {
             return Err(errors::from_store(StoreError::TooManyRequests));
         }
         Ok(slot)
@@ -87,7 +88,7 @@ impl SnapshotSlot {
 
 impl Drop for SnapshotSlot {
     fn drop(&mut self) {
-        SENDING.fetch_sub(1, Ordering::SeqCst);
+        SENDING.get().fetch_sub(1, Ordering::SeqCst);
     }
 }
 

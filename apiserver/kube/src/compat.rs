@@ -7,6 +7,8 @@ pub(crate) mod controllers;
 pub(crate) mod kinds;
 pub(crate) mod reads;
 pub(crate) mod registry;
+pub(crate) mod review_cache;
+mod server;
 
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::status::ApiError;

@@ -228,9 +228,8 @@ pub(crate) const INDEX_RETRY: Duration = Duration::from_secs(60);
 
 // Caches
 
-/// Protobuf item lengths cached per core. They fit a 9 MB table and cover three times the pods of
-/// the largest supported cluster.
-pub(crate) const CACHED_LENGTHS: usize = 450_000;
+/// Protobuf item lengths cached per core. They cover the pods of the largest supported cluster.
+pub(crate) const CACHED_LENGTH_BYTES: usize = 16 << 20;
 
 /// Bytes of derived forms (protobuf messages, table rows) cached per process: those of over ten
 /// thousand pods. Larger lists are cached in part.
@@ -246,8 +245,8 @@ pub(crate) const CACHED_MESSAGE_BYTES_MAX: usize = 4 * CACHED_MESSAGE_BYTES;
 pub(crate) const CACHED_OBJECT_BYTES: usize = 4 * 1024 * 1024;
 
 /// Stored bytes of recently written objects, cached in decoded form for their next update: a
-/// dozen pods. An object that has left the CPU's caches costs more to reuse or free than to parse.
-pub(crate) const WRITTEN_OBJECT_BYTES: usize = 64 * 1024;
+/// dozen pods in the quarter for new entries. An object that has left the CPU's caches costs more to reuse or free than to parse.
+pub(crate) const WRITTEN_OBJECT_BYTES: usize = 4 * 64 * 1024;
 
 /// A cached form is freed when it was unused for between one and two of these intervals. Clients that list
 /// again do so sooner, and others should not cost memory.
@@ -360,19 +359,16 @@ pub(crate) const WEBHOOK_REDIRECTS: usize = 10;
 /// Stored bytes sent to a conversion webhook per request. A single object may exceed it.
 pub(crate) const CONVERSION_BYTES: usize = WEBHOOK_RESPONSE_BYTES / 4;
 
-/// Verified tokens cached per core, in each of two generations: more than the service accounts that
-/// are active at once, and a few megabytes.
-pub(crate) const VERIFIED_TOKENS: usize = 2048;
+/// Verified service account tokens per core, and the same for the results of other authenticators:
+/// about 8,000, which is more than are active at once.
+pub(crate) const TOKEN_CACHE_BYTES: usize = 8 << 20;
 
-/// Authorization webhook decisions cached per core, in each of two generations.
-pub(crate) const WEBHOOK_DECISIONS: usize = 4096;
+/// The decisions of a webhook: about 8,000.
+pub(crate) const WEBHOOK_DECISION_BYTES: usize = 4 << 20;
 
-/// Token webhook results cached per core, in each of two generations.
-pub(crate) const REVIEWED_TOKENS: usize = 2048;
-
-/// Cached links from an object to the pod that lets a node read it, per core and in each of two
-/// generations: a few hundred pods on each of a few hundred nodes.
-pub(crate) const RELATED_OBJECTS: usize = 32 * 1024;
+/// Cached links from an object to the pod that lets a node read it, per core:
+/// a few hundred pods on each of a few hundred nodes.
+pub(crate) const NODE_RELATION_BYTES: usize = 12 << 20;
 
 /// How long shutdown waits for the audit webhook to accept the buffered events.
 pub(crate) const AUDIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);

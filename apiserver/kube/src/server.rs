@@ -48,7 +48,6 @@ use crate::remotes::{AggregationOptions, Remote, Remotes, Table};
 use crate::shared_caches::SharedCaches;
 use crate::slices::Slices;
 use crate::storage::cache::Versions;
-use crate::storage::embedded::Embedded;
 use crate::storage::encryption::Transformer;
 use crate::storage::{Codec, Storage, encryption};
 use crate::watch::Feeds;
@@ -154,22 +153,6 @@ fn decoded(
 }
 
 impl Kube {
-    /// Creates a server on the embedded store.
-    pub fn new(store: Store, shutdown: Shutdown, options: KubeOptions) -> Rc<Kube> {
-        let storage = Rc::new(Embedded::new(store.clone()));
-        Kube::on(storage, Some(store), shutdown, options)
-    }
-
-    /// Creates a server on any storage.
-    pub fn on(
-        storage: Rc<dyn Storage>,
-        store: Option<Store>,
-        shutdown: Shutdown,
-        options: KubeOptions,
-    ) -> Rc<Kube> {
-        Kube::with_api(storage, store, shutdown, options, Default::default(), Default::default())
-    }
-
     /// Like [`on`](Kube::on), with the settings that [`KubeOptions`] lacks.
     #[doc(hidden)]
     pub fn with_api(
@@ -181,7 +164,8 @@ impl Kube {
         deployment: DeploymentOptions,
     ) -> Rc<Kube> {
         let schema = Schema::builtin();
-        let shared = SharedCaches::of(&options.bootstrapped);
+        let shared = deployment.shared.clone();
+        api.features.apply_to_this_thread();
         let SharedCaches { forms, versions, feeds, indexes, .. } = shared.clone();
         let catalog = Catalog::with_options(schema, &api);
         let reader = Rc::new_cyclic(|own: &Weak<ObjectReader>| {

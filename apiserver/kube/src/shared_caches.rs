@@ -1,7 +1,7 @@
 //! The caches and indexes that all cores of one server share.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use crate::admission::extension::SharedExtensions;
 use crate::authn::oidc_keys::KeySets;
@@ -16,7 +16,7 @@ use crate::storage::followers::Followers;
 use crate::watch::FeedTable;
 
 #[derive(Clone, Default)]
-pub(crate) struct SharedCaches {
+pub struct SharedCaches {
     pub(crate) forms: Arc<FormCache>,
     pub(crate) versions: Arc<Versions>,
     pub(crate) feeds: Arc<FeedTable>,
@@ -32,32 +32,8 @@ pub(crate) struct SharedCaches {
     pub(crate) is_leaderless: Arc<AtomicBool>,
 }
 
-impl SharedCaches {
-    /// The caches of a server, which is identified by the `bootstrapped` flag that its cores share.
-    /// A program may run several servers, each on its own store.
-    pub(crate) fn of(server: &Arc<AtomicBool>) -> SharedCaches {
-        static ALL: Mutex<Vec<(Weak<AtomicBool>, SharedCaches)>> = Mutex::new(Vec::new());
-        let mut all = ALL.lock().unwrap_or_else(PoisonError::into_inner);
-        all.retain(|(other, _)| other.strong_count() > 0);
-        let server = Arc::downgrade(server);
-        if let Some((_, caches)) = all.iter().find(|(other, _)| other.ptr_eq(&server)) {
-            return caches.clone();
-        }
-        let caches = SharedCaches::default();
-        all.push((server, caches.clone()));
-        caches
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn caches_are_shared_within_a_server_only() {
-        let (one, other) = (Arc::default(), Arc::default());
-        let [first, again, foreign] = [&one, &one, &other].map(SharedCaches::of);
-        assert!(Arc::ptr_eq(&first.forms, &again.forms));
-        assert!(!Arc::ptr_eq(&first.forms, &foreign.forms));
+impl std::fmt::Debug for SharedCaches {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("SharedCaches").finish_non_exhaustive()
     }
 }

@@ -1,7 +1,7 @@
 //! Accounts for the memory held on behalf of clients, so that their total is bounded.
 //!
 //! Each [`Held`] releases its share when dropped. A core sums its shares without synchronization
-//! and reserves from the process-wide budget in chunks. Large buffers, which connections may share,
+//! and reserves from the server's budget in chunks. Large buffers, which connections may share,
 //! have a `charge` instead. Both also go to the `account` of a user, and the users that hold most
 //! are refused first.
 
@@ -20,19 +20,41 @@ pub(crate) use account::{Account, Name, current_user, is_dismissed};
 pub(crate) use charge::Charge;
 #[doc(hidden)]
 pub use charge::charged;
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::memory::{self, Level};
 #[doc(hidden)]
-pub use reservation::{Reservation, ReservationError};
+pub use reservation::{Requester, Reservation, ReservationError};
 
 use super::limits;
 use crate::metrics::Encoder;
 
-/// Bytes reserved by all cores.
-static RESERVED: AtomicUsize = AtomicUsize::new(0);
-/// Bytes that may be reserved before load is shed.
-static BUDGET: AtomicUsize = AtomicUsize::new(limits::HELD_BYTES);
-/// Responses that were ended to stay within the budget.
-static SHED: AtomicU64 = AtomicU64::new(0);
+/// What all clients of one server hold.
+#[derive(Debug)]
+struct Ledger {
+    /// Bytes reserved by all cores.
+    reserved: AtomicUsize,
+    /// Bytes that may be reserved before load is shed.
+    budget: AtomicUsize,
+    /// Responses that were ended to stay within the budget.
+    shed: AtomicU64,
+    buffers: charge::Buffers,
+}
+
+static LEDGER: ServerLocal<Ledger> = ServerLocal::new(|| {
+    let (reserved, shed, buffers) = Default::default();
+    Ledger { reserved, budget: limits::HELD_BYTES.into(), shed, buffers }
+});
+
+/// The bytes that are reserved, and the budget.
+fn usage() -> (usize, usize) {
+    LEDGER.with(|own| (own.reserved.load(Ordering::Relaxed), own.budget.load(Ordering::Relaxed)))
+}
+
+/// The bytes that are held for all clients.
+#[doc(hidden)]
+pub fn total_bytes() -> usize {
+    usage().0
+}
 
 thread_local! {
     /// Bytes of requests that are still being received.
@@ -40,15 +62,15 @@ thread_local! {
     /// Bytes of connections: unsent output, unread input and connection state.
     static CONNECTIONS: Cell<usize> = const { Cell::new(0) };
     /// This core's reservation for both.
-    static RESERVED_BY_CORE: Reserved = const { Reserved(Cell::new(0)) };
+    static RESERVED_BY_CORE: Reserved = Reserved(Cell::new(0), LEDGER.get());
 }
 
 /// Released when its core exits.
-struct Reserved(Cell<usize>);
+struct Reserved(Cell<usize>, Arc<Ledger>);
 
 impl Drop for Reserved {
     fn drop(&mut self) {
-        RESERVED.fetch_sub(self.0.get(), Ordering::Relaxed);
+        self.1.reserved.fetch_sub(self.0.get(), Ordering::Relaxed);
     }
 }
 
@@ -62,9 +84,9 @@ pub enum Pressure {
     Over,
 }
 
-/// Sets the process-wide budget in bytes. Call it before serving.
+/// Sets the server's budget in bytes. Call it before serving.
 pub fn set_budget(bytes: usize) {
-    BUDGET.store(bytes, Ordering::Relaxed);
+    LEDGER.get().budget.store(bytes, Ordering::Relaxed);
 }
 
 /// How much of the budget may be in use before a client is refused.
@@ -89,12 +111,12 @@ impl Standing {
 }
 
 fn budget() -> usize {
-    BUDGET.load(Ordering::Relaxed)
+    usage().1
 }
 
 /// Whether a client must be refused. Its standing is asked for only if that matters.
 fn is_over(standing: impl FnOnce() -> Standing) -> bool {
-    let (reserved, budget) = (RESERVED.load(Ordering::Relaxed), budget());
+    let (reserved, budget) = usage();
     let exceeds = |standing: Standing| reserved >= standing.limit_bytes(budget, memory::level());
     reserved >= budget / 8 && exceeds(Standing::Largest) && exceeds(standing())
 }
@@ -103,9 +125,10 @@ fn is_over(standing: impl FnOnce() -> Standing) -> bool {
 /// usage across all cores.
 pub fn pressure() -> Pressure {
     let standing = || account::with_current(|account| account.standing(budget()));
-    if is_over(|| standing().unwrap_or(Standing::Reserved)) {
+    let (reserved, budget) = usage();
+    if reserved >= budget / 8 && is_over(|| standing().unwrap_or(Standing::Reserved)) {
         Pressure::Over
-    } else if RESERVED.load(Ordering::Relaxed) > budget() / 2 {
+    } else if reserved > budget / 2 {
         Pressure::High
     } else {
         Pressure::Low
@@ -123,7 +146,7 @@ pub(crate) fn refuses_input() -> bool {
 /// than the last measurement, so it is added.
 #[doc(hidden)]
 pub fn fits(bytes: usize) -> bool {
-    let used = memory::used_bytes() + RESERVED.load(Ordering::Relaxed) as u64;
+    let used = memory::used_bytes() + total_bytes() as u64;
     memory::budget_bytes().is_none_or(|budget| used + bytes as u64 <= budget)
 }
 
@@ -134,7 +157,7 @@ pub(crate) fn is_in_reserve() -> bool {
 
 /// Counts and logs a response of the current connection that was ended to stay within the budget.
 pub(crate) fn note_shed() {
-    SHED.fetch_add(1, Ordering::Relaxed);
+    LEDGER.get().shed.fetch_add(1, Ordering::Relaxed);
     tracing::warn!(
         user = current_user(),
         "ended a response that the client was slow to read, because the memory for clients \
@@ -144,11 +167,15 @@ pub(crate) fn note_shed() {
 
 pub(crate) fn encode_metrics(encoder: &mut Encoder) {
     let help = "Bytes held for clients: requests, unsent responses, streams and connections.";
-    encoder.gauge("mainstay_held_bytes", help, RESERVED.load(Ordering::Relaxed) as u64);
+    encoder.gauge("mainstay_held_bytes", help, total_bytes() as u64);
     let help = "The limit on bytes held for clients.";
     encoder.gauge("mainstay_held_limit_bytes", help, budget() as u64);
     let help = "Responses that were ended because their user held too much memory.";
-    encoder.counter("mainstay_shed_responses_total", help, SHED.load(Ordering::Relaxed));
+    encoder.counter(
+        "mainstay_shed_responses_total",
+        help,
+        LEDGER.get().shed.load(Ordering::Relaxed),
+    );
 }
 
 /// One owner's share of this core's total, released on drop.
@@ -206,17 +233,17 @@ impl Drop for Held {
 /// Grows or shrinks this core's reservation to cover `bytes`.
 fn reserve(bytes: usize) {
     let piece = limits::HELD_PIECE_BYTES;
-    RESERVED_BY_CORE.with(|Reserved(reserved)| {
+    RESERVED_BY_CORE.with(|Reserved(reserved, ledger)| {
         let before = reserved.get();
         if bytes > before {
             let more = (bytes - before).next_multiple_of(piece);
-            RESERVED.fetch_add(more, Ordering::Relaxed);
+            ledger.reserved.fetch_add(more, Ordering::Relaxed);
             reserved.set(before + more);
         } else if before - bytes >= 2 * piece {
             // Keep one spare chunk, so that usage near a chunk boundary does not reserve on every
             // change.
             let less = (before - bytes) / piece * piece - piece;
-            RESERVED.fetch_sub(less, Ordering::Relaxed);
+            ledger.reserved.fetch_sub(less, Ordering::Relaxed);
             reserved.set(before - less);
         }
     });

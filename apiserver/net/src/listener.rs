@@ -14,6 +14,7 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::{Either, select};
 use http::{Request, Response};
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::net::{DescriptorClass, Listener, Stream};
 use mainstay_runtime::{spawn_local, timer};
 
@@ -58,11 +59,11 @@ impl PortError {
     }
 }
 
-static OPEN_CONNECTIONS: AtomicUsize = AtomicUsize::new(0);
+static OPEN_CONNECTIONS: ServerLocal<AtomicUsize> = ServerLocal::new(AtomicUsize::default);
 
 /// The client connections of all listeners and cores.
 pub(crate) fn open_connections() -> usize {
-    OPEN_CONNECTIONS.load(Ordering::Relaxed)
+    OPEN_CONNECTIONS.get().load(Ordering::Relaxed)
 }
 
 /// Counts a connection of this core until dropped.
@@ -71,7 +72,7 @@ struct Open(Rc<Cell<usize>>);
 impl Open {
     fn new(count: &Rc<Cell<usize>>) -> Open {
         count.set(count.get() + 1);
-        OPEN_CONNECTIONS.fetch_add(1, Ordering::Relaxed);
+        OPEN_CONNECTIONS.get().fetch_add(1, Ordering::Relaxed);
         Open(count.clone())
     }
 }
@@ -79,7 +80,7 @@ impl Open {
 impl Drop for Open {
     fn drop(&mut self) {
         self.0.set(self.0.get() - 1);
-        OPEN_CONNECTIONS.fetch_sub(1, Ordering::Relaxed);
+        OPEN_CONNECTIONS.get().fetch_sub(1, Ordering::Relaxed);
     }
 }
 

@@ -12,7 +12,7 @@ pub struct Features {
 }
 
 thread_local! {
-    /// Set only while [`Features::apply_to`] runs.
+    /// Those of the thread's server, unless [`Features::apply_to`] is running.
     static OF_CALLER: Cell<Option<crate::Features>> = const { Cell::new(None) };
 }
 
@@ -34,6 +34,13 @@ impl crate::Features {
         }
         let _also_after_a_panic = Restore(OF_CALLER.replace(Some(self)));
         hooks()
+    }
+
+    /// Makes these the features of every hook that the calling thread runs. A server calls it on each
+    /// of its executors, so that no hook can get the default release by omission.
+    #[doc(hidden)]
+    pub fn apply_to_this_thread(self) {
+        OF_CALLER.set(Some(self));
     }
 
     /// The features that the running hook was called with.

@@ -57,7 +57,11 @@ pub(super) fn cluster_config(
         false => network(&listeners, &tls),
     };
     let network = network.map_err(ServeError::PeerNetwork)?;
-    Ok(Some(ClusterConfig { options, network, metrics: mainstay_etcd::metrics::server().peers() }))
+    Ok(Some(ClusterConfig {
+        options,
+        network,
+        metrics: mainstay_etcd::metrics::of_server().peers(),
+    }))
 }
 
 /// The URLs without TLS that other machines may reach.

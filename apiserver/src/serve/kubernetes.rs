@@ -83,6 +83,7 @@ pub(super) fn kube_port(flags: &ServeConfig, pki: Option<&Pki>) -> Result<KubePo
         ignores_propagation: !flags.api.enable_garbage_collector,
         disabled_metrics: flags.api.disabled_metrics.clone(),
         flags: flags.values.clone(),
+        shared: Default::default(),
     };
     let authentication = Arc::new(authentication);
     let ranges = flags.api.service_cluster_ip_range.iter();

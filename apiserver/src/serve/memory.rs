@@ -9,7 +9,7 @@ use std::time::Duration;
 use mainstay_engine::Store;
 use mainstay_engine::memory_quota::MemoryQuota;
 use mainstay_engine::runtime::memory::{self, Level};
-use mainstay_engine::runtime::{blocking, busy_time, huge_pages, spawn_local, timer};
+use mainstay_engine::runtime::{blocking, busy_time, cache, huge_pages, spawn_local, timer};
 use mainstay_net::held;
 
 use crate::allocator::release_free_memory;
@@ -37,11 +37,21 @@ fn share_for_data(budget_bytes: u64) -> u64 {
 }
 
 /// Starts the background tasks, on one core. `data` is the store with its `--quota-backend-bytes`.
-pub(super) fn start(data: Option<(Store, i64)>) {
+///
+/// A server that `shares_process` counts its data, caches and clients, since the resident memory is
+/// not only its own.
+pub(super) fn start(data: Option<(Store, i64)>, shares_process: bool) {
     let Some(budget_bytes) = memory::budget_bytes() else { return };
     if data.is_none() {
         spawn_local(allow_huge_pages_when_large());
     }
+    let counted = data.as_ref().filter(|_| shares_process).map(|(store, _)| store.clone());
+    let measure = move || match &counted {
+        Some(store) => memory::set_used_bytes(
+            store.live_bytes() + (cache::total_bytes() + held::total_bytes()) as u64,
+        ),
+        None => memory::measure(),
+    };
     let data = data.and_then(|(store, flag)| {
         let most_bytes = match flag {
             ..0 => return None,
@@ -51,17 +61,25 @@ pub(super) fn start(data: Option<(Store, i64)>) {
         };
         Some((store, QuotaPolicy::new(budget_bytes, most_bytes)))
     });
-    spawn_local(enforce(budget_bytes, data));
+    spawn_local(enforce(budget_bytes, data, measure));
     spawn_local(release_when_idle());
 }
 
-async fn enforce(budget_bytes: u64, mut data: Option<(Store, QuotaPolicy)>) {
+async fn enforce(
+    budget_bytes: u64,
+    mut data: Option<(Store, QuotaPolicy)>,
+    measure: impl Fn() -> u64,
+) {
+    let mut level = Level::Normal;
     loop {
         // The allocator keeps freed memory for a second, in which large requests free 100 MiB.
         if memory::level() > Level::Normal {
             release_free_memory();
         }
-        let used_bytes = memory::measure();
+        let used_bytes = measure();
+        if std::mem::replace(&mut level, memory::level()) != level {
+            cache::follow_budget();
+        }
         if let Some((store, policy)) = &mut data {
             let (was_reached, live_bytes) = (policy.is_reached, store.live_bytes());
             store.set_memory_quota(policy.update(used_bytes, live_bytes));

@@ -41,6 +41,8 @@ pub(super) struct CoreConfig {
     pub(super) etcd_bounds: Bounds,
     pub(super) kubernetes_bounds: Bounds,
     pub(super) options: EtcdServerOptions,
+    /// The server is a `TestServer`.
+    pub(super) shares_process: bool,
     pub(super) banner: Arc<Banner>,
 }
 
@@ -59,12 +61,12 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
     for port in made.etcd {
         let Some(listener) = listen(&core.shutdown, &config.banner, &port.endpoint) else { return };
-        let etcd = EtcdServer::with_access(
+        let etcd = EtcdServer::on_core(
             core.store.clone(),
             config.options.clone(),
             port.access,
             core.shutdown.clone(),
-            metrics::of_core(core.number),
+            core.number,
         );
         etcd.set_election_timeout(Duration::from_millis(
             config.plan.flags.cluster.election_timeout,
@@ -181,7 +183,10 @@ fn start_shared_background(config: &CoreConfig, kube: Option<std::rc::Rc<Kube>>)
 
 /// Background tasks that core 0 runs for the etcd API.
 fn start_etcd_background(core: &Core, config: &CoreConfig) {
-    memory::start(Some((core.store.clone(), config.plan.flags.storage.quota_backend_bytes)));
+    memory::start(
+        Some((core.store.clone(), config.plan.flags.storage.quota_backend_bytes)),
+        config.shares_process,
+    );
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
     let alarms = config.options.alarms.clone();
     runtime::spawn_local(async move { alarms.watch_quota(&store, &shutdown).await });

@@ -233,7 +233,7 @@ async fn open(post: StorelessCore, config: CoreConfig) {
     kube.share_writes(post.number, post.cores);
     if post.number == 0 {
         kube.start_background();
-        super::memory::start(None);
+        super::memory::start(None, false);
         runtime::spawn_local(credentials::maintain(
             config.certificates,
             config.monitored,

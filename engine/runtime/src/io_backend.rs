@@ -2,9 +2,10 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use super::kernel::{Unsupported, check_io_uring, check_memlock};
+use crate::context::ServerLocal;
 
 /// How the server performs I/O.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,11 +89,8 @@ impl IoOptions {
     }
 }
 
-static SELECTED: Mutex<Option<(IoOptions, IoBackend)>> = Mutex::new(None);
-
-fn selected() -> MutexGuard<'static, Option<(IoOptions, IoBackend)>> {
-    SELECTED.lock().unwrap_or_else(PoisonError::into_inner)
-}
+static SELECTED: ServerLocal<Mutex<Option<(IoOptions, IoBackend)>>> =
+    ServerLocal::new(Mutex::default);
 
 /// Selects the back end of all executors that start afterwards. Without a call, the first executor
 /// selects with the default options.
@@ -104,7 +102,7 @@ pub fn select(options: IoOptions) -> Result<IoBackend, Unsupported> {
     let backend = resolve_and_log(options)?;
     // Counted here, because executors are pinned.
     crate::polling::usable_cpus();
-    *selected() = Some((options, backend));
+    SELECTED.locked(|selected| *selected = Some((options, backend)));
     Ok(backend)
 }
 
@@ -119,10 +117,11 @@ fn log_fallback(reason: &dyn fmt::Display) {
 }
 
 fn selection() -> (IoOptions, IoBackend) {
-    *selected().get_or_insert_with(|| {
+    let default = || {
         let options = IoOptions::default();
         (options, resolve_and_log(options).unwrap_or(IoBackend::Threads))
-    })
+    };
+    SELECTED.locked(|selected| *selected.get_or_insert_with(default))
 }
 
 /// The back end in use.
@@ -146,7 +145,7 @@ pub fn fall_back(error: std::io::Error) -> std::io::Result<()> {
     if options.requires_io_uring() {
         return Err(error);
     }
-    let before = selected().replace((options, IoBackend::Threads));
+    let before = SELECTED.locked(|selected| selected.replace((options, IoBackend::Threads)));
     if before.is_some_and(|(_, backend)| backend == IoBackend::IoUring) {
         log_fallback(&error);
     }

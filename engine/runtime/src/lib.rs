@@ -10,6 +10,10 @@
 pub mod affinity;
 pub mod barriers;
 pub mod busy_time;
+#[doc(hidden)]
+pub mod cache;
+#[doc(hidden)]
+pub mod context;
 pub mod huge_pages;
 pub mod io_backend;
 #[doc(hidden)]
@@ -61,7 +65,7 @@ where
     F: Future<Output = T> + 'static,
 {
     let run = move || scheduler::run(io_backend::current(), None, make);
-    let thread = std::thread::Builder::new().name("mainstay-alone".to_owned()).spawn(run)?;
+    let thread = thread::spawn("mainstay-alone", run)?;
     thread.join().map_err(|_| std::io::Error::other("the executor's task panicked"))?
 }
 

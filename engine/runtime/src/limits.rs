@@ -102,3 +102,13 @@ pub(crate) const STALL_BASELINE_MS: u64 = 10;
 /// Processor ticks after which a core that charges a meter reads its CPU time: about a millisecond. A
 /// shorter time without a CPU may be charged.
 pub(crate) const METER_READING_TICKS: u64 = 1 << 21;
+
+/// The `ServerLocal`s that this project's crates may declare. They have about thirty.
+pub(crate) const CONTEXT_PARTS: usize = 64;
+
+/// What a cached entry takes beside its value: its key and links, its slots in the table and among the
+/// evicted keys, and an allocation header.
+pub(crate) const CACHE_ENTRY_BYTES: usize = 96;
+
+/// The part of a cache that a scan cannot displace. New entries wait for their first hit in the rest.
+pub(crate) const CACHE_PROTECTED_PART: f64 = 0.75;

@@ -1,4 +1,4 @@
-//! The memory budget of the process, and how full it is.
+//! The memory budget of a server, and how full it is.
 //!
 //! The server sets the budget at startup and reports its use periodically. Caches and client buffers
 //! size themselves by both. Without a budget nothing is scaled down.
@@ -9,11 +9,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 pub use limit::system_limit_bytes;
 
-use crate::limits::{FULL_CACHES_BUDGET_BYTES, LEVEL_CHECK_INTERVAL, SHRUNK_CACHE_DIVISOR};
-use crate::timer;
+use crate::context::ServerLocal;
+use crate::limits::FULL_CACHES_BUDGET_BYTES;
 
-static BUDGET_BYTES: AtomicU64 = AtomicU64::new(u64::MAX);
-static USED_BYTES: AtomicU64 = AtomicU64::new(0);
+static BUDGET_BYTES: ServerLocal<AtomicU64> = ServerLocal::new(|| AtomicU64::new(u64::MAX));
+static USED_BYTES: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 /// What the server does about its memory use. Each level includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,18 +41,24 @@ impl Level {
 
 /// Sets the budget. Call it before the store is opened.
 pub fn set_budget_bytes(bytes: u64) {
-    BUDGET_BYTES.store(bytes, Ordering::Relaxed);
+    BUDGET_BYTES.get().store(bytes, Ordering::Relaxed);
 }
 
 pub fn budget_bytes() -> Option<u64> {
-    Some(BUDGET_BYTES.load(Ordering::Relaxed)).filter(|bytes| *bytes < u64::MAX)
+    Some(BUDGET_BYTES.with(|budget| budget.load(Ordering::Relaxed)))
+        .filter(|bytes| *bytes < u64::MAX)
 }
 
 /// Measures the process's anonymous resident memory, which [`level`] then judges. 0 if unknown.
 pub fn measure() -> u64 {
     let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
     let bytes = anonymous_pages(&statm).unwrap_or(0) * rustix::param::page_size() as u64;
-    USED_BYTES.store(bytes, Ordering::Relaxed);
+    set_used_bytes(bytes)
+}
+
+/// Takes the place of [`measure`] for a server that shares its process. Returns `bytes`.
+pub fn set_used_bytes(bytes: u64) -> u64 {
+    USED_BYTES.get().store(bytes, Ordering::Relaxed);
     bytes
 }
 
@@ -64,12 +70,13 @@ fn anonymous_pages(statm: &str) -> Option<u64> {
 
 /// The result of the last [`measure`], and what was claimed since.
 pub fn used_bytes() -> u64 {
-    USED_BYTES.load(Ordering::Relaxed)
+    USED_BYTES.with(|used| used.load(Ordering::Relaxed))
 }
 
 /// What was left of the budget at the last [`measure`].
 pub fn room_bytes() -> usize {
-    let room = BUDGET_BYTES.load(Ordering::Relaxed).saturating_sub(used_bytes());
+    let room =
+        BUDGET_BYTES.with(|budget| budget.load(Ordering::Relaxed)).saturating_sub(used_bytes());
     usize::try_from(room).unwrap_or(usize::MAX)
 }
 
@@ -81,26 +88,16 @@ pub fn claim(new_bytes: usize, total_bytes: usize) -> bool {
     let add = |used: u64| {
         Some(used + new_bytes as u64).filter(|used| used + total_bytes as u64 <= budget_bytes)
     };
-    USED_BYTES.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
+    USED_BYTES.get().fetch_update(Ordering::Relaxed, Ordering::Relaxed, add).is_ok()
 }
 
 pub fn level() -> Level {
-    Level::of(used_bytes(), BUDGET_BYTES.load(Ordering::Relaxed))
-}
-
-/// Resolves when the level is no longer `known`.
-pub async fn level_changed(known: Level) {
-    if budget_bytes().is_none() {
-        return std::future::pending().await;
-    }
-    while level() == known {
-        timer::sleep(LEVEL_CHECK_INTERVAL).await;
-    }
+    Level::of(used_bytes(), BUDGET_BYTES.with(|budget| budget.load(Ordering::Relaxed)))
 }
 
 /// The size of a buffer that takes `full_bytes` on a large machine.
 pub fn scaled_bytes(full_bytes: usize) -> usize {
-    scale(full_bytes, BUDGET_BYTES.load(Ordering::Relaxed))
+    scale(full_bytes, BUDGET_BYTES.with(|budget| budget.load(Ordering::Relaxed)))
 }
 
 fn scale(full_bytes: usize, budget_bytes: u64) -> usize {
@@ -109,14 +106,6 @@ fn scale(full_bytes: usize, budget_bytes: u64) -> usize {
     }
     let bytes = full_bytes as u128 * u128::from(budget_bytes);
     (bytes / u128::from(FULL_CACHES_BUDGET_BYTES)) as usize
-}
-
-/// The present limit of a cache that takes `full_bytes` on a large machine with memory to spare.
-pub fn cache_bytes(full_bytes: usize) -> usize {
-    match level() {
-        Level::Normal => scaled_bytes(full_bytes),
-        _ => scaled_bytes(full_bytes) / SHRUNK_CACHE_DIVISOR,
-    }
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use super::poller::Poller;
 use super::polling::Polling;
 use super::ring::Ring;
 use super::{kernel, run_queue, tasks, timer_queue};
+use crate::context::ServerLocal;
 
 /// glommio's preemption timer must never fire. The poller handles all events, and glommio 0.12
 /// parks with runnable tasks if the timer expires while its thread is descheduled.
@@ -25,15 +26,15 @@ thread_local! {
     static POSITION: Cell<Option<(usize, usize)>> = const { Cell::new(None) };
 }
 
-static EXECUTORS: AtomicUsize = AtomicUsize::new(1);
+static EXECUTORS: ServerLocal<AtomicUsize> = ServerLocal::new(|| AtomicUsize::new(1));
 
 /// Says how many executors are about to start. They share the receive buffers and the CPUs.
 pub fn expect_executors(count: usize) {
-    EXECUTORS.store(count.max(1), Ordering::Relaxed);
+    EXECUTORS.get().store(count.max(1), Ordering::Relaxed);
 }
 
 pub(crate) fn executors() -> usize {
-    EXECUTORS.load(Ordering::Relaxed)
+    EXECUTORS.with(|count| count.load(Ordering::Relaxed))
 }
 
 /// Makes the calling thread core `number` of a server's `cores`.

@@ -4,13 +4,14 @@
 //! spawner does. Only the server's count: a store that hangs must look dead.
 
 use std::future::poll_fn;
+use std::io;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
-use std::{io, thread};
 
 use crate::affinity;
+use crate::context::ServerLocal;
 use crate::timer::monotonic_ms;
 
 thread_local! {
@@ -18,7 +19,7 @@ thread_local! {
 }
 
 /// Until when the leader counts as held.
-static LEADER_HELD_UNTIL_MS: AtomicU64 = AtomicU64::new(0);
+static LEADER_HELD_UNTIL_MS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 /// One core, as other threads see it.
 #[derive(Debug, Clone, Default)]
@@ -100,12 +101,12 @@ pub async fn serve<F: Future>(server: F) -> F::Output {
 
 /// Records that the cluster's leader is held, and may be for `span` more.
 pub fn note_held_leader(span: Duration) {
-    LEADER_HELD_UNTIL_MS.store(monotonic_ms() + span.as_millis() as u64, Ordering::Relaxed);
+    LEADER_HELD_UNTIL_MS.get().store(monotonic_ms() + span.as_millis() as u64, Ordering::Relaxed);
 }
 
 /// Whether another member leads and is held.
 pub fn leader_is_held() -> bool {
-    monotonic_ms() < LEADER_HELD_UNTIL_MS.load(Ordering::Relaxed)
+    monotonic_ms() < LEADER_HELD_UNTIL_MS.with(|until| until.load(Ordering::Relaxed))
 }
 
 /// Starts a thread that stands in for cores. It keeps their priority, but not their CPU.
@@ -114,7 +115,7 @@ pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()>
         affinity::unpin();
         work();
     };
-    thread::Builder::new().name(name.to_owned()).spawn(run).map(drop)
+    crate::thread::spawn(name, run).map(drop)
 }
 
 #[cfg(test)]
@@ -134,7 +135,7 @@ mod tests {
             yield_now().await;
             let monitor = Monitor::current();
             thread::sleep(PAUSE);
-            let seen = thread::spawn(move || monitor.held_for()).join().unwrap();
+            let seen = std::thread::spawn(move || monitor.held_for()).join().unwrap();
             sender.send(seen).unwrap();
         });
         seen.await.unwrap()

@@ -12,12 +12,30 @@ use futures_channel::oneshot;
 use super::affinity::unpin_and_lower_priority;
 use super::local::AbortOnPanic;
 use super::simulated::{self, JobKind};
+use crate::context::Context;
 use crate::limits::BLOCKING_THREADS;
 
 /// How long an idle pool thread waits for a job before it exits.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 type Job = Box<dyn FnOnce() + Send>;
+
+/// Starts a thread of the calling thread's server.
+pub fn spawn<T: Send + 'static>(
+    name: &str,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<thread::JoinHandle<T>> {
+    thread::Builder::new().name(name.to_owned()).spawn(in_this_context(work))
+}
+
+/// Wraps the function of a new thread, so that it belongs to the calling thread's server.
+pub fn in_this_context<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
+    let context = Context::current();
+    move || {
+        context.enter();
+        work()
+    }
+}
 
 /// Splits `work` into a job and the future of its result, which propagates a panic.
 fn job<T: Send + 'static>(
@@ -34,7 +52,10 @@ fn job<T: Send + 'static>(
 }
 
 /// Up to a fixed number of threads, started on demand. Callers bound the number of jobs.
-pub struct Pool {
+/// The threads end when the pool is dropped and its jobs are done.
+pub struct Pool(Arc<Workers>);
+
+struct Workers {
     name: &'static str,
     max_threads: usize,
     state: Mutex<PoolState>,
@@ -46,15 +67,13 @@ struct PoolState {
     jobs: VecDeque<Job>,
     threads: usize,
     idle_threads: usize,
+    is_closed: bool,
 }
 
 impl Pool {
     pub fn new(name: &'static str, max_threads: usize) -> Arc<Pool> {
-        Arc::new(Pool { name, max_threads, state: Mutex::default(), has_jobs: Condvar::new() })
-    }
-
-    fn lock(&self) -> MutexGuard<'_, PoolState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        let (state, has_jobs) = Default::default();
+        Arc::new(Pool(Arc::new(Workers { name, max_threads, state, has_jobs })))
     }
 
     /// Runs `work` on one of the threads. It continues if the future is dropped. A panic is
@@ -72,11 +91,28 @@ impl Pool {
     }
 
     /// Queues a job. If the pool has no thread and cannot start one, the caller runs it.
-    pub(crate) fn submit(self: &Arc<Self>, job: Job) {
+    pub(crate) fn submit(&self, job: Job) {
+        self.0.submit(job);
+    }
+}
+
+impl Drop for Pool {
+    fn drop(&mut self) {
+        self.0.lock().is_closed = true;
+        self.0.has_jobs.notify_all();
+    }
+}
+
+impl Workers {
+    fn lock(&self) -> MutexGuard<'_, PoolState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn submit(self: &Arc<Self>, job: Job) {
         let mut state = self.lock();
         if state.jobs.len() >= state.idle_threads && state.threads < self.max_threads {
             let pool = Arc::clone(self);
-            match thread::Builder::new().name(self.name.to_owned()).spawn(move || pool.work()) {
+            match spawn(self.name, move || pool.work()) {
                 Ok(_) => state.threads += 1,
                 Err(_) if state.threads > 0 => {}
                 Err(_) => {
@@ -95,7 +131,7 @@ impl Pool {
         loop {
             let mut state = self.lock();
             state.idle_threads += 1;
-            let is_idle = |state: &mut PoolState| state.jobs.is_empty();
+            let is_idle = |state: &mut PoolState| state.jobs.is_empty() && !state.is_closed;
             let waited = self.has_jobs.wait_timeout_while(state, IDLE_TIMEOUT, is_idle);
             let (mut state, _) = waited.unwrap_or_else(PoisonError::into_inner);
             state.idle_threads -= 1;
@@ -141,7 +177,7 @@ pub async fn run_blocking<T: Send + 'static>(
     if let Some(system) = simulated::system() {
         system.run_job(JobKind::Computation, job);
     } else {
-        thread::Builder::new().name("heavy".to_owned()).spawn(move || {
+        spawn("heavy", move || {
             unpin_and_lower_priority();
             job();
         })?;

@@ -8,10 +8,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use rustix::time::{ClockId, clock_gettime};
 
+use crate::context::ServerLocal;
 use crate::limits::{STALL_BASELINE_MS, STALL_MS};
 
-static STALLS: AtomicU64 = AtomicU64::new(0);
-static LONGEST_MS: AtomicU64 = AtomicU64::new(0);
+static STALLS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
+static LONGEST_MS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 thread_local! {
     /// The watchdog is started and no task is being polled.
@@ -42,7 +43,7 @@ pub fn start() {
 
 /// The number of stalls so far, and the CPU milliseconds of the longest.
 pub fn stalls() -> (u64, u64) {
-    (STALLS.load(Ordering::Relaxed), LONGEST_MS.load(Ordering::Relaxed))
+    (STALLS.get().load(Ordering::Relaxed), LONGEST_MS.get().load(Ordering::Relaxed))
 }
 
 /// Polls a task. One that is spawned and polled meanwhile counts as part of it.
@@ -84,8 +85,8 @@ fn end(begun_ms: u64) -> Option<(u64, Activity)> {
 
 #[cold]
 fn report(cpu_ms: u64, Activity { route, user }: &Activity) {
-    STALLS.fetch_add(1, Ordering::Relaxed);
-    LONGEST_MS.fetch_max(cpu_ms, Ordering::Relaxed);
+    STALLS.get().fetch_add(1, Ordering::Relaxed);
+    LONGEST_MS.get().fetch_max(cpu_ms, Ordering::Relaxed);
     tracing::warn!(cpu_ms, route, user, "a task held an executor for more than {STALL_MS} ms");
 }
 

@@ -302,8 +302,7 @@ where
             let result = scheduler::run(backend, Some(core), move || body(core, setup));
             let _ = sender.send(result.unwrap_or_else(|error| Err(failed(error))));
         };
-        let builder = std::thread::Builder::new().name(format!("mainstay-{core}"));
-        threads.push(builder.spawn(run).map_err(failed)?);
+        threads.push(super::thread::spawn(&format!("mainstay-{core}"), run).map_err(failed)?);
     }
     drop(sender);
     results.into_iter().collect::<Result<(), StartError>>()?;

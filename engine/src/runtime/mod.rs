@@ -36,14 +36,16 @@ pub use executor::{
     Core, Opened, Options, Recovered, Settings, StartError, StorelessCore, Tuning, open, run,
     run_without_store,
 };
-use mainstay_runtime::{affinity, local, poller, scheduler, thread};
+use mainstay_runtime::{affinity, local, poller, scheduler};
 pub use mainstay_runtime::{
     barriers, blocking, busy_time, huge_pages, net, random, recycling, run_blocking,
     run_standalone, signal, spawn_local, timer, yield_now,
 };
 
 #[doc(hidden)]
-pub use mainstay_runtime::{kernel, memory, poller::give_way, polling, watchdog};
+pub use mainstay_runtime::{
+    cache, context, kernel, memory, poller::give_way, polling, thread, watchdog,
+};
 
 #[doc(hidden)]
 pub use crate::compat::runtime::*;

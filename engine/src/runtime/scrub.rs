@@ -9,6 +9,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
+use mainstay_runtime::context::ServerLocal;
+
 use super::blocking;
 use super::core::CoreState;
 use super::disk::{SealedSegment, SnapshotFile, SnapshotFolder, Verification};
@@ -34,17 +36,17 @@ pub struct ScrubCounts {
     pub damaged_files: u64,
 }
 
-static BYTES: AtomicU64 = AtomicU64::new(0);
-static PASSES: AtomicU64 = AtomicU64::new(0);
-static ERRORS: AtomicU64 = AtomicU64::new(0);
-static DAMAGED_FILES: AtomicU64 = AtomicU64::new(0);
+static BYTES: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
+static PASSES: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
+static ERRORS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
+static DAMAGED_FILES: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 pub fn counts() -> ScrubCounts {
     ScrubCounts {
-        bytes: BYTES.load(Relaxed),
-        passes: PASSES.load(Relaxed),
-        errors: ERRORS.load(Relaxed),
-        damaged_files: DAMAGED_FILES.load(Relaxed),
+        bytes: BYTES.get().load(Relaxed),
+        passes: PASSES.get().load(Relaxed),
+        errors: ERRORS.get().load(Relaxed),
+        damaged_files: DAMAGED_FILES.get().load(Relaxed),
     }
 }
 
@@ -73,9 +75,9 @@ impl Scrubber {
             if scrubber.pass().await.is_none() {
                 return;
             }
-            PASSES.fetch_add(1, Relaxed);
+            PASSES.get().fetch_add(1, Relaxed);
             let damaged_files = std::mem::take(&mut scrubber.damaged_files);
-            DAMAGED_FILES.store(damaged_files, Relaxed);
+            DAMAGED_FILES.get().store(damaged_files, Relaxed);
             let took = Duration::from_millis(monotonic_ms() - started_ms);
             sleep((took * SCRUB_PAUSE_FACTOR).clamp(SCRUB_PAUSE_MIN, SCRUB_PAUSE_MAX)).await;
         }
@@ -101,15 +103,15 @@ impl Scrubber {
     /// Counts verified bytes and pauses for as long as they may take. `None` if the store is
     /// stopping.
     async fn pace(&self, bytes: u64) -> Option<()> {
-        BYTES.fetch_add(bytes, Relaxed);
+        BYTES.get().fetch_add(bytes, Relaxed);
         sleep(Duration::from_micros(bytes * 1_000_000 / SCRUB_BYTES_PER_SECOND)).await;
         (!self.core.snapshots_have_to_stop()).then_some(())
     }
 
     fn count_damaged_file(&mut self, errors: usize) {
         self.damaged_files += 1;
-        DAMAGED_FILES.fetch_max(self.damaged_files, Relaxed);
-        ERRORS.fetch_add(errors as u64, Relaxed);
+        DAMAGED_FILES.get().fetch_max(self.damaged_files, Relaxed);
+        ERRORS.get().fetch_add(errors as u64, Relaxed);
     }
 
     async fn scrub_snapshot(&mut self, file: Arc<SnapshotFile>) -> Option<()> {

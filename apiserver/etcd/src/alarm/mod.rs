@@ -59,7 +59,7 @@ struct State {
 
 impl Alarms {
     pub fn new(quota: Quota) -> Alarms {
-        metrics::server().quota_bytes.set(quota.bytes());
+        metrics::of_server().quota_bytes.set(quota.bytes());
         Alarms {
             quota,
             reported_quota_bytes: quota.bytes(),
@@ -73,7 +73,7 @@ impl Alarms {
     #[doc(hidden)]
     pub fn with_default_quota(self, bytes: Option<u64>) -> Alarms {
         let reported_quota_bytes = bytes.unwrap_or(self.reported_quota_bytes);
-        metrics::server().quota_bytes.set(reported_quota_bytes);
+        metrics::of_server().quota_bytes.set(reported_quota_bytes);
         Alarms { reported_quota_bytes, ..self }
     }
 
@@ -246,7 +246,7 @@ impl Alarms {
         let is_raised = |kind| !state.set.list(kind).is_empty();
         self.no_space.store(is_raised(AlarmType::NoSpace), Ordering::Relaxed);
         self.corrupt.store(is_raised(AlarmType::Corrupt), Ordering::Relaxed);
-        metrics::server().set_alarms(&state.set.list(AlarmType::None));
+        metrics::of_server().set_alarms(&state.set.list(AlarmType::None));
         result
     }
 

@@ -181,7 +181,7 @@ impl Auth {
                 Known { view: Rc::new(View::new(state)), content }
             }
         };
-        metrics::server().auth_revision.set(known.view.state.revision);
+        metrics::of_server().auth_revision.set(known.view.state.revision);
         let mut cached = self.known.borrow_mut();
         if cached.as_ref().is_none_or(|(at, _)| *at <= version) {
             *cached = Some((version, known.clone()));

@@ -30,7 +30,7 @@ pub async fn run(retention: Retention, store: &Store, shutdown: &Shutdown) {
         match store.compact(revision, false).await {
             Ok(_) | Err(StoreError::Compacted { .. }) => {
                 policy.compacted(revision, timer::monotonic_ms());
-                metrics::server().auto_compactions.add(1);
+                metrics::of_server().auto_compactions.add(1);
                 tracing::info!("compacted history up to revision {revision} ({retention})");
             }
             Err(error) => tracing::warn!(

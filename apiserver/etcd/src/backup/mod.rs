@@ -67,7 +67,7 @@ impl Schedule {
         if let Some(newest) = existing.last() {
             record_success(*newest);
         }
-        metrics::server().backup_interval_seconds.set(self.interval.as_secs());
+        metrics::of_server().backup_interval_seconds.set(self.interval.as_secs());
         let Some(mut own) = own_backups(store, shutdown).await else { return };
         let others = existing.iter().map(|time| file_name(cluster_id, *time));
         let others: Vec<String> = others.filter(|name| !own.contains(name)).collect();
@@ -104,7 +104,7 @@ impl Schedule {
                 Err(error) => {
                     let directory = self.directory.display();
                     tracing::error!(%error, "backup to {directory} failed");
-                    metrics::server().backup_failures.add(1);
+                    metrics::of_server().backup_failures.add(1);
                     self.interval.min(limits::BACKUP_RETRY)
                 }
             };
@@ -152,7 +152,7 @@ impl Schedule {
                 updated.add(&schedule.directory, (revision, name), schedule.retention)
             {
                 tracing::error!(%error, "the retention of backups failed");
-                metrics::server().backup_failures.add(1);
+                metrics::of_server().backup_failures.add(1);
             }
             if let Err(error) = archive::prune(&schedule.directory, (cluster_id, member_id)) {
                 tracing::warn!(%error, "expired parts of the WAL archive cannot be deleted");
@@ -200,7 +200,7 @@ async fn own_backups(store: &Store, shutdown: &Shutdown) -> Option<OwnBackups> {
                 Ok(own) => return Some(own),
                 Err(error) => {
                     tracing::error!(%error, "no backup is taken: DATA_DIR/member/backups is unusable");
-                    metrics::server().backup_failures.add(1);
+                    metrics::of_server().backup_failures.add(1);
                     pause = limits::BACKUP_RETRY;
                 }
             }
@@ -243,7 +243,7 @@ async fn write(
 }
 
 fn record_success(time: OffsetDateTime) {
-    metrics::server().backup_seconds.set(time.unix_timestamp().try_into().unwrap_or(0));
+    metrics::of_server().backup_seconds.set(time.unix_timestamp().try_into().unwrap_or(0));
 }
 
 fn now() -> OffsetDateTime {

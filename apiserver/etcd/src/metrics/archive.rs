@@ -1,5 +1,8 @@
 //! The metrics of the WAL archive.
 
+use std::sync::Arc;
+
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_net::metrics::Encoder;
 
 use super::registry::Counter;
@@ -16,15 +19,15 @@ pub(crate) struct ArchiveMetrics {
     pub(crate) failures: Counter,
 }
 
-pub(crate) fn archive() -> &'static ArchiveMetrics {
-    static ARCHIVE: ArchiveMetrics = ArchiveMetrics {
+pub(crate) fn archive() -> Arc<ArchiveMetrics> {
+    static ARCHIVE: ServerLocal<ArchiveMetrics> = ServerLocal::new(|| ArchiveMetrics {
         is_enabled: Value::new(),
         revision: Value::new(),
         complete_seconds: Value::new(),
         gap_seconds: Value::new(),
         failures: Counter::new(),
-    };
-    &ARCHIVE
+    });
+    ARCHIVE.get()
 }
 
 pub(super) fn render(page: &mut Encoder) {

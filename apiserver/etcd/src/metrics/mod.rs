@@ -5,13 +5,16 @@
 
 mod archive;
 mod client_versions;
+mod compat;
 mod page;
 mod peers;
 mod registry;
 mod server;
 
 pub(crate) use archive::archive;
+pub use compat::{Gauge, of_core, server};
 pub use mainstay_net::METRICS_CONTENT_TYPE as CONTENT_TYPE;
 pub use page::render;
-pub use registry::{CallGuard, CoreMetrics, Counter, Gauge, of_core};
-pub use server::{ServerMetrics, server};
+pub use registry::{CallGuard, CoreMetrics, Counter};
+pub(crate) use registry::{CoreHandle, Counted};
+pub use server::{ServerMetrics, of_server};

@@ -8,7 +8,7 @@ use mainstay_net::metrics::MetricType::{Counter, Gauge, Histogram};
 use mainstay_net::metrics::{Buckets, Encoder, process};
 
 use super::registry::{CoreMetrics, handling, sum};
-use super::server::{CHECKS, server};
+use super::server::{CHECKS, of_server};
 use super::{client_versions, peers};
 use crate::{ETCD_MINOR_VERSION, ETCD_VERSION, Method};
 
@@ -83,7 +83,7 @@ pub fn render(status: &StoreStatus, disk_bytes: u64) -> String {
     log(&mut page, status);
     scrubbing(&mut page);
     cluster(&mut page, status);
-    peers::write(&mut page, status.member_id, &server().peer_counts());
+    peers::write(&mut page, status.member_id, &of_server().peer_counts());
     calls(&mut page);
     client_versions::render(&mut page);
     call_times(&mut page);
@@ -108,7 +108,7 @@ fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {
     let switch = |is_so: bool| f64::from(u8::from(is_so));
     let leads = status.leader != 0 && status.leader == status.member_id;
     // etcd's alerts divide the size by the quota, so both must count the same bytes.
-    let size = if server().quota_bytes.get() > 0 { status.live_bytes } else { disk_bytes };
+    let size = if of_server().quota_bytes.get() > 0 { status.live_bytes } else { disk_bytes };
     for (name, help, value) in [
         ("etcd_server_has_leader", "Whether or not a leader exists.", switch(status.leader != 0)),
         ("etcd_server_is_leader", "Whether or not this member is a leader.", switch(leads)),
@@ -188,11 +188,11 @@ fn store(page: &mut Encoder, status: &StoreStatus, disk_bytes: u64) {
 
 /// Alerts divide the size by the quota, so without a quota the file system's limit is reported.
 fn space(page: &mut Encoder, disk_bytes: u64) {
-    let available = server().available_bytes();
+    let available = of_server().available_bytes();
     if let Some(bytes) = available {
         page.gauge("mainstay_disk_available_bytes", "Free space for the data directory.", bytes);
     }
-    let quota = Some(server().quota_bytes.get()).filter(|bytes| *bytes > 0);
+    let quota = Some(of_server().quota_bytes.get()).filter(|bytes| *bytes > 0);
     if let Some(bytes) = quota.or(available.map(|bytes| bytes + disk_bytes)) {
         let help = "The quota or, without one, the size that the file system leaves room for.";
         page.gauge("etcd_server_quota_backend_bytes", help, bytes);
@@ -201,7 +201,7 @@ fn space(page: &mut Encoder, disk_bytes: u64) {
 
 /// Alarms, compaction and health checks.
 fn operation(page: &mut Encoder, status: &StoreStatus) {
-    let server = server();
+    let server = of_server();
     for (name, help, counter) in [
         (
             "mainstay_defragment_requests_total",
@@ -243,7 +243,7 @@ fn operation(page: &mut Encoder, status: &StoreStatus) {
 
 /// Scheduled backups, if there are any.
 fn backups(page: &mut Encoder) {
-    let server = server();
+    let server = of_server();
     let interval = server.backup_interval_seconds.get();
     if interval == 0 {
         return;
@@ -260,7 +260,8 @@ fn backups(page: &mut Encoder) {
 
 /// Health checks by endpoint and name.
 fn checks(page: &mut Encoder) {
-    let checks = || CHECKS.into_iter().zip(&server().checks);
+    let server = of_server();
+    let checks = || CHECKS.into_iter().zip(&server.checks);
     let name = "etcd_server_healthcheck";
     page.family(name, Gauge, "The result of each kind of healthcheck.");
     // Omit a check that never ran, because 0 would mean failure.
@@ -309,19 +310,19 @@ fn cluster(page: &mut Encoder, status: &StoreStatus) {
             "etcd_server_read_indexes_failed_total",
             Counter,
             "The total number of failed read indexes seen.",
-            server().failed_read_indexes.get() as f64,
+            of_server().failed_read_indexes.get() as f64,
         ),
         (
             "etcd_server_learner_promote_successes",
             Counter,
             "The total number of successful learner promotions that this member was asked for.",
-            server().promotions.get() as f64,
+            of_server().promotions.get() as f64,
         ),
         (
             "etcd_server_learner_promote_failures",
             Counter,
             "The total number of failed learner promotions that this member was asked for.",
-            server().failed_promotions.get() as f64,
+            of_server().failed_promotions.get() as f64,
         ),
         (
             "etcd_debugging_mvcc_pending_events_total",
@@ -341,7 +342,7 @@ fn cluster(page: &mut Encoder, status: &StoreStatus) {
     page.counter(
         "etcd_server_proposals_failed_total",
         "Writes refused because too many wait for the disk, or because it is full.",
-        server().failed_writes.get() as f64,
+        of_server().failed_writes.get() as f64,
     );
 }
 

@@ -1,10 +1,13 @@
 //! Per-core counters.
 
 use std::cell::Cell;
+use std::ops::Deref;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use mainstay_engine::durations::{DurationCounts, Durations};
 use mainstay_engine::limits::CORES;
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer::monotonic_us;
 use mainstay_net::grpc::Code;
 use mainstay_net::usage::{self, Cost};
@@ -34,7 +37,7 @@ impl Counter {
         self.0.store(self.get().wrapping_add(amount), Ordering::Relaxed);
     }
 
-    fn subtract(&self, amount: u64) {
+    pub(super) fn subtract(&self, amount: u64) {
         self.0.fetch_sub(amount, Ordering::Relaxed);
     }
 
@@ -45,18 +48,11 @@ impl Counter {
 
 /// Increments a counter, and decrements it when dropped.
 #[derive(Debug)]
-pub struct Gauge(&'static Counter);
+pub(crate) struct Counted(CoreHandle, fn(&CoreMetrics) -> &Counter);
 
-impl Gauge {
-    pub fn up(counter: &'static Counter) -> Gauge {
-        counter.add(1);
-        Gauge(counter)
-    }
-}
-
-impl Drop for Gauge {
+impl Drop for Counted {
     fn drop(&mut self) {
-        self.0.subtract(1);
+        (self.1)(&self.0).subtract(1);
     }
 }
 
@@ -99,7 +95,7 @@ impl CoreMetrics {
         self.sent_bytes.add_own(bytes as u64);
     }
 
-    const fn new() -> CoreMetrics {
+    pub(super) const fn new() -> CoreMetrics {
         CoreMetrics {
             range_total: Counter::new(),
             put_total: Counter::new(),
@@ -127,43 +123,83 @@ impl CoreMetrics {
             }; METHODS],
         }
     }
+}
 
-    /// Starts counting a call.
-    pub fn call(&'static self, method: Method) -> CallGuard {
-        self.calls[method as usize].started.add_own(1);
-        CallGuard { metrics: self, method, begun_us: monotonic_us(), ended: Cell::new(false) }
+pub(super) static OF_CORES: ServerLocal<[OnceLock<Arc<CoreMetrics>>; CORES]> =
+    ServerLocal::new(|| [const { OnceLock::new() }; CORES]);
+
+/// The counters of one core. Released functions pass a reference to those of the process's server.
+#[derive(Debug, Clone)]
+pub(crate) enum CoreHandle {
+    Owned(Arc<CoreMetrics>),
+    Static(&'static CoreMetrics),
+}
+
+impl Deref for CoreHandle {
+    type Target = CoreMetrics;
+
+    fn deref(&self) -> &CoreMetrics {
+        match self {
+            CoreHandle::Owned(metrics) => metrics,
+            CoreHandle::Static(metrics) => metrics,
+        }
     }
 }
 
-static OF_CORES: [CoreMetrics; CORES] = [const { CoreMetrics::new() }; CORES];
+impl CoreHandle {
+    pub(crate) fn of(number: usize) -> CoreHandle {
+        CoreHandle::Owned(OF_CORES.get()[number].get_or_init(|| CoreMetrics::new().into()).clone())
+    }
 
-/// The counters of a core.
-pub fn of_core(number: usize) -> &'static CoreMetrics {
-    &OF_CORES[number]
+    /// Starts counting a call.
+    pub(crate) fn call(&self, method: Method) -> CallGuard {
+        self.calls[method as usize].started.add_own(1);
+        CallGuard {
+            metrics: self.clone(),
+            method,
+            begun_us: monotonic_us(),
+            ended: Cell::new(false),
+        }
+    }
+
+    pub(crate) fn count(&self, pick: fn(&CoreMetrics) -> &Counter) -> Counted {
+        pick(self).add(1);
+        Counted(self.clone(), pick)
+    }
 }
 
 /// The sum over all cores.
 pub(super) fn sum(pick: impl Fn(&CoreMetrics) -> u64) -> u64 {
-    OF_CORES.iter().map(pick).fold(0, u64::wrapping_add)
+    OF_CORES
+        .get()
+        .iter()
+        .filter_map(|core| core.get().map(Arc::as_ref))
+        .map(pick)
+        .fold(0, u64::wrapping_add)
 }
 
 /// A method's latency histogram, summed over all cores.
 pub(super) fn handling(method: Method) -> DurationCounts {
     let of_core = |core: &CoreMetrics| core.calls[method as usize].handling.counts();
-    OF_CORES.iter().map(of_core).fold(DurationCounts::default(), DurationCounts::and)
+    OF_CORES
+        .get()
+        .iter()
+        .filter_map(|core| core.get().map(Arc::as_ref))
+        .map(of_core)
+        .fold(DurationCounts::default(), DurationCounts::and)
 }
 
 /// Counts one call. If dropped before `end`, the call counts as cancelled.
 #[derive(Debug)]
 pub struct CallGuard {
-    metrics: &'static CoreMetrics,
+    metrics: CoreHandle,
     method: Method,
     begun_us: u64,
     ended: Cell<bool>,
 }
 
 impl CallGuard {
-    fn metrics(&self) -> &'static CallMetrics {
+    fn metrics(&self) -> &CallMetrics {
         &self.metrics.calls[self.method as usize]
     }
 
@@ -202,6 +238,7 @@ impl Drop for CallGuard {
 
 #[cfg(test)]
 mod tests {
+    use super::super::{Gauge, of_core};
     use super::*;
 
     #[test]

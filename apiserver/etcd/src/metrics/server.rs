@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use mainstay_engine::StoreError;
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::peers::{PeerCounts, PeerMetrics};
 use mainstay_proto::maintenance::{AlarmMember, AlarmType};
 
@@ -92,7 +93,7 @@ pub struct ServerMetrics {
     data_dir: OnceLock<PathBuf>,
 }
 
-static SERVER: ServerMetrics = ServerMetrics {
+pub(super) static SERVER: ServerLocal<ServerMetrics> = ServerLocal::new(|| ServerMetrics {
     quota_bytes: Value(AtomicU64::new(0)),
     auto_compactions: Counter::new(),
     compactions: Counter::new(),
@@ -111,11 +112,12 @@ static SERVER: ServerMetrics = ServerMetrics {
     backup_failures: Counter::new(),
     peers: OnceLock::new(),
     data_dir: OnceLock::new(),
-};
+});
 
-/// The process-wide metrics.
-pub fn server() -> &'static ServerMetrics {
-    &SERVER
+/// The metrics of the calling thread's server.
+#[doc(hidden)]
+pub fn of_server() -> Arc<ServerMetrics> {
+    SERVER.get()
 }
 
 impl ServerMetrics {

@@ -26,7 +26,7 @@ use super::progress::Progress;
 use super::rights::Rights;
 use super::watchers::{Entry, Slot, Watchers};
 use super::{capacity, message};
-use crate::metrics::{CallGuard, Gauge};
+use crate::metrics::{CallGuard, Counted};
 use crate::{Caller, EtcdServer, convert, errors, limits};
 
 /// Watchers rechecked against changed permissions before yielding: about a millisecond.
@@ -83,7 +83,7 @@ struct Session {
     held: Held,
     /// Paused during an async step, and while a progress notification waits.
     outlet: Outlet,
-    _counted: Gauge,
+    _counted: Counted,
 }
 
 /// What a stream waits for, other than events and permission changes.
@@ -159,7 +159,7 @@ impl Session {
             outgoing: VecDeque::new(),
             held: Held::connection(),
             outlet: Outlet::default(),
-            _counted: Gauge::up(&server.metrics.watch_streams),
+            _counted: server.metrics.count(|core| &core.watch_streams),
             server,
         }
     }
@@ -313,7 +313,7 @@ impl Session {
                     progress_notify,
                     start_revision,
                     cost,
-                    _counted: Gauge::up(&self.server.metrics.watchers),
+                    _counted: self.server.metrics.count(|core| &core.watchers),
                 });
                 self.progress.watcher_added(watch_id);
                 if progress_notify && self.rare.interval.is_none() {

@@ -13,7 +13,7 @@ use slab::Slab;
 use super::dispatcher::Membership;
 use crate::auth::Permit;
 use crate::limits;
-use crate::metrics::Gauge;
+use crate::metrics::Counted;
 
 /// One watcher of a stream.
 pub(super) struct Entry {
@@ -26,7 +26,7 @@ pub(super) struct Entry {
     pub(super) start_revision: Revision,
     /// Its memory in bytes.
     pub(super) cost: usize,
-    pub(super) _counted: Gauge,
+    pub(super) _counted: Counted,
 }
 
 /// A watcher's index, which is reused after it is removed.

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Once;
 
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_net::metrics::{Counter, REGISTRY};
 use mainstay_podsecurity::{Level, LevelVersion, Version};
 
@@ -45,8 +46,8 @@ fn labels(request: WriteRequest<'_>) -> [&str; 3] {
 
 pub(super) fn evaluated(request: WriteRequest<'_>, mode: &str, policy: LevelVersion, passes: bool) {
     // An alert on the rate of exemptions needs a series before the first one.
-    static FIRST: Once = Once::new();
-    FIRST.call_once(|| EXEMPTIONS.add(["create", "pod", ""], 0));
+    static FIRST: ServerLocal<Once> = ServerLocal::new(Once::new);
+    FIRST.with(|first| first.call_once(|| EXEMPTIONS.add(["create", "pod", ""], 0)));
     let newest = request.lister.catalog().gates.release().minor();
     let version: Cow<'_, str> = match (policy.level, policy.version) {
         (Level::Privileged, _) | (_, Version::Latest) => "latest".into(),

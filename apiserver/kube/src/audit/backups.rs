@@ -45,7 +45,7 @@ impl Backups {
                 }
             }
         };
-        let thread = std::thread::Builder::new().name("mainstay-rotate".to_owned()).spawn(work)?;
+        let thread = mainstay_engine::runtime::thread::spawn("mainstay-rotate", work)?;
         Ok(Backups { rotations: Some(sender), thread: Some(thread) })
     }
 

@@ -74,9 +74,9 @@ impl Log {
         let lost = Arc::<AtomicU64>::default();
         let (mode, counter) = (settings.mode, lost.clone());
         let mut file = LogFile::open(settings)?;
-        let thread = std::thread::Builder::new()
-            .name("mainstay-audit".to_owned())
-            .spawn(move || write_all(&receiver, &mut file, &counter))?;
+        let thread = mainstay_engine::runtime::thread::spawn("mainstay-audit", move || {
+            write_all(&receiver, &mut file, &counter)
+        })?;
         Ok(Log { sender: Some(sender), thread: Some(thread), mode, lost })
     }
 

@@ -30,8 +30,8 @@ use mainstay_net::ConnectionInfo;
 
 use crate::client::Client;
 use crate::egress::{Clients, IssuerSelections};
-use crate::limits::{REVIEWED_TOKENS, VERIFIED_TOKENS};
-use crate::webhook::ReviewCache;
+use crate::limits::TOKEN_CACHE_BYTES;
+use crate::webhook::DecisionCache;
 use crate::write_context::Warnings;
 
 pub use mainstay_gate::User;
@@ -69,13 +69,13 @@ pub struct Authentication {
     pub settings: Arc<Settings>,
     /// Service account tokens with verified signatures. Verification is expensive and its result
     /// never changes; everything else is checked for each request.
-    verified: RefCell<ReviewCache<Rc<accounts::Verified>>>,
+    verified: RefCell<DecisionCache<Rc<accounts::Verified>>>,
     /// Takes the place of the keys of the settings' issuer.
     pub(crate) signer: Option<Arc<ExternalSigner>>,
     /// The generation of its keys with which `verified` was filled.
     verified_with: Cell<u64>,
     /// The results of the OIDC and webhook authenticators.
-    reviewed: RefCell<ReviewCache<bearer::CachedResult>>,
+    reviewed: RefCell<DecisionCache<bearer::CachedResult>>,
     providers: RefCell<Rc<[oidc::Provider]>>,
     key_sets: Arc<oidc_keys::KeySets>,
     /// For the OIDC and webhook authenticators.
@@ -105,8 +105,8 @@ impl Authentication {
             http,
             signer,
             verified_with: Cell::new(0),
-            verified: RefCell::new(ReviewCache::new(VERIFIED_TOKENS)),
-            reviewed: RefCell::new(ReviewCache::new(REVIEWED_TOKENS)),
+            verified: RefCell::new(DecisionCache::new("verified_tokens", TOKEN_CACHE_BYTES)),
+            reviewed: RefCell::new(DecisionCache::new("reviewed_tokens", TOKEN_CACHE_BYTES)),
             providers: RefCell::new(Rc::from([])),
             settings,
         };
@@ -143,7 +143,7 @@ impl Authentication {
         if !self.providers.replace(providers.clone()).is_empty() {
             oidc_metrics::retain(|hash| providers.iter().any(|one| one.has_hash(hash)));
         }
-        self.reviewed.replace(ReviewCache::new(REVIEWED_TOKENS));
+        self.reviewed.borrow_mut().clear();
     }
 
     /// Forgets the verified tokens if the external signer's keys have changed.
@@ -151,7 +151,7 @@ impl Authentication {
         if let Some(generation) = self.signer.as_ref().map(|signer| signer.keys().generation)
             && self.verified_with.replace(generation) != generation
         {
-            self.verified.replace(ReviewCache::new(VERIFIED_TOKENS));
+            self.verified.borrow_mut().clear();
         }
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::UNIX_EPOCH;
 
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, Histogram, MetricType, REGISTRY};
 
@@ -27,10 +28,10 @@ struct Fetches {
 }
 
 /// By configured issuer.
-static FETCHES: Mutex<BTreeMap<String, Fetches>> = Mutex::new(BTreeMap::new());
+static FETCHES: ServerLocal<Mutex<BTreeMap<String, Fetches>>> = ServerLocal::new(Mutex::default);
 
-fn fetches() -> MutexGuard<'static, BTreeMap<String, Fetches>> {
-    FETCHES.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn result(has_succeeded: bool) -> &'static str {
@@ -45,7 +46,8 @@ pub(super) fn authenticated(issuer_hash: &str, has_succeeded: bool, took_us: u64
 pub(super) fn fetched(issuer_hash: &str, key_set: Option<&[u8]>) {
     let now = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
     let hash = key_set.map(hash_label);
-    let mut all = fetches();
+    let all = FETCHES.get();
+    let mut all = lock(&all);
     let fetches = all.entry(issuer_hash.to_owned()).or_default();
     fetches.last.insert(result(hash.is_some()), now.as_secs_f64());
     fetches.key_set_hash = hash.or(fetches.key_set_hash.take());
@@ -53,12 +55,13 @@ pub(super) fn fetched(issuer_hash: &str, key_set: Option<&[u8]>) {
 
 /// Drops the series of the issuers that are no longer configured.
 pub(super) fn retain(is_configured: impl Fn(&str) -> bool) {
-    fetches().retain(|issuer_hash, _| is_configured(issuer_hash));
+    lock(&FETCHES.get()).retain(|issuer_hash, _| is_configured(issuer_hash));
     REGISTRY.remove([ISSUER], |[issuer_hash]| !is_configured(issuer_hash));
 }
 
 pub(crate) fn encode(page: &mut Encoder) {
-    let all = fetches();
+    let all = FETCHES.get();
+    let all = lock(&all);
     if all.is_empty() {
         return;
     }

@@ -14,10 +14,10 @@ use super::connection_cache::ConnectionCache;
 use super::node::Related;
 use super::node::volumes::VolumeSecrets;
 use super::rule::Rule;
-use super::webhook::{DecisionCache, Webhook};
+use super::webhook::{CachedDecision, Webhook};
 use super::{Attributes, Authorization, metrics, node};
-use crate::limits::{RELATED_OBJECTS, WEBHOOK_DECISIONS};
-use crate::webhook::ReviewCache;
+use crate::limits::{NODE_RELATION_BYTES, WEBHOOK_DECISION_BYTES};
+use crate::webhook::DecisionCache;
 
 #[doc(hidden)]
 pub use crate::compat::access::{decide, decide_at_once, decide_on, list_rules as list};
@@ -41,9 +41,9 @@ pub enum Authorizer {
 pub struct Authorizers {
     authorizers: Rc<RefCell<Rc<[Authorizer]>>>,
     /// The cached webhook decisions.
-    pub(super) webhook_cache: Rc<RefCell<DecisionCache>>,
+    pub(super) webhook_cache: Rc<RefCell<DecisionCache<CachedDecision>>>,
     /// Objects that a node may read, each with the pod that justifies it.
-    pub(super) related: Rc<RefCell<ReviewCache<Related>>>,
+    pub(super) related: Rc<RefCell<DecisionCache<Related>>>,
     pub(super) volume_secrets: Arc<VolumeSecrets>,
 }
 
@@ -57,8 +57,14 @@ impl Authorizers {
     pub fn new(authorizers: Vec<Authorizer>) -> Authorizers {
         Authorizers {
             authorizers: Rc::new(RefCell::new(authorizers.into())),
-            webhook_cache: Rc::new(RefCell::new(DecisionCache::new(WEBHOOK_DECISIONS))),
-            related: Rc::new(RefCell::new(ReviewCache::new(RELATED_OBJECTS))),
+            webhook_cache: Rc::new(RefCell::new(DecisionCache::new(
+                "authorization_decisions",
+                WEBHOOK_DECISION_BYTES,
+            ))),
+            related: Rc::new(RefCell::new(DecisionCache::new(
+                "node_relations",
+                NODE_RELATION_BYTES,
+            ))),
             volume_secrets: Arc::default(),
         }
     }
@@ -81,7 +87,7 @@ impl Authorizers {
     pub fn replace(&self, authorizers: Vec<Authorizer>) {
         self.authorizers.replace(authorizers.into());
         // A webhook of the same name may now be a different server.
-        self.webhook_cache.replace(DecisionCache::new(WEBHOOK_DECISIONS));
+        self.webhook_cache.borrow_mut().clear();
     }
 
     fn current(&self) -> Rc<[Authorizer]> {

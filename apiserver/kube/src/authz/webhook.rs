@@ -12,7 +12,7 @@ use mainstay_net::metrics::{Counter, Histogram, REGISTRY};
 
 use super::authorizers::{Decision, Verdict};
 use super::{Attributes, Authorization, metrics, user_info};
-use crate::webhook::{ReviewCache, Reviewer};
+use crate::webhook::Reviewer;
 
 /// Larger reviews are not cached, so that clients cannot fill memory with them.
 const MAX_CACHE_KEY_BYTES: usize = 10_000;
@@ -59,8 +59,6 @@ pub(super) struct CachedDecision {
     decision: Decision,
     until_ms: u64,
 }
-
-pub(super) type DecisionCache = ReviewCache<CachedDecision>;
 
 impl Webhook {
     pub(super) async fn decide(

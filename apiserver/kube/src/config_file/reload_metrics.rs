@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::UNIX_EPOCH;
 
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
 
@@ -24,16 +25,16 @@ struct File {
     reloads: BTreeMap<&'static str, (u64, f64)>,
 }
 
-static FILES: Mutex<BTreeMap<Subject, File>> = Mutex::new(BTreeMap::new());
+static FILES: ServerLocal<Mutex<BTreeMap<Subject, File>>> = ServerLocal::new(Mutex::default);
 
-fn files() -> MutexGuard<'static, BTreeMap<Subject, File>> {
-    FILES.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Subject {
     /// Records the content that is in effect.
     pub(crate) fn loaded(self, content: &[u8]) {
-        files().entry(self).or_default().hash = hash_label(content);
+        lock(&FILES.get()).entry(self).or_default().hash = hash_label(content);
     }
 
     pub(crate) fn reloaded(self, content: &[u8]) {
@@ -47,7 +48,8 @@ impl Subject {
 
     fn count(self, status: &'static str) {
         let now = timer::wall_clock().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let mut files = files();
+        let files = FILES.get();
+        let mut files = lock(&files);
         let (count, last) = files.entry(self).or_default().reloads.entry(status).or_default();
         (*count, *last) = (*count + 1, now.as_secs_f64());
     }
@@ -64,7 +66,7 @@ impl Subject {
 
 pub(crate) fn encode(page: &mut Encoder) {
     let server = ("apiserver_id_hash", SERVER_ID_HASH.as_str());
-    for (subject, file) in files().iter() {
+    for (subject, file) in lock(&FILES.get()).iter() {
         let name = subject.metric("last_config_info");
         page.family(&name, MetricType::Gauge, "The hash of the file that is in effect.")
             .sample(&[server, ("hash", &file.hash)], 1);

@@ -51,7 +51,7 @@ pub(super) async fn reserve(
         + values * RESERVED_PER_VALUE
         + containers * RESERVED_PER_CONTAINER
         + selectors.iter().sum::<usize>() * RESERVED_PER_SELECTOR_VALUE;
-    Box::pin(Reservation::new(bytes)).await.map(Some).map_err(|error| match error {
+    Box::pin(held::Requester::current().reserve(bytes)).await.map(Some).map_err(|error| match error {
         ReservationError::Busy => used_up(),
         ReservationError::TooLarge { limit_bytes } => ApiError::too_large(limit_bytes).prefixed(&format!(
             "the request needs about {bytes} bytes of memory, more than three quarters of --max-held-bytes"

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_net::metrics::{Encoder, MetricType};
 
 #[derive(Default)]
@@ -13,10 +14,12 @@ struct Results {
 }
 
 /// By endpoint and check. Only existing checks are recorded, which bounds it.
-static RESULTS: Mutex<BTreeMap<(String, String), Results>> = Mutex::new(BTreeMap::new());
+static RESULTS: ServerLocal<Mutex<BTreeMap<(String, String), Results>>> =
+    ServerLocal::new(Mutex::default);
 
 pub(crate) fn record(endpoint: &str, check: &str, passed: bool) {
-    let mut all = RESULTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let all = RESULTS.get();
+    let mut all = all.lock().unwrap_or_else(PoisonError::into_inner);
     let results = all.entry((endpoint.to_owned(), check.to_owned())).or_default();
     results.passed_last = passed;
     results.successes += u64::from(passed);
@@ -24,7 +27,8 @@ pub(crate) fn record(endpoint: &str, check: &str, passed: bool) {
 }
 
 pub(crate) fn page() -> String {
-    let all = RESULTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let all = RESULTS.get();
+    let all = all.lock().unwrap_or_else(PoisonError::into_inner);
     let mut page = Encoder::default();
     page.family(
         "kubernetes_healthcheck",

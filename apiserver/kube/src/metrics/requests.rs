@@ -3,6 +3,7 @@
 use std::sync::Once;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_net::metrics::{Counter, Encoder, Gauge, Histogram, REGISTRY};
 
@@ -47,7 +48,7 @@ static IN_FLIGHT: Gauge<1> = Gauge::new(
     "Requests in flight, excluding watches.",
     &["request_kind"],
 );
-static HEARTBEATS: AtomicU64 = AtomicU64::new(0);
+static HEARTBEATS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 const fn with_code<'a>(code: &'a str, [a, b, c, d, e, f, g, h]: [&'a str; 8]) -> [&'a str; 9] {
     [code, a, b, c, d, e, f, g, h]
@@ -144,7 +145,7 @@ pub fn record_response(labels: &Labels<'_>, code: u16, took_us: u64) {
 
 /// Counts an update that was recognized as a heartbeat.
 pub fn heartbeat() {
-    HEARTBEATS.fetch_add(1, Ordering::Relaxed);
+    HEARTBEATS.with(|count| count.fetch_add(1, Ordering::Relaxed));
 }
 
 /// Counts a request as in flight until it is dropped.
@@ -193,8 +194,8 @@ impl Drop for Running {
 /// Creates the series that the usual recording rules need in order to have a value before the first
 /// error or write.
 pub(super) fn initialize() {
-    static ONCE: Once = Once::new();
-    ONCE.call_once(|| {
+    static ONCE: ServerLocal<Once> = ServerLocal::new(Once::new);
+    ONCE.get().call_once(|| {
         for verb in ["GET", "POST"] {
             let values = ["apiserver", "", "", "", "", "", verb, ""];
             for code in ["304", "404", "500"] {
@@ -214,12 +215,12 @@ pub(super) fn encode(page: &mut Encoder) {
     page.counter(
         "mainstay_heartbeats_recognized_total",
         "Lease updates served by the heartbeat fast path.",
-        HEARTBEATS.load(Ordering::Relaxed),
+        HEARTBEATS.with(|count| count.load(Ordering::Relaxed)),
     );
     page.counter(
         "mainstay_lists_indexed_total",
         "Lists and watches that got their objects from a label or field index.",
-        INDEXED_LISTS.load(Ordering::Relaxed),
+        INDEXED_LISTS.get().load(Ordering::Relaxed),
     );
 }
 

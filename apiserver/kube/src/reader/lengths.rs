@@ -4,17 +4,25 @@
 use std::cell::RefCell;
 use std::hash::{BuildHasher, Hash, RandomState};
 
-use hashbrown::HashTable;
+use mainstay_engine::runtime::cache::Cache;
 use mainstay_machinery::status::ApiError;
 
-use crate::limits::CACHED_LENGTHS;
+use crate::limits::CACHED_LENGTH_BYTES;
 use crate::storage::Stored;
 
 /// Lengths by 64-bit hash. Callers must check their sum against the bytes actually written.
-#[derive(Default)]
 pub struct Lengths {
-    known: RefCell<HashTable<(u64, usize)>>,
+    known: RefCell<Cache<usize>>,
     hasher: RandomState,
+}
+
+impl Default for Lengths {
+    fn default() -> Lengths {
+        Lengths {
+            known: Cache::new("item_lengths", CACHED_LENGTH_BYTES).into(),
+            hasher: RandomState::new(),
+        }
+    }
 }
 
 impl Lengths {
@@ -25,22 +33,18 @@ impl Lengths {
         form: impl Hash,
         measure: impl FnOnce() -> Result<usize, ApiError>,
     ) -> Result<usize, ApiError> {
-        let hash = self.hasher.hash_one((&stored.key, stored.revision, form));
-        if let Some((_, bytes)) = self.known.borrow().find(hash, |(other, _)| *other == hash) {
-            return Ok(*bytes);
+        let hash = self.hasher.hash_one((&stored.key, stored.revision, form)).into();
+        if let Some(bytes) = self.known.borrow_mut().get(hash, |bytes| Some(*bytes)) {
+            return Ok(bytes);
         }
         let bytes = measure()?;
-        // Clearing also drops obsolete revisions.
-        if self.known.borrow().len() >= CACHED_LENGTHS {
-            self.clear();
-        }
-        self.known.borrow_mut().insert_unique(hash, (hash, bytes), |(hash, _)| *hash);
+        self.known.borrow_mut().insert(hash, bytes, 0);
         Ok(bytes)
     }
 
     /// Empties the cache.
     pub fn clear(&self) {
-        self.known.take();
+        self.known.borrow_mut().clear();
     }
 }
 
@@ -49,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_length_is_of_one_key_revision_and_form_until_there_are_too_many() {
+    fn a_length_is_of_one_key_revision_and_form_until_it_is_cleared() {
         let lengths = Lengths::default();
         let length = |key: &'static str, revision, form: bool, bytes| {
             let stored =
@@ -61,7 +65,7 @@ mod tests {
             [length("b", 1, true, 2), length("a", 2, true, 3), length("a", 1, false, 4)],
             [2, 3, 4]
         );
-        (0..CACHED_LENGTHS).for_each(|revision| _ = length("c", revision as i64, true, 0));
+        lengths.clear();
         assert_eq!(length("a", 1, true, 12), 12);
     }
 }

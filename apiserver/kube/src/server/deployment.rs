@@ -7,6 +7,7 @@ use mainstay_net::trace::Tracer;
 
 use crate::authn::ExternalSigner;
 use crate::egress::{Egress, IssuerSelections};
+use crate::shared_caches::SharedCaches;
 
 /// How a server fits into the network and the monitoring around it.
 #[doc(hidden)]
@@ -25,4 +26,6 @@ pub struct DeploymentOptions {
     pub disabled_metrics: Vec<String>,
     /// What `/flagz` shows.
     pub flags: Arc<BTreeMap<String, String>>,
+    /// All cores of a server get clones of one value.
+    pub shared: SharedCaches,
 }

@@ -1,6 +1,7 @@
 //! [`Storage`] on the embedded store.
 
 use std::cell::{Cell, RefCell};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::FutureExt as _;
@@ -22,6 +23,7 @@ use crate::limits::WATCH_BATCH_BYTES;
 /// This core's handle on the store.
 pub struct Embedded {
     store: Store,
+    write_queues: Arc<WriteQueues>,
     shared_lease: RefCell<SharedLease>,
     /// A linearizable read has succeeded. Until then a member may hold objects that were deleted before
     /// it started, so every read needs the quorum.
@@ -30,7 +32,12 @@ pub struct Embedded {
 
 impl Embedded {
     pub fn new(store: Store) -> Embedded {
-        Embedded { store, shared_lease: RefCell::default(), has_caught_up: Cell::new(false) }
+        Embedded {
+            store,
+            write_queues: WriteQueues::of_server(),
+            shared_lease: RefCell::default(),
+            has_caught_up: Cell::new(false),
+        }
     }
 
     async fn read(
@@ -155,7 +162,7 @@ impl Storage for Embedded {
     }
 
     fn write_queues(&self) -> Option<&WriteQueues> {
-        Some(WriteQueues::of_process())
+        Some(&self.write_queues)
     }
 
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {

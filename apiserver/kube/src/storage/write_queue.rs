@@ -9,10 +9,11 @@ use std::collections::{BTreeMap, HashMap};
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::status::ApiError;
 
@@ -48,10 +49,10 @@ struct Ticket<'a> {
 }
 
 impl WriteQueues {
-    /// The queues that all cores of this process share.
-    pub(crate) fn of_process() -> &'static WriteQueues {
-        static SHARED: LazyLock<WriteQueues> = LazyLock::new(WriteQueues::default);
-        &SHARED
+    /// The queues that all cores of this server share.
+    pub(crate) fn of_server() -> std::sync::Arc<WriteQueues> {
+        static SHARED: ServerLocal<WriteQueues> = ServerLocal::new(WriteQueues::default);
+        SHARED.get()
     }
 
     fn lock(&self) -> MutexGuard<'_, Queues> {

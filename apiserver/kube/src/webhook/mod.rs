@@ -2,9 +2,9 @@
 //! conversion, and [`Reviewer`] for authentication, authorization and audit.
 
 mod call;
+mod decision_cache;
 mod network;
 mod response;
-mod review_cache;
 mod reviewer;
 
 use std::sync::Arc;
@@ -17,10 +17,11 @@ use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_net::client::TlsOptions;
 
+pub(crate) use self::decision_cache::DecisionCache;
 pub(crate) use self::network::Network;
 pub use self::network::ServiceAddress;
-pub use self::review_cache::ReviewCache;
 pub use self::reviewer::Reviewer;
+pub use crate::compat::review_cache::ReviewCache;
 
 /// A webhook's `clientConfig`: its location and CA bundle.
 #[derive(Debug, Clone)]

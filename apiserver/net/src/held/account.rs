@@ -10,11 +10,12 @@ use std::future::poll_fn;
 use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 
 use futures_util::FutureExt as _;
 use futures_util::future::LocalBoxFuture;
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 use mainstay_runtime::watchdog::{self, Activity};
 
@@ -47,7 +48,7 @@ struct Users {
     largest: (usize, u64),
 }
 
-static USERS: LazyLock<Mutex<Users>> = LazyLock::new(Mutex::default);
+static USERS: ServerLocal<Mutex<Users>> = ServerLocal::new(Mutex::default);
 
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -55,7 +56,8 @@ pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl User {
     fn named(name: Name) -> Arc<User> {
-        let mut users = lock(&USERS);
+        let users = USERS.get();
+        let mut users = lock(&users);
         if users.by_name.len() >= users.sweep_at {
             users.by_name.retain(|_, user| Arc::strong_count(user) > 1);
             users.sweep_at = 2 * users.by_name.len() + 1;
@@ -79,7 +81,8 @@ impl User {
 
 /// The most that one user holds, as of a moment ago.
 fn largest_bytes() -> usize {
-    let (mut users, now_ms) = (lock(&USERS), timer::monotonic_ms());
+    let users = USERS.get();
+    let (mut users, now_ms) = (lock(&users), timer::monotonic_ms());
     if now_ms >= users.largest.1 {
         let bytes = users.by_name.values().map(|user| user.bytes()).max().unwrap_or(0);
         users.largest = (bytes, now_ms + limits::LARGEST_USER_MS);

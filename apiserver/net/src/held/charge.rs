@@ -6,23 +6,24 @@
 use std::collections::HashMap;
 use std::collections::hash_map::Entry;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 
-use super::RESERVED;
 use super::account::{self, User, lock};
+use super::{LEDGER, Ledger};
 use crate::limits;
 
 /// A buffer's end, and the address of a total that it is charged to.
 type Key = (usize, usize);
 
 /// The number of holders and the charged bytes of each buffer.
-static BUFFERS: LazyLock<Mutex<HashMap<Key, (usize, usize)>>> = LazyLock::new(Mutex::default);
+pub(super) type Buffers = Mutex<HashMap<Key, (usize, usize)>>;
 
 /// One holder of a buffer. It may be dropped on any thread.
 #[derive(Debug)]
 pub(crate) struct Charge {
+    ledger: Arc<Ledger>,
     end: usize,
     user: Option<Arc<User>>,
     is_first: bool,
@@ -32,8 +33,13 @@ impl Charge {
     /// Charges the buffer of `bytes` that ends with `rest` to the budget and to the current user.
     pub(crate) fn of(rest: &[u8], bytes: usize) -> Charge {
         let user = account::with_current(|account| account.user());
-        let mut charge = Charge { end: rest.as_ptr_range().end.addr(), user, is_first: false };
-        let mut buffers = lock(&BUFFERS);
+        let mut charge = Charge {
+            ledger: LEDGER.get(),
+            end: rest.as_ptr_range().end.addr(),
+            user,
+            is_first: false,
+        };
+        let mut buffers = lock(&charge.ledger.buffers);
         let mut hold = |(key, total): (Key, &AtomicUsize)| {
             let (holders, _) = buffers.entry(key).or_insert_with(|| {
                 total.fetch_add(bytes, Ordering::Relaxed);
@@ -43,6 +49,7 @@ impl Charge {
             *holders
         };
         let most_holders = charge.totals().map(&mut hold).max();
+        drop(buffers);
         charge.is_first = most_holders == Some(1);
         charge
     }
@@ -53,14 +60,15 @@ impl Charge {
     }
 
     fn totals(&self) -> impl Iterator<Item = (Key, &AtomicUsize)> {
-        let totals = std::iter::once(&RESERVED).chain(self.user.as_ref().map(|user| &user.bytes));
+        let totals = std::iter::once(&self.ledger.reserved)
+            .chain(self.user.as_ref().map(|user| &user.bytes));
         totals.map(|total| ((self.end, std::ptr::from_ref(total).addr()), total))
     }
 }
 
 impl Drop for Charge {
     fn drop(&mut self) {
-        let mut buffers = lock(&BUFFERS);
+        let mut buffers = lock(&self.ledger.buffers);
         for (key, total) in self.totals() {
             let Entry::Occupied(mut entry) = buffers.entry(key) else { continue };
             entry.get_mut().0 -= 1;

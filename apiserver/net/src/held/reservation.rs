@@ -6,13 +6,14 @@ use std::sync::atomic::Ordering::Relaxed;
 use mainstay_runtime::memory::{self, Level};
 use mainstay_runtime::timer;
 
-use super::account::{self, User};
-use super::{RESERVED, Standing, budget};
+use super::account::{self, Account, User};
+use super::{LEDGER, Ledger, Standing, budget};
 use crate::limits::{HEAVY_USER_SHARE, RESERVATION_PAUSES};
 
 /// Released when it is dropped, on any thread.
 #[derive(Debug)]
 pub struct Reservation {
+    ledger: Arc<Ledger>,
     bytes: usize,
     user: Option<Arc<User>>,
 }
@@ -26,44 +27,61 @@ pub enum ReservationError {
     Busy,
 }
 
+/// The account of a request, for use after the request has left its connection's task.
+#[derive(Debug, Default, Clone)]
+pub struct Requester(Option<Arc<Account>>);
+
 impl Reservation {
+    /// The most that one request may reserve.
+    pub fn limit_bytes() -> usize {
+        Standing::Largest.limit_bytes(budget(), Level::Normal)
+    }
+}
+
+impl Requester {
+    /// The user of the connection that is being served, or else the server itself.
+    pub fn current() -> Requester {
+        Requester(account::with_current(Arc::clone))
+    }
+
     /// Waits briefly if other requests have the memory.
-    pub async fn new(bytes: usize) -> Result<Reservation, ReservationError> {
-        let limit_bytes = Standing::Largest.limit_bytes(budget(), Level::Normal);
+    pub async fn reserve(&self, bytes: usize) -> Result<Reservation, ReservationError> {
+        let limit_bytes = Reservation::limit_bytes();
         if bytes > limit_bytes {
             return Err(ReservationError::TooLarge { limit_bytes });
         }
         let mut pauses = RESERVATION_PAUSES.into_iter();
         loop {
-            match Reservation::try_new(bytes) {
+            match self.try_reserve(bytes) {
                 Some(reservation) => return Ok(reservation),
                 None => timer::sleep(pauses.next().ok_or(ReservationError::Busy)?).await,
             }
         }
     }
 
-    fn try_new(bytes: usize) -> Option<Reservation> {
-        let budget = budget();
-        let standing = account::with_current(|account| match bytes >= budget / HEAVY_USER_SHARE {
+    fn try_reserve(&self, bytes: usize) -> Option<Reservation> {
+        let (budget, ledger) = (budget(), LEDGER.get());
+        let standing = self.0.as_ref().map(|account| match bytes >= budget / HEAVY_USER_SHARE {
             _ if account.is_privileged() => Standing::Reserved,
             true => Standing::Largest,
             false => account.standing(budget),
         });
         let limit = standing.unwrap_or(Standing::Reserved).limit_bytes(budget, memory::level());
-        RESERVED
+        ledger
+            .reserved
             .fetch_update(Relaxed, Relaxed, |total| {
                 Some(total + bytes).filter(|total| *total <= limit)
             })
             .ok()?;
-        let user = account::with_current(|account| account.user());
+        let user = self.0.as_ref().map(|account| account.user());
         user.iter().for_each(|user| _ = user.bytes.fetch_add(bytes, Relaxed));
-        Some(Reservation { bytes, user })
+        Some(Reservation { ledger, bytes, user })
     }
 }
 
 impl Drop for Reservation {
     fn drop(&mut self) {
-        RESERVED.fetch_sub(self.bytes, Relaxed);
+        self.ledger.reserved.fetch_sub(self.bytes, Relaxed);
         self.user.iter().for_each(|user| _ = user.bytes.fetch_sub(self.bytes, Relaxed));
     }
 }

@@ -15,6 +15,7 @@ use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use clap::ValueEnum;
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 
 use self::format::{FieldValue, Record};
@@ -57,7 +58,7 @@ struct Logger {
     outputs: Vec<Arc<Output>>,
 }
 
-static LEVEL: AtomicU8 = AtomicU8::new(LogLevel::Info as u8);
+static LEVEL: ServerLocal<AtomicU8> = ServerLocal::new(|| AtomicU8::new(LogLevel::Info as u8));
 static LOGGER: OnceLock<Logger> = OnceLock::new();
 static RATE_LIMITER: Mutex<RateLimiter> = Mutex::new(RateLimiter::new());
 
@@ -126,11 +127,11 @@ pub fn flush() {
 
 /// Suppresses events less severe than `level`.
 pub fn set_level(level: LogLevel) {
-    LEVEL.store(level as u8, Ordering::Relaxed);
+    LEVEL.get().store(level as u8, Ordering::Relaxed);
 }
 
 fn is_enabled(level: LogLevel) -> bool {
-    level as u8 <= LEVEL.load(Ordering::Relaxed)
+    level as u8 <= LEVEL.with(|level| level.load(Ordering::Relaxed))
 }
 
 /// Logs a message without fields, at a level chosen at run time.

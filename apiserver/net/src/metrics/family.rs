@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, Once, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
+use mainstay_runtime::context::ServerLocal;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Buckets, Encoder, MetricType};
@@ -12,10 +13,20 @@ use crate::limits::METRIC_SERIES;
 /// Threads beyond this number share shards.
 const SHARDS: usize = 64;
 
-static THREADS: AtomicUsize = AtomicUsize::new(0);
+/// The values of one server's metrics.
+struct Values {
+    shards: [Arc<Shard>; SHARDS],
+    threads: AtomicUsize,
+}
+
+static VALUES: ServerLocal<Values> = ServerLocal::new(|| Values {
+    shards: std::array::from_fn(|_| Arc::default()),
+    threads: AtomicUsize::new(0),
+});
 
 thread_local! {
-    static SHARD: usize = THREADS.fetch_add(1, Ordering::Relaxed) % SHARDS;
+    static SHARD: Arc<Shard> =
+        VALUES.with(|own| own.shards[own.threads.fetch_add(1, Ordering::Relaxed) % SHARDS].clone());
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -57,13 +68,13 @@ impl Registry {
             else {
                 continue;
             };
-            for shard in &family.shards {
-                lock(&shard.0).retain(|_, (labels, value)| {
+            family.each_shard(|series| {
+                series.retain(|_, (labels, value)| {
                     // A raised gauge is going to be lowered, and must still be there then.
                     let is_in_use = family.kind == MetricType::Gauge && value.sum != 0.0;
                     is_in_use || !is_obsolete(std::array::from_fn(|at| &*labels[positions[at]]))
                 });
-            }
+            });
         }
     }
 }
@@ -77,18 +88,22 @@ struct Value {
 }
 
 /// Label values and their series, by the hash of the values.
+type Series = BTreeMap<u64, (Vec<String>, Value)>;
+
+/// The series of each family, by its index.
+#[derive(Default)]
 #[repr(align(128))]
-struct Shard(Mutex<BTreeMap<u64, (Vec<String>, Value)>>);
+struct Shard(Mutex<Vec<Series>>);
 
 struct Family {
     registry: &'static Registry,
-    registered: Once,
+    /// Assigned when it joins its registry.
+    index: OnceLock<usize>,
     name: &'static str,
     help: &'static str,
     kind: MetricType,
     labels: &'static [&'static str],
     bounds: &'static [f64],
-    shards: [Shard; SHARDS],
 }
 
 impl Family {
@@ -99,32 +114,47 @@ impl Family {
         labels: &'static [&'static str],
         bounds: &'static [f64],
     ) -> Family {
-        let shards = [const { Shard(Mutex::new(BTreeMap::new())) }; SHARDS];
-        Family { registry, registered: Once::new(), name, help, kind, labels, bounds, shards }
+        Family { registry, index: OnceLock::new(), name, help, kind, labels, bounds }
+    }
+
+    fn register(&'static self) -> usize {
+        static FAMILIES: AtomicUsize = AtomicUsize::new(0);
+        lock(&self.registry.0).insert(self.name, self);
+        FAMILIES.fetch_add(1, Ordering::Relaxed)
     }
 
     fn update(&'static self, labels: &[&str], update: impl FnOnce(&mut Value)) {
         let key = labels.iter().fold(0, |seed, label| xxh3_64_with_seed(label.as_bytes(), seed));
-        let mut shard = lock(&self.shards[SHARD.with(|shard| *shard)].0);
-        if let Some((_, value)) = shard.get_mut(&key) {
-            return update(value);
-        }
-        if shard.len() < METRIC_SERIES {
-            let mut value = Value { buckets: vec![0; self.bounds.len()], ..Value::default() };
-            update(&mut value);
-            shard.insert(key, (labels.iter().map(|label| (*label).to_owned()).collect(), value));
-        }
-        drop(shard);
-        self.registered.call_once(|| {
-            lock(&self.registry.0).insert(self.name, self);
+        let index = *self.index.get_or_init(|| self.register());
+        let _thread_has_ended = SHARD.try_with(|shard| {
+            let mut families = lock(&shard.0);
+            if families.len() <= index {
+                families.resize_with(index + 1, Series::new);
+            }
+            let series = &mut families[index];
+            if let Some((_, value)) = series.get_mut(&key) {
+                update(value);
+            } else if series.len() < METRIC_SERIES {
+                let mut value = Value { buckets: vec![0; self.bounds.len()], ..Value::default() };
+                update(&mut value);
+                series
+                    .insert(key, (labels.iter().map(|label| (*label).to_owned()).collect(), value));
+            }
         });
+    }
+
+    fn each_shard(&self, mut visit: impl FnMut(&mut Series)) {
+        let Some(&index) = self.index.get() else { return };
+        for shard in &VALUES.get().shards {
+            lock(&shard.0).get_mut(index).into_iter().for_each(&mut visit);
+        }
     }
 
     /// Writes the sums over all shards, and over the label `without`.
     fn encode(&self, name: &str, help: &str, without: &str, encoder: &mut Encoder) {
         let mut sums: BTreeMap<Vec<(&str, String)>, Value> = BTreeMap::new();
-        for shard in &self.shards {
-            for (labels, value) in lock(&shard.0).values() {
+        self.each_shard(|series| {
+            for (labels, value) in series.values() {
                 let pairs = self.labels.iter().copied().zip(labels.iter().cloned());
                 let sum = sums.entry(pairs.filter(|pair| pair.0 != without).collect()).or_default();
                 sum.sum += value.sum;
@@ -132,7 +162,7 @@ impl Family {
                 sum.buckets.resize(value.buckets.len(), 0);
                 sum.buckets.iter_mut().zip(&value.buckets).for_each(|(sum, count)| *sum += count);
             }
-        }
+        });
         encoder.family(name, self.kind, help);
         for (labels, Value { sum, count, buckets }) in &sums {
             let labels: Vec<_> =

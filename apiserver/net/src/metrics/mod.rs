@@ -4,6 +4,7 @@
 //! [`REGISTRY`]. Values that are read at the time of a scrape go straight to the [`Encoder`], which
 //! is the only writer of the text format.
 
+mod caches;
 mod encoder;
 pub mod endpoint;
 mod family;
@@ -16,5 +17,5 @@ pub use family::{Counter, Gauge, Histogram, Registry};
 #[cfg(feature = "store-summary")]
 pub use summary::{Prefixes, summary};
 
-/// The labelled metrics of this process.
+/// The labelled metrics. Each server has its own values of them.
 pub static REGISTRY: Registry = Registry::new();

@@ -71,6 +71,7 @@ pub fn encode(encoder: &mut Encoder) {
         encoder.gauge("mainstay_memory_used_bytes", help, memory::used_bytes());
     }
     crate::held::encode_metrics(encoder);
+    super::caches::encode(encoder);
     let (stalls, longest_ms) = watchdog::stalls();
     let help = "Times that a task held an executor for more than 50 ms of CPU time.";
     encoder.counter("mainstay_executor_stalls_total", help, stalls);

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use mainstay_engine::Store;
 use mainstay_engine::request::PrefixUsage;
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 use serde_json::{Value, json};
 
@@ -18,7 +19,9 @@ pub enum Prefixes {
 }
 
 /// When the last scan of all keys began, and the latest result.
-static SCAN: Mutex<Option<(u64, Arc<[PrefixUsage]>)>> = Mutex::new(None);
+type Scan = Option<(u64, Arc<[PrefixUsage]>)>;
+
+static SCAN: ServerLocal<Mutex<Scan>> = ServerLocal::new(Mutex::default);
 
 /// The JSON of `/metrics?view=summary`.
 pub async fn summary(store: Option<&Store>, visible: Prefixes) -> String {
@@ -49,7 +52,8 @@ pub async fn summary(store: Option<&Store>, visible: Prefixes) -> String {
 
 /// However many pages are open, the keys are scanned at most once per interval.
 async fn usage(store: &Store) -> Arc<[PrefixUsage]> {
-    let lock = || SCAN.lock().unwrap_or_else(PoisonError::into_inner);
+    let scan = SCAN.get();
+    let lock = || scan.lock().unwrap_or_else(PoisonError::into_inner);
     let now_ms = timer::monotonic_ms();
     match &mut *lock() {
         Some((at_ms, usage)) if now_ms < *at_ms + SUMMARY_SCAN_INTERVAL_MS => return usage.clone(),

@@ -16,6 +16,7 @@ use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderValue, Method, Request, Response, StatusCode};
 use http_body::Body as _;
 use http_body_util::BodyExt as _;
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -27,7 +28,7 @@ use crate::{BoxedBody, ConnectionInfo};
 const PLAIN: &str = "text/plain; charset=utf-8";
 
 /// The body of each probe's latest response, and when it was sent.
-static KNOWN: Mutex<BTreeMap<Probe, (Bytes, u64)>> = Mutex::new(BTreeMap::new());
+static KNOWN: ServerLocal<Mutex<BTreeMap<Probe, (Bytes, u64)>>> = ServerLocal::new(Mutex::default);
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -66,12 +67,16 @@ impl Probe {
     }
 
     fn last_response(self) -> Option<Bytes> {
-        lock(&KNOWN).get(&self).filter(|(_, at_ms)| is_recent(*at_ms)).map(|(body, _)| body.clone())
+        lock(&KNOWN.get())
+            .get(&self)
+            .filter(|(_, at_ms)| is_recent(*at_ms))
+            .map(|(body, _)| body.clone())
     }
 
     /// A probe that repeats keeps its place, however many others come.
     fn remember(self, body: Bytes) {
-        let mut known = lock(&KNOWN);
+        let known = KNOWN.get();
+        let mut known = lock(&known);
         known.retain(|probe, (_, at_ms)| *probe != self && is_recent(*at_ms));
         if known.len() < PROBES {
             known.insert(self, (body, timer::monotonic_ms()));
@@ -107,7 +112,7 @@ impl Probe {
         if response.status() != StatusCode::OK
             || bytes.is_none_or(|bytes| bytes > PROBE_RESPONSE_BYTES)
         {
-            lock(&KNOWN).remove(&self);
+            lock(&KNOWN.get()).remove(&self);
             return response;
         }
         let (head, body) = response.into_parts();

@@ -6,10 +6,11 @@
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpStream};
-use std::sync::{Arc, Mutex, Once, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll};
 
 use futures_util::task::AtomicWaker;
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::net::{Listener, SpareListener, Unclaimed};
 use mainstay_runtime::standby::{self, Monitor};
 use mainstay_runtime::timer::monotonic_ms;
@@ -22,7 +23,21 @@ use crate::limits::{
 };
 use crate::tls::Acceptor;
 
-static PORTS: Mutex<Vec<Weak<Port>>> = Mutex::new(Vec::new());
+#[derive(Default)]
+struct Standby {
+    ports: Vec<Weak<Port>>,
+    is_started: bool,
+}
+
+static STANDBY: ServerLocal<Mutex<Standby>> = ServerLocal::new(Mutex::default);
+
+impl Standby {
+    /// The thread ends with the last listener of its server.
+    fn continues(&mut self) -> bool {
+        self.is_started = self.ports.iter().any(|port| port.strong_count() > 0);
+        self.is_started
+    }
+}
 
 /// One core's listener, as the thread sees it.
 pub(crate) struct Port {
@@ -51,9 +66,10 @@ impl Port {
         let (listener, core) = (listener.spare()?, Monitor::current());
         let (returned, waker) = Default::default();
         let port = Arc::new(Port { listener, id, acceptor, core, returned, waker });
-        let mut ports = lock(&PORTS);
-        ports.retain(|port| port.strong_count() > 0);
-        ports.push(Arc::downgrade(&port));
+        STANDBY.locked(|Standby { ports, .. }| {
+            ports.retain(|port| port.strong_count() > 0);
+            ports.push(Arc::downgrade(&port));
+        });
         Some(port)
     }
 
@@ -69,7 +85,12 @@ impl Port {
 }
 
 fn held_ports() -> Vec<Arc<Port>> {
-    lock(&PORTS).iter().filter_map(Weak::upgrade).filter(|port| port.is_held()).collect()
+    lock(&STANDBY.get())
+        .ports
+        .iter()
+        .filter_map(Weak::upgrade)
+        .filter(|port| port.is_held())
+        .collect()
 }
 
 pub(super) fn any_core_is_held() -> bool {
@@ -78,17 +99,16 @@ pub(super) fn any_core_is_held() -> bool {
 
 /// Starts the thread, unless it runs.
 pub(super) fn start() {
-    static STARTED: Once = Once::new();
-    STARTED.call_once(|| {
-        if let Err(error) = standby::spawn("standby-probes", run) {
-            tracing::warn!("cannot start the standby thread for /livez: {error}");
-        }
-    });
+    if !STANDBY.locked(|own| std::mem::replace(&mut own.is_started, true))
+        && let Err(error) = standby::spawn("standby-probes", run)
+    {
+        tracing::warn!("cannot start the standby thread for /livez: {error}");
+    }
 }
 
 fn run() {
     let mut open: VecDeque<Connection> = VecDeque::new();
-    loop {
+    while STANDBY.locked(Standby::continues) {
         let held = held_ports();
         let is_idle = held.is_empty();
         for port in held {

@@ -2,9 +2,10 @@
 
 use std::cell::RefCell;
 use std::collections::HashMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use futures_util::lock::Mutex;
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::timer;
 
 use crate::limits::{USAGE_SCAN_PAUSE_FACTOR, USAGE_SCAN_PAUSE_MS, USAGE_SCANNED_PREFIXES};
@@ -58,8 +59,8 @@ struct Scan {
 pub(super) async fn sizes(
     scan: impl AsyncFnOnce(usize, usize) -> Option<Sizes>,
 ) -> Option<Arc<Sizes>> {
-    static LAST: LazyLock<Mutex<Scan>> = LazyLock::new(Mutex::default);
-    let mut last = LAST.lock().await;
+    static LAST: ServerLocal<Mutex<Scan>> = ServerLocal::new(Mutex::default);
+    let mut last = LAST.get().lock_owned().await;
     let begun_ms = timer::monotonic_ms();
     if begun_ms >= last.next_ms {
         last.sizes = scan(DEPTH, USAGE_SCANNED_PREFIXES).await.map(Arc::new);

@@ -8,6 +8,7 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher as _, BuildHasherDefault, Hasher, RandomState};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::meter::{Cost, Meter};
 use mainstay_runtime::timer;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -19,14 +20,14 @@ use crate::limits::{
 const OTHER: &[u8] = b"(other)";
 
 /// A table of each core that has served a request.
-static TABLES: Mutex<Vec<Arc<Mutex<Table>>>> = Mutex::new(Vec::new());
+static TABLES: ServerLocal<Mutex<Vec<Arc<Mutex<Table>>>>> = ServerLocal::new(Mutex::default);
 
 pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 pub(super) fn all() -> Vec<Arc<Mutex<Table>>> {
-    lock(&TABLES).clone()
+    TABLES.locked(|tables| tables.clone())
 }
 
 /// This core's meter with these labels, of which the first is the user.
@@ -34,7 +35,8 @@ pub(super) fn meter_of(labels: [&[u8]; 4]) -> Arc<Meter> {
     thread_local! {
         static OWN: Arc<Mutex<Table>> = {
             let own = Arc::new(Mutex::new(Table::new()));
-            let mut tables = lock(&TABLES);
+            let tables = TABLES.get();
+            let mut tables = lock(&tables);
             // Those of threads that have ended.
             tables.retain(|table| Arc::strong_count(table) > 1);
             tables.push(own.clone());

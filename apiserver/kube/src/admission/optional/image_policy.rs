@@ -12,12 +12,10 @@ use mainstay_machinery::status::ApiError;
 
 use super::super::attempt::WriteRequest;
 use crate::authz::configuration;
-use crate::webhook::{ReviewCache, Reviewer};
+use crate::webhook::{DecisionCache, Reviewer};
 
 /// The request timeout, as in kube-apiserver.
 const TIMEOUT: Duration = Duration::from_secs(30);
-/// Entries in each of the cache's two generations.
-const CACHE_ENTRIES: usize = 1024;
 /// Only annotations that contain this are sent to the backend.
 const ANNOTATIONS: &str = ".image-policy.k8s.io/";
 const AUDITED: &str = "imagepolicywebhook.image-policy.k8s.io";
@@ -37,7 +35,7 @@ pub(crate) struct ImagePolicy {
     refused_for: Duration,
     /// `defaultAllow`: admit the pod when the backend fails.
     fails_open: bool,
-    cache: Arc<Mutex<ReviewCache<CachedReview>>>,
+    cache: Arc<Mutex<DecisionCache<CachedReview>>>,
 }
 
 impl std::fmt::Debug for ImagePolicy {
@@ -82,7 +80,10 @@ impl ImagePolicy {
             allowed_for: duration(config, "allowTTL", SECOND, MINUTE * 5, MINUTE * 30)?,
             refused_for: duration(config, "denyTTL", SECOND, SECOND * 30, MINUTE * 30)?,
             fails_open: config["defaultAllow"] == true,
-            cache: Arc::new(Mutex::new(ReviewCache::new(CACHE_ENTRIES))),
+            cache: Arc::new(Mutex::new(DecisionCache::new(
+                "image_reviews",
+                crate::limits::WEBHOOK_DECISION_BYTES,
+            ))),
         }))
     }
 

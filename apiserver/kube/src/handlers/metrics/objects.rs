@@ -1,9 +1,10 @@
 //! The number and size of stored objects of each resource.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_net::metrics::{Encoder, MetricType};
 
@@ -25,12 +26,10 @@ type Sizes = BTreeMap<(String, String), (usize, usize)>;
 /// When the last count began, and its result.
 type Counts = (Option<u64>, Sizes);
 
-fn counts() -> MutexGuard<'static, Counts> {
-    static COUNTS: Mutex<Counts> = Mutex::new((None, BTreeMap::new()));
-    COUNTS.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 pub(super) async fn encode(reader: &ObjectReader, page: &mut Encoder) {
+    static COUNTS: ServerLocal<Mutex<Counts>> = ServerLocal::new(Mutex::default);
+    let counts = COUNTS.get();
+    let counts = || counts.lock().unwrap_or_else(PoisonError::into_inner);
     let now_ms = timer::monotonic_ms();
     let is_due = counts().0.is_none_or(|at_ms| now_ms >= at_ms + INTERVAL_MS);
     if is_due {

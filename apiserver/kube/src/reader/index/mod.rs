@@ -11,10 +11,12 @@ mod task;
 
 use std::collections::HashMap;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_channel::{mpsc, oneshot};
+use mainstay_engine::runtime::cache::{Allowance, Size};
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::signal::Shutdown;
 
 use self::task::Lookup;
@@ -68,10 +70,18 @@ pub(crate) enum Freshness {
 type Queues = HashMap<(String, IndexKey), mpsc::Sender<Lookup>>;
 
 /// The indexes of all cores.
-#[derive(Default)]
 pub(crate) struct IndexTable {
     queues: Mutex<Queues>,
-    limited_bytes: Arc<AtomicUsize>,
+    allowance: Arc<Allowance>,
+}
+
+impl Default for IndexTable {
+    fn default() -> IndexTable {
+        IndexTable {
+            queues: Mutex::default(),
+            allowance: Allowance::new("indexes", Size::Bytes(crate::limits::INDEX_BYTES)),
+        }
+    }
 }
 
 /// One core's access to the indexes.
@@ -199,14 +209,14 @@ impl Indexes {
         drop(queue.try_send(lookup));
         queues.insert(name, queue);
         drop(queues);
-        let total_bytes = key.is_limited().then(|| self.table.limited_bytes.clone());
-        task::spawn(reader, entry, key.clone(), total_bytes, lookups, &self.shutdown);
+        let allowance = key.is_limited().then(|| self.table.allowance.clone());
+        task::spawn(reader, entry, key.clone(), allowance, lookups, &self.shutdown);
     }
 }
 
-pub(crate) static INDEXED_LISTS: AtomicU64 = AtomicU64::new(0);
+pub(crate) static INDEXED_LISTS: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 /// Counts a list served from an index.
 pub fn indexed_list() {
-    INDEXED_LISTS.fetch_add(1, Ordering::Relaxed);
+    INDEXED_LISTS.get().fetch_add(1, Ordering::Relaxed);
 }

@@ -3,13 +3,13 @@
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_channel::{mpsc, oneshot};
 use futures_util::StreamExt as _;
 use futures_util::future::{Either, select};
+use mainstay_engine::runtime::cache::Allowance;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{spawn_local, timer, yield_now};
 use mainstay_json::parser::glance;
@@ -18,7 +18,7 @@ use mainstay_json::{Text, Value};
 use super::IndexKey;
 use super::entries::{Entries, Scope};
 use crate::catalog::Entry;
-use crate::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_BYTES, INDEX_RETRY, PACE_US};
+use crate::limits::{BY_NODE_IDLE_TIMEOUT, BY_NODE_TIMEOUT_MS, INDEX_RETRY, PACE_US};
 use crate::reader::ObjectReader;
 use crate::reader::selectable::SelectableFields;
 use crate::storage::informer::{Event, Informer};
@@ -52,7 +52,7 @@ struct Index {
     entries: Entries,
     informer: Informer,
     /// The size of all indexes with a common limit, and this one's share.
-    total_bytes: Option<Arc<AtomicUsize>>,
+    allowance: Option<Arc<Allowance>>,
     counted_bytes: usize,
     /// When its task last went on after yielding.
     resumed_us: u64,
@@ -63,22 +63,14 @@ pub(super) fn spawn(
     reader: &Rc<ObjectReader>,
     entry: &Rc<Entry>,
     key: IndexKey,
-    total_bytes: Option<Arc<AtomicUsize>>,
+    allowance: Option<Arc<Allowance>>,
     mut lookups: mpsc::Receiver<Lookup>,
     shutdown: &Shutdown,
 ) {
     let informer = Informer::new(&reader.storage, &entry.directory(""));
     let (reader, entry, entries) = (reader.clone(), entry.clone(), Entries::new());
-    let index = Index {
-        reader,
-        entry,
-        key,
-        entries,
-        informer,
-        total_bytes,
-        counted_bytes: 0,
-        resumed_us: 0,
-    };
+    let index =
+        Index { reader, entry, key, entries, informer, allowance, counted_bytes: 0, resumed_us: 0 };
     let serving = async move {
         if let Err(Failure::Content) = index.serve(&mut lookups).await {
             timer::timeout(INDEX_RETRY, lookups.count()).await;
@@ -209,13 +201,11 @@ impl Index {
 
     /// Updates this index's share of the total. Fails if its growth exceeds the limit.
     fn account(&mut self) -> Result<(), Failure> {
-        let Some(total) = &self.total_bytes else { return Ok(()) };
+        let Some(allowance) = &self.allowance else { return Ok(()) };
         let bytes = self.entries.bytes();
         let before = std::mem::replace(&mut self.counted_bytes, bytes);
-        let others = total.fetch_add(bytes.wrapping_sub(before), Ordering::Relaxed) - before;
-        if bytes > before
-            && others + bytes > mainstay_engine::runtime::memory::cache_bytes(INDEX_BYTES)
-        {
+        if !allowance.resize(before, bytes) && bytes > before {
+            allowance.count_evictions(1);
             return Err(Failure::Content);
         }
         Ok(())
@@ -224,8 +214,8 @@ impl Index {
 
 impl Drop for Index {
     fn drop(&mut self) {
-        if let Some(total) = &self.total_bytes {
-            total.fetch_sub(self.counted_bytes, Ordering::Relaxed);
+        if let Some(allowance) = &self.allowance {
+            allowance.resize(self.counted_bytes, 0);
         }
     }
 }

@@ -1,10 +1,12 @@
 //! A bounded table of the forms that are derived from one version of an object, for all cores.
 
 use std::hash::{BuildHasher, Hash, RandomState};
+use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use hashbrown::HashTable;
+use futures_util::future::select;
+use mainstay_engine::runtime::cache::Cache;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{memory, timer, yield_now};
 use xxhash_rust::xxh3::xxh3_128_with_seed;
@@ -17,10 +19,6 @@ use crate::storage::Stored;
 
 /// Independently locked parts, so that cores rarely meet and an eviction is short.
 const SHARDS: usize = 16;
-/// An eviction drops one in this many forms of a shard.
-const EVICTED_ONE_IN: u64 = 8;
-/// The bytes of a form's slot and allocation header.
-const OVERHEAD_BYTES: usize = 128;
 
 /// One version of one object.
 #[derive(Clone, Copy)]
@@ -40,80 +38,66 @@ impl Version<'_> {
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct FormId(u64);
 
-/// Holds one version per key and form. Eviction is random: lists scan all keys repeatedly, so LRU
-/// would always evict the next form needed once the data exceeds the capacity.
+/// Holds one version per key and form.
 pub(crate) struct FormCache {
-    shards: [Mutex<Shard>; SHARDS],
-    shard_bytes: usize,
+    shards: [Mutex<Cache<Slot>>; SHARDS],
     hasher: RandomState,
     /// Held by the one list that may keep many forms until it has sent them.
     pub(crate) whole_list: Arc<futures_util::lock::Mutex<()>>,
 }
 
-#[derive(Default)]
-struct Shard {
-    slots: HashTable<Slot>,
-    bytes: usize,
-    evictions: u64,
-}
-
+/// It is found by the hash of the key and the form, with a seed that clients do not know. The key
+/// itself is not held, since comparing it would cost a cache miss per item.
 struct Slot {
-    /// The hash of the key and the form, with a seed that clients do not know. The key itself is
-    /// not held, since comparing it would cost a cache miss per item.
-    hash: u128,
     revision: i64,
     /// An external etcd that was restored from a backup reuses revisions.
     value_bytes: usize,
     form: Arc<[u8]>,
-    /// It was made or read since the last sweep.
-    is_used: bool,
 }
 
-impl Slot {
-    fn bytes(&self) -> usize {
-        self.form.len() + OVERHEAD_BYTES
-    }
+fn lock(shard: &Mutex<Cache<Slot>>) -> MutexGuard<'_, Cache<Slot>> {
+    shard.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Default for FormCache {
     fn default() -> FormCache {
         let share = memory::budget_bytes().unwrap_or(0) / BUDGET_PER_CACHED_MESSAGE_BYTE;
-        FormCache::new((share as usize).clamp(CACHED_MESSAGE_BYTES, CACHED_MESSAGE_BYTES_MAX))
+        FormCache::new(
+            "encoded_objects",
+            (share as usize).clamp(CACHED_MESSAGE_BYTES, CACHED_MESSAGE_BYTES_MAX),
+        )
     }
 }
 
 impl FormCache {
-    pub(super) fn new(bytes: usize) -> FormCache {
-        let (shards, hasher, whole_list) = Default::default();
-        FormCache { shards, shard_bytes: bytes / SHARDS, hasher, whole_list }
+    pub(super) fn new(name: &'static str, bytes: usize) -> FormCache {
+        let (hasher, whole_list) = Default::default();
+        let shards = std::array::from_fn(|_| Cache::new(name, bytes / SHARDS).into());
+        FormCache { shards, hasher, whole_list }
     }
 
     pub(crate) fn id_of(&self, form: impl Hash) -> FormId {
         FormId(self.hasher.hash_one(form))
     }
 
-    fn locate(&self, id: FormId, key: &[u8]) -> (u128, MutexGuard<'_, Shard>) {
+    fn locate(&self, id: FormId, key: &[u8]) -> (u128, MutexGuard<'_, Cache<Slot>>) {
         let hash = xxh3_128_with_seed(key, id.0);
-        let shard = &self.shards[(hash >> 64) as usize % SHARDS];
-        (hash, shard.lock().unwrap_or_else(PoisonError::into_inner))
+        (hash, lock(&self.shards[(hash >> 64) as usize % SHARDS]))
     }
 
     pub(crate) fn get(&self, id: FormId, version: Version<'_>) -> Option<Arc<[u8]>> {
         let (hash, mut shard) = self.locate(id, version.key);
-        let slot = shard.slots.find_mut(hash as u64, |slot| slot.hash == hash)?;
-        let is_same = slot.revision == version.revision && slot.value_bytes == version.value.len();
-        slot.is_used |= is_same;
-        is_same.then(|| slot.form.clone())
+        shard.get(hash, |slot| {
+            let is_same =
+                slot.revision == version.revision && slot.value_bytes == version.value.len();
+            is_same.then(|| slot.form.clone())
+        })
     }
 
     /// Replaces the form of any other version of the key.
     pub(crate) fn put(&self, id: FormId, version: Version<'_>, form: Arc<[u8]>) {
         let Version { key, value, revision } = version;
-        self.insert(
-            id,
-            key,
-            Slot { hash: 0, revision, value_bytes: value.len(), form, is_used: true },
-        );
+        self.insert(id, key, Slot { revision, value_bytes: value.len(), form });
     }
 
     /// Gives a key's form another id.
@@ -128,17 +112,8 @@ impl FormCache {
 
     fn insert(&self, id: FormId, key: &[u8], slot: Slot) {
         let (hash, mut shard) = self.locate(id, key);
-        shard.remove(hash);
-        let slot = Slot { hash, ..slot };
-        let limit = memory::cache_bytes(self.shard_bytes);
-        if slot.bytes() > limit {
-            return;
-        }
-        while shard.bytes + slot.bytes() > limit {
-            shard.evict();
-        }
-        shard.bytes += slot.bytes();
-        shard.slots.insert_unique(hash as u64, slot, |slot| slot.hash as u64);
+        let bytes = slot.form.len();
+        shard.insert(hash, slot, bytes);
     }
 
     /// Frees unused forms, such as those of deleted objects, until shutdown.
@@ -147,42 +122,19 @@ impl FormCache {
     }
 
     pub(super) async fn sweep_every(&self, interval: Duration, shutdown: &Shutdown) {
-        while timer::timeout(interval, shutdown.requested()).await.is_none() {
-            for shard in &self.shards {
-                shard.lock().unwrap_or_else(PoisonError::into_inner).sweep();
-                yield_now().await;
+        let allowance = lock(&self.shards[SHARDS - 1]).allowance().clone();
+        let sweeping = async {
+            loop {
+                let resized =
+                    timer::timeout(interval, allowance.changed(allowance.limit_bytes())).await;
+                let step = if resized.is_some() { Cache::follow_limit } else { Cache::sweep };
+                for shard in &self.shards {
+                    step(&mut lock(shard));
+                    yield_now().await;
+                }
             }
-        }
-    }
-}
-
-impl Shard {
-    fn remove(&mut self, hash: u128) -> Option<Slot> {
-        let (slot, _) = self.slots.find_entry(hash as u64, |slot| slot.hash == hash).ok()?.remove();
-        self.bytes -= slot.bytes();
-        Some(slot)
-    }
-
-    fn retain(&mut self, mut stays: impl FnMut(&mut Slot) -> bool) {
-        let dropped = self.slots.extract_if(|slot| !stays(slot));
-        self.bytes -= dropped.map(|slot| slot.bytes()).sum::<usize>();
-    }
-
-    /// Drops the forms that were not used since the last sweep.
-    fn sweep(&mut self) {
-        self.retain(|slot| std::mem::take(&mut slot.is_used));
-        self.slots.shrink_to_fit(|slot| slot.hash as u64);
-    }
-
-    /// Drops a part of the forms that differs from one eviction to the next.
-    fn evict(&mut self) {
-        const GOLDEN_RATIO: u64 = 0x9e37_79b9_7f4a_7c15;
-        self.evictions += 1;
-        let salt = self.evictions.wrapping_mul(GOLDEN_RATIO);
-        self.retain(|slot| {
-            let draw = (slot.hash as u64 ^ salt).wrapping_mul(GOLDEN_RATIO) >> 32;
-            !draw.is_multiple_of(EVICTED_ONE_IN)
-        });
+        };
+        select(pin!(sweeping), pin!(shutdown.requested())).await;
     }
 }
 
@@ -194,15 +146,6 @@ mod tests {
 
     fn version(key: &str, revision: i64) -> Version<'_> {
         Version { key: key.as_bytes(), value: b"value", revision }
-    }
-
-    fn bytes_held(cache: &FormCache) -> usize {
-        let of_shard = |shard: &Mutex<Shard>| {
-            let shard = shard.lock().unwrap();
-            assert_eq!(shard.bytes, shard.slots.iter().map(Slot::bytes).sum::<usize>());
-            shard.bytes
-        };
-        cache.shards.iter().map(of_shard).sum()
     }
 
     #[test]
@@ -217,35 +160,5 @@ mod tests {
         assert_eq!(cache.get(FormId(2), version("a", 1)), None);
         cache.put(FORM, version("a", 2), Arc::from(*b"two"));
         assert_eq!(cache.get(FORM, version("a", 1)), None);
-        assert_eq!(bytes_held(&cache), 3 + OVERHEAD_BYTES);
-    }
-
-    #[test]
-    fn sweep_frees_what_was_not_read_since_the_last_one() {
-        let cache = FormCache::default();
-        let sweep = || cache.shards.iter().for_each(|shard| shard.lock().unwrap().sweep());
-        ["a", "b"].into_iter().for_each(|key| cache.put(FORM, version(key, 1), Arc::from([0])));
-        sweep();
-        assert!(cache.get(FORM, version("a", 1)).is_some());
-        sweep();
-        assert_eq!(["a", "b"].map(|key| cache.get(FORM, version(key, 1)).is_some()), [true, false]);
-        assert_eq!(bytes_held(&cache), 1 + OVERHEAD_BYTES);
-    }
-
-    #[test]
-    fn repeated_scan_beyond_the_capacity_stays_within_it_and_mostly_hits() {
-        const CAPACITY: usize = 1000 * (OVERHEAD_BYTES + 8);
-        let (cache, mut hits) = (FormCache::new(CAPACITY), 0);
-        for number in 0..22_000 {
-            let key = (number % 1100).to_string();
-            match cache.get(FORM, version(&key, 1)) {
-                Some(_) => hits += 1,
-                None => cache.put(FORM, version(&key, 1), Arc::from([0; 8])),
-            }
-        }
-        assert!(bytes_held(&cache) <= CAPACITY);
-        assert!(hits > 12_000, "{hits}");
-        cache.put(FORM, version("large", 1), vec![0; CAPACITY].into());
-        assert_eq!(cache.get(FORM, version("large", 1)), None);
     }
 }

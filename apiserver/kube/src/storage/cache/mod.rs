@@ -13,11 +13,12 @@ mod versions;
 
 use std::collections::HashMap;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use mainstay_engine::runtime::{memory, spawn_local};
+use mainstay_engine::runtime::cache::{Allowance, Size};
+use mainstay_engine::runtime::spawn_local;
 
 use self::objects::Objects;
 use self::resource::Resource;
@@ -33,10 +34,18 @@ use crate::limits::{CACHE_BUDGET_SHARE, CACHE_PROGRESS_WAIT};
 const EVENTS: &[u8] = b"/registry/events/";
 
 /// The cached resources of one store, by their directories.
-#[derive(Default)]
 pub struct Resources {
     all: Mutex<HashMap<Bytes, Arc<Resource>>>,
-    bytes: AtomicUsize,
+    allowance: Arc<Allowance>,
+}
+
+impl Default for Resources {
+    fn default() -> Resources {
+        Resources {
+            all: Mutex::default(),
+            allowance: Allowance::new("external_etcd", Size::PartOfBudget(CACHE_BUDGET_SHARE)),
+        }
+    }
 }
 
 impl Resources {
@@ -47,10 +56,10 @@ impl Resources {
     /// Records a resource's size. Returns false if all are above their part of the memory budget, and
     /// this one is the largest.
     fn resize(&self, resource: &Resource, bytes: usize) -> bool {
-        let change = bytes.wrapping_sub(resource.bytes.swap(bytes, Ordering::Relaxed));
-        let total = self.bytes.fetch_add(change, Ordering::Relaxed).wrapping_add(change);
-        memory::budget_bytes().is_none_or(|budget| total as u64 <= budget / CACHE_BUDGET_SHARE)
-            || self.lock().values().any(|other| other.bytes.load(Ordering::Relaxed) > bytes)
+        let stays = self.allowance.resize(resource.bytes.swap(bytes, Ordering::Relaxed), bytes)
+            || self.lock().values().any(|other| other.bytes.load(Ordering::Relaxed) > bytes);
+        self.allowance.count_evictions(usize::from(!stays));
+        stays
     }
 
     fn of(&self, key: &[u8]) -> Option<Arc<Resource>> {
@@ -158,7 +167,9 @@ impl Storage for Cached {
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         let cached = self.resources.of(key).and_then(|one| one.read_now(|all| all.get(key))?);
-        let Some(cached) = cached else { return self.store.get(key) };
+        let Some(cached) = self.resources.allowance.count(cached) else {
+            return self.store.get(key);
+        };
         Box::pin(async move {
             let known = self.store.revision(key);
             let mut page = self.store.get_newer(key, cached.revision).await?;
@@ -174,13 +185,16 @@ impl Storage for Cached {
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         Box::pin(async move {
-            if let Some(resource) = self.start(key)
-                && let Some(found) =
+            let found = match self.start(key) {
+                Some(resource) => {
                     resource.read(key, |objects| (objects.get(key), objects.revision())).await
-            {
-                return Ok(found);
+                }
+                None => None,
+            };
+            match self.resources.allowance.count(found) {
+                Some(found) => Ok(found),
+                None => self.store.get_recent(key).await,
             }
-            self.store.get_recent(key).await
         })
     }
 
@@ -196,7 +210,7 @@ impl Storage for Cached {
                 0 => self.current_range(prefix, start, limit).await?,
                 _ => self.past_range(prefix, start, limit, revision),
             };
-            match page {
+            match self.resources.allowance.count(page) {
                 Some(page) => Ok(page),
                 None => self.store.range(prefix, start, limit, revision).await,
             }
@@ -219,7 +233,7 @@ impl Storage for Cached {
                 },
                 _ => self.past_range(prefix, start, limit, revision),
             };
-            match page {
+            match self.resources.allowance.count(page) {
                 Some(page) => Ok(page),
                 None => self.store.range_recent(prefix, start, limit, revision).await,
             }

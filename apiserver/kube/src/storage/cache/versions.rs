@@ -67,7 +67,7 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Default for Versions {
     fn default() -> Versions {
         Versions {
-            forms: FormCache::new(CACHED_VERSION_BYTES),
+            forms: FormCache::new("decoded_objects", CACHED_VERSION_BYTES),
             seed: RandomState::new().hash_one(0),
             converting: Mutex::default(),
             unreadable: Mutex::default(),

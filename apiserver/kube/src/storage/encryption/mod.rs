@@ -16,6 +16,7 @@ use bytes::Bytes;
 use mainstay_encryption::CipherError;
 use mainstay_encryption::config::{Plan, Service};
 use mainstay_encryption::providers::{ENCRYPTED, Opened, Providers};
+use mainstay_engine::runtime::context::ServerLocal;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::schema::Schema;
 
@@ -30,14 +31,14 @@ const DECRYPT_ATTEMPTS: usize = 2;
 
 /// Grows after a configuration or a KMS plugin's key has changed. Only then can one stored value become
 /// stale or unreadable.
-static KEY_GENERATION: AtomicU64 = AtomicU64::new(0);
+static KEY_GENERATION: ServerLocal<AtomicU64> = ServerLocal::new(AtomicU64::default);
 
 pub(super) fn key_generation() -> u64 {
-    KEY_GENERATION.load(Ordering::Acquire)
+    KEY_GENERATION.with(|generation| generation.load(Ordering::Acquire))
 }
 
 fn keys_have_changed() {
-    KEY_GENERATION.fetch_add(1, Ordering::Release);
+    KEY_GENERATION.with(|generation| generation.fetch_add(1, Ordering::Release));
 }
 
 /// The current encryption plan. Shared by all cores and replaced when the file changes.

@@ -17,7 +17,8 @@ use std::task::{Context, Poll, Waker};
 use bytes::Bytes;
 use futures_channel::oneshot;
 use futures_util::future::select;
-use mainstay_engine::runtime::{memory, spawn_local, yield_now};
+use mainstay_engine::runtime::cache::{Allowance, Size};
+use mainstay_engine::runtime::{spawn_local, yield_now};
 
 use super::changes::EtcdWatch;
 use super::endpoints::Endpoints;
@@ -60,6 +61,7 @@ pub(super) struct WatchCache {
 struct SharedHistory {
     history: Mutex<History>,
     is_live: bool,
+    allowance: Arc<Allowance>,
     progress: Arc<Progress>,
     /// Dropping it stops the task that fills the history.
     _running: oneshot::Sender<()>,
@@ -185,7 +187,13 @@ impl WatchCache {
         let reports = self.shared.reports_progress.clone();
         let watch =
             EtcdWatch::new(self.endpoints.clone(), prefix.clone(), from, progress.clone(), reports);
-        let shared = Arc::new(SharedHistory { history, is_live, progress, _running: running });
+        let shared = Arc::new(SharedHistory {
+            allowance: Allowance::new("external_history", Size::Bytes(REMOTE_HISTORY_BYTES)),
+            history,
+            is_live,
+            progress,
+            _running: running,
+        });
         let (weak, root) = (Arc::downgrade(&shared), self.root.clone());
         spawn_local(async move {
             select(pin!(fill(watch, &root, weak)), stopped).await;
@@ -218,9 +226,10 @@ impl SharedHistory {
             return false;
         }
         if self.is_live {
-            history
-                .evict(root, memory::cache_bytes(REMOTE_HISTORY_BYTES).max(REMOTE_CATCH_UP_BYTES));
+            let limit_bytes = self.allowance.limit_bytes().max(REMOTE_CATCH_UP_BYTES);
+            self.allowance.count_evictions(history.evict(root, limit_bytes));
         }
+        self.allowance.set_bytes(history.bytes);
         let mut woken = match batch {
             Ok(batch) => history.append(batch),
             Err(error) => history.close(Err(error)),

@@ -58,7 +58,7 @@ pub(super) struct History {
     quiet_start: i64,
     revision: i64,
     changes: VecDeque<Change>,
-    bytes: usize,
+    pub(super) bytes: usize,
     /// Why nothing will be appended: `Ok` if the history is merely full.
     end: Option<Result<(), StorageError>>,
     watchers: Slab<Watcher>,
@@ -184,7 +184,8 @@ impl History {
     }
 
     /// Drops the oldest changes until at most `bytes` remain.
-    pub(super) fn evict(&mut self, root: &str, bytes: usize) {
+    pub(super) fn evict(&mut self, root: &str, bytes: usize) -> usize {
+        let before = self.changes.len();
         while self.bytes > bytes
             && let Some(oldest) = self.changes.pop_front()
         {
@@ -200,6 +201,7 @@ impl History {
                 self.quiet_start = self.start;
             }
         }
+        before - self.changes.len()
     }
 
     /// Ends the history and returns the wakers of all watchers.

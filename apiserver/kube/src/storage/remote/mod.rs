@@ -42,6 +42,7 @@ const LEASE_NOT_FOUND: &str = "etcdserver: requested lease not found";
 
 /// This core's connections to the cluster.
 pub struct Remote {
+    write_queues: Arc<WriteQueues>,
     endpoints: Rc<Endpoints>,
     watches: Rc<WatchCache>,
     shared_lease: RefCell<SharedLease>,
@@ -57,6 +58,7 @@ impl Remote {
     pub fn with_root(calls: Calls, root: &str, shared: Arc<SharedWatches>) -> Remote {
         let endpoints = Endpoints::new(&calls, root, shared.latest_revision.clone());
         Remote {
+            write_queues: WriteQueues::of_server(),
             watches: WatchCache::new(endpoints.clone(), root, shared),
             endpoints,
             shared_lease: RefCell::default(),
@@ -252,7 +254,7 @@ impl Storage for Remote {
     }
 
     fn write_queues(&self) -> Option<&WriteQueues> {
-        Some(WriteQueues::of_process())
+        Some(&self.write_queues)
     }
 
     fn watch<'a>(

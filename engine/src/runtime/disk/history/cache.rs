@@ -51,6 +51,10 @@ impl Version {
 }
 
 impl Generation {
+    pub(super) fn entries(&self) -> usize {
+        self.pages.len() + self.versions.len()
+    }
+
     fn page(&self, revision: Revision) -> Option<&Arc<Page>> {
         let (_, page) = self.pages.range(..revision).next_back()?;
         page.contains(revision).then_some(page)

@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use futures_channel::oneshot;
 use futures_util::future::{FutureExt as _, Shared};
+use mainstay_runtime::cache::{Allowance, Size};
 
-use super::cache::HistoryCache;
+use super::cache::{Generation, HistoryCache};
 use super::frames::Frames;
 use super::index::Extent;
 use super::lookup::Versions;
@@ -20,7 +21,6 @@ use crate::log::decode::visit_changes;
 use crate::log::frame::FrameKind;
 use crate::mvcc::Lookup;
 use crate::record::{Record, Revision};
-use crate::runtime::memory::{self, Level};
 use crate::runtime::timer::{monotonic_ms, sleep, timeout};
 use crate::runtime::{blocking, simulated};
 use crate::watch::Page;
@@ -35,6 +35,7 @@ type PageName = (u64, u64);
 #[derive(Debug)]
 pub(super) struct SharedReads {
     cache: Mutex<HistoryCache>,
+    allowance: Arc<Allowance>,
     /// The pages that are being read. Each future resolves when its read has ended.
     loading: Mutex<BTreeMap<PageName, Shared<oneshot::Receiver<()>>>>,
     /// Jobs that have missed their deadline and have not ended.
@@ -45,17 +46,27 @@ pub(super) struct SharedReads {
 
 impl SharedReads {
     pub(super) fn new() -> SharedReads {
+        let allowance = Allowance::new("history", Size::Bytes(limits::HISTORY_CACHE_BYTES));
         SharedReads {
-            cache: Mutex::new(HistoryCache::new(simulated::at_most(cache_bytes()))),
+            cache: Mutex::new(HistoryCache::new(simulated::at_most(allowance.limit_bytes()))),
+            allowance,
             loading: Mutex::default(),
             overdue: AtomicUsize::new(0),
             disk_bytes: AtomicU64::new(0),
         }
     }
-}
 
-fn cache_bytes() -> usize {
-    memory::cache_bytes(limits::HISTORY_CACHE_BYTES)
+    /// Changes the cache, and reports its size. Returns what `change` has evicted.
+    fn change(
+        &self,
+        change: impl FnOnce(&mut HistoryCache) -> Option<Generation>,
+    ) -> Option<Generation> {
+        let mut cache = lock(&self.cache);
+        let evicted = change(&mut cache);
+        self.allowance.set_bytes(cache.bytes());
+        self.allowance.count_evictions(evicted.as_ref().map_or(0, Generation::entries));
+        evicted
+    }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -100,7 +111,7 @@ impl HistoryReader {
     ) -> Result<Arc<Page>, HistoryError> {
         let begun_ms = monotonic_ms();
         loop {
-            if let Some(page) = lock(&self.reads.cache).page(revision) {
+            if let Some(page) = self.reads.allowance.count(lock(&self.reads.cache).page(revision)) {
                 return Ok(page);
             }
             let extent = self.lock_index().find_page(revision)?;
@@ -151,7 +162,7 @@ impl HistoryReader {
             extent.map_or(Ok(None), |extent| read_page(&extent, self.salt, revision, committed))
         })?;
         let Some(page) = page.map(Arc::new) else { return Ok(None) };
-        let _evicted = lock(&self.reads.cache).add_page(Arc::clone(&page));
+        let _evicted = self.reads.change(|cache| cache.add_page(Arc::clone(&page)));
         Ok(Some(page))
     }
 
@@ -196,7 +207,7 @@ impl HistoryReader {
     }
 
     fn cached_version(&self, lookup: &Lookup) -> Option<Option<Record>> {
-        lock(&self.reads.cache).version(lookup)
+        self.reads.allowance.count(lock(&self.reads.cache).version(lookup))
     }
 
     fn load_versions(
@@ -211,7 +222,7 @@ impl HistoryReader {
         let Some(found) = self.look_up_within(&missing, max_bytes)? else { return Ok(None) };
         for (lookup, found) in missing.iter().zip(&found) {
             if lookup.revision <= committed {
-                let _evicted = lock(&self.reads.cache).add_version(lookup, found.clone());
+                let _evicted = self.reads.change(|cache| cache.add_version(lookup, found.clone()));
             }
         }
         let mut found = found.into_iter();
@@ -220,15 +231,15 @@ impl HistoryReader {
 
     /// Frees what the cache holds unused, periodically and when memory gets short. Never returns.
     pub(in crate::runtime) async fn free_unused_cache(self) {
-        let (idle, mut level) =
-            (Duration::from_millis(limits::HISTORY_CACHE_IDLE_MS), Level::Normal);
+        let idle = Duration::from_millis(limits::HISTORY_CACHE_IDLE_MS);
+        let mut limit_bytes = self.reads.allowance.limit_bytes();
         loop {
-            if timeout(idle, memory::level_changed(level)).await.is_some() {
-                level = memory::level();
-                lock(&self.reads.cache).resize(cache_bytes());
+            if let Some(bytes) = timeout(idle, self.reads.allowance.changed(limit_bytes)).await {
+                limit_bytes = bytes;
+                lock(&self.reads.cache).resize(bytes);
             }
             if lock(&self.reads.cache).bytes() > 0 {
-                let unused = lock(&self.reads.cache).age();
+                let unused = self.reads.change(|cache| Some(cache.age()));
                 blocking(move || drop(unused)).await;
             }
         }

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, TryRecvError};
-use std::thread::{Builder, JoinHandle};
+use std::thread::JoinHandle;
 use std::time::Duration;
 
 use super::state::{Shared, State};
@@ -191,7 +191,7 @@ impl Work {
 
 impl Preparer {
     pub(crate) fn spawn(commands: Sender<Command>, work: Work) -> io::Result<Preparer> {
-        let thread = Builder::new().name("log-prepare".to_owned()).spawn(move || {
+        let thread = mainstay_runtime::thread::spawn("log-prepare", move || {
             let _guard = AbortOnPanic;
             work.run();
         })?;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 use std::task::Waker;
-use std::thread::{Builder, JoinHandle};
+use std::thread::JoinHandle;
 
 use super::group::{Group, trim};
 use super::priority::set_realtime_priority;
@@ -20,7 +20,7 @@ pub(crate) fn spawn(
     (0..threads)
         .map(|number| {
             let shared = Arc::clone(shared);
-            Builder::new().name(format!("log-{number}")).spawn(move || {
+            mainstay_runtime::thread::spawn(&format!("log-{number}"), move || {
                 // A panic would leave a write that never completes.
                 let _guard = AbortOnPanic;
                 if prefer {

@@ -1,4 +1,4 @@
-//! A cache of review results. Keys may be secrets, so only their hashes are stored.
+//! The released cache of review results, which is bounded by a number of entries.
 
 use std::collections::HashMap;
 
