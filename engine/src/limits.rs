@@ -386,3 +386,7 @@ pub(crate) const SLOW_DISK_MS: u64 = 1_000;
 /// Milliseconds between leadership transfers because of a full disk. If all disks are full,
 /// leadership must not circulate.
 pub(crate) const FULL_DISK_TRANSFER_MS: u64 = 30_000;
+
+/// How long the store waits for a file descriptor. Clients that are served from the reserve, and the
+/// server's own calls, end within this time.
+pub(crate) const DESCRIPTOR_WAIT_MS: u64 = 30_000;

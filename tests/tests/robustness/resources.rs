@@ -103,3 +103,32 @@ fn a_slow_snapshot_is_given_up_when_its_old_versions_fill_the_memory() {
         assert!(failure.message.contains("--max-memory-bytes"), "{failure:?}");
     });
 }
+
+#[test]
+fn the_wal_waits_for_a_descriptor() {
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=1"]);
+    let set_limit = |limit: usize| {
+        let flags = [format!("--pid={}", server.pid()), format!("--nofile={limit}:")];
+        assert!(Command::new("prlimit").args(flags).status().expect("util-linux has it").success());
+    };
+    block_on(async {
+        let client = Client::connect(&server.etcd).await;
+        put(&client, "a", 1).await;
+        set_limit(3);
+        let writing = async {
+            for _ in 0..70 {
+                put(&client, "a", 1 << 20).await;
+            }
+        };
+        let raising = async {
+            users::until("the WAL waits", || async {
+                server.stderr().contains("no file descriptor is free")
+            })
+            .await;
+            set_limit(1024);
+        };
+        tokio::join!(writing, raising);
+    });
+    assert!(server.stop().success());
+}

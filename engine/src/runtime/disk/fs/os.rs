@@ -10,8 +10,26 @@ use rustix::fs::{Advice, CWD, RenameFlags, fadvise, renameat_with};
 use rustix::io::Errno;
 
 use super::{Access, File, FileHandle, FileSystem, Metadata};
+use crate::limits::DESCRIPTOR_WAIT_MS;
 
 pub(super) struct Os;
+
+/// Calls `open` until a descriptor is free. Their lack passes, and says nothing about the disk.
+fn with_descriptor<T>(path: &Path, open: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    const PAUSE_MS: u64 = 20;
+    const LACK: &str = "no file descriptor is free; raise `ulimit -n` or the system's fs.file-max";
+    for attempt in 0..DESCRIPTOR_WAIT_MS / PAUSE_MS {
+        match open() {
+            Err(error) if matches!(error.raw_os_error(), Some(libc::EMFILE | libc::ENFILE)) => {}
+            result => return result,
+        }
+        if attempt == 0 {
+            tracing::warn!(path = %path.display(), "waiting to open a file: {LACK}");
+        }
+        std::thread::sleep(std::time::Duration::from_millis(PAUSE_MS));
+    }
+    Err(io::Error::other(format!("the disk has not failed, but {LACK}")))
+}
 
 impl FileSystem for Os {
     fn open(&self, path: &Path, access: Access) -> io::Result<File> {
@@ -19,7 +37,8 @@ impl FileSystem for Os {
         let synced = if access.synced { libc::O_DSYNC } else { 0 };
         let mut options = OpenOptions::new();
         options.read(true).write(access.write).create(access.create).truncate(access.truncate);
-        Ok(Box::new(OsFile(options.mode(0o600).custom_flags(direct | synced).open(path)?)))
+        options.mode(0o600).custom_flags(direct | synced);
+        Ok(Box::new(OsFile(with_descriptor(path, || options.open(path))?)))
     }
 
     fn metadata(&self, path: &Path) -> io::Result<Metadata> {
@@ -28,7 +47,9 @@ impl FileSystem for Os {
     }
 
     fn list(&self, directory: &Path) -> io::Result<Vec<PathBuf>> {
-        fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect()
+        with_descriptor(directory, || fs::read_dir(directory))?
+            .map(|entry| Ok(entry?.path()))
+            .collect()
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
@@ -52,7 +73,7 @@ impl FileSystem for Os {
 
     fn sync_directory(&self, path: &Path) -> io::Result<()> {
         let path = if path.as_os_str().is_empty() { Path::new(".") } else { path };
-        fs::File::open(path)?.sync_all()
+        with_descriptor(path, || fs::File::open(path))?.sync_all()
     }
 
     fn free_bytes(&self, directory: &Path) -> io::Result<u64> {
