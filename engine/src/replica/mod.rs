@@ -425,6 +425,7 @@ impl Replica {
 
     /// Time passes: leases expire, and a huge batch leaves memory.
     pub fn tick(&mut self, now_ms: u64, out: &mut Output) {
+        self.free_replaced_shard();
         if self.hub.evict_oversized(now_ms) {
             self.dropping.extend(self.hub.take_gone());
             out.work = true;
@@ -479,7 +480,7 @@ impl Replica {
         }
     }
 
-    /// Whether core 0 has installed a snapshot whose share has not reached this core yet.
+    /// Whether core 0 is installing a snapshot whose share has not reached this core yet.
     fn awaits_snapshot(&self) -> bool {
         self.applied_index < self.shared.installed_index()
     }

@@ -459,6 +459,7 @@ impl SnapshotManager {
         };
         let (folder, cores) = (self.folder.clone(), self.core.shared().cores());
         let expected = install.snapshot.clone();
+        self.make_room(expected.index, partial.state().map_or(0, |(_, bytes)| bytes)).await;
         let (mut partial, read) = on_a_thread(move || {
             let read = read_incoming(&partial, &folder, &expected, cores);
             (partial, read)
@@ -498,6 +499,23 @@ impl SnapshotManager {
             replica.snapshot_installed(Installed { state, reached }, monotonic_ms(), out);
         });
         Ok(())
+    }
+
+    /// Frees the present state if the memory budget has no room for a snapshot of `bytes` beside it.
+    /// Even serializable reads then wait for the installation, which cannot fail without ending the process.
+    async fn make_room(&self, index: u64, bytes: u64) {
+        let shared = self.core.shared();
+        // The index takes about as much as small records do. A simulation often lacks the room.
+        let has_room = 2 * bytes < super::memory::room_bytes() as u64 && simulated::at_most(2) == 2;
+        if has_room || index <= shared.committed_index() {
+            return;
+        }
+        shared.set_installed_index(index);
+        // Each core notices at its next tick.
+        let deadline_ms = monotonic_ms() + 4 * limits::TICK_MS;
+        while shared.live_bytes() > 0 && monotonic_ms() < deadline_ms {
+            sleep(PAUSE_MIN).await;
+        }
     }
 
     /// Restarts the WAL after the snapshot's start, with the entries that came with it.

@@ -9,6 +9,7 @@ use crate::message::{Message, Replacement};
 use crate::replica::{Member, Outbox, Output, Replica};
 use crate::restored::{Rest, State};
 use crate::sequencer::LogEntry;
+use crate::shard::Shard;
 
 /// A received snapshot that is loaded and durable, along with the log that continues it.
 pub struct Installed {
@@ -98,6 +99,17 @@ impl Replica {
             Outbox { own: &mut self.own, out }.send(core, Message::Replace(replacement));
         }
         self.resume(now_ms, out);
+    }
+
+    /// Frees this core's records once nothing can read them before a snapshot replaces them.
+    pub(in crate::replica) fn free_replaced_shard(&mut self) {
+        let has_applied_all = self.applied_index == self.shared.committed_index();
+        if self.awaits_snapshot() && has_applied_all && !self.shard.is_ending() {
+            let compacted = self.shard.mvcc().compacted_revision();
+            self.shard = Shard::default();
+            self.shard.compact_to(compacted);
+            self.note_usage();
+        }
     }
 
     /// Replaces this core's shard with its share of the snapshot.
