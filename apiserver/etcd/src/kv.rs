@@ -5,6 +5,7 @@ use std::rc::Rc;
 
 use mainstay_engine::StoreError;
 use mainstay_engine::request::{Operation, OperationResponse, Transaction, TransactionResponse};
+use mainstay_engine::runtime::thread::offload_if;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::usage::{self, Cost};
 use mainstay_proto::kv::{
@@ -18,7 +19,6 @@ use super::errors::from_store;
 use super::{EtcdServer, alarm, convert, previous_values, validate};
 use crate::limits::INLINE_ITEMS;
 use crate::metrics;
-use crate::offload::offload_if;
 
 pub(super) async fn range(
     server: Rc<EtcdServer>,

@@ -32,7 +32,6 @@ mod maintenance;
 pub mod membership;
 mod methods;
 pub mod metrics;
-mod offload;
 mod previous_values;
 mod range_stream;
 mod snapshot;

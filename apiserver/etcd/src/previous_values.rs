@@ -2,6 +2,7 @@
 //! first: once the keys are deleted, refusing the response would lose the values.
 
 use mainstay_engine::request::{DeleteRange, KeyRange, Operation, RangeRequest, Transaction};
+use mainstay_engine::runtime::thread::offload_if;
 use mainstay_engine::{Record, Store};
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::held;
@@ -9,7 +10,6 @@ use mainstay_net::limits::PENDING_BYTES;
 
 use crate::errors::from_store;
 use crate::limits::{FORWARDED_RESPONSE_COPIES, INLINE_ITEMS, RESPONSE_RECORD_BYTES};
-use crate::offload::offload_if;
 
 /// Checks the deletions of both branches. It reads them only if a copy of the store would not fit.
 pub(super) async fn check_room(store: &Store, transaction: &Transaction) -> Result<(), Status> {

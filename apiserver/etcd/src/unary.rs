@@ -8,6 +8,7 @@ use bytes::{Buf, BufMut, Bytes};
 use futures_util::TryFutureExt as _;
 use futures_util::future::LocalBoxFuture;
 use http::Response;
+use mainstay_engine::runtime::thread::{offload, offload_if};
 use mainstay_net::grpc::{Code, Status};
 use mainstay_net::usage::key_prefix;
 use mainstay_net::{BoxedBody, RequestBody, grpc, in_a_box};
@@ -16,7 +17,6 @@ use prost::{DecodeError, Message};
 
 use crate::auth::{Caller, Guarded, Need};
 use crate::metrics::CallGuard;
-use crate::offload::{offload, offload_if};
 use crate::{EtcdServer, ResponseFuture, kv, limits, validate};
 
 /// A unary call before it is dispatched to its service function.

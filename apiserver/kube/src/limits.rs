@@ -178,11 +178,6 @@ pub(crate) const LIST_DECODED_AT_ONCE: usize = 100;
 pub(crate) const PACE_US: u64 = 400;
 pub(crate) const PACE_BYTES: usize = 64 * 1024;
 
-/// How long such work then waits for a busy core to become idle, and how long it may run at once where a
-/// round of the other tasks takes longer than that.
-pub(crate) const GIVE_WAY_US: u64 = 1000;
-pub(crate) const PACE_US_MAX: u64 = 5000;
-
 /// List bytes buffered per socket write. With frame and record headers, this is what TLS and the
 /// kernel accept at once.
 pub(crate) const LIST_CHUNK_BYTES: usize = 63 * 1024;
@@ -322,14 +317,10 @@ pub(crate) const FEED_BACKFILL_BYTES: usize = 32 << 20;
 pub(crate) const FEED_BACKFILL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Watches that are woken at once in a large fan-out: about 0.3 ms of work, and one system call to send.
-/// On a busy core the slices grow up to the second number.
 pub(crate) const FAN_OUT_SLICE: usize = 32;
-pub(crate) const FAN_OUT_SLICE_MAX: usize = 256;
 
-/// The rounds that other tasks get between two slices: enough to pass a write from its socket to the
-/// log, or back. No further one begins after the time below.
-pub(crate) const FAN_OUT_PAUSE_ROUNDS: usize = 4;
-pub(crate) const FAN_OUT_PAUSE_US: u64 = 500;
+/// Calls at once to one KMS plugin or external signer. Each has a thread and a descriptor.
+pub(crate) const PLUGIN_THREADS: usize = 8;
 
 /// Equal watches on one core that form a group. For fewer, its task would cost more than it saves.
 pub(crate) const GROUP_WATCHES_MIN: usize = 8;
@@ -369,6 +360,9 @@ pub(crate) const WEBHOOK_DECISION_BYTES: usize = 4 << 20;
 /// Cached links from an object to the pod that lets a node read it, per core:
 /// a few hundred pods on each of a few hundred nodes.
 pub(crate) const NODE_RELATION_BYTES: usize = 12 << 20;
+
+/// The largest response that the audit log records.
+pub(crate) const AUDITED_RESPONSE_BYTES: usize = 32 << 20;
 
 /// How long shutdown waits for the audit webhook to accept the buffered events.
 pub(crate) const AUDIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(3);

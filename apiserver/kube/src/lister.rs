@@ -8,8 +8,11 @@ use std::rc::Rc;
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::held::Requester;
+use mainstay_net::limits::HELD_BYTES_ALWAYS;
 
 use crate::catalog::{Catalog, Entry, Target};
+use crate::footprint;
 use crate::slices::{Slices, is_wide};
 use crate::storage::informer::Informer;
 use crate::storage::{LocalFuture, Page, Stored};
@@ -206,8 +209,15 @@ impl dyn Lister + '_ {
     ) -> Result<Vec<Rc<Object>>, ApiError> {
         let Some(entry) = self.catalog().entry(group, "v1", plural) else { return Ok(Vec::new()) };
         let page = self.page(entry, namespace, b"", 0).await?;
-        let mut objects = Vec::with_capacity(page.items.len());
+        let (mut objects, mut reservations) = (Vec::with_capacity(page.items.len()), Vec::new());
         for stored in &page.items {
+            // Tenants can make these many and wide.
+            if stored.value.len() > HELD_BYTES_ALWAYS {
+                reservations.push(
+                    footprint::reserve(&Requester::current(), footprint::of_tree(&stored.value))
+                        .await?,
+                );
+            }
             objects.push(self.any_object(entry, stored).await?);
         }
         Ok(objects)

@@ -1,5 +1,6 @@
 //! The Kubernetes API server of one core: its options and parts.
 
+mod background;
 mod deployment;
 pub(crate) mod drain;
 mod leaderless;
@@ -105,6 +106,8 @@ pub struct Kube {
     /// The released view of the parts below. The server does not use it.
     pub registry: Rc<Registry>,
     pub(crate) reader: Rc<ObjectReader>,
+    /// The storage beneath the reader's codec.
+    undecoded: Rc<dyn Storage>,
     pub(crate) generic_registry: Rc<GenericRegistry>,
     pub(crate) authorization: Rc<Authorization>,
     pub(crate) admission: Rc<Admission>,
@@ -171,14 +174,20 @@ impl Kube {
         let reader = Rc::new_cyclic(|own: &Weak<ObjectReader>| {
             let own = own.clone();
             ObjectReader {
-                storage: decoded(storage, &options, &catalog, versions),
+                role: OnceCell::new(),
+                own: own.clone(),
+                storage: decoded(storage.clone(), &options, &catalog, versions),
                 catalog,
                 random: Random::default(),
                 service_addresses: options.service_addresses,
                 http: Clients::new(&deployment.egress),
                 routes_to_endpoints: options.aggregation.to_endpoints,
                 cache: ObjectCache::sharing(forms),
-                indexes: Some(Indexes::sharing(indexes, move || own.upgrade(), shutdown.clone())),
+                indexes: Some(Indexes::sharing(
+                    indexes,
+                    move || own.upgrade().filter(|own| own.core().is_none()),
+                    shutdown.clone(),
+                )),
                 slices: Rc::new(Slices::of_a_core()),
             }
         });
@@ -222,6 +231,7 @@ impl Kube {
             ),
             shared,
             reader,
+            undecoded: storage,
             remotes: RefCell::default(),
             options,
             api,

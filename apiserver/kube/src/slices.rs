@@ -7,19 +7,14 @@
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::future::poll_fn;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::Arc;
 use std::task::{Poll, Waker};
 
-use futures_util::lock::Mutex;
-use mainstay_engine::runtime::{blocking, give_way, timer};
+use mainstay_engine::runtime::pacer::Pacer;
+use mainstay_engine::runtime::{thread, timer};
 use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 
-use crate::limits::{
-    GIVE_WAY_US, INLINE_BODY_BYTES, INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US,
-    PACE_US_MAX,
-};
+use crate::limits::{INLINE_BODY_BYTES, INLINE_STORED_BYTES, INLINE_VALUES, PACE_BYTES, PACE_US};
 
 /// The FIFO queue of tasks with long work on this core.
 #[derive(Debug, Default)]
@@ -27,13 +22,9 @@ pub struct Slices {
     /// In arrival order. The first entry is running.
     queue: RefCell<VecDeque<(u64, Option<Waker>)>>,
     next: Cell<u64>,
-    /// Work done since the last pause for other tasks, and the length of that pause.
-    worked_us: Cell<u64>,
-    paused_us: Cell<u64>,
+    pacer: Pacer,
     /// False in tests and benchmarks that run outside an executor and cannot sleep.
     is_of_a_core: bool,
-    /// Held during an offloaded job, so that requests leave pool threads for the store.
-    offloaded: Arc<Mutex<()>>,
 }
 
 /// A position in the queue. Dropping it wakes the next task.
@@ -98,28 +89,7 @@ impl Slices {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> T {
-        if !self.is_of_a_core {
-            return work();
-        }
-        // The job has the turn, because it goes on if its request is canceled.
-        let turn = self.offloaded.clone().lock_owned().await;
-        let work = move || {
-            let _turn = turn;
-            work()
-        };
-        // A panic belongs to the request, and must not end the pool thread.
-        let result = blocking(move || catch_unwind(AssertUnwindSafe(work))).await;
-        result.unwrap_or_else(|panic| resume_unwind(panic))
-    }
-
-    /// Runs `work` on another thread if its input `is_large`, and otherwise at once.
-    pub(crate) async fn offload_if<T: Send + 'static>(
-        &self,
-        is_large: bool,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> T {
-        // Boxed to keep the future of a small request small.
-        if is_large { Box::pin(self.offload(work)).await } else { work() }
+        thread::offload_if(self.is_of_a_core, work).await
     }
 
     /// Waits for the caller's turn.
@@ -139,13 +109,8 @@ impl Slices {
             Poll::Pending
         })
         .await;
-        // On a busy core, long work gets about a third of the time.
-        let allowed_us = (self.paused_us.get() / 2).clamp(PACE_US, PACE_US_MAX);
-        if self.is_of_a_core && self.worked_us.get() >= allowed_us {
-            let begun_us = timer::monotonic_us();
-            give_way(GIVE_WAY_US).await;
-            self.paused_us.set(timer::monotonic_us().saturating_sub(begun_us));
-            self.worked_us.set(0);
+        if self.is_of_a_core {
+            self.pacer.pause_if_due().await;
         }
         Slice { ticket, begun_us: timer::monotonic_us() }
     }
@@ -153,8 +118,7 @@ impl Slices {
 
 impl Drop for Slice<'_> {
     fn drop(&mut self) {
-        let worked_us = &self.ticket.slices.worked_us;
-        worked_us.set(worked_us.get() + timer::monotonic_us().saturating_sub(self.begun_us));
+        self.ticket.slices.pacer.worked_since(self.begun_us);
     }
 }
 

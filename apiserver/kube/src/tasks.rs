@@ -20,6 +20,7 @@ impl Kube {
     /// [`start_background`](Self::start_background), and keeps the roles and the admission configuration
     /// current for all.
     pub fn start_informers(self: &Rc<Self>, first: bool) {
+        self.allow_background();
         self.feeds.start_partition(&self.reader, &self.shutdown);
         let reader = Rc::downgrade(&self.reader);
         mainstay_net::usage::set_resource_names(move || {

@@ -38,6 +38,11 @@ pub enum Origin {
     ObjectSize,
     /// A stored value cannot be decrypted or decoded.
     CorruptObject,
+    /// The write must run again on another executor, with memory for these trees. No client sees it.
+    LargeWrite {
+        new_bytes: usize,
+        stored_bytes: usize,
+    },
 }
 
 /// The fields of a failure `Status`.
@@ -98,6 +103,11 @@ impl ApiError {
     pub fn with_origin(mut self, origin: Origin) -> ApiError {
         self.0.origin = Some(origin);
         self
+    }
+
+    #[doc(hidden)]
+    pub fn origin(&self) -> Option<Origin> {
+        self.0.origin
     }
 
     #[doc(hidden)]

@@ -117,7 +117,7 @@ fn batch_settings(flags: &AuditFlags) -> waiting::Settings {
     waiting::Settings {
         mode: flags.audit_webhook_mode,
         events: flags.audit_webhook_batch_buffer_size,
-        bytes: AUDIT_WAITING_BYTES,
+        bytes: mainstay_engine::runtime::memory::scaled_bytes(AUDIT_WAITING_BYTES),
         batch_events: flags.audit_webhook_batch_max_size,
         batch_bytes: flags.audit_webhook_truncate_max_batch_size,
         longest_wait: flags.audit_webhook_batch_max_wait,

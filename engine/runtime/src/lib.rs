@@ -27,6 +27,8 @@ pub mod memory;
 #[doc(hidden)]
 pub mod meter;
 pub mod net;
+#[doc(hidden)]
+pub mod pacer;
 pub mod peer;
 #[doc(hidden)]
 pub mod poller;

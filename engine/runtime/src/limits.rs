@@ -112,3 +112,10 @@ pub(crate) const CACHE_ENTRY_BYTES: usize = 96;
 
 /// The part of a cache that a scan cannot displace. New entries wait for their first hit in the rest.
 pub(crate) const CACHE_PROTECTED_PART: f64 = 0.75;
+
+/// How long long work runs before it pauses, and how long at most where a round of the other tasks is slow.
+pub(crate) const SLICE_US: u64 = 400;
+pub(crate) const SLICE_US_MAX: u64 = 5000;
+
+/// How long it then waits for a busy core to become idle: enough to pass a write from its socket to the log.
+pub(crate) const PAUSE_US_MAX: u64 = 1000;

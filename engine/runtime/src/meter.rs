@@ -218,8 +218,15 @@ pub fn add(cost: Cost, amount: usize) {
 
 /// Wraps a job for another thread, so that the calling task is charged for it.
 pub fn offloaded<T>(work: impl FnOnce() -> T) -> impl FnOnce() -> T {
+    let work = offloaded_with(|()| work());
+    move || work(())
+}
+
+/// The same for a job that gets an argument from that thread.
+pub fn offloaded_with<A, T>(work: impl FnOnce(A) -> T) -> impl FnOnce(A) -> T {
     let meter = current();
-    move || {
+    move |argument| {
+        let work = || work(argument);
         let Some(meter) = meter else { return work() };
         let begun_ns = read_ns(ClockId::ThreadCPUTime);
         let result = work();

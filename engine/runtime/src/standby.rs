@@ -134,7 +134,7 @@ mod tests {
         spawn_local(async move {
             yield_now().await;
             let monitor = Monitor::current();
-            thread::sleep(PAUSE);
+            std::thread::sleep(PAUSE);
             let seen = std::thread::spawn(move || monitor.held_for()).join().unwrap();
             sender.send(seen).unwrap();
         });

@@ -154,6 +154,44 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     POOL.with(Arc::clone).run(work).await
 }
 
+/// Runs a request's computation on the calling core's pool, one at a time, so that requests leave
+/// threads for the store.
+pub async fn offload<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    thread_local! {
+        static PERMIT: Arc<futures_util::lock::Mutex<()>> = Arc::default();
+    }
+    // The job has the permit, because it goes on if its request is canceled.
+    let permit = PERMIT.with(Arc::clone).lock_owned().await;
+    blocking(move || {
+        let _permit = permit;
+        work()
+    })
+    .await
+}
+
+/// Offloads `work` if its input `is_large`, and otherwise runs it at once.
+pub async fn offload_if<T: Send + 'static>(
+    is_large: bool,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> T {
+    // Boxed to keep the future of a small request small.
+    if is_large { Box::pin(offload(work)).await } else { work() }
+}
+
+/// Runs `first` on a new executor with a low priority, which needs no locked memory. If that cannot
+/// start, `first` is dropped and the cause is logged.
+pub fn spawn_executor(name: &'static str, first: impl AsyncFnOnce() + Send + 'static) {
+    let log = move |error| tracing::error!("cannot start the {name} executor: {error}");
+    let run = move || {
+        unpin_and_lower_priority();
+        crate::scheduler::run(crate::io_backend::IoBackend::Threads, None, move || async move {
+            first().await
+        })
+        .unwrap_or_else(log);
+    };
+    spawn(name, run).map_or_else(log, drop);
+}
+
 /// Runs the store's `work` on a new thread.
 pub async fn on_a_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
     let guarded = move || {

@@ -44,7 +44,7 @@ pub use mainstay_runtime::{
 
 #[doc(hidden)]
 pub use mainstay_runtime::{
-    cache, context, kernel, memory, poller::give_way, polling, thread, watchdog,
+    cache, context, kernel, memory, meter, pacer, poller::give_way, polling, thread, watchdog,
 };
 
 #[doc(hidden)]

@@ -23,6 +23,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::header::{CONTENT_TYPE, WWW_AUTHENTICATE};
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
+use mainstay_engine::runtime::thread::offload_if;
 use mainstay_json::json;
 use mainstay_net::body::{CollectError, collect};
 use mainstay_net::grpc::{Code, Replies, Status};
@@ -34,7 +35,6 @@ use self::routes::Route;
 use self::scan::{Extent, Scanner};
 use self::shape::Shape;
 pub(super) use self::websocket::adopt_token;
-use super::offload::offload_if;
 use super::{Caller, EtcdServer, Kind, limits};
 
 /// etcd's error for a client certificate with a common name, which the gateway does not

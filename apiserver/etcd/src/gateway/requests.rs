@@ -6,6 +6,7 @@ use std::task::{Context, Poll, ready};
 use bytes::{Bytes, BytesMut};
 use futures_util::future::LocalBoxFuture;
 use http_body::{Body, Frame};
+use mainstay_engine::runtime::thread::offload;
 use mainstay_net::grpc::{Code, Status, frame};
 use mainstay_net::{BoxError, RequestBody};
 
@@ -13,7 +14,6 @@ use super::scan::{Extent, Scanner};
 use super::shape::Shape;
 use super::{decode, decode_error, too_large};
 use crate::limits;
-use crate::offload::offload;
 
 /// Converts each value as soon as it is complete, and buffers at most one.
 pub(super) struct Requests {

@@ -2,12 +2,12 @@
 
 use bytes::Bytes;
 use mainstay_engine::request::WatchBatch;
+use mainstay_engine::runtime::thread::offload;
 use mainstay_engine::{Revision, Watcher};
 use mainstay_net::usage::OpenWatch;
 use mainstay_proto::ResponseHeader;
 
 use super::message;
-use crate::offload::offload;
 use crate::{EtcdServer, limits};
 
 pub(super) struct Cursor {

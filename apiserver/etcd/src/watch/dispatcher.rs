@@ -13,7 +13,8 @@ use std::task::{Context, Poll, Waker};
 
 use mainstay_engine::StoreError;
 use mainstay_engine::request::WatchBatch;
-use mainstay_engine::runtime::{spawn_local, yield_now};
+use mainstay_engine::runtime::pacer;
+use mainstay_engine::runtime::spawn_local;
 use mainstay_engine::watch::Backlog;
 use mainstay_net::outlet::Outlet;
 use mainstay_net::ready::{self, Ready};
@@ -133,11 +134,12 @@ async fn run(server: Rc<EtcdServer>) {
     let (dispatcher, mut woken) = (&server.dispatcher, Vec::new());
     while poll_fn(|context| dispatcher.poll_woken(context, &mut woken)).await {
         let mut slots = woken.drain(..);
-        dispatcher.dispatch(&server, &mut slots);
-        while slots.len() > 0 {
-            yield_now().await;
+        // Its slices do not grow, because their size bounds the bytes that no account has yet.
+        pacer::fan_out(|_| {
             dispatcher.dispatch(&server, &mut slots);
-        }
+            slots.len() > 0
+        })
+        .await;
     }
     dispatcher.is_running.set(false);
 }

@@ -7,33 +7,34 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use http::header::{CONTENT_ENCODING, CONTENT_TYPE, USER_AGENT};
+use http::header::USER_AGENT;
 use http::{HeaderMap, HeaderValue, StatusCode};
 use http_body::{Body, Frame, SizeHint};
-use mainstay_engine::runtime::timer;
+use mainstay_engine::runtime::{spawn_local, thread, timer};
 use mainstay_json::Value;
 use mainstay_machinery::codec::yaml;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
-use mainstay_machinery::schema::Schema;
 use mainstay_machinery::status::quoted;
-use mainstay_machinery::value::PROTOBUF_PREFIX;
+use mainstay_net::limits::HELD_BYTES_ALWAYS;
 use mainstay_net::{BoxError, BoxedBody, ConnectionInfo};
 
-use super::Auditor;
-use super::event::{Annotations, Constraint, Event, Person, Reference, Status, timestamp};
+use super::capture::{Capture, TooLarge};
+use super::event::{
+    Annotations, Constraint, Event, Person, Reference, Status, TRUNCATED, timestamp,
+};
 use super::policy::{Level, Ruling, Stage};
+use super::{Auditor, Lines};
 use crate::authn::User;
 use crate::authz::authorizers::Decision;
-use crate::encoding;
+use crate::detached;
 use crate::fairness::is_long_running;
 use crate::request_context::RequestContext;
 use crate::response;
 use crate::response::HttpResponse;
+use crate::slices::is_large_value;
 use crate::write_context::Warnings;
 
-/// The largest response body that is captured.
-const RESPONSE_BYTES: usize = 32 << 20;
 const AGENT_BYTES: usize = 1024;
 const FORWARDED: &str = "x-forwarded-for";
 const REAL: &str = "x-real-ip";
@@ -90,18 +91,50 @@ impl Record {
         Record { auditor, ruling, event: Box::new(event), annotations: Annotations::new(), ended }
     }
 
-    fn omits(&self, stage: Stage) -> bool {
-        self.ruling.omitted.contains(&stage)
+    fn lines(&mut self, stage: Stage) -> Lines {
+        match self.ruling.omitted.contains(&stage) {
+            true => Lines::default(),
+            false => self.auditor.lines(&mut self.event, &self.annotations, stage),
+        }
     }
 
     async fn write(&mut self, stage: Stage) -> bool {
-        self.omits(stage) || self.auditor.write(&mut self.event, &self.annotations, stage).await
+        let lines = self.lines(stage);
+        self.auditor.write(lines).await
     }
 
     fn send(&mut self, stage: Stage) {
-        if !self.omits(stage) {
-            self.auditor.send(&mut self.event, &self.annotations, stage);
-        }
+        let lines = self.lines(stage);
+        self.auditor.send(lines);
+    }
+
+    /// Records the response and writes the last stages. This goes on if the client disconnects.
+    fn complete(
+        mut self,
+        code: u16,
+        mut body: Capture,
+        stages: &'static [Stage],
+    ) -> impl Future<Output = ()> {
+        let is_large =
+            body.is_large() || self.event.request_object.as_ref().is_some_and(is_large_value);
+        let auditor = self.auditor.clone();
+        let encode = move || {
+            let object = body.decode().unwrap_or_else(|TooLarge| {
+                self.event.annotations.insert(TRUNCATED, "true".to_owned());
+                None
+            });
+            self.record_response(code, object);
+            self.ended.set(true);
+            (stages.iter().map(|stage| self.lines(*stage)).collect::<Vec<_>>(), body)
+        };
+        let (writing, written) = detached::detach(async move {
+            let (events, _reserved) = thread::offload_if(is_large, encode).await;
+            for lines in events {
+                auditor.write(lines).await;
+            }
+        });
+        spawn_local(writing);
+        written
     }
 
     fn annotate(&mut self, notes: &Warnings) {
@@ -113,8 +146,7 @@ impl Record {
     }
 
     /// Records the response, with its body if that is known.
-    fn record_response(&mut self, code: u16, body: Option<&[u8]>, headers: &HeaderMap) {
-        let object = body.and_then(|body| read(body, headers));
+    fn record_response(&mut self, code: u16, object: Option<Value>) {
         let of_resource = self.event.object_ref.is_some();
         self.event.response_status = Some(match &object {
             Some(object) => Status::of(code, object),
@@ -161,29 +193,6 @@ impl Drop for Record {
     }
 }
 
-/// Decompresses and decodes a response body.
-fn read(body: &[u8], headers: &HeaderMap) -> Option<Value> {
-    let mut plain = Vec::new();
-    let body = match headers.get(CONTENT_ENCODING) {
-        Some(encoding) if encoding == "gzip" => {
-            let decoder = flate2::read::GzDecoder::new(body);
-            decoder.take(RESPONSE_BYTES as u64).read_to_end(&mut plain).ok()?;
-            &plain[..]
-        }
-        Some(_) => return None,
-        None => body,
-    };
-    if body.starts_with(PROTOBUF_PREFIX) {
-        let object = encoding::decode_stored_protobuf(Schema::builtin(), b"", body).ok()?;
-        return Some(Value::Object(object));
-    }
-    let content_type = headers.get(CONTENT_TYPE).and_then(|one| one.to_str().ok()).unwrap_or("");
-    if content_type.contains("yaml") {
-        return yaml::parse_untyped(body).ok();
-    }
-    content_type.contains("json").then(|| mainstay_json::parser::parse_enclosing(body).ok())?
-}
-
 fn without_managed_fields(value: &mut Value) {
     if let Some(metadata) = value.get_mut("metadata").and_then(Value::as_object_mut) {
         metadata.remove("managedFields");
@@ -220,10 +229,6 @@ impl AuditContext {
     /// Whether the request is audited.
     pub fn is_enabled(&self) -> bool {
         self.0.borrow().is_some()
-    }
-
-    pub(crate) fn records_bodies(&self) -> bool {
-        self.0.borrow().as_ref().is_some_and(|record| record.ruling.level >= Level::Request)
     }
 
     /// Starts the record after authentication, if the policy asks for one. Returns the error
@@ -345,6 +350,17 @@ impl AuditContext {
         let Some(auditor) = auditor else { return response };
         self.annotate(&call.warnings);
         let code = response.status().as_u16();
+        let capture = |level| {
+            // Below that level only a `Status` is of interest, and one of success is short.
+            let is_needed = |body: &&[u8]| {
+                level >= Level::RequestResponse || code >= 300 || body.len() <= HELD_BYTES_ALWAYS
+            };
+            let mut capture = Capture::new(response.headers());
+            capture.add(Bytes::copy_from_slice(
+                response.body().whole_bytes().filter(is_needed).unwrap_or_default(),
+            ));
+            capture
+        };
         let Some(mut record) = self.0.take() else {
             // The request was not authenticated, so only its rejection is recorded.
             if matches!(code, 400 | 401) {
@@ -352,28 +368,27 @@ impl AuditContext {
                 if ruling.level > Level::None {
                     let mut record = Record::new(auditor, ruling, call, audit_id, connection);
                     record.annotate(&call.warnings);
-                    record.record_response(code, response.body().whole_bytes(), response.headers());
-                    record.ended.set(true);
-                    record.write(Stage::ResponseStarted).await;
+                    record
+                        .complete(code, capture(Level::Metadata), &[Stage::ResponseStarted])
+                        .await;
                 }
             }
             return response;
         };
-        record.record_response(code, response.body().whole_bytes(), response.headers());
-        let goes_on = is_long_running(&call.info);
+        let (goes_on, level) = (is_long_running(&call.info), record.ruling.level);
+        record.record_response(code, None);
+        if response.body().whole_bytes().is_some() {
+            let stages = &[Stage::ResponseStarted, Stage::ResponseComplete];
+            record.complete(code, capture(level), &stages[usize::from(!goes_on)..]).await;
+            return response;
+        }
         if goes_on {
             record.write(Stage::ResponseStarted).await;
         }
-        if response.body().whole_bytes().is_some() {
-            record.ended.set(true);
-            record.write(Stage::ResponseComplete).await;
-            return response;
-        }
-        let keeps = !goes_on && record.ruling.level >= Level::RequestResponse;
-        let headers = response.headers().clone();
+        let captured = (!goes_on && level >= Level::RequestResponse).then(|| capture(level));
         response.map(|mut body| {
-            let (captured, outlet) = (keeps.then(Vec::new), body.take_outlet().filter(|_| !keeps));
-            BoxedBody::new(AuditedBody { body, record: Some(record), captured, code, headers })
+            let outlet = body.take_outlet().filter(|_| captured.is_none());
+            BoxedBody::new(AuditedBody { body, record: Some(record), captured, code })
                 .with_outlet(outlet)
         })
     }
@@ -384,16 +399,15 @@ struct AuditedBody {
     body: BoxedBody,
     record: Option<Record>,
     /// The bytes sent so far, if the policy records the response.
-    captured: Option<Vec<u8>>,
+    captured: Option<Capture>,
     code: u16,
-    headers: HeaderMap,
 }
 
 impl AuditedBody {
     fn end(&mut self) {
         if let Some(mut record) = self.record.take() {
-            if let Some(captured) = &self.captured {
-                record.record_response(self.code, Some(captured), &self.headers);
+            if let Some(captured) = self.captured.take() {
+                return drop(record.complete(self.code, captured, &[Stage::ResponseComplete]));
             }
             record.ended.set(true);
             record.send(Stage::ResponseComplete);
@@ -414,11 +428,7 @@ impl Body for AuditedBody {
             Poll::Pending => {}
             Poll::Ready(Some(Ok(frame))) => {
                 if let (Some(captured), Some(data)) = (&mut self.captured, frame.data_ref()) {
-                    if captured.len() + data.len() <= RESPONSE_BYTES {
-                        captured.extend_from_slice(data);
-                    } else {
-                        self.captured = None;
-                    }
+                    captured.add(data.clone());
                 }
             }
             Poll::Ready(_) => self.end(),

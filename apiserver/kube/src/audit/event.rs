@@ -159,7 +159,7 @@ pub fn timestamp(time: SystemTime) -> String {
 }
 
 /// The annotation of an event whose objects were dropped for size.
-const TRUNCATED: &str = "audit.k8s.io/truncated";
+pub(super) const TRUNCATED: &str = "audit.k8s.io/truncated";
 
 impl Event {
     /// Serializes the event at a stage as one line.

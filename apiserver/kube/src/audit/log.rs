@@ -11,6 +11,8 @@ use std::thread::JoinHandle;
 use std::time::{Duration, SystemTime};
 
 use mainstay_engine::runtime::timer;
+use mainstay_net::held::{Requester, Reservation};
+use mainstay_net::limits::HELD_BYTES_ALWAYS;
 
 use super::backups::{Backups, Retention, backup_path};
 use super::written::{Mode, Written};
@@ -48,6 +50,8 @@ impl Settings {
 struct Message {
     line: String,
     written: Option<Arc<Written>>,
+    /// For a long line that no request waits for.
+    _reservation: Option<Reservation>,
 }
 
 /// A handle on the writer thread. Dropping it flushes the queue.
@@ -84,10 +88,14 @@ impl Log {
         self.lost.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Queues a line without waiting, and drops it if the queue is full.
+    /// Queues a line without waiting, and drops it if the queue or the memory for clients is full.
     pub fn send(&self, line: String) {
         let sender = self.sender.as_ref().expect("it is there until the end");
-        if sender.try_send(Message { line, written: None }).is_err() {
+        let is_long = line.len() > HELD_BYTES_ALWAYS;
+        let _reservation = is_long.then(|| Requester::default().try_reserve(line.len())).flatten();
+        if is_long && _reservation.is_none()
+            || sender.try_send(Message { line, written: None, _reservation }).is_err()
+        {
             self.lose();
         }
     }
@@ -100,7 +108,7 @@ impl Log {
             return true;
         }
         let written = Arc::<Written>::default();
-        let mut message = Message { line, written: Some(written.clone()) };
+        let mut message = Message { line, written: Some(written.clone()), _reservation: None };
         let sender = self.sender.as_ref().expect("it is there until the end");
         loop {
             match sender.try_send(message) {

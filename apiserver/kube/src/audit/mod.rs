@@ -1,6 +1,7 @@
 //! Audit logging: records requests and their outcomes according to the audit policy.
 
 mod backups;
+mod capture;
 pub mod context;
 pub mod event;
 pub mod log;
@@ -34,6 +35,7 @@ pub struct Auditor {
 }
 
 /// An event serialized for each backend that takes it.
+#[derive(Default)]
 struct Lines {
     logged: Option<String>,
     sent: Option<String>,
@@ -56,8 +58,7 @@ impl Auditor {
     }
 
     /// Writes an event and returns whether the request may continue.
-    async fn write(&self, event: &mut Event, more: &Annotations, stage: Stage) -> bool {
-        let lines = self.lines(event, more, stage);
+    async fn write(&self, lines: Lines) -> bool {
         let mut may_go_on = true;
         if let (Some(line), Some(log)) = (lines.logged, &self.log) {
             may_go_on &= log.write(line).await || log.mode != Mode::BlockingStrict;
@@ -69,8 +70,7 @@ impl Auditor {
     }
 
     /// Queues an event without waiting.
-    fn send(&self, event: &mut Event, more: &Annotations, stage: Stage) {
-        let lines = self.lines(event, more, stage);
+    fn send(&self, lines: Lines) {
         if let (Some(line), Some(log)) = (lines.logged, &self.log) {
             log.send(line);
         }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{blocking, timer};
+use mainstay_engine::runtime::timer;
 use mainstay_gate::issuer::{Claims, Issuer};
 use mainstay_gate::jwt::Unverified;
 use mainstay_gate::key::PublicKey;
@@ -103,10 +103,27 @@ pub struct ExternalSigner {
 }
 
 /// Blocks the thread.
+const SERVICE: &str = "/v1.ExternalJWTSigner";
+
+/// Blocks, so it is only for startup.
 fn call<A: Message + Default>(socket: &Path, method: &str, request: &[u8]) -> Result<A, String> {
-    let path = format!("/v1.ExternalJWTSigner/{method}");
-    let response = call_unix(socket, &path, request, SIGNER_TIMEOUT)?;
-    A::decode(&response[..]).map_err(|error| format!("the response to {method}: {error}"))
+    decode(method, &call_unix(socket, &format!("{SERVICE}/{method}"), request, SIGNER_TIMEOUT)?)
+}
+
+async fn call_async<A: Message + Default>(
+    socket: PathBuf,
+    method: &str,
+    request: Vec<u8>,
+) -> Result<A, String> {
+    decode(
+        method,
+        &crate::plugin::call(socket, format!("{SERVICE}/{method}"), request, SIGNER_TIMEOUT)
+            .await?,
+    )
+}
+
+fn decode<A: Message + Default>(method: &str, response: &[u8]) -> Result<A, String> {
+    A::decode(response).map_err(|error| format!("the response to {method}: {error}"))
 }
 
 impl Keys {
@@ -219,7 +236,7 @@ impl ExternalSigner {
         timer::sleep(Duration::from_millis(wait_ms)).await;
         *begun_ms = timer::monotonic_ms();
         let socket = self.socket.clone();
-        let response = blocking(move || call(&socket, "FetchKeys", &[])).await?;
+        let response = call_async(socket, "FetchKeys", Vec::new()).await?;
         let old = self.keys();
         *self.lock() = Arc::new(Keys::new(response, &old.issuer, old.generation)?);
         Ok(())
@@ -251,8 +268,7 @@ impl ExternalSigner {
     pub(super) async fn sign(&self, claims: &Value) -> Result<String, String> {
         let (socket, claims) = (self.socket.clone(), BASE64.encode(claims.to_string()));
         let request = SignRequest { claims: claims.clone() }.encode_to_vec();
-        let SignResponse { header, signature } =
-            blocking(move || call(&socket, "Sign", &request)).await?;
+        let SignResponse { header, signature } = call_async(socket, "Sign", request).await?;
         let invalid = |reason: String| format!("while validating header: {reason}");
         let id = key_id(&header).map_err(invalid)?;
         let keys = self.keys_with(&id).await;

@@ -13,7 +13,6 @@ use crate::catalog::Target;
 use crate::lister::Lister;
 use crate::metadata::managed;
 use crate::random::Random;
-use crate::slices::Slices;
 use crate::write_context::WriteContext;
 
 #[doc(hidden)]
@@ -33,7 +32,6 @@ const EXTENDED_SECONDS: i64 = 365 * 24 * 3600;
 pub(crate) async fn issue(
     lister: &dyn Lister,
     random: &Random,
-    slices: &Slices,
     (settings, signer): (&Settings, Option<&ExternalSigner>),
     account: &Target,
     mut request: Object,
@@ -50,12 +48,7 @@ pub(crate) async fn issue(
     metadata.insert("namespace", account.namespace.as_str().into());
     let schema = Schema::builtin();
     if let Some(type_id) = schema.type_named(REQUEST_TYPE) {
-        let tracking =
-            slices.compute_on(account, context, request, move |_, context, mut request| {
-                managed::track_request(schema, type_id, "token", &mut request, context);
-                request
-            });
-        request = tracking.await;
+        managed::track_request(schema, type_id, "token", &mut request, context);
     }
     let spec = object::map_mut(&mut request, "spec");
     if object::list(spec, "audiences").is_empty() {

@@ -1,6 +1,7 @@
 //! Serves `TokenReview`.
 
 use mainstay_json::{Value, json};
+use mainstay_machinery::clock::Now;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
@@ -10,7 +11,6 @@ use crate::authz::reviews::user_info;
 use crate::catalog::Target;
 use crate::client::Client;
 use crate::metadata::managed;
-use crate::slices::Slices;
 use crate::write_context::WriteContext;
 
 pub async fn review_token(
@@ -20,19 +20,17 @@ pub async fn review_token(
     review: Object,
     context: &WriteContext,
 ) -> Result<Object, ApiError> {
-    answer(cluster, &Slices::default(), authentication, target, review, context).await
+    let status = status_of(cluster, authentication, review.clone(), context.now).await?;
+    Ok(completed(target, review, status, context))
 }
 
-/// Like [`review_token`]. The fields of a large review are tracked on another thread.
-pub(crate) async fn answer(
+/// Authenticates the token of a review.
+pub(crate) async fn status_of(
     cluster: &dyn Client,
-    slices: &Slices,
     authentication: &Authentication,
-    target: &Target,
-    mut review: Object,
-    context: &WriteContext,
-) -> Result<Object, ApiError> {
-    crate::metadata::new_object::wipe_new(&mut review);
+    review: Object,
+    now: Now,
+) -> Result<Value, ApiError> {
     let token = object::text_at(&review, &["spec", "token"]).to_owned();
     if token.is_empty() {
         let reason = "token is required for TokenReview in authentication";
@@ -44,19 +42,25 @@ pub(crate) async fn answer(
     if audiences.is_empty() {
         audiences = authentication.settings.issuer.audiences().to_vec();
     }
-    let result = authentication.user_of_token(cluster, &token, &audiences, context.now).await;
-    let status = match result {
+    let result = authentication.user_of_token(cluster, &token, &audiences, now).await;
+    Ok(match result {
         Ok(known) => json!({
             "authenticated": true, "audiences": known.audiences, "user": user_info(&known.user),
         }),
         Err(reasons) => json!({"user": {}, "error": bearer::refusal(&reasons)}),
-    };
+    })
+}
+
+/// The response to a review.
+pub(crate) fn completed(
+    target: &Target,
+    mut review: Object,
+    status: Value,
+    context: &WriteContext,
+) -> Object {
+    crate::metadata::new_object::wipe_new(&mut review);
     review.remove("status");
-    let tracking = slices.compute_on(target, context, review, |target, context, mut review| {
-        managed::track_update(target.entry.schema(), target, None, &mut review, context);
-        review
-    });
-    let mut review = tracking.await;
+    managed::track_update(target.entry.schema(), target, None, &mut review, context);
     review.insert("status", status);
-    Ok(review)
+    review
 }

@@ -90,7 +90,7 @@ impl Authorizers {
         self.webhook_cache.borrow_mut().clear();
     }
 
-    fn current(&self) -> Rc<[Authorizer]> {
+    pub(crate) fn current(&self) -> Rc<[Authorizer]> {
         self.authorizers.borrow().clone()
     }
 }

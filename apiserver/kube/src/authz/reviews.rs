@@ -49,8 +49,8 @@ impl Authorization {
             }
             _ => {}
         }
-        let reading = self.slices.compute_on(target, context, review, AccessReview::read);
-        let AccessReview { mut review, subject, fields, labels } = reading.await?;
+        let AccessReview { mut review, subject, fields, labels } =
+            AccessReview::read(target, context, review)?;
         let spec = object::map(&review, "spec").cloned().unwrap_or_default();
         let request =
             Attributes { fields: &fields.text, labels: &labels.text, ..attributes(&spec) };

@@ -4,6 +4,7 @@
 pub(crate) mod fields;
 mod heartbeat;
 pub(crate) mod kinds;
+pub(crate) mod mirror;
 pub(crate) mod reset;
 pub(crate) mod scale;
 mod target;
@@ -555,10 +556,12 @@ impl Catalog {
         if self.custom.borrow().definitions.get(name).is_some_and(is_known) {
             return;
         }
-        let rows = rows().into_iter();
-        let entries: Vec<_> = rows
-            .map(|row| Rc::new(Entry { features: self.features, ..Entry::of_custom(row) }))
-            .collect();
+        let entry = |row| Entry { features: self.features, ..Entry::of_custom(row) };
+        self.set_entries(name, version, rows().into_iter().map(entry).collect());
+    }
+
+    fn set_entries(&self, name: &str, version: &str, entries: Vec<Entry>) {
+        let entries: Vec<_> = entries.into_iter().map(Rc::new).collect();
         self.remove_definition(name);
         let mut custom = self.custom.borrow_mut();
         entries.iter().for_each(|entry| custom.entries.add(entry));

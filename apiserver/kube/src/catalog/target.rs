@@ -18,6 +18,19 @@ pub struct Target {
 }
 
 impl Target {
+    /// Whether a write may compile a schema, patterns or CEL expressions.
+    pub(crate) fn may_compile(&self) -> bool {
+        match &self.entry.custom {
+            Some(custom) => custom.schema.is_slow_to_compile(),
+            None => self.entry.kind.compiles && self.subresource.is_empty(),
+        }
+    }
+
+    /// Compiles all of a custom resource's schema, so that later writes need not.
+    pub(crate) fn compile(&self) {
+        self.entry.custom.iter().for_each(|custom| custom.schema.compile());
+    }
+
     pub fn key(&self) -> String {
         self.entry.key(&self.namespace, &self.name)
     }

@@ -107,7 +107,6 @@ pub async fn request_token(
     token_request::issue(
         registry.lister(),
         &registry.random,
-        &registry.slices,
         (settings, None),
         account,
         request,

@@ -97,7 +97,10 @@ impl Registry {
             client: reader.http.cluster.clone(),
             authorizers: admission.authorization.authorizers.share(),
             vouched: generic.validated.share(),
-            kept: ObjectCache { lengths: Lengths::default(), generic: generic.clone().into() },
+            kept: ObjectCache {
+                lengths: Lengths::default(),
+                generic: Rc::new(generic.in_place()).into(),
+            },
             feeds: feeds.share(),
             by_node: reader.indexes.as_ref().map(Indexes::share),
             slices: reader.slices.like(),
@@ -107,7 +110,9 @@ impl Registry {
     /// The parts. Those of a `Registry` that a program built itself are made from its fields.
     pub(super) fn generic(&self) -> &Rc<GenericRegistry> {
         self.kept.generic.get_or_init(|| {
-            let reader = ObjectReader {
+            let reader = |own: &std::rc::Weak<_>| ObjectReader {
+                role: OnceCell::new(),
+                own: own.clone(),
                 storage: self.storage.clone(),
                 catalog: self.catalog.share(),
                 random: self.random.clone(),
@@ -126,7 +131,7 @@ impl Registry {
                 extensions: self.extensions.share(),
                 validated: self.vouched.share(),
             };
-            Rc::new(GenericRegistry::new(Rc::new(reader), setup))
+            Rc::new(GenericRegistry::new(Rc::new_cyclic(reader), setup))
         })
     }
 

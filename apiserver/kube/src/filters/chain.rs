@@ -96,7 +96,7 @@ where
         Ok(response) => response,
         Err(error) => {
             let (slices, representation) = (&kube.reader.slices, call.error_representation());
-            Box::pin(response::offload::error(slices, error, representation)).await
+            Box::pin(response::large::error(slices, error, representation)).await
         }
     };
     drop(running);

@@ -2,16 +2,14 @@
 
 use mainstay_gate::names::MASTERS_GROUP;
 use mainstay_gate::{User, account_of, node_named};
-use mainstay_machinery::codec::{Census, Format};
+use mainstay_machinery::codec::Format;
 use mainstay_machinery::request::path::RequestInfo;
 use mainstay_machinery::status::ApiError;
-use mainstay_net::held::{self, Pressure, Reservation, ReservationError};
+use mainstay_net::held::{self, Pressure, Reservation};
 use mainstay_net::limits::HELD_BYTES_ALWAYS;
 
-use crate::limits::{
-    RESERVED_PER_BODY_BYTE, RESERVED_PER_CONTAINER, RESERVED_PER_SELECTOR_VALUE,
-    RESERVED_PER_VALUE, UNRESERVED_QUERY_BYTES,
-};
+use crate::footprint::{self, used_up};
+use crate::limits::{RESERVED_PER_BODY_BYTE, RESERVED_PER_SELECTOR_VALUE, UNRESERVED_QUERY_BYTES};
 use crate::request_context::RequestContext;
 
 /// Other requests go on. They hold little, or the network layer refuses them by their size.
@@ -22,12 +20,6 @@ pub(super) fn admit(info: &RequestInfo, user: &User) -> Result<(), ApiError> {
         return Err(used_up());
     }
     Ok(())
-}
-
-fn used_up() -> ApiError {
-    let text = "the memory for clients' connections and unread responses is used up \
-                (--max-held-bytes), please try again later";
-    ApiError::too_many_requests(text, 1)
 }
 
 /// Reserves the memory for a request's selectors and for decoding its body, unless both are small.
@@ -44,19 +36,12 @@ pub(super) async fn reserve(
         Some(name) if name.ends_with("cbor") => Format::Cbor,
         _ => Format::Json,
     };
-    let Census { values, containers, .. } = Census::of(format, body);
     let selectors =
         ["labelSelector", "fieldSelector"].map(|name| call.query.text(name).split(',').count());
-    let bytes = (body.len() + query_bytes) * RESERVED_PER_BODY_BYTE
-        + values * RESERVED_PER_VALUE
-        + containers * RESERVED_PER_CONTAINER
+    let bytes = footprint::of_text(format, body)
+        + query_bytes * RESERVED_PER_BODY_BYTE
         + selectors.iter().sum::<usize>() * RESERVED_PER_SELECTOR_VALUE;
-    Box::pin(held::Requester::current().reserve(bytes)).await.map(Some).map_err(|error| match error {
-        ReservationError::Busy => used_up(),
-        ReservationError::TooLarge { limit_bytes } => ApiError::too_large(limit_bytes).prefixed(&format!(
-            "the request needs about {bytes} bytes of memory, more than three quarters of --max-held-bytes"
-        )),
-    })
+    footprint::reserve(&held::Requester::current(), bytes).await.map(Some)
 }
 
 /// The name that a user's memory is charged to, and whether the user may use the reserve. A tenant can

@@ -1,4 +1,4 @@
-//! Decodes the body of a write, on another thread if it is large.
+//! Decodes the body of a write.
 
 use bytes::Bytes;
 use mainstay_machinery::codec::{Decoded, ObjectError};
@@ -11,39 +11,29 @@ use mainstay_machinery::{codec, object};
 use super::ResourceRequest;
 use crate::catalog::fields::strict_errors;
 use crate::encoding::BodyFormat;
-use crate::slices::is_large_body;
 use crate::write_context::WriteContext;
 
 impl ResourceRequest<'_> {
-    pub(super) async fn decode(
+    pub(super) fn decode(
         &self,
         body: &Bytes,
         context: &WriteContext,
     ) -> Result<object::Object, ApiError> {
-        let (format, body) = (self.body_format()?.into(), body.clone());
-        let is_large = is_large_body(&body);
-        let decoding = self.kube.generic_registry.compute(
-            &self.target,
-            context,
-            is_large,
-            [],
-            move |target, _, []| target.entry.decode_body(format, &body),
-        );
-        let decoded = decoding.await;
+        let decoded = self.target.entry.decode_body(self.body_format()?.into(), body);
         self.read(self.target.entry.gvk(), context, decoded?)
     }
 
     /// Decodes a body of the subresource's own kind.
-    pub(super) async fn decode_subresource(
+    pub(super) fn decode_subresource(
         &self,
         body: &Bytes,
         context: &WriteContext,
     ) -> Result<object::Object, ApiError> {
-        self.decode_subresource_or(None, body, context).await
+        self.decode_subresource_or(None, body, context)
     }
 
     /// Also accepts the `older` version of that kind, which has the same fields.
-    pub(super) async fn decode_subresource_or(
+    pub(super) fn decode_subresource_or(
         &self,
         older: Option<&'static str>,
         body: &Bytes,
@@ -54,20 +44,17 @@ impl ResourceRequest<'_> {
         let kind = known.ok_or_else(ApiError::no_such_path)?.kind.clone();
         let schema = Schema::builtin();
         let type_id = schema.type_of_kind(&kind).ok_or_else(ApiError::no_such_path)?;
-        let (format, body, own) = (self.body_format()?.into(), body.clone(), kind.clone());
-        let decoding = self.kube.reader.slices.offload_if(is_large_body(&body), move || {
-            let decode = |kind: &GroupVersionKind| {
-                codec::decode_object(schema, type_id, kind, format, &body)
-            };
-            match (decode(&own), older) {
-                (Err(error), Some(version)) => {
-                    decode(&GroupVersionKind { version: version.to_owned(), ..own }).or(Err(error))
-                }
-                (decoded, _) => decoded,
+        let format = self.body_format()?.into();
+        let decode =
+            |kind: &GroupVersionKind| codec::decode_object(schema, type_id, kind, format, body);
+        let decoded = match (decode(&kind), older) {
+            (Err(error), Some(version)) => {
+                decode(&GroupVersionKind { version: version.to_owned(), ..kind.clone() })
+                    .or(Err(error))
             }
-        });
-        let mut decoded =
-            decoding.await.map_err(|error| ApiError::bad_request(error.to_string()))?;
+            (decoded, _) => decoded,
+        };
+        let mut decoded = decoded.map_err(|error| ApiError::bad_request(error.to_string()))?;
         if let Some((filters, sent)) =
             self.target.entry.filters.as_ref().zip(decoded.value.as_object_mut())
         {
@@ -95,6 +82,7 @@ impl ResourceRequest<'_> {
             _ => {}
         }
         let object = into_object(decoded.value);
+        self.kube.generic_registry.check_tree(&self.target, &object)?;
         let entry = &self.target.entry;
         self.call.trail.requested(&object, |object| match kind == entry.gvk() {
             true => entry.completed(object),

@@ -11,7 +11,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn create(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let object = self.decode(body, &context).await?;
+        let object = self.decode(body, &context)?;
         let created = self.kube.generic_registry.create(&self.target, object, &context).await;
         self.saved(created?, &context).await
     }

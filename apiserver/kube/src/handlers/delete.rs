@@ -45,10 +45,10 @@ impl ResourceRequest<'_> {
             }
             // Only the deprecated way to ask for a cascade tells that the deletion is pending.
             Deleted::Marked(object) if orphan_dependents == Some(false) => {
-                self.response(StatusCode::ACCEPTED, object).await
+                self.response(StatusCode::ACCEPTED, object)
             }
             Deleted::Gone(object) | Deleted::Marked(object) => {
-                self.response(StatusCode::OK, object).await
+                self.response(StatusCode::OK, object)
             }
         }
     }
@@ -110,16 +110,19 @@ impl ResourceRequest<'_> {
         }
         let (format, body) = (self.body_format()?, body.clone());
         let is_audited = self.call.trail.is_enabled();
-        let reading = self.kube.reader.slices.offload_if(is_large_body(&body), move || {
-            let value = encoding::decode_delete_options(&body, format)?;
-            let read = Options {
-                options: DeleteOptions::from_body(&value)?,
-                orphan_dependents: value["orphanDependents"].as_bool(),
-                has_preconditions: !value["preconditions"].is_null(),
-                ignores_read_errors: value[unsafe_delete::OPTION].as_bool() == Some(true),
-            };
-            Ok::<_, ApiError>((read, is_audited.then(|| with_type(value))))
-        });
+        let reading = mainstay_engine::runtime::thread::offload_if(
+            self.call.info.verb == "deletecollection" && is_large_body(&body),
+            move || {
+                let value = encoding::decode_delete_options(&body, format)?;
+                let read = Options {
+                    options: DeleteOptions::from_body(&value)?,
+                    orphan_dependents: value["orphanDependents"].as_bool(),
+                    has_preconditions: !value["preconditions"].is_null(),
+                    ignores_read_errors: value[unsafe_delete::OPTION].as_bool() == Some(true),
+                };
+                Ok::<_, ApiError>((read, is_audited.then(|| with_type(value))))
+            },
+        );
         let (read, sent) = reading.await?;
         self.call.trail.sent_value(|| sent);
         Ok(read)

@@ -43,9 +43,11 @@ fn definition(target: &Target) -> Option<&(String, i64)> {
 impl ResourceRequest<'_> {
     /// Gives the write to another core, if this one is saturated.
     pub(super) fn hand_over(&self, body: &Bytes, deadline_ms: u64) -> Option<Handed> {
-        let ResourceRequest { kube, call, target, user } = self;
-        // A heartbeat costs less than its handover.
-        if target.entry.pulse.is_some() && matches!(call.info.verb, "update" | "patch") {
+        let ResourceRequest { kube, call, target, .. } = self;
+        // A heartbeat costs less than its handover, and a deleted collection is streamed.
+        if target.entry.pulse.is_some() && matches!(call.info.verb, "update" | "patch")
+            || call.info.verb == "deletecollection"
+        {
             return None;
         }
         let core = kube.handover.helper(kube.writes_in_flight.get())?;
@@ -53,6 +55,13 @@ impl ResourceRequest<'_> {
         if Scope::inherited().into_span().is_some_and(|span| span.is_sampled()) {
             return None;
         }
+        let (job, handed) = self.job(body, deadline_ms);
+        kube.handover.send(core, job).then_some(handed)
+    }
+
+    /// The write, for another executor.
+    pub(super) fn job(&self, body: &Bytes, deadline_ms: u64) -> (Box<Job>, Handed) {
+        let ResourceRequest { call, target, user, .. } = self;
         let (reply, outcome) = oneshot::channel();
         let job = Job {
             head: call.head.clone(),
@@ -65,7 +74,7 @@ impl ResourceRequest<'_> {
             definition: definition(target).cloned(),
             reply,
         };
-        kube.handover.send(core, Box::new(job)).then_some(Handed(outcome))
+        (Box::new(job), Handed(outcome))
     }
 }
 
@@ -99,7 +108,7 @@ impl Kube {
         spawn_local(async move {
             let serving = async {
                 while let Some(job) = jobs.next().await {
-                    spawn_local(run(kube.clone(), job));
+                    spawn_local(run(kube.clone(), job, &HANDED_OVER));
                 }
             };
             select(pin!(serving), pin!(kube.shutdown.requested())).await;
@@ -107,7 +116,7 @@ impl Kube {
     }
 }
 
-async fn run(kube: Rc<Kube>, job: Box<Job>) {
+pub(super) async fn run(kube: Rc<Kube>, job: Box<Job>, counter: &'static Counter<2>) {
     let Job { head, info, query, trail, user, body, deadline_ms, definition: served, reply } = *job;
     let (warnings, turn) = Default::default();
     let call = Rc::new(RequestContext { head, info, query, warnings, turn, trail, phase: 0 });
@@ -116,10 +125,13 @@ async fn run(kube: Rc<Kube>, job: Box<Job>) {
         return drop(reply.send(None));
     };
     call.charge_to(&user.name);
-    HANDED_OVER.add([&target.entry.resource.group, &target.entry.resource.plural], 1);
+    counter.add([&target.entry.resource.group, &target.entry.resource.plural], 1);
     let request = ResourceRequest { kube: &kube, call: &call, target, user: Rc::new(user) };
     let responding = async {
-        let (head, body) = request.write(None, body, deadline_ms).await?.into_parts();
+        if kube.reader.core().is_some() {
+            request.target.compile();
+        }
+        let (head, body) = request.write(None, &body, deadline_ms).await?.into_parts();
         let body = body.collect().await.map_err(|error| ApiError::internal(error.to_string()))?;
         Ok(Response::from_parts(head, body.to_bytes()))
     };

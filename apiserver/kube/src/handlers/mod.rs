@@ -8,6 +8,7 @@ mod get;
 mod handover;
 pub mod health;
 mod kinds;
+mod large;
 mod list;
 mod metrics;
 pub mod non_resource;
@@ -32,9 +33,11 @@ use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::held::{Requester, Reservation};
 use mainstay_net::trace::Scope;
 use mainstay_net::usage::Payer;
 
+use self::large::Memory;
 use self::target::find_target;
 use self::update::Begun;
 use crate::authn::User;
@@ -60,29 +63,37 @@ pub async fn dispatch(
     let Some(target) = find_target(kube, call)? else {
         return Ok(response::page_not_found());
     };
-    route(ResourceRequest { kube, call, target, user }, body).await
+    match route(ResourceRequest { kube, call, target, user: user.clone() }, &body).await {
+        Err(error) => {
+            Box::pin(large::retry(error, (kube, call), user, &body, u64::MAX, &Memory::default()))
+                .await
+        }
+        response => response,
+    }
 }
 
 /// Starts an authorized write and returns the future of its response. `guard` is dropped when the write
 /// ends.
 ///
 /// A heartbeat is one atomic write and runs in the returned future. Any other write runs in a task of its
-/// own, which completes it even if the client disconnects, and on another core if this one is saturated.
+/// own, which completes it even if the client disconnects, and on another executor if this one is saturated or
+/// the write is large.
 pub(crate) async fn begin_write<G: 'static>(
     kube: &Rc<Kube>,
     call: &Rc<RequestContext>,
     user: Rc<User>,
     body: Bytes,
     deadline_ms: u64,
-    guard: G,
+    (for_body, guard): (Option<Reservation>, G),
 ) -> Result<LocalBoxFuture<'static, Result<HttpResponse, ApiError>>, ApiError> {
     let Some(target) = find_target(kube, call)? else {
         return Ok(Box::pin(std::future::ready(Ok(response::page_not_found()))));
     };
     let request = ResourceRequest { kube, call, target, user };
     request.check_accept()?;
-    let (handed, mut update) = (request.hand_over(&body, deadline_ms), None);
-    if handed.is_none() && matches!(call.info.verb, "update" | "patch") {
+    let (too_large, mut update) = (request.check_body(&body).err(), None);
+    let handed = too_large.is_none().then(|| request.hand_over(&body, deadline_ms)).flatten();
+    if too_large.is_none() && handed.is_none() && matches!(call.info.verb, "update" | "patch") {
         request.warn_of_deprecation();
         match request.begin_update(&body).await? {
             Begun::General(general, context) => update = Some((general, context)),
@@ -99,20 +110,28 @@ pub(crate) async fn begin_write<G: 'static>(
     }
     let (kube, call, ResourceRequest { target, user, .. }) = (kube.clone(), call.clone(), request);
     let mut trace = Scope::inherited();
-    let payer = Payer::current();
+    let (payer, memory) = (Payer::current(), Memory { requester: Requester::current(), for_body });
     let write = mainstay_net::in_a_box(|| async move {
         payer.resume();
         let _guard = guard;
         let elsewhere = match handed {
             Some(handed) => handed.response(&call).await,
-            None => None,
+            None => too_large.map(Err),
         };
         let response = match elsewhere {
             Some(response) => response,
             None => {
-                let request = ResourceRequest { kube: &kube, call: &call, target, user };
-                trace.run(pin!(request.write(update, body, deadline_ms))).await
+                let request =
+                    ResourceRequest { kube: &kube, call: &call, target, user: user.clone() };
+                trace.run(pin!(request.write(update, &body, deadline_ms))).await
             }
+        };
+        let response = match response {
+            Err(error) => {
+                Box::pin(large::retry(error, (&kube, &call), user, &body, deadline_ms, &memory))
+                    .await
+            }
+            response => response,
         };
         // A client that has disconnected gets no response, but its audit event is still complete.
         call.trail.annotate(&call.warnings);
@@ -141,24 +160,24 @@ pub async fn heartbeat(
     Ok(Some(heartbeat.store(kube.generic_registry.clone(), request.target)))
 }
 
-async fn route(handler: ResourceRequest<'_>, body: Bytes) -> Result<HttpResponse, ApiError> {
+async fn route(handler: ResourceRequest<'_>, body: &Bytes) -> Result<HttpResponse, ApiError> {
     let call = handler.call;
     handler.warn_of_deprecation();
     // Large futures are boxed to keep the future of a read small.
     match (call.info.verb, call.info.subresource.as_str()) {
         ("get", "scale") => Box::pin(handler.get_scale()).await,
         ("get" | "list" | "create", "") if !handler.target.entry.resource.stored => {
-            kinds::serve(&handler, &body).await
+            kinds::serve(&handler, body).await
         }
         ("get", _) => handler.get().await,
         ("list", "") => Box::pin(handler.list()).await,
         ("watch", "") => Box::pin(handler.watch()).await,
-        ("create", "") => Box::pin(handler.create(&body)).await,
-        ("create", _) => kinds::serve(&handler, &body).await,
+        ("create", "") => Box::pin(handler.create(body)).await,
+        ("create", _) => kinds::serve(&handler, body).await,
 
-        ("update" | "patch", _) => Box::pin(handler.update(&body)).await,
-        ("delete", "") => Box::pin(handler.delete(&body)).await,
-        ("deletecollection", "") => Box::pin(handler.delete_collection(&body)).await,
+        ("update" | "patch", _) => Box::pin(handler.update(body)).await,
+        ("delete", "") => Box::pin(handler.delete(body)).await,
+        ("deletecollection", "") => Box::pin(handler.delete_collection(body)).await,
         _ => Err(ApiError::method_not_allowed()),
     }
 }
@@ -176,7 +195,7 @@ impl ResourceRequest<'_> {
     async fn write(
         self,
         update: Option<(GeneralUpdate, WriteContext)>,
-        body: Bytes,
+        body: &Bytes,
         deadline_ms: u64,
     ) -> Result<HttpResponse, ApiError> {
         let (kube, call, user) = (self.kube, self.call, self.user.clone());
@@ -184,7 +203,7 @@ impl ResourceRequest<'_> {
             kube.generic_registry.followers_of(self.target.entry.directory("").as_bytes());
         let mut writing = pin!(async {
             match update {
-                Some((update, context)) => self.finish_update(update, &body, context).await,
+                Some((update, context)) => self.finish_update(update, body, context).await,
                 None => route(self, body).await,
             }
         });

@@ -8,14 +8,10 @@ use mainstay_machinery::request::negotiation::{Offer, Representation};
 use mainstay_machinery::status::ApiError;
 
 use super::ResourceRequest;
-use crate::catalog::Entry;
-use crate::encoding::encode_value;
-use crate::reader::ObjectReader;
 use crate::registry::update::Saved;
 use crate::response;
 use crate::response::shape::IncludeObject;
-use crate::response::{HttpResponse, lists, offload};
-use crate::slices::{is_large, is_wide};
+use crate::response::{HttpResponse, large, lists};
 use crate::storage::Stored;
 use crate::write_context::WriteContext;
 
@@ -28,31 +24,14 @@ impl ResourceRequest<'_> {
         }
     }
 
-    pub(super) async fn response(
+    pub(super) fn response(
         &self,
         code: StatusCode,
         object: object::Object,
     ) -> Result<HttpResponse, ApiError> {
         let representation = self.call.representation(self.offer())?;
         let include = IncludeObject::read(&self.call.query);
-        let (is_slow, now) = (is_large(&object), self.now());
-        self.respond(is_slow, move |_, entry| {
-            Ok(lists::one(entry, code, object, representation, include, now))
-        })
-        .await
-    }
-
-    /// Calls `respond`, on another thread if it `is_slow`.
-    async fn respond(
-        &self,
-        is_slow: bool,
-        respond: impl FnOnce(&ObjectReader, &Entry) -> Result<HttpResponse, ApiError> + Send + 'static,
-    ) -> Result<HttpResponse, ApiError> {
-        let (reader, entry) = (&self.kube.reader, &self.target.entry);
-        match is_slow {
-            true => Box::pin(offload::elsewhere(reader, entry, respond)).await,
-            false => respond(reader, entry),
-        }
+        Ok(lists::one(&self.target.entry, code, object, representation, include, self.now()))
     }
 
     /// Responds with an object that has no table: a review, a token or a `Status`.
@@ -62,20 +41,6 @@ impl ResourceRequest<'_> {
         object: object::Object,
     ) -> Result<HttpResponse, ApiError> {
         Ok(response::document(code, &Value::Object(object), self.plain_representation()?))
-    }
-
-    /// Responds with a review or token, which repeats its request and so may be as large.
-    pub(super) async fn answered(&self, object: object::Object) -> Result<HttpResponse, ApiError> {
-        if !is_large(&object) {
-            return self.plain(StatusCode::CREATED, object);
-        }
-        let Representation { encoding, pretty, .. } = self.plain_representation()?;
-        let encode = move || encode_value(&Value::Object(object), encoding, pretty);
-        Ok(response::encoded(
-            StatusCode::CREATED,
-            self.kube.reader.slices.offload(encode).await,
-            encoding,
-        ))
     }
 
     fn plain_representation(&self) -> Result<Representation, ApiError> {
@@ -138,15 +103,7 @@ impl ResourceRequest<'_> {
             ))
             .await?;
         }
-        let is_slow = match &saved.stored {
-            Some(stored) => is_wide(&stored.value),
-            None => is_large(&saved.object),
-        };
-        let now = self.now();
-        self.respond(is_slow, move |reader, entry| {
-            Ok(lists::saved(reader, entry, saved, representation, include, now))
-        })
-        .await
+        Ok(lists::saved(&self.kube.reader, entry, saved, representation, include, self.now()))
     }
 
     /// Responds with a stored object.
@@ -157,6 +114,6 @@ impl ResourceRequest<'_> {
     ) -> Result<HttpResponse, ApiError> {
         let include = IncludeObject::read(&self.call.query);
         let (reader, entry) = (&self.kube.reader, &self.target.entry);
-        offload::stored(reader, entry, stored, representation, include, self.now()).await
+        large::stored(reader, entry, stored, representation, include, self.now()).await
     }
 }

@@ -17,7 +17,7 @@ use crate::handlers::ResourceRequest;
 use crate::registry::GenericRegistry;
 use crate::registry::update_request::{BodyKind, GeneralUpdate, Heartbeat, Update, Updated};
 use crate::response::shape::IncludeObject;
-use crate::response::{HttpResponse, offload};
+use crate::response::{HttpResponse, large};
 use crate::write_context::WriteContext;
 use crate::{metrics, response};
 
@@ -52,7 +52,7 @@ impl PendingHeartbeat {
                     Ok(response::encoded(StatusCode::OK, object.into(), Encoding::Protobuf))
                 }
                 None => {
-                    offload::stored(
+                    large::stored(
                         &registry.reader,
                         &target.entry,
                         &stored,
@@ -80,7 +80,7 @@ impl ResourceRequest<'_> {
     pub(super) async fn begin_update(&self, body: &Bytes) -> Result<Begun, ApiError> {
         let call = self.call;
         let (options, kind, sent) = match call.info.verb {
-            "patch" => self.read_patch(body).await?,
+            "patch" => self.read_patch(body)?,
             _ => {
                 let options = WriteOptions::read(&call.query, "UpdateOptions")?;
                 (options, BodyKind::Object(self.body_format()?.into()), body.clone())
@@ -93,7 +93,7 @@ impl ResourceRequest<'_> {
                 Update::Heartbeat(heartbeat, echo) => (heartbeat, echo),
             };
         metrics::heartbeat();
-        self.decode_for_audit(body, &context).await?;
+        self.decode_for_audit(body, &context)?;
         let representation = call.representation(self.offer())?;
         let plain = Representation { encoding: Encoding::Protobuf, ..Representation::default() };
         let (echo, include) =
@@ -116,14 +116,14 @@ impl ResourceRequest<'_> {
         let context = &*self.attach(context);
         let is_scale = self.target.subresource == "scale";
         let decoded = match self.call.info.verb == "update" && !is_scale {
-            true => self.decode_for_audit(body, context).await?,
+            true => self.decode_for_audit(body, context)?,
             false => None,
         };
         let object = async {
             match decoded {
                 Some(object) => Ok(object),
-                None if is_scale => self.decode_subresource(body, context).await,
-                None => self.decode(body, context).await,
+                None if is_scale => self.decode_subresource(body, context),
+                None => self.decode(body, context),
             }
         };
         let updated =
@@ -139,14 +139,11 @@ impl ResourceRequest<'_> {
     }
 
     /// Decodes the body if the audit record needs it, even where the heartbeat fast path does not.
-    async fn decode_for_audit(
+    fn decode_for_audit(
         &self,
         body: &Bytes,
         context: &WriteContext,
     ) -> Result<Option<object::Object>, ApiError> {
-        match self.call.trail.is_enabled() {
-            true => Box::pin(self.decode(body, context)).await.map(Some),
-            false => Ok(None),
-        }
+        self.call.trail.is_enabled().then(|| self.decode(body, context)).transpose()
     }
 }

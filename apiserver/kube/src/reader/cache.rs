@@ -165,13 +165,17 @@ mod tests {
         let stored = get();
         let decoded = reader.decode(&target.entry, &stored).unwrap();
         reader.remember(&target.entry, &stored, decoded.clone());
-        assert_eq!(reader.cache.written.borrow().all.len(), 1);
+        let is_cached = || {
+            let cache = &mut *reader.cache.written.borrow_mut();
+            cache.values.get(cache.hash(&stored), |_| Some(())).is_some()
+        };
+        assert!(is_cached());
         let later = Stored { revision: stored.revision + 1, ..stored.clone() };
         for stored in [&stored, &stored, &later] {
             let mut expected = decoded.clone();
             value::set_revision(&mut expected, stored.revision);
             assert_eq!(reader.recall(&target.entry, stored).unwrap(), expected);
-            assert!(reader.cache.written.borrow().all.is_empty());
+            assert!(!is_cached());
         }
         // The same revision after a restore from backup.
         reader.remember(&target.entry, &stored, decoded);

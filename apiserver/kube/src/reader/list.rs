@@ -237,9 +237,11 @@ impl ListReader {
         pace.pause();
         let (selector, object) = (self.selection.selector.clone(), SelectableFields::of(stored));
         let entry = &self.selection.entry;
-        Box::pin(self.reader.compute_elsewhere(entry, move |reader, entry| {
-            selector.matches(reader, entry, &object)
-        }))
+        Box::pin(
+            self.reader.in_background(entry, move |reader, entry| {
+                selector.matches(reader, entry, &object)
+            }),
+        )
         .await
     }
 

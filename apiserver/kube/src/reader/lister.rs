@@ -2,12 +2,16 @@
 
 use std::rc::Rc;
 
+use bytes::Bytes;
+use http::{Request, Response};
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
+use mainstay_net::client::{Bounds, Client, Route};
 
 use super::ObjectReader;
 use super::index::Freshness;
 use crate::catalog::{Catalog, Entry};
+use crate::egress::Clients;
 use crate::lister::{Listed, Lister, Read, Records};
 use crate::random::Random;
 use crate::services;
@@ -162,8 +166,28 @@ impl Records for ObjectReader {
 }
 
 impl Network for ObjectReader {
-    fn http(&self) -> &crate::egress::Clients {
+    fn http(&self) -> &Clients {
         &self.http
+    }
+
+    /// Always on the core: behind other large requests, a webhook could time out and be ignored.
+    fn fetch(
+        &self,
+        choose: fn(&Clients) -> &Client,
+        request: Request<Bytes>,
+        route: Route,
+        bounds: Bounds,
+    ) -> LocalFuture<'_, Result<Response<Bytes>, String>> {
+        Box::pin(async move {
+            let Some(core) = self.core() else {
+                let response = choose(&self.http).fetch(request, &route, bounds).await;
+                return response.map_err(|error| error.failure.to_string());
+            };
+            let fetch = async move |reader: Rc<ObjectReader>| {
+                reader.fetch(choose, request, route, bounds).await
+            };
+            core.run(fetch).await.map_err(|error| error.to_string())?
+        })
     }
 
     fn random(&self) -> &Random {

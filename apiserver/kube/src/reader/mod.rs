@@ -5,17 +5,18 @@ mod cache;
 pub(crate) mod corrupt;
 pub(crate) mod form_cache;
 pub mod index;
+mod large;
 mod lengths;
 pub mod list;
 mod lister;
 pub(crate) mod normalize;
-mod offload;
 mod read;
 pub mod selectable;
 pub mod selection;
 mod versions;
 
-use std::rc::Rc;
+use std::cell::OnceCell;
+use std::rc::{Rc, Weak};
 use std::sync::LazyLock;
 
 use mainstay_machinery::object::Object;
@@ -26,6 +27,7 @@ use memchr::memmem::Finder;
 
 use crate::catalog::{Catalog, Entry, Target};
 use crate::encoding;
+use crate::executors::Role;
 use crate::lister::Read;
 use crate::random::Random;
 use crate::slices::Slices;
@@ -51,6 +53,9 @@ pub struct ObjectReader {
     pub(crate) indexes: Option<index::Indexes>,
     /// Time slicing for long work.
     pub(crate) slices: Rc<Slices>,
+    /// Unset outside a running server, where all work is done in place.
+    pub(crate) role: OnceCell<Role>,
+    pub(crate) own: Weak<ObjectReader>,
 }
 
 impl ObjectReader {

@@ -12,7 +12,6 @@ use crate::catalog::Entry;
 use crate::crd::conversion::Conversion;
 use crate::encoding;
 use crate::limits::{CONVERSION_BYTES, DEFAULTS_BYTES, REMOTE_JSON_BYTES};
-use crate::slices::is_large;
 use crate::storage::Stored;
 
 impl ObjectReader {
@@ -94,15 +93,7 @@ impl ObjectReader {
             }
             None => object,
         };
-        let is_embedded = self.storage.is_embedded();
-        if !is_large(object) {
-            return encode_converted(entry, object, is_embedded);
-        }
-        let object = object.clone();
-        let encoding = self.compute_elsewhere(entry, move |_, entry| {
-            encode_converted(entry, &object, is_embedded)
-        });
-        Box::pin(encoding).await
+        encode_converted(entry, object, self.storage.is_embedded())
     }
 
     /// Converts an object between two versions of its resource. A webhook's result gets no defaults.

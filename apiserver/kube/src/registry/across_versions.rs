@@ -44,21 +44,11 @@ impl GenericRegistry {
     ) -> Result<Change, ApiError> {
         let mut converted: Vec<(Conversion, Object)> = Vec::new();
         for _ in 0..CONVERSIONS_PER_VERSION * (others.len() + 1) {
-            let entries: Vec<Entry> = others.iter().map(|other| other.detached()).collect();
-            let (shared, known) = (edit.clone(), converted.clone());
-            let round = self.compute(
-                target,
-                context,
-                edit.is_large(),
-                [old],
-                move |target, context, [old]| {
-                    let others: Vec<Version<'_>> = entries.iter().map(version_of).collect();
-                    Versions::run(&others, &known, |versions| {
-                        changed_and_tracked(target, versions, &shared, old, context)
-                    })
-                },
-            );
-            let needed = match round.await {
+            let versions: Vec<Version<'_>> = others.iter().map(|other| version_of(other)).collect();
+            let round = Versions::run(&versions, &converted, |versions| {
+                changed_and_tracked(target, versions, edit, old, context)
+            });
+            let needed = match round {
                 Ok(change) => return change,
                 Err(needed) => needed,
             };
@@ -72,7 +62,7 @@ impl GenericRegistry {
                 Ok(result) => converted.push((needed, result)),
                 Err(error) if edit.is_apply() => return Err(error),
                 // As in kube-apiserver, an update does not fail for the sake of its managed fields.
-                Err(_) => return self.changed_in_one_version(target, edit, old, context).await,
+                Err(_) => return Self::changed(target, &Versions::default(), edit, old, context),
             }
         }
         Err(ApiError::internal("the managed fields need too many conversions"))

@@ -22,9 +22,9 @@ impl Client for GenericRegistry {
         object: Object,
         context: &'a WriteContext,
     ) -> Reply<'a> {
-        Box::pin(
-            async move { GenericRegistry::create(self, target, object, context).await.map(drop) },
-        )
+        Box::pin(self.run_anywhere(target, context, async move |own, target, context| {
+            own.create(target, object.clone(), context).await.map(drop)
+        }))
     }
 
     fn update<'a>(
@@ -33,9 +33,10 @@ impl Client for GenericRegistry {
         object: Object,
         context: &'a WriteContext,
     ) -> Reply<'a> {
-        Box::pin(
-            async move { GenericRegistry::update(self, target, object, context).await.map(drop) },
-        )
+        Box::pin(self.run_anywhere(target, context, async move |own, target, context| {
+            own.check_tree(target, &object)?;
+            own.update(target, object.clone(), context).await.map(drop)
+        }))
     }
 
     fn apply<'a>(
@@ -44,7 +45,10 @@ impl Client for GenericRegistry {
         body: &'a [u8],
         context: &'a WriteContext,
     ) -> Reply<'a> {
-        Box::pin(async move { GenericRegistry::apply(self, target, body, context).await.map(drop) })
+        let body = body.to_vec();
+        Box::pin(self.run_anywhere(target, context, async move |own, target, context| {
+            own.apply(target, &body, context).await.map(drop)
+        }))
     }
 
     fn delete_as<'a>(
@@ -57,12 +61,7 @@ impl Client for GenericRegistry {
         if let Some(deletion) = deletion.filter(|deletion| deletion.of_collection) {
             return Box::pin(self.delete_all(target, options, deletion, now));
         }
-        Box::pin(async move {
-            if let Some(deletion) = deletion {
-                self.admission.permit_delete(target, deletion.user).await?;
-            }
-            self.delete_with_admission(target, options, now, deletion).await.map(drop)
-        })
+        Box::pin(self.delete_anywhere(target, options, now, deletion))
     }
 
     fn write(&self, write: Write) -> Reply<'_, Written> {

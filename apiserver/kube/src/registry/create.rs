@@ -9,13 +9,11 @@ use mainstay_machinery::{metadata, names, object, value};
 
 use super::GenericRegistry;
 use super::commit::{Commit, Committed};
-use super::offload::listed;
 use super::update::Saved;
 use crate::admission::quota::Charge;
 use crate::catalog::Target;
 use crate::limits::GENERATE_NAME_TRIES;
 use crate::metadata::managed;
-use crate::slices::is_large;
 use crate::storage::Stored;
 use crate::write_context::WriteContext;
 use crate::write_context::server_context;
@@ -36,14 +34,10 @@ impl GenericRegistry {
         unknown.into_iter().for_each(|warning| context.warnings.add(warning));
         check_namespace(target, &mut object)?;
         crate::metadata::new_object::wipe_new(&mut object);
-        let tracked =
-            self.compute(target, context, is_large(&object), [], |target, context, []| {
-                warn_of_repeated_owners(&mut object, context);
-                let mut object = target.entry.completed(object);
-                managed::track_update(target.entry.schema(), target, None, &mut object, context);
-                object
-            });
-        let object = tracked.await;
+        warn_of_repeated_owners(&mut object, context);
+        let mut object = target.entry.completed(object);
+        self.check_tree(target, &object)?;
+        managed::track_update(target.entry.schema(), target, None, &mut object, context);
         self.create_tracked(target, object, context).await
     }
 
@@ -61,6 +55,7 @@ impl GenericRegistry {
         }
         self.admission.mutate_create(target, &mut object, context).await?;
         check_namespace(target, &mut object)?;
+        self.check_tree(target, &object)?;
         // Only a generated name is retried, which needs a copy of the object.
         if object::meta_text(&object, "generateName").is_empty() {
             return self.create_named(target, object, context).await;
@@ -116,7 +111,7 @@ impl GenericRegistry {
         if entry.generation().starts_at_one {
             object::metadata_mut(&mut object).insert("generation", 1.into());
         }
-        let mut object = self.reader.slices.compute_on(target, context, object, prepare).await;
+        let mut object = prepare(target, context, object);
         self.allocator.prepare(entry, &mut object, None).await?;
         let mut errors = Vec::new();
         if let Some(label) = (entry.kind.create.namespace_label)(&object) {
@@ -124,37 +119,25 @@ impl GenericRegistry {
                 Box::pin(super::namespace_label::check(&self.reader, &object, label)).await?,
             );
         }
-        errors.extend(self.compute(target, context, false, [&object], validate).await);
+        errors.extend(validate(target, &object));
         if !errors.is_empty()
             && let Some(trial) = self.with_node_ports(entry, None, &object, context).await?
         {
-            errors = self.compute(target, context, false, [&trial], validate).await;
+            errors = validate(target, &trial);
         }
         errors = self.check_rules(target, &object, None, errors, context).await;
         let name = object::name(&object).to_owned();
         if errors.is_empty() {
             // The generic rules, for kinds whose own rules do not cover metadata.
-            let validating =
-                self.compute(target, context, false, [&object], |target, _, [object]| {
-                    let namespaced = target.entry.resource.namespaced;
-                    listed(metadata::validate(object, namespaced, names::path_segment))
-                });
-            errors = validating.await;
+            errors =
+                listed(metadata::validate(&object, entry.resource.namespaced, names::path_segment));
         }
         if !errors.is_empty() {
             entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&object), &name, &errors));
         }
         check_custom(target, &object)?;
-        let warning =
-            self.compute(target, context, false, [&object], |target, context, [object]| {
-                target
-                    .entry
-                    .warnings(object, None)
-                    .into_iter()
-                    .for_each(|one| context.warnings.add(one));
-            });
-        warning.await;
+        entry.warnings(&object, None).into_iter().for_each(|one| context.warnings.add(one));
         let quotas = self.admission.validate_create(target, &object, context).await?;
         if !context.options.dry_run {
             refuse_version(version.as_ref())?;
@@ -201,7 +184,12 @@ impl GenericRegistry {
         match self.commit(commit, Some(object)).await? {
             Committed::Done(stored) => Ok(Some(stored)),
             Committed::Conflict(found) => {
-                let found = found.map(|found| self.reader.decode(entry, &found)).transpose()?;
+                let found = match found {
+                    Some(found) => {
+                        Some(Box::pin(self.reader.decode_for_write(entry, &found)).await?)
+                    }
+                    None => None,
+                };
                 Err(exists(&found.unwrap_or_default()))
             }
         }
@@ -222,7 +210,13 @@ fn prepare(target: &Target, context: &WriteContext, mut object: Object) -> Objec
     object
 }
 
-fn validate(target: &Target, _: &WriteContext, [object]: [&Object; 1]) -> Vec<FieldError> {
+/// Frees the errors that a refusal will not list. One stays, to show that there are more.
+pub(super) fn listed(mut errors: Vec<FieldError>) -> Vec<FieldError> {
+    errors.truncate(mainstay_machinery::limits::LISTED_ERRORS + 1);
+    errors
+}
+
+fn validate(target: &Target, object: &Object) -> Vec<FieldError> {
     let entry = &target.entry;
     let mut errors =
         entry.features.apply_to(|| crate::metadata::new_object::validate_new(object, entry));

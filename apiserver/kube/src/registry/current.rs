@@ -7,18 +7,20 @@
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 
+use super::GenericRegistry;
 use crate::catalog::Target;
 use crate::lister::Read;
-use crate::reader::ObjectReader;
 use crate::storage::Stored;
 
 /// The reads of the attempts of one write.
 pub(super) struct Current<'a> {
-    reader: &'a ObjectReader,
+    registry: &'a GenericRegistry,
     target: &'a Target,
     next: Next,
     /// The revision of the last read, or 0 for no object, if that read was local.
     unconfirmed: Option<i64>,
+    /// The write has had an effect, so it goes on here even if the object has become large.
+    pub(super) must_stay: bool,
 }
 
 enum Next {
@@ -28,9 +30,13 @@ enum Next {
 }
 
 impl<'a> Current<'a> {
-    pub(super) fn new(reader: &'a ObjectReader, target: &'a Target, dry_run: bool) -> Current<'a> {
+    pub(super) fn new(
+        registry: &'a GenericRegistry,
+        target: &'a Target,
+        dry_run: bool,
+    ) -> Current<'a> {
         let read = if dry_run { Read::Quorum } else { Read::Local };
-        Current { reader, target, next: Next::Read(read), unconfirmed: None }
+        Current { registry, target, next: Next::Read(read), unconfirmed: None, must_stay: false }
     }
 
     /// The object for the next attempt.
@@ -45,7 +51,10 @@ impl<'a> Current<'a> {
             }
         };
         let Some(stored) = found else { return Ok(None) };
-        Ok(Some((self.reader.decode_for_write(&self.target.entry, &stored).await?, stored)))
+        if !self.must_stay {
+            self.registry.check_stored(&stored)?;
+        }
+        Ok(Some((self.registry.reader.recall(&self.target.entry, &stored)?, stored)))
     }
 
     /// Whether the last object was current. If not, the attempt must be repeated.
@@ -70,7 +79,10 @@ impl<'a> Current<'a> {
     }
 
     async fn record(&self, read: Read) -> Result<Option<Stored>, ApiError> {
-        self.reader.read_record(&self.target.entry, self.target.key().as_bytes(), read).await
+        self.registry
+            .reader
+            .read_record(&self.target.entry, self.target.key().as_bytes(), read)
+            .await
     }
 }
 

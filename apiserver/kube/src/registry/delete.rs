@@ -55,7 +55,7 @@ impl GenericRegistry {
         deletion: Option<Deletion<'_>>,
     ) -> Result<Deleted, ApiError> {
         let mut attempts = Attempts::new(&*self.storage);
-        let (mut current, mut marked) = (Current::new(&self.reader, target, options.dry_run), None);
+        let (mut current, mut marked) = (Current::new(self, target, options.dry_run), None);
         loop {
             attempts.next(|| target.key()).await?;
             let attempt = async {

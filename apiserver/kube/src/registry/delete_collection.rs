@@ -96,8 +96,7 @@ impl GenericRegistry {
                 if Admission::is_permanent(&one) {
                     return Ok(());
                 }
-                self.admission.permit_delete(&one, deletion.user).await?;
-                match self.delete_with_admission(&one, options, now, Some(deletion)).await {
+                match self.delete_anywhere(&one, options, now, Some(deletion)).await {
                     Err(error) if error.code() != StatusCode::NOT_FOUND => Err(error),
                     _ => Ok(()),
                 }
@@ -109,7 +108,9 @@ impl GenericRegistry {
 }
 
 fn deletions_in_flight(chunk: &[Stored]) -> usize {
-    if chunk.len() <= ORDERED_DELETIONS {
+    if chunk.len() <= ORDERED_DELETIONS
+        || chunk.iter().any(|one| crate::slices::is_wide(&one.value))
+    {
         return 1;
     }
     limits::deletions_in_flight(chunk.iter().map(|stored| stored.value.len()).fold(0, usize::max))

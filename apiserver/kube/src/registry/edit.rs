@@ -1,7 +1,5 @@
 //! The read-modify-write loop behind PUT, PATCH and apply, for objects and all their subresources.
 
-use std::sync::Arc;
-
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -18,17 +16,15 @@ use crate::catalog::Target;
 use crate::limits::CREATE_RACES;
 use crate::metadata::managed;
 use crate::metadata::new_object::check_namespace;
-use crate::slices::is_large_value;
 use crate::storage::{Attempts, Stored};
 use crate::write_context::WriteContext;
 
 /// What a request does to an object.
-#[derive(Clone)]
 pub(super) enum Edit {
     Replace(Object),
-    Patch(Arc<Patch>),
+    Patch(Patch),
     /// A server-side apply configuration.
-    Apply(Arc<Value>),
+    Apply(Value),
 }
 
 impl Edit {
@@ -50,17 +46,9 @@ impl Edit {
         context: &WriteContext,
     ) -> Result<Edit, ApiError> {
         Ok(match kind {
-            PatchKind::Apply => Edit::Apply(Arc::new(read_configuration(body, context)?)),
-            _ => Edit::Patch(Arc::new(Patch::read(kind, body)?)),
+            PatchKind::Apply => Edit::Apply(read_configuration(body, context)?),
+            _ => Edit::Patch(Patch::read(kind, body)?),
         })
-    }
-
-    pub(super) fn is_large(&self) -> bool {
-        match self {
-            Edit::Replace(_) => false,
-            Edit::Patch(patch) => is_large_value(&patch.value),
-            Edit::Apply(applied) => is_large_value(applied),
-        }
     }
 
     pub(super) fn is_apply(&self) -> bool {
@@ -86,7 +74,7 @@ impl GenericRegistry {
             false => Attempts::new(&*self.storage),
         };
         let (mut current, mut create_races) =
-            (Current::new(&self.reader, target, context.options.dry_run), 0);
+            (Current::new(self, target, context.options.dry_run), 0);
         loop {
             attempts.next(|| target.key()).await?;
             let outcome = match current.read().await? {
@@ -130,9 +118,9 @@ impl GenericRegistry {
     ) -> Result<Option<Saved>, ApiError> {
         let others = self.versions_of_managers(&target.entry, old);
         let change = match target.subresource.as_str() {
-            "scale" => Box::pin(self.scaled(target, edit, old, context)).await?,
+            "scale" => self.scaled(target, edit, old, context)?,
             _ if others.is_empty() => {
-                self.changed_in_one_version(target, edit, old, context).await?
+                Self::changed(target, &Versions::default(), edit, old, context)?
             }
             _ => Box::pin(self.changed_across(target, &others, edit, old, context)).await?,
         };
@@ -142,24 +130,6 @@ impl GenericRegistry {
             Edit::Apply(_) => "apply",
         };
         self.try_save(target, verb, change, old, stored, context).await
-    }
-
-    /// [`changed`](Self::changed), on another thread if that is much work.
-    pub(super) async fn changed_in_one_version(
-        &self,
-        target: &Target,
-        edit: &Edit,
-        old: &Object,
-        context: &WriteContext,
-    ) -> Result<Change, ApiError> {
-        if matches!(edit, Edit::Replace(_)) {
-            return GenericRegistry::changed(target, &Versions::default(), edit, old, context);
-        }
-        let shared = edit.clone();
-        self.compute(target, context, edit.is_large(), [old], move |target, context, [old]| {
-            GenericRegistry::changed(target, &Versions::default(), &shared, old, context)
-        })
-        .await
     }
 
     /// The result of an edit of `old`, if its preconditions hold.
@@ -235,23 +205,7 @@ impl GenericRegistry {
                 self.create(target, object.clone(), context).await
             }
             Edit::Apply(applied) => {
-                let applied = applied.clone();
-                let merged = self.compute(
-                    target,
-                    context,
-                    edit.is_large(),
-                    [],
-                    move |target, context, []| {
-                        GenericRegistry::applied(
-                            target,
-                            &Versions::default(),
-                            None,
-                            &applied,
-                            context,
-                        )
-                    },
-                );
-                let mut new = merged.await?;
+                let mut new = Self::applied(target, &Versions::default(), None, applied, context)?;
                 check_new(target, &mut new)?;
                 self.admission.authorize_create(target, context).await?;
                 self.create_tracked(target, new, context).await

@@ -12,13 +12,14 @@ mod edit;
 mod heartbeat;
 #[cfg(test)]
 mod kind_tests;
+mod large;
 pub(crate) mod namespace_label;
-pub(crate) mod offload;
 pub mod patch;
 mod patched;
 mod read_back;
 #[cfg(test)]
 pub(crate) mod round_trip_tests;
+mod rules;
 mod size;
 pub mod subresources;
 #[cfg(test)]
@@ -59,6 +60,8 @@ pub(crate) struct GenericRegistry {
     /// The size limit of an object, unless the store has its own.
     object_bytes: Option<usize>,
     followers: Option<Arc<Followers>>,
+    /// Its callers run a write again that a core has ended for its size.
+    moves_large_writes: bool,
 }
 
 /// The settings and the per-core state of the registry and of the parts that it calls.
@@ -107,6 +110,21 @@ impl GenericRegistry {
             event_seconds: options.event_seconds,
             object_bytes: None,
             followers: None,
+            moves_large_writes: true,
+        }
+    }
+
+    /// Another handle, which completes writes of any size on the calling executor.
+    pub(crate) fn in_place(&self) -> GenericRegistry {
+        GenericRegistry {
+            storage: self.storage.clone(),
+            reader: self.reader.clone(),
+            admission: self.admission.clone(),
+            allocator: self.allocator.clone(),
+            validated: self.validated.share(),
+            followers: self.followers.clone(),
+            moves_large_writes: false,
+            ..*self
         }
     }
 

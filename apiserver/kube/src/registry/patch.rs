@@ -11,7 +11,6 @@ use super::edit::Edit;
 use super::patched::Patch;
 use super::update::Saved;
 use crate::catalog::Target;
-use crate::slices::is_large_body;
 use crate::write_context::WriteContext;
 
 /// The four ways to patch, by content type.
@@ -53,35 +52,29 @@ impl GenericRegistry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        let edit = self.parse_patch(target, kind, body, context).await?;
+        let edit = self.parse_patch(target, kind, body, context)?;
         match self.modify(target, &edit, context).await {
-            Err(error) if edit.is_apply() && is_misfit(&error) => {
-                let (is_large, body) = (is_large_body(body), body.to_vec());
-                match self.reader.slices.offload_if(is_large, move || yaml::has_tag(&body)).await {
-                    true => Err(ApiError::bad_request(error.status().message.clone())),
-                    false => Err(error),
-                }
+            Err(error) if edit.is_apply() && is_misfit(&error) && yaml::has_tag(body) => {
+                Err(ApiError::bad_request(error.status().message.clone()))
             }
             result => result,
         }
     }
 
-    /// Parses a patch, on another thread if it is large.
-    pub(super) async fn parse_patch(
+    pub(super) fn parse_patch(
         &self,
         target: &Target,
         kind: PatchKind,
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Edit, ApiError> {
-        if !is_large_body(body) {
-            return Edit::patch(kind, body, context);
+        let edit = Edit::patch(kind, body, context)?;
+        if let Edit::Apply(Value::Object(tree))
+        | Edit::Patch(Patch { value: Value::Object(tree), .. }) = &edit
+        {
+            self.check_tree(target, tree)?;
         }
-        let body = body.to_vec();
-        self.compute(target, context, true, [], move |_, context, []| {
-            Edit::patch(kind, &body, context)
-        })
-        .await
+        Ok(edit)
     }
 
     /// Server-side apply: creates the object or merges the manager's configuration into it.

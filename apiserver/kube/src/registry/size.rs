@@ -26,14 +26,14 @@ impl GenericRegistry {
             return Ok(());
         };
         // kube-apiserver stores built-in kinds as protobuf.
-        let bytes = self.bytes_in_etcd(entry, new, value.clone()).await;
+        let bytes = smaller_as_protobuf(entry, new, value.clone()).len();
         if bytes <= limit {
             return Ok(());
         }
         if let Some(old) = old {
             let is_marked = object::is_being_deleted(new) && !object::is_being_deleted(old);
             let stored = Box::pin(self.reader.encode(entry, old)).await?;
-            if is_marked || self.bytes_in_etcd(entry, old, stored).await > limit {
+            if is_marked || smaller_as_protobuf(entry, old, stored).len() > limit {
                 return Ok(());
             }
         }
@@ -41,15 +41,6 @@ impl GenericRegistry {
             "{TOO_LARGE}: the object has {bytes} bytes, and --max-request-bytes allows {limit}"
         ))
         .with_origin(Origin::ObjectSize))
-    }
-
-    /// Encodes a large object again, on another thread.
-    async fn bytes_in_etcd(&self, entry: &Entry, object: &Object, json: Bytes) -> usize {
-        let object = object.clone();
-        let measuring = self.reader.compute_elsewhere(entry, move |_, entry| {
-            smaller_as_protobuf(entry, &object, json).len()
-        });
-        Box::pin(measuring).await
     }
 }
 

@@ -58,7 +58,9 @@ impl World {
     }
 
     fn with(storage: Rc<dyn crate::storage::Storage>, setup: Setup) -> World {
-        let reader = ObjectReader {
+        let reader = |own: &std::rc::Weak<_>| ObjectReader {
+            role: Default::default(),
+            own: own.clone(),
             storage,
             catalog: Catalog::new(Schema::builtin()),
             random: Random::default(),
@@ -69,7 +71,7 @@ impl World {
             indexes: None,
             slices: Default::default(),
         };
-        let registry = GenericRegistry::new(Rc::new(reader), setup);
+        let registry = GenericRegistry::new(Rc::new_cyclic(reader), setup);
         let world = World(Rc::new(registry));
         world.create("", "namespaces", json!({"metadata": {"name": "ns"}})).unwrap();
         world

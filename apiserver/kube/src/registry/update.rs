@@ -19,7 +19,6 @@ use crate::admission::quota::Charge;
 use crate::catalog::{Entry, Target};
 use crate::metadata::managed;
 use crate::metadata::new_object::check_namespace;
-use crate::slices::is_large;
 use crate::storage::{SideWrite, Stored};
 use crate::write_context::WriteContext;
 
@@ -59,11 +58,7 @@ impl GenericRegistry {
         object: Object,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
-        let edit =
-            self.reader.slices.compute_on(target, context, object, |target, context, object| {
-                Edit::replace(target, object, context)
-            });
-        self.modify(target, &edit.await?, context).await
+        self.modify(target, &Edit::replace(target, object, context)?, context).await
     }
 
     /// Makes one attempt to write. `None` means a conflict: read the object again.
@@ -141,37 +136,27 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<(Object, Vec<Target>), ApiError> {
         let entry = &target.entry;
+        let (Change::Tracked(new) | Change::Untracked(new)) = &change;
+        self.check_tree(target, new)?;
         let mut new = match change {
             Change::Tracked(new) => new,
-            Change::Untracked(new) => {
-                self.compute(target, context, is_large(&new), [old], |target, context, [old]| {
-                    tracked(target, &Versions::default(), new, old, context)
-                })
-                .await
-            }
+            Change::Untracked(new) => tracked(target, &Versions::default(), new, old, context),
         };
         if self.admission.mutate_update(target, &mut new, old, context).await? {
             // Webhooks are subject to the same restrictions as the client.
             check_namespace(target, &mut new)?;
+            self.check_tree(target, &new)?;
         }
-        let is_large = is_large(&new);
-        let prepared = self.compute(target, context, is_large, [old], |target, context, [old]| {
-            dedup_owners_after_admission(&mut new, context);
-            GenericRegistry::prepare(target, new, old, context)
-        });
-        let mut new = prepared.await;
+        dedup_owners_after_admission(&mut new, context);
+        let mut new = GenericRegistry::prepare(target, new, old, context);
         if target.subresource.is_empty() {
             self.allocator.prepare(entry, &mut new, Some(old)).await?;
         }
-        let mut errors = self
-            .compute(target, context, false, [&new, old], GenericRegistry::validate_update)
-            .await;
+        let mut errors = GenericRegistry::validate_update(target, &new, old);
         if !errors.is_empty()
             && let Some(trial) = self.with_node_ports(entry, Some(old), &new, context).await?
         {
-            errors = self
-                .compute(target, context, false, [&trial, old], GenericRegistry::validate_update)
-                .await;
+            errors = GenericRegistry::validate_update(target, &trial, old);
         }
         errors = self.check_rules(target, &new, Some(old), errors, context).await;
         if Admission::authorizes_parts(target) {
@@ -190,7 +175,7 @@ impl GenericRegistry {
             entry.features.reword(&mut errors);
             return Err(ApiError::invalid(entry.named_kind_of(&new), object::name(&new), &errors));
         }
-        self.compute(target, context, false, [&new, old], GenericRegistry::warn).await;
+        GenericRegistry::warn(target, context, &new, old);
         if let Some(warning) = entry.removal_warning(&new, old) {
             if !context.options.dry_run {
                 tracing::warn!(key = target.key(), user = context.user.name, "{warning}");
@@ -227,7 +212,7 @@ impl GenericRegistry {
         new
     }
 
-    fn warn(target: &Target, context: &WriteContext, [new, old]: [&Object; 2]) {
+    fn warn(target: &Target, context: &WriteContext, new: &Object, old: &Object) {
         let warnings = match target.subresource.as_str() {
             "" | "scale" => target.entry.warnings(new, Some(old)),
             "status" => target.entry.status_warnings(new),
@@ -236,11 +221,7 @@ impl GenericRegistry {
         warnings.into_iter().for_each(|warning| context.warnings.add(warning));
     }
 
-    pub(super) fn validate_update(
-        target: &Target,
-        _: &WriteContext,
-        [new, old]: [&Object; 2],
-    ) -> Vec<FieldError> {
+    pub(super) fn validate_update(target: &Target, new: &Object, old: &Object) -> Vec<FieldError> {
         let entry = &target.entry;
         // kube-apiserver validates metadata twice: generically, and in the kind's own rules.
         let namespaced = entry.resource.namespaced;
@@ -263,7 +244,7 @@ impl GenericRegistry {
             Some(custom) => errors.extend(custom.validate(new, Some(old))),
             None => {}
         }
-        super::offload::listed(errors)
+        super::create::listed(errors)
     }
 }
 

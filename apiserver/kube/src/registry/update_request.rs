@@ -13,7 +13,6 @@ use super::update::Saved;
 use super::{FastUpdate, GenericRegistry};
 use crate::catalog::Target;
 use crate::limits::HEARTBEAT_BYTES;
-use crate::slices::is_large_body;
 use crate::storage::Stored;
 use crate::write_context::WriteContext;
 
@@ -93,8 +92,6 @@ impl GeneralUpdate {
         object: impl Future<Output = Result<Object, ApiError>>,
     ) -> Result<Updated, ApiError> {
         let (body, is_scale) = (&self.body, target.subresource == "scale");
-        // The paths for heartbeats parse on the executor.
-        let is_large = is_large_body(body);
         // The loop is boxed, so that a heartbeat does not pay for its large future.
         Ok(match self.kind {
             BodyKind::Object(_) if is_scale => Updated::Scale(
@@ -104,11 +101,7 @@ impl GeneralUpdate {
                 Updated::Scale(Box::pin(registry.patch_scale(target, kind, body, context)).await?)
             }
             BodyKind::Object(format) => {
-                let renewed = match is_large {
-                    true => None,
-                    false => registry.renew(target, format, body, context).await?,
-                };
-                match renewed {
+                match registry.renew(target, format, body, context).await? {
                     Some(stored) => Updated::Renewed(stored),
                     None => Updated::Saved(
                         Box::pin(registry.update(target, object.await?, context)).await?,
@@ -116,11 +109,7 @@ impl GeneralUpdate {
                 }
             }
             BodyKind::Patch(kind) => {
-                let renewed = match is_large {
-                    true => None,
-                    false => registry.renew_by_patch(target, kind, body, context).await?,
-                };
-                match renewed {
+                match registry.renew_by_patch(target, kind, body, context).await? {
                     Some(stored) => Updated::Renewed(stored),
                     None => {
                         Updated::Saved(Box::pin(registry.patch(target, kind, body, context)).await?)

@@ -1,8 +1,8 @@
 //! Builds HTTP responses: status code, headers, encoding and compression.
 
 pub(crate) mod forms;
+pub(crate) mod large;
 pub mod lists;
-pub(crate) mod offload;
 pub mod shape;
 pub(crate) mod websocket;
 

@@ -3,6 +3,7 @@
 //! over several of those (`prefix_router`). Above them, `codec` turns stored values into served ones, and
 //! `cache` holds what is not in this process's memory otherwise.
 
+pub(crate) mod bridge;
 #[doc(hidden)]
 pub mod cache;
 mod codec;

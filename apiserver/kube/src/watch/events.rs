@@ -22,7 +22,7 @@ use crate::reader::form_cache::Version;
 use crate::reader::selectable::SelectableFields;
 use crate::reader::selection::Selector;
 use crate::response::forms::{Form, Forms, shape_code};
-use crate::response::offload::is_slow;
+use crate::response::large::is_slow;
 use crate::response::shape::{IncludeObject, ShapeContext, Subject, shape_object};
 use crate::storage::Stored;
 
@@ -84,11 +84,11 @@ impl<'a> EventWriter<'a> {
     /// Calls `work` with a copy of this writer, on another thread.
     async fn elsewhere<T: Send + 'static>(
         &mut self,
-        work: impl FnOnce(&mut EventWriter<'_>) -> T + Send + 'static,
-    ) -> T {
+        work: impl FnOnce(&mut EventWriter<'_>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
         let EventWriter { representation, columns_sent, now_unix_seconds, include, .. } = *self;
         let selector = self.selector.clone();
-        let writing = self.reader.compute_elsewhere(self.entry, move |reader, entry| {
+        let writing = self.reader.in_background(self.entry, move |reader, entry| {
             let selector = &selector;
             let mut writer = EventWriter {
                 reader,
@@ -99,10 +99,10 @@ impl<'a> EventWriter<'a> {
                 now_unix_seconds,
                 include,
             };
-            (work(&mut writer), writer.columns_sent)
+            Ok((work(&mut writer), writer.columns_sent))
         });
         let result;
-        (result, self.columns_sent) = writing.await;
+        (result, self.columns_sent) = writing.await?;
         result
     }
 

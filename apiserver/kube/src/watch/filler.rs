@@ -8,14 +8,15 @@ use std::time::Duration;
 
 use futures_util::future::select;
 use mainstay_engine::runtime::signal::Shutdown;
+use mainstay_engine::runtime::{pacer, yield_now};
 use mainstay_engine::runtime::{spawn_local, timer};
 
 use super::event::{Event, convert_changes};
 use super::feed::SharedFeed;
 use super::feeds::FeedTable;
-use super::pacing;
 use super::preparation::Preparation;
 use crate::catalog::Entry;
+use crate::limits::FAN_OUT_SLICE;
 use crate::limits::{
     FEED_BACKFILL_WINDOW_MS, FEED_BYTES, FEED_CHANGES, FEED_GROUP_WAIT_MS, FEED_IDLE_INTERVAL,
     FEED_LINGER_MS, FEED_SLICE,
@@ -130,11 +131,12 @@ impl Filler {
             lead.add(&preparation.events, feed).await;
             let mut woken = feed.append(&preparation.events, entry, reader).into_iter();
             watch_cache::count(&WAKE_UPS, entry, woken.len());
-            pacing::in_slices(|slice| {
-                woken.by_ref().take(slice).for_each(Waker::wake);
+            pacer::fan_out(|slices| {
+                woken.by_ref().take(slices * FAN_OUT_SLICE).for_each(Waker::wake);
                 woken.len() > 0
             })
             .await;
+            yield_now().await;
         }
         feed.reached(batch.revision);
     }

@@ -14,16 +14,18 @@ use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use mainstay_engine::runtime::spawn_local;
+use mainstay_engine::runtime::{pacer, yield_now};
 use mainstay_machinery::status::ApiError;
 use mainstay_net::outlet::Outlet;
 use mainstay_net::usage::{Cost, Payer};
 use slab::Slab;
 
+use super::definition;
 use super::event::{Event, Format};
 use super::events::{EventWriter, joined};
 use super::feed::{Feed, Interest, Step, Subscription};
-use super::{definition, pacing};
 use crate::catalog::Entry;
+use crate::limits::FAN_OUT_SLICE;
 use crate::limits::{GROUP_WATCHES_MIN, LIST_CHUNK_BYTES};
 use crate::metrics::watch_cache::{self, EVENTS, WAKE_UPS};
 use crate::reader::ObjectReader;
@@ -178,14 +180,16 @@ impl Running {
                 let has_news = fan_out.advance(&encode).await;
                 let (mut next, mut woken) = (0, 0);
                 fan_out.taken.set(Some(0));
-                pacing::in_slices(|slice| {
+                pacer::fan_out(|slices| {
                     if has_news {
                         let may_send = !definition::has_changed(&reader.catalog, entry);
-                        woken += fan_out.wake(&mut next, slice, may_send);
+                        woken += fan_out.wake(&mut next, slices * FAN_OUT_SLICE, may_send);
                     }
                     has_news && next < fan_out.members.borrow().capacity()
                 })
                 .await;
+                // The last of the woken watches run.
+                yield_now().await;
                 watch_cache::count(&WAKE_UPS, entry, woken);
                 watch_cache::count(&EVENTS, entry, fan_out.taken.take().unwrap_or(0));
                 let is_over = fan_out.has_ended() || fan_out.members.borrow().is_empty();

@@ -16,7 +16,6 @@ mod feeds;
 mod filler;
 mod group;
 mod index;
-mod pacing;
 mod preparation;
 mod stream;
 

@@ -51,10 +51,11 @@ impl Preparation {
         for event in self.events.iter().filter(|event| event.is_wide) {
             if *labels || !fields.is_empty() {
                 let (event, fields, labels) = (event.clone(), fields.clone(), *labels);
-                let reading = reader.compute_elsewhere(entry, move |reader, entry| {
+                let reading = reader.in_background(entry, move |reader, entry| {
                     event.read(&fields, labels, entry, reader);
+                    Ok(())
                 });
-                Box::pin(reading).await;
+                let _read_on_demand_otherwise = Box::pin(reading).await;
             }
         }
     }

@@ -6,9 +6,10 @@ use bytes::Bytes;
 use http::Request;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use mainstay_json::Value;
-use mainstay_net::client::{Bounds, Route};
+use mainstay_net::client::{Bounds, Client, Route};
 
 use super::{Callee, CalleeLocation, Network, ServiceAddress, response};
+use crate::egress::Clients;
 use crate::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
 use crate::storage::time_left;
 
@@ -63,12 +64,14 @@ impl Callee {
         let route = Route { address, tls: self.tls.clone() };
         let bounds =
             Bounds { timeout, answer_bytes: WEBHOOK_RESPONSE_BYTES, redirects: WEBHOOK_REDIRECTS };
-        let client = match self.location {
-            CalleeLocation::Url { .. } => &network.http().control_plane,
-            CalleeLocation::Service { .. } => &network.http().cluster,
+        let choose: fn(&Clients) -> &Client = match self.location {
+            CalleeLocation::Url { .. } => |all| &all.control_plane,
+            CalleeLocation::Service { .. } => |all| &all.cluster,
         };
-        let response = client.fetch(request, &route, bounds).await;
-        let response = response.map_err(|error| failed(&error.failure.to_string()))?;
+        let response = network
+            .fetch(choose, request, route, bounds)
+            .await
+            .map_err(|reason| failed(&reason))?;
         response::read(&response)
     }
 }

@@ -2,6 +2,10 @@
 
 use std::net::SocketAddr;
 
+use bytes::Bytes;
+use http::{Request, Response};
+use mainstay_net::client::{Bounds, Client, Route};
+
 use crate::egress::Clients;
 use crate::random::Random;
 use crate::storage::LocalFuture;
@@ -18,6 +22,15 @@ pub enum ServiceAddress {
 /// Reaches the Services of the cluster.
 pub(crate) trait Network {
     fn http(&self) -> &Clients;
+
+    /// Sends a request with the client that `choose` returns.
+    fn fetch(
+        &self,
+        choose: fn(&Clients) -> &Client,
+        request: Request<Bytes>,
+        route: Route,
+        bounds: Bounds,
+    ) -> LocalFuture<'_, Result<Response<Bytes>, String>>;
 
     /// For the UIDs of reviews.
     fn random(&self) -> &Random;

@@ -32,6 +32,10 @@ pub enum ReservationError {
 pub struct Requester(Option<Arc<Account>>);
 
 impl Reservation {
+    pub fn bytes(&self) -> usize {
+        self.bytes
+    }
+
     /// The most that one request may reserve.
     pub fn limit_bytes() -> usize {
         Standing::Largest.limit_bytes(budget(), Level::Normal)
@@ -59,7 +63,7 @@ impl Requester {
         }
     }
 
-    fn try_reserve(&self, bytes: usize) -> Option<Reservation> {
+    pub fn try_reserve(&self, bytes: usize) -> Option<Reservation> {
         let (budget, ledger) = (budget(), LEDGER.get());
         let standing = self.0.as_ref().map(|account| match bytes >= budget / HEAVY_USER_SHARE {
             _ if account.is_privileged() => Standing::Reserved,

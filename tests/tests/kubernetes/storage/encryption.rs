@@ -326,3 +326,31 @@ fn a_kms_plugin_may_listen_on_an_abstract_socket() {
     create(&mut administrator, "s");
     fixture.is_stored_by("s", "k8s:enc:kms:v2:vault:");
 }
+
+#[test]
+fn a_hung_plugin_holds_up_only_the_requests_that_need_it() {
+    let (vault, sockets) = (Vault::new("a"), Directory::new());
+    let socket = sockets.path().join("kms");
+    let _service = vault.serve(&socket);
+    let config = with_service(&socket).replace(r#""name""#, r#""timeout":"300s","name""#);
+    let mut fixture = Fixture::new(&config, &["--controllers=-*"]);
+    create(&mut fixture.start(), "a");
+    let value = ::base64::Engine::encode(&::base64::prelude::BASE64_STANDARD, fixture.stored("a"));
+    // Another server does not know the key of that value.
+    fixture = Fixture::new(&config, &["--controllers=-*"]);
+    let mut administrator = fixture.start();
+    create(&mut administrator, "b");
+    let hung = vault.state();
+    let put = json!({"key": base64("/registry/secrets/default/a"), "value": value});
+    assert_eq!(http::post(&fixture.server().etcd, "/v3/kv/put", &put.to_string()).status, 200);
+    let readers = [(); 40].map(|()| {
+        let mut reader = fixture.connect();
+        reader.begin("GET", &format!("{SECRETS}/a"), "", 0).unwrap();
+        reader
+    });
+    let large = json!({"metadata": {"name": "a"}, "data": {"a": "x".repeat(300_000)}});
+    administrator.create("/api/v1/namespaces/default/configmaps", &large);
+    assert_eq!(administrator.get("/openapi/v3/apis/batch/v1").status, 200);
+    drop(hung);
+    assert!(readers.into_iter().all(|mut reader| reader.answer().unwrap().status == 200));
+}

@@ -18,8 +18,8 @@ impl ResourceRequest<'_> {
         let context = self.context(options);
         let is_own_resource = self.target.subresource.is_empty();
         let mut binding = match is_own_resource {
-            true => self.decode(body, &context).await?,
-            false => self.decode_subresource(body, &context).await?,
+            true => self.decode(body, &context)?,
+            false => self.decode_subresource(body, &context)?,
         };
         check_namespace(&self.target, &mut binding)?;
 
@@ -46,7 +46,7 @@ impl ResourceRequest<'_> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
         // Older clients send `policy/v1beta1`.
-        let mut eviction = self.decode_subresource_or(Some("v1beta1"), body, &context).await?;
+        let mut eviction = self.decode_subresource_or(Some("v1beta1"), body, &context)?;
         let options = match eviction.get("deleteOptions") {
             Some(options) => DeleteOptions::from_body(options)?,
             None => DeleteOptions::default(),

@@ -1,5 +1,7 @@
 //! Token and access reviews.
 
+use std::rc::Rc;
+
 use bytes::Bytes;
 use mainstay_machinery::request::options::WriteOptions;
 use mainstay_machinery::status::ApiError;
@@ -8,30 +10,31 @@ use crate::authn::token_review;
 use crate::handlers::ResourceRequest;
 use crate::metadata::new_object::check_namespace;
 use crate::response::HttpResponse;
+use crate::server::Kube;
 
 impl ResourceRequest<'_> {
     /// Evaluates a token or access review.
     pub(super) async fn review(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let mut review = self.decode(body, &context).await?;
+        let mut review = self.decode(body, &context)?;
         check_namespace(&self.target, &mut review)?;
 
         self.kube.admission.admit_unstored(&self.target, &mut review, &context).await?;
         let response = if self.target.entry.resource.kind == "TokenReview" {
-            let authentication = &self.kube.authentication;
-            token_review::answer(
-                self.kube.client(),
-                &self.kube.reader.slices,
-                authentication,
-                &self.target,
-                review,
-                &context,
-            )
-            .await?
+            let (sent, now) = (review.clone(), context.now);
+            let authenticate = async move |kube: Rc<Kube>| {
+                token_review::status_of(kube.client(), &kube.authentication, sent, now).await
+            };
+            // Only a core follows the authentication configuration.
+            let status = match self.kube.reader.core() {
+                Some(core) => core.run(authenticate).await?,
+                None => authenticate(self.kube.clone()).await,
+            };
+            token_review::completed(&self.target, review, status?, &context)
         } else {
             self.kube.authorization.review(&self.target, &self.user, review, &context).await?
         };
-        self.answered(response).await
+        self.plain(http::StatusCode::CREATED, response)
     }
 }

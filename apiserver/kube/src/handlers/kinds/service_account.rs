@@ -14,20 +14,19 @@ impl ResourceRequest<'_> {
     pub(super) async fn token(&self, body: &Bytes) -> Result<HttpResponse, ApiError> {
         let options = WriteOptions::read(&self.call.query, "CreateOptions")?;
         let context = self.context(options);
-        let mut request = self.decode_subresource(body, &context).await?;
+        let mut request = self.decode_subresource(body, &context)?;
         check_namespace(&self.target, &mut request)?;
         let (reader, settings) = (&*self.kube.reader, &self.kube.authentication.settings);
         self.kube.admission.admit_unstored(&self.target, &mut request, &context).await?;
         let response = token_request::issue(
             reader,
             &reader.random,
-            &reader.slices,
             (settings, self.kube.authentication.signer.as_deref()),
             &self.target,
             request,
             &context,
         )
         .await;
-        self.answered(response?).await
+        self.plain(http::StatusCode::CREATED, response?)
     }
 }

@@ -29,7 +29,7 @@ impl GenericRegistry {
         }
         check(binding)?;
         let mut attempts = Attempts::new(&*self.storage);
-        let mut current = Current::new(&self.reader, pod, context.options.dry_run);
+        let mut current = Current::new(self, pod, context.options.dry_run);
         loop {
             attempts.next(|| pod.key()).await?;
             let found = current.read().await?;
@@ -49,7 +49,7 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<Option<()>, ApiError> {
         let (old, stored) = found.ok_or_else(|| pod.not_found())?;
-        let mut new = self.compute(pod, context, false, [&old, binding], apply_binding).await?;
+        let mut new = apply_binding(pod, context, &old, binding)?;
         if context.options.dry_run {
             return Ok(Some(()));
         }
@@ -67,7 +67,8 @@ impl GenericRegistry {
 fn apply_binding(
     pod: &Target,
     context: &WriteContext,
-    [old, binding]: [&Object; 2],
+    old: &Object,
+    binding: &Object,
 ) -> Result<Object, ApiError> {
     let conflict = |reason: String| ApiError::conflict(BINDINGS, &pod.name, &reason);
     check_identity(pod, binding, old).map_err(conflict)?;

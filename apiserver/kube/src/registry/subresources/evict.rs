@@ -32,16 +32,17 @@ impl GenericRegistry {
         check(pod, eviction)?;
         options.dry_run |= context.options.dry_run;
         let mut attempts = Attempts::new(&*self.storage);
-        let (mut current, mut has_disruption) =
-            (Current::new(&self.reader, pod, options.dry_run), false);
+        let (mut current, mut has_disruption) = (Current::new(self, pod, options.dry_run), false);
         loop {
             attempts.next(|| pod.key()).await?;
+            current.must_stay = has_disruption;
             let attempt =
                 self.mark_evicted(pod, &mut current, &mut has_disruption, &options, context);
             let outcome = attempt.await;
             if let Some(options) = current.settle(outcome).await? {
                 drop(attempts);
-                return self.delete(pod, &options, context.now).await;
+                // The disruption is taken, so the eviction must not begin again elsewhere.
+                return self.in_place().delete(pod, &options, context.now).await;
             }
         }
     }
@@ -79,7 +80,7 @@ impl GenericRegistry {
             }
             return Ok(current.confirm().await?.then_some(options));
         }
-        self.validate_marked(pod, [&found, &before], context).await?;
+        Self::validate_marked(pod, &found, &before)?;
         let marked = self.reader.encode(&pod.entry, &found).await?;
         let Some(revision) = self.write_over(pod, &stored, Some(marked)).await? else {
             return Ok(None);
@@ -90,16 +91,9 @@ impl GenericRegistry {
     }
 
     /// Validates the new condition as a write of the pod's status.
-    async fn validate_marked(
-        &self,
-        pod: &Target,
-        [new, old]: [&Object; 2],
-        context: &WriteContext,
-    ) -> Result<(), ApiError> {
+    fn validate_marked(pod: &Target, new: &Object, old: &Object) -> Result<(), ApiError> {
         let status = Target { subresource: "status".into(), ..pod.clone() };
-        let errors = self
-            .compute(&status, context, false, [new, old], GenericRegistry::validate_update)
-            .await;
+        let errors = GenericRegistry::validate_update(&status, new, old);
         if errors.is_empty() {
             return Ok(());
         }

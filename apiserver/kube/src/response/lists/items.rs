@@ -89,8 +89,8 @@ impl Items {
         &self,
         pace: &mut Pace<'_>,
         stored: &Stored,
-        work: fn(&Items, &Stored) -> T,
-    ) -> T {
+        work: fn(&Items, &Stored) -> Result<T, ApiError>,
+    ) -> Result<T, ApiError> {
         if self.is_slow(stored) {
             pace.pause();
             return Box::pin(self.elsewhere(stored, move |items, stored| work(items, stored)))
@@ -114,15 +114,15 @@ impl Items {
     async fn elsewhere<T: Send + 'static>(
         &self,
         stored: &Stored,
-        work: impl FnOnce(&mut Items, &Stored) -> T + Send + 'static,
-    ) -> T {
+        work: impl FnOnce(&mut Items, &Stored) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
         let (stored, Items { style, forms, written_size, .. }) = (stored.clone(), self);
         let (style, forms, written_size) = (*style, *forms, *written_size);
         let job = move |reader: &Rc<ObjectReader>, entry: &Rc<Entry>| {
             let (reader, entry) = (reader.clone(), entry.clone());
             work(&mut Items { reader, entry, style, forms, written_size }, &stored)
         };
-        self.reader.compute_elsewhere(&self.entry, job).await
+        self.reader.in_background(&self.entry, job).await
     }
 
     /// Whether every item is rendered from a template.

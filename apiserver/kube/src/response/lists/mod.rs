@@ -219,7 +219,7 @@ async fn from_trees(
         Ok(encoding::encode_value(&Value::Object(list), encoding, pretty))
     };
     match is_slow {
-        true => reader.compute_elsewhere(entry, |reader, entry| encode(reader, entry)).await,
+        true => reader.in_background(entry, |reader, entry| encode(reader, entry)).await,
         false => encode(reader, entry),
     }
 }

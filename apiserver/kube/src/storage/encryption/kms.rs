@@ -1,7 +1,4 @@
 //! A KMS v2 client: gRPC over a Unix socket.
-//!
-//! A plugin is probed once a minute and rarely called otherwise, so each call opens its own
-//! connection on a blocking thread.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -12,8 +9,7 @@ use mainstay_encryption::CipherError;
 use mainstay_encryption::config::Service;
 use mainstay_encryption::envelope::check_key_id;
 use mainstay_encryption::kms::{DecryptRequest as Question, Encrypted};
-use mainstay_engine::runtime::{blocking, timer};
-use mainstay_net::grpc::call_unix;
+use mainstay_engine::runtime::timer;
 use prost::Message;
 
 use crate::random::Random;
@@ -79,7 +75,7 @@ async fn call<A: Message + Default>(
     let timeout = timeout.filter(|timeout| !timeout.is_zero()).unwrap_or(TIMEOUT);
     let request = request.encode_to_vec();
     let method = format!("/v2.KeyManagementService/{method}");
-    let response = blocking(move || call_unix(&path, &method, &request, timeout)).await;
+    let response = crate::plugin::call(path, method, request, timeout).await;
     let failed =
         |reason: String| CipherError(format!("KMS provider {}: {reason}", service.kms.name));
     A::decode(&response.map_err(failed)?[..]).map_err(|error| failed(error.to_string()))

@@ -18,7 +18,6 @@ use crate::registry::create::dedup_owners_after_admission;
 use crate::registry::edit::{Edit, check_uid};
 use crate::registry::patch::PatchKind;
 use crate::registry::update::{Change, check_name, check_version, requested_version};
-use crate::slices::is_large;
 use crate::write_context::WriteContext;
 
 #[doc(hidden)]
@@ -49,11 +48,8 @@ impl GenericRegistry {
     ) -> Result<Object, ApiError> {
         check_name(target, &scale)?;
         check_namespace(target, &mut scale)?;
-        let of_scale = Target { entry: self.reader.catalog.scale().clone(), ..target.clone() };
-        let scale = self.reader.slices.compute_on(&of_scale, context, scale, |target, _, scale| {
-            target.entry.completed(scale)
-        });
-        self.modify_scale(target, &Edit::Replace(scale.await), context).await
+        let scale = self.reader.catalog.scale().completed(scale);
+        self.modify_scale(target, &Edit::Replace(scale), context).await
     }
 
     /// Applies a patch of any kind to the object's `Scale`.
@@ -64,7 +60,7 @@ impl GenericRegistry {
         body: &[u8],
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
-        let edit = self.parse_patch(target, kind, body, context).await?;
+        let edit = self.parse_patch(target, kind, body, context)?;
         self.modify_scale(target, &edit, context).await
     }
 
@@ -79,8 +75,8 @@ impl GenericRegistry {
         Ok(scale_of(&target.entry, &saved.object))
     }
 
-    /// The result of an edit of the `Scale` of `old`, from another thread if that is much work.
-    pub(in crate::registry) async fn scaled(
+    /// The result of an edit of the `Scale` of `old`.
+    pub(in crate::registry) fn scaled(
         &self,
         target: &Target,
         edit: &Edit,
@@ -94,18 +90,7 @@ impl GenericRegistry {
                 true => Vec::new(),
                 false => self.reader.catalog.equivalents(entry),
             };
-        let scale_entry = self.reader.catalog.scale();
-        let replaces_with_large = matches!(edit, Edit::Replace(scale) if is_large(scale));
-        if !replaces_with_large && !edit.is_large() && !is_large(old) {
-            return Self::edit_scale(target, scale_entry.clone(), others, edit, old, context);
-        }
-        let (scale_entry, edit) = (scale_entry.detached(), edit.clone());
-        let others: Vec<Entry> = others.iter().map(|other| other.detached()).collect();
-        self.compute(target, context, true, [old], move |target, context, [old]| {
-            let others = others.into_iter().map(Rc::new).collect();
-            Self::edit_scale(target, Rc::new(scale_entry), others, &edit, old, context)
-        })
-        .await
+        Self::edit_scale(target, self.reader.catalog.scale().clone(), others, edit, old, context)
     }
 
     /// `others` are the other versions that the managers of `old` may have used.

@@ -22,17 +22,6 @@ fn detach(response: HttpResponse) -> Response<bytes::Bytes> {
     response.map(|body| whole(body).expect("the body is in memory").to_bytes())
 }
 
-/// Calls `respond`, which must not stream, on another thread.
-pub(crate) async fn elsewhere(
-    reader: &ObjectReader,
-    entry: &Entry,
-    respond: impl FnOnce(&ObjectReader, &Entry) -> Result<HttpResponse, ApiError> + Send + 'static,
-) -> Result<HttpResponse, ApiError> {
-    let responding =
-        reader.compute_elsewhere(entry, |reader, entry| respond(reader, entry).map(detach));
-    Ok(responding.await?.map(BoxedBody::full))
-}
-
 /// Whether sending a stored object takes too long for an executor. A copy never does.
 pub(crate) fn is_slow(entry: &Entry, value: &[u8], representation: Representation) -> bool {
     is_wide(value)
@@ -52,10 +41,10 @@ pub(crate) async fn stored(
         return lists::stored(reader, entry, stored, representation, include, now);
     }
     let stored = stored.clone();
-    Box::pin(elsewhere(reader, entry, move |reader, entry| {
-        lists::stored(reader, entry, &stored, representation, include, now)
-    }))
-    .await
+    let responding = reader.in_background(entry, move |reader, entry| {
+        lists::stored(reader, entry, &stored, representation, include, now).map(detach)
+    });
+    Ok(Box::pin(responding).await?.map(BoxedBody::full))
 }
 
 /// Like [`error`](super::error), for one that may name every field of a large object.

@@ -1,0 +1,88 @@
+//! Copies and decodes a response for the audit log, with memory from its user's account.
+
+use std::io::Read as _;
+
+use bytes::Bytes;
+use http::HeaderMap;
+use http::header::{CONTENT_ENCODING, CONTENT_TYPE};
+use mainstay_json::Value;
+use mainstay_machinery::codec::yaml;
+use mainstay_machinery::schema::Schema;
+use mainstay_machinery::value::PROTOBUF_PREFIX;
+use mainstay_net::held::{Requester, Reservation};
+use mainstay_net::limits::HELD_BYTES_ALWAYS;
+
+use crate::limits::{AUDITED_RESPONSE_BYTES, INLINE_STORED_BYTES};
+use crate::{encoding, footprint};
+
+/// The body of a response.
+pub(super) struct Capture {
+    headers: HeaderMap,
+    /// `None` if it does not fit.
+    parts: Option<Vec<Bytes>>,
+    bytes: usize,
+    requester: Requester,
+    reservations: Vec<Reservation>,
+}
+
+/// There is no memory for a response.
+pub(super) struct TooLarge;
+
+impl Capture {
+    pub(super) fn new(headers: &HeaderMap) -> Capture {
+        let (headers, requester) = (headers.clone(), Requester::current());
+        Capture { headers, parts: Some(Vec::new()), bytes: 0, requester, reservations: Vec::new() }
+    }
+
+    pub(super) fn add(&mut self, part: Bytes) {
+        self.bytes += part.len();
+        if self.parts.is_none() || self.reserve(part.len()).is_err() {
+            (self.parts, self.reservations) = Default::default();
+        }
+        self.parts.iter_mut().for_each(|parts| parts.push(part.clone()));
+    }
+
+    /// The request has had its effect, so it can be neither delayed nor refused.
+    fn reserve(&mut self, bytes: usize) -> Result<(), TooLarge> {
+        if self.bytes > AUDITED_RESPONSE_BYTES {
+            return Err(TooLarge);
+        }
+        if self.bytes > HELD_BYTES_ALWAYS {
+            self.reservations.push(self.requester.try_reserve(bytes).ok_or(TooLarge)?);
+        }
+        Ok(())
+    }
+
+    /// Whether decoding it takes too long for a core.
+    pub(super) fn is_large(&self) -> bool {
+        self.bytes > INLINE_STORED_BYTES || self.headers.contains_key(CONTENT_ENCODING)
+    }
+
+    /// The response, if it is a document. Its memory stays reserved until this is dropped.
+    pub(super) fn decode(&mut self) -> Result<Option<Value>, TooLarge> {
+        let mut body = self.parts.take().ok_or(TooLarge)?.concat();
+        if self.headers.contains_key(CONTENT_ENCODING) {
+            // gzip ends with the length of its content.
+            self.bytes = body.last_chunk().map_or(0, |length| u32::from_le_bytes(*length) as usize);
+            self.reserve(self.bytes)?;
+            let compressed = std::mem::replace(&mut body, Vec::with_capacity(self.bytes));
+            let mut content = flate2::read::GzDecoder::new(&compressed[..]).take(self.bytes as u64);
+            if content.read_to_end(&mut body).is_err() {
+                return Ok(None);
+            }
+        }
+        // The event is a copy of the text, and so is its line.
+        self.reserve(footprint::of_tree(&body) + 3 * body.len())?;
+        let content_type = self.headers.get(CONTENT_TYPE).and_then(|one| one.to_str().ok());
+        Ok(match content_type.unwrap_or("") {
+            _ if body.starts_with(PROTOBUF_PREFIX) => {
+                encoding::decode_stored_protobuf(Schema::builtin(), b"", &body)
+                    .ok()
+                    .map(Value::Object)
+            }
+            name if name.contains("yaml") => yaml::parse_untyped(&body).ok(),
+            name if name.contains("json") => mainstay_json::parser::parse_enclosing(&body).ok(),
+            _ => None,
+        })
+    }
+}

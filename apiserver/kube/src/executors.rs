@@ -1,0 +1,89 @@
+//! Each core has a second executor, at a low priority, for requests and objects that are large.
+//!
+//! That background executor has its own copy of the server's parts, so the same straight code runs on
+//! both. It asks its core for what only the core has: the store, and the connections to webhooks.
+
+use std::any::Any;
+use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::rc::Rc;
+
+use futures_channel::{mpsc, oneshot};
+use futures_util::future::LocalBoxFuture;
+use futures_util::{FutureExt as _, StreamExt as _};
+use http::StatusCode;
+use mainstay_engine::runtime::{spawn_local, yield_now};
+use mainstay_machinery::status::ApiError;
+
+/// The server of an executor and its parts, each of another type. A job gets the one of its own layer.
+type Parts = [Rc<dyn Any>];
+
+type Job = Box<dyn FnOnce(&Parts) -> LocalBoxFuture<'static, ()> + Send>;
+
+/// Where an executor stands in its pair.
+pub(crate) enum Role {
+    /// It has clients. The function returns the background executor, started and up to date.
+    Core(Box<dyn Fn() -> Executor>),
+    /// With its core.
+    Background(Executor),
+}
+
+/// The queue of an executor. Each job has a waiting request or watch, which bounds it.
+#[derive(Clone)]
+pub(crate) struct Executor(mpsc::UnboundedSender<Job>);
+
+/// The other end of that queue.
+pub(crate) struct Jobs(mpsc::UnboundedReceiver<Job>);
+
+#[derive(Debug, thiserror::Error)]
+#[error("the executor for large requests is not running; see the server's log")]
+pub(crate) struct Stopped;
+
+impl From<Stopped> for ApiError {
+    fn from(error: Stopped) -> ApiError {
+        ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "ServiceUnavailable", error.to_string())
+    }
+}
+
+impl Executor {
+    pub(crate) fn new() -> (Executor, Jobs) {
+        let (sender, receiver) = mpsc::unbounded();
+        (Executor(sender), Jobs(receiver))
+    }
+
+    pub(crate) fn has_stopped(&self) -> bool {
+        self.0.is_closed()
+    }
+
+    /// Queues `work`. Jobs begin in order, and run to their end.
+    pub(crate) fn spawn<P: 'static>(&self, work: impl AsyncFnOnce(Rc<P>) + Send + 'static) {
+        let _stopped = self.0.unbounded_send(Box::new(move |parts| {
+            let part = parts.iter().find_map(|part| part.clone().downcast().ok());
+            Box::pin(work(part.expect("an executor has all parts")))
+        }));
+    }
+
+    /// Returns the result of `work`, which does not begin if nobody waits any more. A panic is propagated.
+    pub(crate) async fn run<P: 'static, T: Send + 'static>(
+        &self,
+        work: impl AsyncFnOnce(Rc<P>) -> T + Send + 'static,
+    ) -> Result<T, Stopped> {
+        let (sender, result) = oneshot::channel();
+        self.spawn(async move |part| {
+            if !sender.is_canceled() {
+                drop(sender.send(AssertUnwindSafe(work(part)).catch_unwind().await));
+            }
+        });
+        Ok(result.await.map_err(|_| Stopped)?.unwrap_or_else(|panic| resume_unwind(panic)))
+    }
+}
+
+impl Jobs {
+    /// Runs them on the calling executor.
+    pub(crate) async fn serve(mut self, parts: &Parts) {
+        while let Some(job) = self.0.next().await {
+            spawn_local(job(parts));
+            // Jobs that have begun hold memory, so new ones must not keep them waiting.
+            yield_now().await;
+        }
+    }
+}

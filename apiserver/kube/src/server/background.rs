@@ -1,0 +1,85 @@
+//! Starts a core's background executor when it is first needed, and keeps its configuration equal to
+//! the core's.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::pin::pin;
+use std::rc::Rc;
+
+use futures_channel::oneshot;
+use futures_util::future::select;
+use mainstay_engine::runtime::{spawn_local, thread};
+
+use super::Kube;
+use crate::authz::authorizers::Authorizer;
+use crate::catalog::mirror::Mirror;
+use crate::executors::{Executor, Role};
+use crate::storage::bridge::{Bridge, Undecoded};
+
+/// A background executor, and what it has been told.
+struct Background {
+    executor: Executor,
+    catalog: Mirror,
+    authorizers: Rc<[Authorizer]>,
+}
+
+impl Kube {
+    /// Lets large work leave this core.
+    pub(crate) fn allow_background(self: &Rc<Self>) {
+        let (kube, started) = (Rc::downgrade(self), RefCell::new(None::<Background>));
+        let _first = self.reader.role.set(Role::Core(Box::new(move || {
+            let Some(kube) = kube.upgrade() else { return Executor::new().0 };
+            let mut started = started.borrow_mut();
+            started.take_if(|background| background.executor.has_stopped());
+            started.get_or_insert_with(|| Background::start(&kube)).synced_with(&kube)
+        })));
+    }
+
+    fn parts(self: &Rc<Self>) -> [Rc<dyn Any>; 4] {
+        [
+            self.clone(),
+            self.generic_registry.clone(),
+            self.reader.clone(),
+            Rc::new(Undecoded(self.undecoded.clone())),
+        ]
+    }
+}
+
+impl Background {
+    fn start(kube: &Rc<Kube>) -> Background {
+        let ((core, jobs_of_core), (executor, jobs)) = (Executor::new(), Executor::new());
+        // A core that stops drops its tasks, and with them the sender.
+        let (parts, (is_running, core_has_stopped)) = (kube.parts(), oneshot::channel::<()>());
+        spawn_local(async move {
+            let _is_running = is_running;
+            jobs_of_core.serve(&parts).await;
+        });
+        let (storage, shutdown) =
+            (Bridge::to(core.clone(), &*kube.undecoded), kube.shutdown.clone());
+        let (mut options, api, deployment) =
+            (kube.options.clone(), kube.api.clone(), kube.deployment.clone());
+        // Its requests have their seats on the core, so it takes no part in dividing them.
+        options.fairness = crate::fairness::shared::Shared::new(options.fairness.settings);
+        thread::spawn_executor("background", async move || {
+            let kube = Kube::with_api(Rc::new(storage), None, shutdown, options, api, deployment);
+            let _first = kube.reader.role.set(Role::Background(core));
+            kube.admission.extensions.expect_sync(true);
+            select(pin!(jobs.serve(&kube.parts())), core_has_stopped).await;
+        });
+        Background { executor, catalog: Mirror::default(), authorizers: Rc::from([]) }
+    }
+
+    fn synced_with(&mut self, kube: &Kube) -> Executor {
+        if let Some(changes) = self.catalog.follow(&kube.reader.catalog) {
+            self.executor.spawn(async move |kube: Rc<Kube>| changes.apply_to(&kube.reader.catalog));
+        }
+        let authorizers = kube.authorization.authorizers.current();
+        if !Rc::ptr_eq(&authorizers, &self.authorizers) {
+            let copy = authorizers.to_vec();
+            self.executor
+                .spawn(async move |kube: Rc<Kube>| kube.authorization.authorizers.replace(copy));
+            self.authorizers = authorizers;
+        }
+        self.executor.clone()
+    }
+}
