@@ -371,3 +371,22 @@ fn is_paused(child: &Child) -> bool {
         stat.rsplit_once(") ").is_none_or(|(_, state)| !state.starts_with(['R', 'S']))
     })
 }
+
+/// Writes a program that runs the server after some shell commands. Another process writes it,
+/// because a file that this one has open may be inherited, and could not be executed then.
+#[doc(hidden)]
+pub fn wrapped_server(directory: &Path, commands: &str) -> PathBuf {
+    let (path, server) = (directory.join("wrapper"), binary().display());
+    let script = format!("#!/bin/sh\nset -e\n{commands}\nexec '{server}' \"$@\"\n");
+    let write = r#"printf %s "$1" > "$0" && chmod +x "$0""#;
+    assert!(
+        Command::new("sh")
+            .args(["-c", write])
+            .arg(&path)
+            .arg(script)
+            .status()
+            .expect("sh runs")
+            .success()
+    );
+    path
+}

@@ -73,6 +73,10 @@ pub(super) struct Member {
 }
 
 impl Member {
+    pub(super) fn pid(&self) -> u32 {
+        self.child.as_ref().expect("it runs").id()
+    }
+
     pub(super) fn new(number: usize, addresses: Addresses, data: PathBuf, log: PathBuf) -> Member {
         let paused = std::cell::Cell::new(false);
         Member {

@@ -159,6 +159,11 @@ impl Cluster {
         self.members[member].is_running()
     }
 
+    #[doc(hidden)]
+    pub fn pid(&self, member: usize) -> u32 {
+        self.members[member].pid()
+    }
+
     fn launch(&mut self, number: usize, state: &str) {
         self.launch_with(number, state, &[]);
     }

@@ -2,8 +2,6 @@
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;
-use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
 use mainstay_proto::lease::{LeaseGrantRequest, LeaseGrantResponse};
@@ -13,19 +11,8 @@ use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::grpc::{Client, block_on};
 use mainstay_tests::http;
-use mainstay_tests::process::{self, Directory, Mainstay};
-
-/// Writes a program that runs the server after some shell commands. Another process writes it,
-/// because a file that this one has open may be inherited, and could not be executed then.
-pub(crate) fn wrapped_server(directory: &Path, commands: &str) -> PathBuf {
-    let (path, server) = (directory.join("wrapper"), process::binary().display());
-    let script = format!("#!/bin/sh\nset -e\n{commands}\nexec '{server}' \"$@\"\n");
-    let write = r#"printf %s "$1" > "$0" && chmod +x "$0""#;
-    assert!(
-        Command::new("sh").args(["-c", write]).arg(&path).arg(script).status().unwrap().success()
-    );
-    path
-}
+use mainstay_tests::process::wrapped_server;
+use mainstay_tests::process::{Directory, Mainstay};
 
 fn start(directory: &Directory, kubernetes: bool) -> Cluster {
     let options =

@@ -10,9 +10,9 @@ use mainstay_tests::cluster::scenario::one_at_a_time;
 use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::http;
 use mainstay_tests::process::Directory;
+use mainstay_tests::process::wrapped_server;
 use serde_json::{Value, json};
 
-use crate::held::wrapped_server;
 use crate::support::wait_for;
 
 const CAP_KIB: usize = 512 << 10;

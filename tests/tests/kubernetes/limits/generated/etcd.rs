@@ -16,8 +16,8 @@ use mainstay_tests::users::{self, DENIED, key};
 use prost::Message;
 use prost::encoding::{WireType, encode_key, encode_varint};
 
-use super::Run;
 use super::shapes::{list, members, nested};
+use super::{Choose as _, Run};
 
 /// Nearly the default of `--max-request-bytes`.
 const LARGEST_BYTES: usize = 1_500_000;

@@ -5,7 +5,9 @@
 
 mod etcd;
 mod kubernetes;
+mod resources;
 mod shapes;
+mod survival;
 
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
@@ -36,6 +38,21 @@ struct Run {
     requests: Cell<usize>,
     /// How much of the server's log was searched for stalls.
     log_bytes: Cell<usize>,
+}
+
+/// A source of random choices.
+trait Choose {
+    fn below(&self, end: usize) -> usize;
+
+    fn pick<T: Copy>(&self, choices: &[T]) -> T {
+        choices[self.below(choices.len())]
+    }
+}
+
+impl Choose for Run {
+    fn below(&self, end: usize) -> usize {
+        self.random.borrow_mut().below(end)
+    }
 }
 
 impl Run {
@@ -72,14 +89,6 @@ impl Run {
     fn begin(&self, name: &str) {
         let mix = |sum: u64, byte| sum.wrapping_mul(31).wrapping_add(u64::from(byte));
         self.random.replace(Random::new(name.bytes().fold(self.seed, mix)));
-    }
-
-    fn below(&self, end: usize) -> usize {
-        self.random.borrow_mut().below(end)
-    }
-
-    fn pick<T: Copy>(&self, choices: &[T]) -> T {
-        choices[self.below(choices.len())]
     }
 
     /// Sizes on both sides of those at which the server leaves the executor.

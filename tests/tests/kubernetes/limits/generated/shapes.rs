@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use serde_json::{Value, json};
 
-use super::Run;
+use super::Choose;
 
 /// Stands for the text that replaces it.
 const HOLE: &str = "@hole";
@@ -63,7 +63,7 @@ fn places(value: &Value, pointer: &str, found: &mut Vec<String>) {
 }
 
 /// A valid object of which one part is wide, deep or large, and the name of that part.
-pub(super) fn inflated(run: &Run, object: &Value, bytes: usize) -> (String, String) {
+pub(super) fn inflated(run: &impl Choose, object: &Value, bytes: usize) -> (String, String) {
     let mut own = Vec::new();
     places(object, "", &mut own);
     let (pointer, text) = if !own.is_empty() && run.below(3) > 0 {

@@ -1,0 +1,80 @@
+//! A large write runs on the background executor, under the same rules as on its core.
+
+use mainstay_tests::webhook::{Webhook, base64, verdict};
+use serde_json::{Map, Value, json};
+
+use super::MAPS;
+use crate::support::{MERGE, Server, metric, patch, until};
+
+fn wide() -> Map<String, Value> {
+    (0..9000).map(|key| (format!("k{key}"), json!(""))).collect()
+}
+
+#[test]
+fn a_write_leaves_the_core_whatever_makes_it_large() {
+    let webhook = Webhook::start(&["127.0.0.1"], |_, review| {
+        let patch = base64(&json!([{"op": "add", "path": "/data", "value": wide()}]).to_string());
+        verdict(
+            review,
+            true,
+            &json!({"patchType": "JSONPatch", "patch": patch, "warnings": ["grown"]}),
+        )
+    });
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect().patiently();
+    let moved =
+        || metric(&mut server.api.connect(), "mainstay_background_writes_total", "configmaps");
+    let hook = json!({
+        "name": "a.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"],
+        "clientConfig": {"url": format!("https://127.0.0.1:{}", webhook.port), "caBundle": base64(&webhook.authority)},
+        "objectSelector": {"matchLabels": {"grow": ""}},
+        "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}],
+    });
+    client.create(
+        "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations",
+        &json!({"metadata": {"name": "a"}, "webhooks": [hook]}),
+    );
+    let small = client.create(MAPS, &json!({"metadata": {"name": "small"}}));
+    assert!(moved().is_empty());
+    client.create(MAPS, &json!({"metadata": {"name": "body"}, "data": wide()}));
+    let owner = json!({"apiVersion": "v1", "kind": "ConfigMap", "name": "small", "uid": small["metadata"]["uid"]});
+    let owned = json!({"metadata": {"ownerReferences": [owner]}});
+    assert_eq!(patch(&mut client, &format!("{MAPS}/body"), MERGE, &owned).status, 200);
+    let grown = client.post(MAPS, &json!({"metadata": {"name": "grown", "labels": {"grow": ""}}}));
+    assert_eq!((grown.status, grown.head.matches("\"grown\"").count()), (201, 1));
+    assert_eq!(grown.json()["data"], json!(wide()));
+    assert_eq!(moved(), [3]);
+
+    // The garbage collector and the deletion of a collection meet large objects too.
+    assert_eq!(client.ask("DELETE", &format!("{MAPS}/small"), "", None).status, 200);
+    until("the dependent is gone", || client.get(&format!("{MAPS}/body")).status == 404);
+    assert_eq!(client.ask("DELETE", MAPS, "", None).status, 200);
+    assert_eq!(client.get(&format!("{MAPS}/grown")).status, 404);
+}
+
+#[test]
+fn a_large_write_is_validated_by_the_current_definition() {
+    const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    const THINGS: &str = "/apis/example.com/v1/things";
+    let server = Server::start(&["--cores=2"]);
+    let mut client = server.api.connect().patiently();
+    let definition = |length: usize| {
+        let schema = json!({"type": "object", "properties": {"text": {"type": "string", "maxLength": length}}});
+        json!({"metadata": {"name": "things.example.com"}, "spec": {
+            "group": "example.com", "scope": "Cluster", "names": {"plural": "things", "kind": "Thing"},
+            "versions": [{"name": "v1", "served": true, "storage": true, "schema": {"openAPIV3Schema": schema}}],
+        }})
+    };
+    client.create(DEFINITIONS, &definition(1));
+    until("things are served", || client.get(THINGS).status == 200);
+    let thing = json!({"apiVersion": "example.com/v1", "kind": "Thing", "metadata": {"generateName": "a"}, "text": "x".repeat(200_000)});
+    for (length, status) in [(200_000, 201), (10, 422), (300_000, 201)] {
+        let changed = patch(
+            &mut client,
+            &format!("{DEFINITIONS}/things.example.com"),
+            MERGE,
+            &definition(length),
+        );
+        assert_eq!((changed.status, client.post(THINGS, &thing).status), (200, status));
+    }
+}
