@@ -64,13 +64,13 @@ fn two_servers_have_their_own_limits_and_metrics() {
     let _exclusive = ONE_AT_A_TIME.lock();
     let first = TestServer::with_flags(["--max-memory-bytes=1000000000"]).expect("it starts");
     // The test's own memory is not a server's.
-    let _ballast = std::hint::black_box(vec![1_u8; 100_000_000]);
-    let second = TestServer::with_flags(["--max-memory-bytes=100000000"]).expect("it starts");
+    let _ballast = std::hint::black_box(vec![1_u8; 200_000_000]);
+    let second = TestServer::with_flags(["--max-memory-bytes=200000000"]).expect("it starts");
     exercise(&second);
     let pages = [&first, &second].map(|server| connect(server).get("/metrics").text());
     for (name, expected) in [
-        ("mainstay_memory_budget_bytes", [1e9, 1e8]),
-        ("mainstay_held_limit_bytes", [2.5e8, 2.5e7]),
+        ("mainstay_memory_budget_bytes", [1e9, 2e8]),
+        ("mainstay_held_limit_bytes", [2.5e8, 5e7]),
         ("etcd_mvcc_put_total", [0.0, 1.0]),
         ("apiserver_request_total{code=\"201\"", [0.0, 1.0]),
     ] {

@@ -1,7 +1,6 @@
 //! The audit record of one request.
 
 use std::cell::{Cell, RefCell};
-use std::io::Read as _;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};

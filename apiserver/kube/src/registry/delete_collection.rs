@@ -125,7 +125,7 @@ mod tests {
         for (count, bytes, expected) in
             [(64, 100, 1), (500, 5000, 128), (500, 500_000, 8), (500, 5 << 20, 1)]
         {
-            let value = vec![0; bytes].into();
+            let value = format!("{{{}", " ".repeat(bytes - 1)).into();
             let stored = Stored { key: "k".into(), value, revision: 1, stale: false, first: false };
             assert_eq!(deletions_in_flight(&vec![stored; count]), expected, "{count} of {bytes}");
         }

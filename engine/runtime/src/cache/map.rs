@@ -58,7 +58,8 @@ impl Hasher for LowBits {
 fn empty<V>(allowance: &Allowance) -> Map<V> {
     let mut options = OptionsBuilder::new();
     options.weight_capacity(allowance.limit_bytes() as u64).hot_allocation(CACHE_PROTECTED_PART);
-    let options = options.build().expect("the capacity is set");
+    // Remembering as many evicted keys as there are entries lets any set that fits replace an unused one.
+    let options = options.ghost_allocation(1.0).build().expect("the capacity is set");
     Map::with_options(options, ByBytes, Default::default(), Default::default())
 }
 

@@ -216,6 +216,9 @@ impl Round<'_> {
 
 #[test]
 fn no_tenant_takes_a_server_down() {
+    if !mainstay_tests::cluster::scenario::is_long("survival beside a tenant") {
+        return;
+    }
     let end = Instant::now() + Duration::from_secs(number("SURVIVAL_SECONDS").unwrap_or(0));
     for seed in number("SEED").unwrap_or(DEFAULT_SEED).. {
         let settings = Settings::of(seed);
