@@ -94,7 +94,7 @@ fn dropped_servers_leave_no_descriptor_thread_or_memory() {
     let left_by_each = || HEAP.0.load(Relaxed).saturating_sub(bytes_before) / SERVERS;
     (0..SERVERS).for_each(|number| run(1 + number % 2));
     let deadline = Instant::now() + Duration::from_secs(60);
-    while resources().len() > before.len() || left_by_each() > 64 << 10 {
+    while resources().len() > before.len() || left_by_each() > 32 << 10 {
         assert!(
             Instant::now() < deadline,
             "before: {before:?}, after: {:?} and {} bytes each",

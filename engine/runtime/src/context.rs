@@ -47,6 +47,11 @@ impl Context {
     }
 }
 
+/// Whether the calling thread's server lives as long as the process.
+pub(crate) fn is_of_process() -> bool {
+    with_current(|own| Arc::ptr_eq(&own.0, &PROCESS.0))
+}
+
 /// The destructor of an older thread-local gets the process's context.
 #[inline]
 fn with_current<R>(read: impl FnOnce(&Context) -> R) -> R {

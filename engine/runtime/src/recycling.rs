@@ -61,10 +61,13 @@ thread_local! {
     };
 }
 
-/// Enables the cache on this thread. Call it once, on a thread that lives as long as the process:
-/// cached blocks leak when it exits.
+/// Enables the cache on this thread. Call it once. The cache leaks when the thread exits, so a server
+/// that ends before its process has none.
 #[doc(hidden)]
 pub fn begin_on_this_thread() {
+    if !crate::context::is_of_process() {
+        return;
+    }
     let mut bytes = 0;
     for class in 0..CLASSES {
         bytes = class_of(bytes + 1).1;
