@@ -225,8 +225,8 @@ struct Traits {
 
 impl Traits {
     fn of(text: &str) -> Traits {
-        let special =
-            text.chars().any(|character| !is_printable(character) && !is_break(character));
+        // A reader turns other line breaks into `\n`, or folds them, unless they are escaped.
+        let special = text.chars().any(|character| !is_printable(character) && character != '\n');
         let breaks = text.contains(is_break);
         let space_before_break = text.contains(" \n");
         let space_after_break = text.contains("\n ");
@@ -386,6 +386,26 @@ mod tests {
             compared += 1;
         }
         recordings::report("recorded YAML responses", compared, 30);
+    }
+
+    #[test]
+    fn every_character_is_read_back_in_every_position() {
+        // Each one where kinds of characters differ, and the rest in runs.
+        let (single, rest): (Vec<_>, Vec<_>) = ('\0'..=char::MAX)
+            .partition(|one| *one < '\u{100}' || one.is_whitespace() || !is_printable(*one));
+        let around = |one: &char| {
+            ["#", "a#", "#a", "a#b", "a#\nb#\n", "\n#", "a\n#b", "# #"]
+                .map(|text| text.replace('#', &one.to_string()))
+        };
+        let as_key =
+            single.iter().flat_map(around).map(|text| json!({(text.clone()): [text], "~a": text}));
+        for document in
+            as_key.chain(rest.chunks(1000).map(|run| json!({"a": String::from_iter(run)})))
+        {
+            let written = write(&document);
+            let read = yaml::parse(written.as_bytes()).map(|document| document.node.into_value());
+            assert_eq!(read, Ok(document), "{written:?}");
+        }
     }
 
     proptest::proptest! {
