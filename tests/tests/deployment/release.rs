@@ -80,8 +80,10 @@ fn one_command_makes_a_release_with_checksums() {
     if !programs.join("examples/manuals").exists() {
         return mainstay_tests::skip("a release", "the example `manuals` is not built");
     }
-    if Command::new("dpkg-deb").arg("--version").output().is_err() {
-        return mainstay_tests::skip("a release", "dpkg-deb is not on PATH");
+    for program in ["dpkg-deb", "python3"] {
+        if Command::new(program).arg("--version").output().is_err() {
+            return mainstay_tests::skip("a release", format!("{program} is not on PATH"));
+        }
     }
     let directory = Directory::new();
     let path = directory.path();
