@@ -26,6 +26,7 @@ mod snapshots;
 mod start;
 mod stop;
 pub mod store;
+mod stored_state;
 mod transfers;
 mod upgrade;
 mod wal;

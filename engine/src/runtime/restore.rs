@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 
 use mainstay_raft::{EntryKind, Membership, Snapshot};
 
+use super::disk::lineage::{self, Lineage, Origin};
 use super::disk::{
-    DataDirectory, DiskError, Identity, Incoming, Log, LogOptions, Partial, Recovery, SnapshotFile,
-    SnapshotFolder, load,
+    DataDirectory, DiskError, Identity, Incoming, Log, LogOptions, Partial, ReadWal, SnapshotFile,
+    SnapshotFolder, WalFiles, WalReader, load,
 };
 use super::huge_pages;
 use crate::limits;
@@ -41,7 +42,36 @@ pub(super) struct Restored {
     pub(super) problems: Vec<SnapshotError>,
 }
 
+/// What recovery has to do. It is found without writing, so offline commands follow the same plan.
+pub(super) enum Plan {
+    /// The WAL continues the snapshot, and has been applied to it.
+    Continue(ReadWal),
+    /// An installation was interrupted. The WAL already has the snapshot's entries, so that was sent to
+    /// replace damaged ones.
+    Repair(ReadWal, Incoming),
+    /// An installation was interrupted, and the snapshot's entries replace the WAL.
+    Restart(ReadWal, Incoming),
+}
+
 impl Restored {
+    pub(super) fn plan(
+        &mut self,
+        wal: &WalFiles,
+        commitment: &Commitment,
+        partial: &Partial,
+    ) -> Result<Plan, DiskError> {
+        let Some((incoming, sent)) = self.interrupted(partial)? else {
+            let read = self.replay(wal, commitment.clone(), self.behind())?;
+            return self.check_intact(&read.replayed).map(|()| Plan::Continue(read));
+        };
+        let (before, behind) = self.before_newest(commitment);
+        let read = wal.read(before, behind)?.finish()?;
+        Ok(match read.replayed.terms.at(sent.index) == Some(sent.term) {
+            true => Plan::Repair(read, incoming),
+            false => Plan::Restart(read, incoming),
+        })
+    }
+
     /// Loads the newest intact snapshot.
     pub(super) fn from(folder: &SnapshotFolder, cores: usize) -> Result<Restored, DiskError> {
         let mut restored = Restored {
@@ -85,39 +115,35 @@ impl Restored {
         partial: &mut Partial,
         options: LogOptions,
     ) -> Result<(Log, u64), DiskError> {
-        let mut directory = directory;
-        if let Some((incoming, sent)) = self.interrupted(partial)? {
-            let path = directory.path().to_owned();
-            let (before, behind) = self.before_newest(&commitment);
-            let mut recovery = directory.recover_behind(before, behind)?;
-            while recovery.next_raw()?.is_some() {}
-            let mut log = recovery.start(options)?;
-            if log.replayed.terms.at(sent.index) != Some(sent.term) {
-                self.finish(&mut log, &incoming).map_err(received(&path))?;
-                partial.clear().map_err(received(&path))?;
-                return Ok((log, 0));
+        let path = directory.path().to_owned();
+        match self.plan(&directory.wal_files(), &commitment, partial)? {
+            Plan::Continue(read) => {
+                let bytes = read.bytes_behind();
+                let log = read.start(directory, options)?;
+                self.compact_foreign_history();
+                self.compact_released_history(log.history.history_begins_after_index());
+                Ok((log, bytes))
             }
-            // The WAL already has the snapshot's entries, so the snapshot was sent to replace
-            // damaged ones. Repair those from its copies.
-            let mut entries = incoming.entries();
-            while let Some(entry) = entries.next_entry().map_err(received(&path))? {
-                log.history
-                    .repair_blocking(&entry)
-                    .map_err(io::Error::other)
+            Plan::Restart(read, incoming) => {
+                let mut log = read.start(directory, options)?;
+                self.finish(&mut log, &incoming)
+                    .and_then(|()| partial.clear())
                     .map_err(received(&path))?;
+                Ok((log, 0))
             }
-            drop(log);
-            partial.clear().map_err(received(&path))?;
-            directory = DataDirectory::open(&path)?;
+            Plan::Repair(read, incoming) => {
+                let (log, mut entries) = (read.start(directory, options)?, incoming.entries());
+                while let Some(entry) = entries.next_entry().map_err(received(&path))? {
+                    log.history
+                        .repair_blocking(&entry)
+                        .map_err(io::Error::other)
+                        .map_err(received(&path))?;
+                }
+                drop(log);
+                partial.clear().map_err(received(&path))?;
+                self.open_log(DataDirectory::open(&path)?, commitment, partial, options)
+            }
         }
-        let mut recovery = directory.recover_behind(commitment, self.behind())?;
-        self.replay(&mut recovery)?;
-        let bytes = recovery.bytes_behind();
-        let log = recovery.start(options)?;
-        self.check_intact(&log.replayed)?;
-        self.compact_foreign_history();
-        self.compact_released_history(log.history.history_begins_after_index());
-        Ok((log, bytes))
     }
 
     /// A snapshot is consistent only after replay to its last index, so no entry up to there may be
@@ -163,17 +189,11 @@ impl Restored {
 
     /// Restarts the WAL with the snapshot's entries and replays them.
     fn finish(&mut self, log: &mut Log, incoming: &Incoming) -> io::Result<()> {
-        let newest = self.retained.last().expect("it was looked at");
-        let begins_with = self.behind();
-        let membership = newest.layout().membership(&**newest).map_err(io::Error::other)?;
-        let membership = membership.ok_or_else(|| io::Error::other("the membership is empty"))?;
         if log.replayed.hard_state.term == 0 {
             log.writer.set_hard_state(self.hard_state());
         }
-        let mut number = log.writer.restart(begins_with, membership.clone());
-        let replayed = &mut log.replayed;
-        replayed.memberships = vec![(begins_with.index, membership)];
-        replayed.terms = Terms::new(begins_with.index, begins_with.term);
+        self.restart_with(&mut log.replayed, incoming)?;
+        let mut number = log.writer.restart(self.behind(), log.replayed.memberships[0].1.clone());
         let mut entries = incoming.entries();
         loop {
             let durable = number.map_err(io::Error::other)?;
@@ -181,21 +201,39 @@ impl Restored {
             let batch = entries.next_batch(limits::ENTRY_BYTES, limits::LOG_BUNCH)?;
             let Some(last) = batch.last().map(|entry| entry.index) else { break };
             for entry in batch {
-                if entry.kind == EntryKind::Membership {
-                    let membership = Membership::decode(&entry.payload);
-                    let membership = membership.ok_or_else(|| io::Error::other("no members"))?;
-                    replayed.memberships.push((entry.index, membership));
-                }
-                replayed.terms.push(entry.term);
                 log.writer.append_entry(entry).map_err(io::Error::other)?;
             }
             let state = HardState { commit: last, ..log.writer.hard_state() };
             number = log.writer.append_hard_state(state);
         }
+        log.replayed.hard_state =
+            HardState { commit: log.replayed.reached.index, ..log.writer.hard_state() };
+        Ok(())
+    }
+
+    /// Applies a received snapshot's entries, and describes the WAL that has only those.
+    pub(super) fn restart_with(
+        &mut self,
+        replayed: &mut Replayed,
+        incoming: &Incoming,
+    ) -> io::Result<()> {
+        let newest = self.retained.last().expect("it was looked at");
+        let begins_with = self.behind();
+        let membership = newest.layout().membership(&**newest).map_err(io::Error::other)?;
+        let membership = membership.ok_or_else(|| io::Error::other("the membership is empty"))?;
+        replayed.memberships = vec![(begins_with.index, membership)];
+        replayed.terms = Terms::new(begins_with.index, begins_with.term);
+        let mut entries = incoming.entries();
+        while let Some(entry) = entries.next_entry()? {
+            if entry.kind == EntryKind::Membership {
+                let membership = Membership::decode(&entry.payload);
+                let membership = membership.ok_or_else(|| io::Error::other("no members"))?;
+                replayed.memberships.push((entry.index, membership));
+            }
+            replayed.terms.push(entry.term);
+        }
         let reached = replay_incoming(&mut self.state, incoming, begins_with)?;
         self.compact_foreign_history();
-        let replayed = &mut log.replayed;
-        replayed.hard_state = HardState { commit: reached.index, ..log.writer.hard_state() };
         (replayed.reached, replayed.applied) = (reached, reached);
         replayed.begins_after = begins_with;
         replayed.pending.clear();
@@ -264,28 +302,33 @@ impl Restored {
     }
 
     /// Replays the WAL: this thread reads it and one thread per shard applies it.
-    pub(super) fn replay(&mut self, recovery: &mut Recovery) -> Result<(), DiskError> {
-        let behind = self.behind();
-        huge_pages::allow_for(recovery.progress().1, self.state.shards.len());
+    pub(super) fn replay(
+        &mut self,
+        wal: &WalFiles,
+        commitment: Commitment,
+        behind: Behind,
+    ) -> Result<ReadWal, DiskError> {
+        let mut recovery = wal.read(commitment, behind)?;
+        huge_pages::allow_for(recovery.replay.progress().1, self.state.shards.len());
         let mut progress = Progress::new();
         let Restored { state, problems, .. } = self;
         replay_on_shards(state, || -> Result<Option<RawBatch>, DiskError> {
             let batch = recovery.next_raw()?;
             if batch.is_some() {
-                check_beginning(recovery, behind, problems)?;
-                progress.show(recovery);
+                check_beginning(&recovery, behind, problems)?;
+                progress.show(&recovery);
             }
             Ok(batch)
         })?;
         progress.end();
-        check_beginning(recovery, behind, problems)?;
-        let Some(newest) = self.retained.last() else { return Ok(()) };
+        check_beginning(&recovery, behind, problems)?;
+        let Some(newest) = self.retained.last() else { return recovery.finish() };
         let snapshot_end = newest.layout().footer.end.index.max(behind.index);
-        let log_end = recovery.reached().index;
+        let log_end = recovery.replay.reached().index;
         if log_end < snapshot_end {
             return Err(DiskError::LogTooShort { file: newest.name(), snapshot_end, log_end });
         }
-        Ok(())
+        recovery.finish()
     }
 }
 
@@ -358,7 +401,7 @@ pub(super) fn load_incoming(
 }
 
 /// Applies the entries that came with a snapshot.
-fn replay_incoming(
+pub(super) fn replay_incoming(
     state: &mut State,
     incoming: &Incoming,
     begins_with: Reached,
@@ -424,6 +467,10 @@ pub(super) fn force_single_node(
             && newest.incarnation(identity.member_id) == identity.incarnation
     };
     if !newest.is_some_and(is_single_node) {
+        // The other members may have had later writes, and backups of them.
+        let noted =
+            lineage::write(&path.join("member"), Lineage { origin: Origin::Forced, parent: None });
+        noted.map_err(DiskError::directory(&path, "writing member/lineage"))?;
         let hard_state_found = match log.replayed.hard_state {
             HardState { term: 0, .. } => restored.hard_state(),
             hard_state_found => hard_state_found,
@@ -442,17 +489,17 @@ pub(super) fn force_single_node(
 }
 
 /// Maps an I/O error of a snapshot installation.
-fn received(path: &Path) -> impl Fn(io::Error) -> DiskError + use<> {
+pub(super) fn received(path: &Path) -> impl Fn(io::Error) -> DiskError + use<> {
     DiskError::directory(path, "finishing the installation of a snapshot from another member")
 }
 
 /// Checks that there is no gap between the snapshot and the WAL.
 fn check_beginning(
-    recovery: &Recovery,
+    recovery: &WalReader,
     behind: Behind,
     problems: &[SnapshotError],
 ) -> Result<(), DiskError> {
-    let begins_after = recovery.begins_after().map_or(0, |reached| reached.index);
+    let begins_after = recovery.replay.begins_after().map_or(0, |reached| reached.index);
     if begins_after <= behind.index {
         return Ok(());
     }
@@ -479,7 +526,7 @@ impl Progress {
         Progress { started: Instant::now(), last_drawn: None }
     }
 
-    fn show(&mut self, recovery: &Recovery) {
+    fn show(&mut self, recovery: &WalReader) {
         const AFTER: Duration = Duration::from_secs(1);
         const EVERY: Duration = Duration::from_millis(200);
         let since = self.last_drawn.unwrap_or(self.started);
@@ -488,7 +535,7 @@ impl Progress {
             return;
         }
         self.last_drawn = Some(Instant::now());
-        let (done, total) = recovery.progress();
+        let (done, total) = recovery.replay.progress();
         let percent = done * 100 / total.max(1);
         let bar = "#".repeat(percent as usize / 2);
         eprint!("\rreading the log [{bar:<50}] {percent}% of {} MiB", total >> 20);

@@ -24,6 +24,7 @@ use super::signal::{Shutdown, handle_signals};
 use super::snapshots::SnapshotManager;
 use super::stop::StopProgress;
 use super::store::Store;
+use super::stored_state::StoredState;
 use super::wal::WalHandle;
 use super::{bootstrap, durable_position, random, rejoin, simulated, spawn_local, timer, upgrade};
 use crate::cluster::bootstrap::BootstrapError;
@@ -151,6 +152,7 @@ pub(super) fn replay(
     cluster_config: Option<ClusterConfig>,
 ) -> Result<Vec<CoreSetup>, StartError> {
     let directory = bootstrap::prepare(directory, cluster_config.as_ref(), tuning.log)?;
+    let offline = simulated::is_entered().then(|| StoredState::read(directory.path()));
     let mut identity = directory.identity()?;
     let (identity_file, had_peers) = (directory.identity_file(), directory.has_members());
     let (upkeep, mut folder) = (Upkeep::of(&directory), directory.snapshots()?);
@@ -171,7 +173,10 @@ pub(super) fn replay(
             return replay(emptied, cores, tuning, cluster_config);
         }
     };
-    if let Some(host) = simulated::host() {
+    if let Some((host, offline)) = simulated::host().zip(offline) {
+        offline
+            .expect("what a server recovers can be read offline")
+            .assert_recovered(&restored.state, &log.replayed);
         host.recovered(&mut restored.state, &mut log);
     }
     let problems = restored.problems.iter().map(|problem| {

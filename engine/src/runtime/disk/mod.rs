@@ -52,6 +52,8 @@ mod format;
 pub(super) mod fs;
 mod history;
 mod kernel;
+#[doc(hidden)]
+pub mod lineage;
 pub mod offline;
 mod recovery;
 mod snapshot;
@@ -71,6 +73,7 @@ pub(super) use history::sealed::SealedSegment;
 pub use history::{HistoryError, HistoryReader};
 pub use kernel::{check_io_uring, check_memlock};
 pub(super) use recovery::durable::DurableFile;
+pub(super) use recovery::reader::{ReadWal, WalFiles, WalReader};
 pub(super) use recovery::remove_unused_log;
 pub use recovery::{Log, Recovery};
 pub use snapshot::{

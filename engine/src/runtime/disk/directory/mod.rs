@@ -70,6 +70,10 @@ impl DataDirectory {
         Recovery::new(self, commitment, behind)
     }
 
+    pub(in crate::runtime) fn wal_files(&self) -> super::WalFiles {
+        super::WalFiles { wal: self.wal.clone(), salt: self.salt, contents: self.contents }
+    }
+
     /// Opens the snapshot directory.
     pub fn snapshots(&self) -> Result<SnapshotFolder, DiskError> {
         let cluster_id = self.identity()?.map_or(0, |identity| identity.cluster_id);
@@ -177,9 +181,13 @@ fn lock(path: &Path) -> Result<File, DiskError> {
 
 /// Reads the salt of an existing data directory.
 pub(super) fn read_salt(path: &Path) -> Result<u64, DiskError> {
+    Ok(read_format(path)?.salt)
+}
+
+pub(super) fn read_format(path: &Path) -> Result<FormatFile, DiskError> {
     let failed = DiskError::directory(path, "reading its FORMAT file");
     let missing = || failed(io::Error::from_raw_os_error(libc::ENOENT));
-    Ok(FormatFile::read(path)?.ok_or_else(missing)?.salt)
+    FormatFile::read(path)?.ok_or_else(missing)
 }
 
 fn read_or_create_format(path: &Path, wal: &Path) -> Result<FormatFile, DiskError> {

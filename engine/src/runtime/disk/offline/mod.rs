@@ -14,6 +14,8 @@ pub use reader::{Batches, Frames, IdleDirectory, Snapshot};
 #[doc(hidden)]
 pub use crate::compat::runtime_disk_offline::*;
 
+#[doc(hidden)]
+pub use crate::runtime::stored_state::StoredState;
 pub(in crate::runtime) use seed::ImportedLog;
 pub use seed::seed_cluster;
 pub use survey::{FoundFrame, Survey, WalEnd};

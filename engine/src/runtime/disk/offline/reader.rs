@@ -53,6 +53,12 @@ impl IdleDirectory {
         Survey::of(&self.path.join("member").join("wal"), self.salt, progress)
     }
 
+    /// What a server would recover. Takes as much memory.
+    #[doc(hidden)]
+    pub fn state(&self) -> Result<super::StoredState, DiskError> {
+        super::StoredState::read(&self.path)
+    }
+
     /// The frames of the log.
     pub fn frames(&self) -> Result<Frames, DiskError> {
         Ok(Frames { scanner: self.scanner(Behind::default())? })

@@ -2,6 +2,7 @@
 
 pub(super) mod durable;
 pub(super) mod newest;
+pub(super) mod reader;
 #[cfg(test)]
 mod skipped_segments_tests;
 pub(super) mod stopped;
@@ -10,12 +11,11 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, mpsc};
 
+use self::reader::{ReadWal, WalReader};
 use super::buffer::AlignedBuffer;
 use super::directory::DataDirectory;
 use super::error::{DiskError, LogFailure};
-use super::file::{
-    OpenMode, SegmentFile, SegmentReader, create_zeroed, install, open_segments, supports_direct,
-};
+use super::file::{OpenMode, SegmentFile, SegmentReader, create_zeroed, install, supports_direct};
 use super::fs::{self, sync_directory};
 use super::history::HistoryReader;
 use super::history::index::HistoryIndex;
@@ -33,8 +33,8 @@ use crate::log::LogError;
 use crate::log::frame::{BLOCK_BYTES, FrameHeader, FrameKind};
 use crate::log::outline::{damaged, read_start};
 use crate::log::raw::RawBatch;
-use crate::log::replay::{Behind, Commitment, Reached, Replay, Replayed};
-use crate::log::scan::{CutTail, KnownEnd, LogEnd, Scanner};
+use crate::log::replay::{Behind, Commitment, Reached, Replayed};
+use crate::log::scan::{CutTail, LogEnd};
 use crate::log::segment::{SegmentBytes, file_name};
 use crate::record::Revision;
 use crate::runtime::simulated;
@@ -48,19 +48,7 @@ const WIPE_BYTES: usize = 1 << 20;
 /// Reads the WAL of a data directory, batch by batch.
 pub struct Recovery {
     directory: DataDirectory,
-    replay: Replay<SegmentReader>,
-    history: HistoryIndex,
-    /// Whether leading segments were skipped.
-    unread: bool,
-    /// Whether the WAL belongs to a cluster member.
-    is_clustered: bool,
-    behind_index: u64,
-    bytes_behind: u64,
-    sequences: Vec<u64>,
-    /// The end of the WAL according to a clean shutdown.
-    known_end: Option<KnownEnd>,
-    /// The position up to which the WAL is recorded as durable.
-    durable_position: u64,
+    reader: WalReader,
 }
 
 /// A log that is open for writing.
@@ -84,29 +72,7 @@ impl Recovery {
         commitment: Commitment,
         behind: Behind,
     ) -> Result<Recovery, DiskError> {
-        let (sequences, segments) = open_segments(directory.wal())?;
-        let salt = directory.salt();
-        let (history, segments) = skip_covered_segments(segments, salt, behind)?;
-        let unread = !history.is_empty();
-        let known_end = stopped::read(directory.wal(), salt);
-        let durable_position = durable::read(directory.wal(), salt);
-        let mut scanner = Scanner::new(salt, segments, known_end)?.durable_up_to(durable_position);
-        let is_clustered = commitment.is_clustered() || directory.has_members();
-        if is_clustered {
-            scanner = scanner.tolerate_damage();
-        }
-        Ok(Recovery {
-            directory,
-            replay: Replay::new(scanner, commitment).behind(behind),
-            history,
-            unread,
-            is_clustered,
-            behind_index: behind.index,
-            bytes_behind: 0,
-            sequences,
-            known_end,
-            durable_position,
-        })
+        Ok(Recovery { reader: directory.wal_files().read(commitment, behind)?, directory })
     }
 
     /// The next committed batch; `None` at the end.
@@ -116,99 +82,94 @@ impl Recovery {
 
     /// Like [`next_batch`](Recovery::next_batch), without copying out of the payload.
     pub fn next_raw(&mut self) -> Result<Option<RawBatch>, DiskError> {
-        let batch = self.replay.next_raw();
-        for position in self.replay.take_positions() {
-            if position.kind.is_entry() && position.index > self.behind_index {
-                self.bytes_behind += position.end - position.offset;
-            }
-            self.history.add(position, &[]);
-        }
-        Ok(batch?)
+        self.reader.next_raw()
     }
 
     /// The position before the oldest entry read; `None` until a frame has been read.
     pub fn begins_after(&self) -> Option<Reached> {
-        self.replay.begins_after()
+        self.reader.replay.begins_after()
     }
 
     /// The newest entry read, even if a snapshot covers it.
     pub fn reached(&self) -> Reached {
-        self.replay.reached()
+        self.reader.replay.reached()
     }
 
     /// WAL bytes of the entries returned by [`next_batch`](Recovery::next_batch).
     pub fn bytes_behind(&self) -> u64 {
-        self.bytes_behind
+        self.reader.found.bytes_behind
     }
 
     /// Bytes read and total bytes.
     pub fn progress(&self) -> (u64, u64) {
-        self.replay.progress()
+        self.reader.replay.progress()
     }
 
     /// Opens the WAL for writing: reads any remaining batches, discards a torn tail and syncs the
     /// rest.
-    pub fn start(mut self, options: LogOptions) -> Result<Log, DiskError> {
+    pub fn start(self, options: LogOptions) -> Result<Log, DiskError> {
+        self.reader.finish()?.start(self.directory, options)
+    }
+}
+
+impl ReadWal {
+    pub(in crate::runtime) fn bytes_behind(&self) -> u64 {
+        self.found.bytes_behind
+    }
+
+    /// Opens the WAL for writing.
+    pub(in crate::runtime) fn start(
+        self,
+        mut directory: DataDirectory,
+        options: LogOptions,
+    ) -> Result<Log, DiskError> {
         let options = simulated::host().map_or(options, |host| host.log_options());
         assert!((1..=limits::LOG_FRAMES_IN_FLIGHT).contains(&options.depth));
-        while self.next_raw()?.is_some() {}
-        let mut replayed = self.replay.finish();
-        let LogEnd { position, crc, .. } = replayed.end;
-        if position == 0 && self.directory.has_snapshots() {
-            return Err(DiskError::NoLog { wal: self.directory.wal().to_owned() });
+        let ReadWal { mut replayed, mut found } = self;
+        let position = replayed.end.position;
+        if found.is_clustered && replayed.end.position > 0 {
+            directory.begin_to_have_members()?;
         }
-        if self.known_end != Some(KnownEnd { position, crc }) {
-            newest::check(self.directory.wal(), &self.sequences, replayed.reached)?;
-        }
-        if position == 0 && self.durable_position > 0 {
-            return Err(DiskError::NoLog { wal: self.directory.wal().to_owned() });
-        }
-        if self.is_clustered && replayed.end.position > 0 {
-            self.directory.begin_to_have_members()?;
-        }
-        let wal = self.directory.wal();
+        let wal = directory.wal();
         let failed = DiskError::directory(wal, "preparing the log");
         let mut warnings: Vec<String> = replayed.cut.iter().map(cut_text).collect();
         // An unused segment may be missing after a clean shutdown.
-        if let Some(&last) = self.sequences.last().filter(|_| self.known_end.is_some()) {
+        if let Some(&last) = found.sequences.last().filter(|_| found.known_end.is_some()) {
             newest::record(wal, last).map_err(&failed)?;
         }
-        if self.durable_position > position {
+        if found.durable_position > position {
             // A version that ignores the record has cut the WAL, and then stopped cleanly.
             durable::remove(wal).map_err(&failed)?;
         } else if let Some(known) =
-            self.known_end.filter(|end| end.position > self.durable_position)
+            found.known_end.filter(|end| end.position > found.durable_position)
         {
             // Keeps what `STOPPED` proves. A full disk is no reason not to start.
-            let _recorded_later = self.directory.durable_file().write(known.position, true);
+            let _recorded_later = directory.durable_file().write(known.position, true);
         }
         stopped::remove(wal).map_err(&failed)?;
         let direct = use_direct_io(wal, &options, &mut warnings).map_err(&failed)?;
         if replayed.end.position == 0 {
-            replayed.reached.revision = FIRST_REVISION;
-            replayed.applied.revision = FIRST_REVISION;
-            replayed.begins_after.revision = FIRST_REVISION;
-            begin(wal, &self.sequences, options.first_segment_bytes, direct).map_err(&failed)?;
-            self.sequences = vec![1];
+            begin(wal, &found.sequences, options.first_segment_bytes, direct).map_err(&failed)?;
+            found.sequences = vec![1];
             replayed.end.stale_segments = false;
         }
         let mode = choose_mode(wal, &replayed.end, &options, direct).map_err(&failed)?;
         let files = Files::open(wal, mode, options.segment_bytes).map_err(&failed)?;
-        let mut segments = Segments::open(wal, mode, &replayed.end, &self.sequences)?;
+        let mut segments = Segments::open(wal, mode, &replayed.end, &found.sequences)?;
         let current = match segments.live.last() {
             Some(last) => Arc::clone(last),
             None => segments.prepared.take().expect("the first one was just made"),
         };
         for segment in segments.live {
-            self.history.add_file(segment);
+            found.history.add_file(segment);
         }
-        if !self.unread {
-            self.history.begins_after = replayed.begins_after.revision;
+        if !found.unread {
+            found.history.begins_after = replayed.begins_after.revision;
         }
-        self.history.begin_writing();
+        found.history.begin_writing();
         let start = Start {
-            salt: self.directory.salt(),
-            format: self.directory.format(),
+            salt: directory.salt(),
+            format: directory.format(),
             segment: current,
             end: replayed.end,
             reached: replayed.reached,
@@ -216,7 +177,7 @@ impl Recovery {
             prepared: segments.prepared,
             segment_bytes: options.segment_bytes,
         };
-        let history = Arc::new(Mutex::new(self.history));
+        let history = Arc::new(Mutex::new(found.history));
         let reader = HistoryReader::new(Arc::clone(&history), start.salt);
         warnings.extend(super::history::files::adopt(wal, &reader).map_err(&failed)?);
         let commands = mpsc::channel();
@@ -227,8 +188,8 @@ impl Recovery {
             commands: commands.1,
             files,
             history: reader.clone(),
-            format: self.directory.format(),
-            root: self.directory.path().to_owned(),
+            format: directory.format(),
+            root: directory.path().to_owned(),
         };
         let preferred = options.prefer_threads && realtime_is_permitted();
         let (preparer, threads, simulated) = if simulated::is_entered() {
@@ -240,7 +201,6 @@ impl Recovery {
         };
         let stager = Stager { shared: Arc::clone(&shared), wal: wal.to_owned(), mode };
         let newest_index = replayed.reached.index;
-        let directory = self.directory;
         let hard_state = replayed.hard_state;
         let writer = LogWriter {
             shared,
@@ -255,7 +215,7 @@ impl Recovery {
             directory,
             newest_index,
             hard_state,
-            is_clustered: self.is_clustered,
+            is_clustered: found.is_clustered,
         };
         let durability = if mode.synced { Durability::SyncedWrites } else { Durability::DataSync };
         Ok(Log { writer, history: reader, replayed, warnings, durability, preferred })

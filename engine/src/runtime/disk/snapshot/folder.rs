@@ -25,6 +25,7 @@ pub struct SnapshotFolder {
     cluster_id: u64,
     /// Whether the file system supports direct I/O.
     direct: bool,
+    pub(super) is_read_only: bool,
 }
 
 impl SnapshotFolder {
@@ -49,13 +50,41 @@ impl SnapshotFolder {
             }
         }
         let direct = supports_direct(&path).map_err(&failed)?;
-        Ok(SnapshotFolder { root: root.to_owned(), path, salt, cluster_id, direct })
+        Ok(SnapshotFolder {
+            root: root.to_owned(),
+            path,
+            salt,
+            cluster_id,
+            direct,
+            is_read_only: false,
+        })
+    }
+
+    /// For reading a directory as it is.
+    pub(in crate::runtime::disk) fn read_only(
+        root: &Path,
+        salt: u64,
+        cluster_id: u64,
+    ) -> SnapshotFolder {
+        SnapshotFolder {
+            root: root.to_owned(),
+            path: root.join("member").join("snap"),
+            salt,
+            cluster_id,
+            direct: false,
+            is_read_only: true,
+        }
     }
 
     /// The indexes of all snapshots, newest first.
     pub fn newest_first(&self) -> Result<Vec<u64>, DiskError> {
         let failed = DiskError::directory(&self.path, "listing its files");
-        let mut indexes = fs::list_numbered(&self.path, parse_file_name).map_err(failed)?;
+        let mut indexes = match fs::list_numbered(&self.path, parse_file_name) {
+            Err(error) if self.is_read_only && error.kind() == std::io::ErrorKind::NotFound => {
+                Vec::new()
+            }
+            listed => listed.map_err(failed)?,
+        };
         indexes.reverse();
         Ok(indexes)
     }

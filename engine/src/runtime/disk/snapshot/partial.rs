@@ -36,7 +36,9 @@ impl Partial {
             descriptor => descriptor?,
         };
         let Some(snapshot) = decode(&descriptor) else { return Ok(partial) };
-        if let Ok(file) = fs::open(&partial.bytes(), Access::WRITE) {
+        if let Ok(file) =
+            fs::open(&partial.bytes(), Access { write: !folder.is_read_only, ..Access::READ })
+        {
             partial.length = file.length()?;
             partial.file = Some(file.into());
             partial.snapshot = Some(snapshot);

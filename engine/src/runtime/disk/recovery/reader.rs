@@ -1,0 +1,143 @@
+//! The part of a WAL's recovery that only reads. A server and the offline commands share it.
+
+use std::path::{Path, PathBuf};
+
+use super::{FIRST_REVISION, durable, newest, skip_covered_segments, stopped};
+use crate::log::raw::RawBatch;
+use crate::log::replay::{Behind, Commitment, Replay, Replayed};
+use crate::log::scan::{KnownEnd, LogEnd, Scanner};
+use crate::runtime::disk::directory::{identity, read_format};
+use crate::runtime::disk::file::{SegmentReader, open_segments};
+use crate::runtime::disk::format::Contents;
+use crate::runtime::disk::history::index::HistoryIndex;
+use crate::runtime::disk::{DiskError, Identity, SnapshotFolder};
+
+/// The WAL of a data directory that the caller has locked.
+#[derive(Clone)]
+pub(in crate::runtime) struct WalFiles {
+    pub(in crate::runtime::disk) wal: PathBuf,
+    pub(in crate::runtime::disk) salt: u64,
+    pub(in crate::runtime::disk) contents: Contents,
+}
+
+/// Yields the committed batches.
+pub(in crate::runtime) struct WalReader {
+    files: WalFiles,
+    pub(in crate::runtime) replay: Replay<SegmentReader>,
+    behind_index: u64,
+    pub(super) found: Found,
+}
+
+/// What the writer needs of the reading.
+pub(super) struct Found {
+    pub(super) history: HistoryIndex,
+    /// Whether leading segments were skipped.
+    pub(super) unread: bool,
+    /// Whether the WAL belongs to a cluster member.
+    pub(super) is_clustered: bool,
+    /// Of the entries after the snapshot.
+    pub(super) bytes_behind: u64,
+    pub(super) sequences: Vec<u64>,
+    /// The end of the WAL according to a clean shutdown.
+    pub(super) known_end: Option<KnownEnd>,
+    /// The position up to which the WAL is recorded as durable.
+    pub(super) durable_position: u64,
+}
+
+/// A WAL that was read to its end, and of which nothing is missing.
+pub(in crate::runtime) struct ReadWal {
+    pub(in crate::runtime) replayed: Replayed,
+    pub(super) found: Found,
+}
+
+impl WalFiles {
+    /// The parts of a data directory, opened without changing it.
+    pub(in crate::runtime) fn of_directory(
+        root: &Path,
+    ) -> Result<(WalFiles, Option<Identity>, SnapshotFolder), DiskError> {
+        let format = read_format(root)?;
+        let identity = identity::read(root, format.salt)?;
+        let folder = SnapshotFolder::read_only(
+            root,
+            format.salt,
+            identity.as_ref().map_or(0, |own| own.cluster_id),
+        );
+        Ok((
+            WalFiles {
+                wal: root.join("member").join("wal"),
+                salt: format.salt,
+                contents: format.contents,
+            },
+            identity,
+            folder,
+        ))
+    }
+
+    pub(in crate::runtime) fn has_members(&self) -> bool {
+        self.contents >= Contents::Members
+    }
+
+    pub(in crate::runtime) fn read(
+        &self,
+        commitment: Commitment,
+        behind: Behind,
+    ) -> Result<WalReader, DiskError> {
+        let (sequences, segments) = open_segments(&self.wal)?;
+        let (history, segments) = skip_covered_segments(segments, self.salt, behind)?;
+        let known_end = stopped::read(&self.wal, self.salt);
+        let durable_position = durable::read(&self.wal, self.salt);
+        let mut scanner =
+            Scanner::new(self.salt, segments, known_end)?.durable_up_to(durable_position);
+        let is_clustered = commitment.is_clustered() || self.has_members();
+        if is_clustered {
+            scanner = scanner.tolerate_damage();
+        }
+        let found = Found {
+            unread: !history.is_empty(),
+            history,
+            is_clustered,
+            bytes_behind: 0,
+            sequences,
+            known_end,
+            durable_position,
+        };
+        let replay = Replay::new(scanner, commitment).behind(behind);
+        Ok(WalReader { files: self.clone(), replay, behind_index: behind.index, found })
+    }
+}
+
+impl WalReader {
+    pub(in crate::runtime) fn next_raw(&mut self) -> Result<Option<RawBatch>, DiskError> {
+        let batch = self.replay.next_raw();
+        for position in self.replay.take_positions() {
+            if position.kind.is_entry() && position.index > self.behind_index {
+                self.found.bytes_behind += position.end - position.offset;
+            }
+            self.found.history.add(position, &[]);
+        }
+        Ok(batch?)
+    }
+
+    /// Reads any remaining batches, and checks that the WAL ends where it is known to.
+    pub(in crate::runtime) fn finish(mut self) -> Result<ReadWal, DiskError> {
+        while self.next_raw()?.is_some() {}
+        let (WalFiles { wal, contents, .. }, found, mut replayed) =
+            (self.files, self.found, self.replay.finish());
+        let LogEnd { position, crc, .. } = replayed.end;
+        if position == 0 && contents >= Contents::Snapshots {
+            return Err(DiskError::NoLog { wal });
+        }
+        if found.known_end != Some(KnownEnd { position, crc }) {
+            newest::check(&wal, &found.sequences, replayed.reached)?;
+        }
+        if position == 0 && found.durable_position > 0 {
+            return Err(DiskError::NoLog { wal });
+        }
+        if position == 0 {
+            replayed.reached.revision = FIRST_REVISION;
+            replayed.applied.revision = FIRST_REVISION;
+            replayed.begins_after.revision = FIRST_REVISION;
+        }
+        Ok(ReadWal { replayed, found })
+    }
+}
