@@ -45,6 +45,8 @@ tests:
         values: '0+60x70'
       - series: 'apiserver_request_duration_seconds_bucket{job="mainstay",instance="a",scope="resource",le="+Inf"}'
         values: '0+60x70'
+      - series: 'mainstay_backup_other_history_files{job="mainstay",instance="a"}'
+        values: 0x60
       - series: 'mainstay_backup_interval_seconds{job="mainstay",instance="a"}'
         values: '600x70'
       - series: 'mainstay_backup_last_success_timestamp_seconds{job="mainstay",instance="a"}'
@@ -110,6 +112,8 @@ tests:
         values: '0+60x70'
       - series: 'apiserver_request_duration_seconds_bucket{job="mainstay",instance="a",scope="resource",le="+Inf"}'
         values: '0+60x70'
+      - series: 'mainstay_backup_other_history_files{job="mainstay",instance="a"}'
+        values: 2x60
       - series: 'mainstay_backup_interval_seconds{job="mainstay",instance="a"}'
         values: '600x70'
       - series: 'mainstay_backup_last_success_timestamp_seconds{job="mainstay",instance="a"}'
@@ -141,6 +145,7 @@ tests:
           - {labels: '{alertname="MainstayMemoryNearlyFull"}', value: 1}
           - {labels: '{alertname="MainstayDiskFilling"}', value: 1}
           - {labels: '{alertname="MainstayBackupOverdue"}', value: 1}
+          - {labels: '{alertname="MainstayBackupsOfAnotherHistory"}', value: 1}
           - {labels: '{alertname="MainstayArchiveBehind"}', value: 1}
           - {labels: '{alertname="MainstayArchiveGap"}', value: 1}
           - {labels: '{alertname="MainstayScrubFoundDamage"}', value: 1}

@@ -62,6 +62,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has missed a scheduled backup: its log has the reason."
+      - alert: MainstayBackupsOfAnotherHistory
+        expr: mainstay_backup_other_history_files{job="mainstay"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} may have lost its data: restore the backups that its log names, or move them away."
       - alert: MainstayArchiveBehind
         expr: >
           time() - mainstay_archive_last_success_timestamp_seconds{job="mainstay"} > 60

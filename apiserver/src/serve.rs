@@ -30,11 +30,12 @@ use std::time::Duration;
 
 use banner::Banner;
 use kubernetes::choose_api;
+use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
 use mainstay_engine::runtime::disk::{place_guards, wal_dir};
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Opened, Options, Recovered, Settings, StartError};
 use mainstay_etcd::alarm::Alarms;
-use mainstay_etcd::backup::Schedule;
+use mainstay_etcd::backup::Backups;
 use mainstay_etcd::{AuthOptions, EtcdServerOptions, metrics};
 use mainstay_net::listen_url::{ListenAddress, ListenUrl};
 use mainstay_net::listener::PortError;
@@ -158,13 +159,11 @@ fn run(
     flags.cluster.check().map_err(ServeError::Cluster)?;
     let retention = flags.storage.retention().map_err(ServeError::Retention)?;
     let tracer = telemetry::unless_invalid(flags.tracing.tracer());
-    let backups = flags.backup.schedule(&flags.data_dir);
-    if flags.archive.backup_archive && backups.is_none() {
-        return Err(ServeError::Flag("--backup-archive needs --backup-dir".to_owned()));
-    }
+    let backups =
+        flags.backup.schedule(&flags.archive, &flags.data_dir).map_err(ServeError::Flag)?;
     backups
         .iter()
-        .try_for_each(Schedule::prepare)
+        .try_for_each(Backups::prepare)
         .map_err(|error| ServeError::Flag(format!("--backup-dir: cannot write there: {error}")))?;
     for (name, reason) in flags.ignored.reasons() {
         tracing::warn!("--{name} has no effect: {reason}");
@@ -192,7 +191,8 @@ fn run(
     // server.
     let opened = runtime::open(&options).map_err(failed)?;
     // A directory of an earlier release is protected even if this start fails.
-    if opened.has_data().map_err(failed)? {
+    let is_empty = !opened.has_data().map_err(failed)?;
+    if !is_empty {
         keep_etcd_out(&flags.data_dir);
     }
     etcd_certificates.as_deref().map(closed_listener::prepare).transpose()?;
@@ -219,6 +219,16 @@ fn run(
         crate::allocator::release_free_memory();
         recovered
     };
+    if is_empty
+        && backups.is_some()
+        && flags.cluster.initial_cluster_state != cli::ClusterState::Existing
+    {
+        let noted = lineage::write(
+            &flags.data_dir.join("member"),
+            Lineage { origin: Origin::Empty, parent: None },
+        );
+        noted.map_err(|error| failed(error.into()))?;
+    }
     if flags.archive.backup_archive {
         recovered.expect_archive();
     }

@@ -1,6 +1,6 @@
 //! `mainstayctl export`: writes the data as an etcd snapshot file, for `etcdctl snapshot restore`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use clap::Args;
@@ -8,12 +8,14 @@ use mainstay_bbolt::etcd::write::{Contents, Facts, KeyVersion};
 use mainstay_bbolt::etcd::{Auth, Lease, document};
 use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Record;
+use mainstay_location::Location;
 
 use crate::failure::Failure;
 use crate::files;
 use crate::progress::{Progress, rate};
 use crate::remote::{self, Access};
 use crate::state::State;
+use crate::stopped::Stopped;
 
 #[derive(Args)]
 #[group(id = "source", required = true, multiple = false)]
@@ -32,16 +34,19 @@ pub(crate) struct Export {
     source: Source,
     #[command(flatten)]
     access: Access,
-    /// Snapshot file to create; it must not exist
+    /// Snapshot file to create, s3://BUCKET/KEY, or - for standard output; it must not exist
     #[arg(long, value_name = "FILE")]
     to: PathBuf,
+    #[command(flatten)]
+    stopped: Stopped,
 }
 
 impl Export {
     pub(crate) fn run(self) -> Result<(), Failure> {
-        let Export { source, access, to } = self;
+        let Export { source, access, to, stopped } = self;
+        let to = Location::parse(&to).map_err(Failure::Other)?;
         match (source.data_dir, source.endpoints) {
-            (Some(directory), _) => write(&directory, &Keys::default(), &to),
+            (Some(directory), _) => write(stopped.read(&directory)?, &Keys::default(), &to),
             (None, Some(endpoint)) => download(&endpoint, &access, &Keys::default(), &to),
             (None, None) => Err(Failure::other("give --data-dir or --endpoints")),
         }
@@ -53,25 +58,24 @@ pub(crate) fn download(
     endpoint: &str,
     access: &Access,
     keys: &Keys,
-    to: &Path,
+    to: &Location,
 ) -> Result<(), Failure> {
     let progress = Progress::new("");
     let bytes = remote::snapshot(endpoint, access, keys, to)?;
-    println!("{}: {}", to.display(), rate(bytes, progress.end()));
+    report(to, &rate(bytes, progress.end()));
     Ok(())
 }
 
+fn report(to: &Location, text: &str) {
+    if to.is_pipe() { eprintln!("{text}") } else { println!("{to}: {text}") }
+}
+
 /// Saves a stopped server's data.
-pub(crate) fn write(directory: &Path, key_files: &Keys, to: &Path) -> Result<(), Failure> {
+pub(crate) fn write(state: State, key_files: &Keys, to: &Location) -> Result<(), Failure> {
     let progress = Progress::new("");
-    let (facts, keys, bytes) = save(State::read(directory)?, key_files, to)?;
-    println!(
-        "{}: {keys} keys and {} leases at revision {}, {}",
-        to.display(),
-        facts.leases.len(),
-        facts.revision,
-        rate(bytes, progress.end())
-    );
+    let (facts, keys, bytes) = save(state, key_files, to)?;
+    let (leases, rate) = (facts.leases.len(), rate(bytes, progress.end()));
+    report(to, &format!("{keys} keys and {leases} leases at revision {}, {rate}", facts.revision));
     Ok(())
 }
 
@@ -79,7 +83,7 @@ pub(crate) fn write(directory: &Path, key_files: &Keys, to: &Path) -> Result<(),
 pub(crate) fn save(
     state: State,
     key_files: &Keys,
-    to: &Path,
+    to: &Location,
 ) -> Result<(Facts, usize, u64), Failure> {
     let facts = facts(&state)?;
     let mut versions: Vec<Version> = state.into_records().map(Version).collect();

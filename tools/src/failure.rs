@@ -5,6 +5,7 @@ use std::io;
 use std::path::Path;
 
 use mainstay_engine::runtime::disk::DiskError;
+use mainstay_location::Location;
 use thiserror::Error;
 
 use crate::schema::SchemaError;
@@ -29,6 +30,18 @@ impl Failure {
     pub(crate) fn file(doing: &'static str, path: &Path) -> impl Fn(io::Error) -> Failure + use<> {
         let path = path.display().to_string();
         move |source| Failure::File { doing, path: path.clone(), source }
+    }
+
+    pub(crate) fn at(
+        doing: &'static str,
+        location: &Location,
+    ) -> impl Fn(io::Error) -> Failure + use<> {
+        Failure::file(doing, location.to_string().as_ref())
+    }
+
+    /// Whether a file may be intact, and only cannot be read here and now.
+    pub(crate) fn is_inaccessible(&self) -> bool {
+        matches!(self, Failure::File { source, .. } if mainstay_location::is_inaccessible(source) || source.kind() == io::ErrorKind::StorageFull)
     }
 
     pub(crate) fn other(text: impl Display) -> Failure {

@@ -1,15 +1,15 @@
 //! Atomically created files, and the checksum at the end of a snapshot file.
 
-use std::fs::{self, File};
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
+use std::fs::File;
+use std::io::{IsTerminal as _, Write};
+use std::path::Path;
 use std::sync::Arc;
 
 use aws_lc_rs::digest;
 use mainstay_bbolt::etcd::write::{Chunks, Contents, KeyVersion};
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
+use mainstay_location::{Location, Upload};
 
 use crate::failure::Failure;
 use crate::progress::Progress;
@@ -28,26 +28,32 @@ const SECTOR_BYTES: u64 = 512;
 
 /// A file that is written under a temporary name.
 pub(crate) struct Draft {
-    path: PathBuf,
-    draft: PathBuf,
-    file: File,
+    path: Location,
+    upload: Upload,
 }
 
 impl Draft {
     /// Fails if `path` exists.
-    pub(crate) fn create(path: &Path) -> Result<Draft, Failure> {
-        if path.exists() {
-            return Err(Failure::other(format!("{} already exists", path.display())));
+    pub(crate) fn create(path: &Location) -> Result<Draft, Failure> {
+        let failed = Failure::at("creating", path);
+        if path.is_pipe() && std::io::stdout().is_terminal() {
+            return Err(Failure::other(
+                "standard output is a terminal: redirect it, or give a file",
+            ));
         }
-        let draft = beside(path, ".part");
-        // The data includes secrets.
-        let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&draft);
-        let file = file.map_err(Failure::file("creating", &draft))?;
-        Ok(Draft { path: path.to_owned(), draft, file })
+        if !path.is_pipe()
+            && (path.local().is_some_and(Path::exists) || path.is_file().map_err(&failed)?)
+        {
+            return Err(Failure::other(format!("{path} already exists")));
+        }
+        Ok(Draft {
+            path: path.clone(),
+            upload: path.create(&format!("{}.part", path.name())).map_err(failed)?,
+        })
     }
 
     pub(crate) fn write(&mut self, bytes: &[u8]) -> Result<(), Failure> {
-        self.file.write_all(bytes).map_err(Failure::file("writing", &self.draft))
+        self.upload.write_all(bytes).map_err(Failure::at("writing", &self.path))
     }
 
     /// Appends the keys and the checksum to a database whose hash so far is `context`, and renames
@@ -67,22 +73,13 @@ impl Draft {
 
     /// Syncs the file and gives it its name.
     pub(crate) fn complete(self) -> Result<(), Failure> {
-        self.file.sync_all().map_err(Failure::file("writing", &self.draft))?;
-        fs::rename(&self.draft, &self.path).map_err(Failure::file("renaming", &self.draft))?;
-        sync_parent(&self.path)
-    }
-}
-
-impl Drop for Draft {
-    /// Removes an incomplete file. After `complete` there is nothing to remove.
-    fn drop(&mut self) {
-        let _gone = fs::remove_file(&self.draft);
+        self.upload.finish().map_err(Failure::at("writing", &self.path))
     }
 }
 
 /// Writes a database, then the keys, then the checksum. Gives the length.
 pub(crate) fn write_database<V: KeyVersion>(
-    path: &Path,
+    path: &Location,
     contents: Arc<Contents<V>>,
     keys: &Keys,
 ) -> Result<u64, Failure> {
@@ -101,13 +98,6 @@ pub(crate) fn write_database<V: KeyVersion>(
     let trailer = draft.complete_snapshot(context, keys)?;
     progress.end();
     Ok(written + trailer)
-}
-
-/// `path` with `suffix` appended to its file name.
-fn beside(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(suffix);
-    path.with_file_name(name)
 }
 
 /// Syncs the directory that contains `path`.

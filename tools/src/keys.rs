@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use mainstay_engine::runtime::disk::offline::IdleDirectory;
 use mainstay_net::pki::Shared;
 use mainstay_net::pki::fingerprints::overlap;
 use mainstay_net::pki::missing::StoredTrust;
@@ -19,6 +20,15 @@ pub(crate) struct KeySource {
 }
 
 impl KeySource {
+    /// The last revision of the directory, if it is an old data directory; otherwise 0.
+    pub(crate) fn last_revision(&self) -> i64 {
+        let directory =
+            self.keys.as_deref().and_then(|path| IdleDirectory::open_damaged(path).ok());
+        directory
+            .and_then(|directory| directory.survey(|_, _| {}).ok())
+            .map_or(0, |survey| survey.reached().revision)
+    }
+
     pub(crate) fn read(&self) -> Result<Option<Shared>, Failure> {
         // A store without TLS has no keys, and the runbooks are the same for it.
         let has_none = |path: &Path| path.join("FORMAT").is_file() && !path.join("pki").exists();
@@ -39,6 +49,14 @@ pub(crate) fn warn_about_missing_keys(trust: &StoredTrust, data_dir: &Path) {
             let given = keys.fingerprints().authorities;
             if expected.is_empty() || overlap(expected, &given) {
                 return;
+            }
+            if keys.fingerprints().steps > 0 {
+                return eprintln!(
+                    "note: the given keys have been rotated, and the data names another certificate \
+                     authority (SHA-256 {}). If that is the retired one, nothing is to be done: the server \
+                     publishes the current one",
+                    expected.join(" or ")
+                );
             }
             format!(
                 "the Kubernetes data was made with another certificate authority (SHA-256 {}) than \

@@ -18,6 +18,7 @@ mod history;
 mod import;
 mod keys;
 mod link;
+mod location;
 mod log;
 mod owner;
 mod preflight;
@@ -29,7 +30,9 @@ mod schema;
 mod snapshot;
 mod staging;
 mod state;
+mod stopped;
 mod top;
+mod undelete;
 
 #[derive(Parser)]
 #[command(name = "mainstayctl", version = version(), about = "Inspect, verify and operate Mainstay")]
@@ -59,10 +62,12 @@ enum Command {
     Backup(backup::Backup),
     /// Make a data directory from a backup, for a single node or a member of a new cluster.
     Restore(restore::Restore),
-    /// Verify the WAL archive in a backup directory, and show what it can restore.
+    /// Verify the backups and the WAL archive of a --backup-dir, and show what they can restore.
     Archive(archive::Verify),
     /// List the versions of a key or Kubernetes object, deleted ones too, or print one of them.
     History(history::History),
+    /// Bring a deleted namespace and its objects back into the running cluster.
+    Undelete(undelete::Undelete),
     /// Copy what is readable of a damaged data directory into a new one, and list what is lost.
     Salvage(salvage::Salvage),
     /// List what would differ on a kubeadm machine with Mainstay, and write its configuration.
@@ -106,6 +111,7 @@ pub fn run() -> ExitCode {
         Command::Restore(restore) => restore.run(),
         Command::Archive(command) => command.run(),
         Command::History(command) => command.run(),
+        Command::Undelete(command) => command.run(),
         Command::Salvage(salvage) => salvage.run(),
         Command::Preflight(command) => command.run(),
         Command::Import(import) => import.run(),

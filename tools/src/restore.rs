@@ -5,12 +5,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 use mainstay_engine::cluster::Initial;
+use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
 use mainstay_engine::runtime::disk::offline;
 use mainstay_etcd::membership;
+use mainstay_location::Location;
 
-use crate::archive::TargetFlags;
+use crate::archive::{Copies, SourceFlags, Target, TargetFlags};
 use crate::failure::Failure;
-use crate::import::{self, LoadOptions};
+use crate::import::{self, Database, LoadOptions, Reading};
 use crate::keys::KeySource;
 use crate::staging::Staging;
 
@@ -19,7 +21,8 @@ const PEER_URL: &str = "http://localhost:2380";
 
 #[derive(Args)]
 pub(crate) struct Restore {
-    /// File from `mainstayctl backup`, a scheduled backup or `etcdctl snapshot save`
+    /// File from `mainstayctl backup`, a scheduled backup or `etcdctl snapshot save`, also as gzip, zip or
+    /// zstd; or a server's --backup-dir. A path, s3://BUCKET/KEY, or - for standard input
     #[arg(value_name = "FILE")]
     file: PathBuf,
     /// Data directory to create; it must be absent or empty [default: NAME.etcd]
@@ -43,6 +46,7 @@ pub(crate) struct Restore {
     #[arg(long, value_name = "URLS", value_delimiter = ',', value_parser = membership::peer_url)]
     initial_advertise_peer_urls: Vec<String>,
     /// Raise the revision by this much, so that it is above every revision that clients have seen.
+    /// It is added several times if the backups or the directory of --keys show a higher one.
     /// Needs --mark-compacted
     #[arg(long, value_name = "N", default_value_t = 0)]
     bump_revision: u64,
@@ -60,6 +64,8 @@ pub(crate) struct Restore {
     #[command(flatten)]
     target: TargetFlags,
     #[command(flatten)]
+    source: SourceFlags,
+    #[command(flatten)]
     keys: KeySource,
 }
 
@@ -75,10 +81,16 @@ impl Restore {
         let default_dir = || PathBuf::from(format!("{}.etcd", self.name));
         let data_dir = self.data_dir.clone().unwrap_or_else(default_dir);
         let staging = Staging::begin(&data_dir)?.with_keys(&self.keys)?;
-        let database =
-            self.target.database(&self.file, self.skip_hash_check, &staging.scratch())?;
-        let options = LoadOptions { without_auth: false, bump_revision: self.bump_revision };
+        let (database, parent, mut seen_revision) = self.database(&staging)?;
+        if self.bump_revision > 0 {
+            seen_revision = seen_revision.max(self.keys.last_revision());
+        }
+        let options =
+            LoadOptions { without_auth: false, bump_revision: self.bump_revision, seen_revision };
         let loaded = import::load(&database, &staging, options)?;
+        let member = staging.data().join("member");
+        lineage::write(&member, Lineage { origin: Origin::Restored, parent })
+            .map_err(Failure::file("writing to", &member))?;
         let identity = match initial {
             Some(Initial::New { cluster_id, member_id, members }) => {
                 Some(offline::seed_cluster(&staging.data(), cluster_id, member_id, members)?)
@@ -96,6 +108,47 @@ impl Restore {
             println!("member {member:x} of cluster {cluster:x}, which has {count} member(s)");
         }
         Ok(())
+    }
+
+    /// The data to restore, its history, and the highest revision at its location.
+    fn database(&self, staging: &Staging) -> Result<(Database, Option<u64>, i64), Failure> {
+        let reading =
+            Reading { skip_hash_check: self.skip_hash_check, scratch: Some(staging.folder()) };
+        let file = self.source.decryption.location(&self.file)?;
+        let is_one = match file.local() {
+            Some(path) => !path.is_dir() || path.join("member").is_dir(),
+            None => file.is_file().map_err(Failure::at("reading", &file))?,
+        };
+        if is_one && self.target.given().is_none() {
+            // The file need not lie among backups, nor its folder be readable.
+            let beside = Copies::read(&file.parent(), |_| false).ok();
+            let backup = beside.as_ref().and_then(|copies| copies.inventory.named(file.name()));
+            let highest = beside
+                .as_ref()
+                .filter(|_| backup.is_some())
+                .map_or(0, |copies| copies.highest_revision);
+            return Ok((
+                Database::of_backup(&file, reading)?,
+                backup.and_then(|one| one.history()),
+                highest,
+            ));
+        }
+        let copies = self.source.read(&self.file)?;
+        if self.target.given().is_none() && !copies.spans.is_empty() {
+            return Err(Failure::other(format!(
+                "{file} holds a WAL archive: give --to-time or --to-revision, or one backup file"
+            )));
+        }
+        let (state, keys, history) =
+            self.target.given().unwrap_or(Target::Latest).rebuild(&copies, reading)?;
+        let scratch = Location::from(&staging.scratch());
+        crate::export::save(state, &keys, &scratch)?;
+        // It has just been read back.
+        Ok((
+            Database::of_backup(&scratch, Reading { skip_hash_check: true, ..reading })?,
+            history,
+            copies.highest_revision,
+        ))
     }
 
     /// The cluster that the flags describe, if they describe one.

@@ -99,6 +99,11 @@ impl Staging {
         self.staging.join("data")
     }
 
+    /// The folder for temporary files.
+    pub(crate) fn folder(&self) -> &Path {
+        &self.staging
+    }
+
     /// A path for a temporary file.
     pub(crate) fn scratch(&self) -> PathBuf {
         self.staging.join("download")

@@ -1,19 +1,17 @@
-//! The newest state of a data directory, read while no server uses it.
+//! A store's contents in memory, on their way into a backup or a new data directory.
 
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, HashSet};
 use std::hash::{Hash, Hasher};
-use std::path::Path;
 
 use bytes::Bytes;
 use mainstay_engine::effect::{Batch, Control, Item};
 use mainstay_engine::lease::LeaseTable;
 use mainstay_engine::log::replay::{Behind, Reached};
-use mainstay_engine::runtime::disk::offline::{IdleDirectory, Snapshot};
+use mainstay_engine::runtime::disk::offline::{Snapshot, StoredState};
 use mainstay_engine::snapshot::{Document, LeaseRow, SnapshotError};
 use mainstay_engine::{LeaseId, Record};
 
-use crate::failure::Failure;
 use crate::progress::Progress;
 
 /// What a server would start with.
@@ -50,44 +48,19 @@ impl Hash for ByKey {
 }
 
 impl State {
-    /// Reads a data directory that no server uses. Takes the memory of its live keys and values.
-    pub(crate) fn read(path: &Path) -> Result<State, Failure> {
-        let directory = IdleDirectory::open(path)?;
-        let mut state = State::default();
-        let behind = state.newest_snapshot(&directory)?;
-        let mut batches = directory.batches(behind)?;
-        let mut progress = Progress::new("reading the log");
-        while let Some(batch) = batches.next_batch()? {
-            state.apply(&batch);
-            let (done, total) = batches.progress();
-            progress.show(done, total);
+    /// What recovery has found to be committed.
+    pub(crate) fn of(stored: &mut StoredState) -> State {
+        stored
+            .problems
+            .iter()
+            .for_each(|error| eprintln!("warning: {error}; using an older snapshot or the WAL"));
+        let (records, rest) = stored.take_contents();
+        State {
+            records: records.into_iter().map(ByKey).collect(),
+            leases: rest.leases,
+            documents: rest.documents,
+            reached: stored.applied,
         }
-        progress.end();
-        let begins_after = batches.begins_after_index();
-        if begins_after > behind.index {
-            return Err(Failure::other(format!(
-                "the WAL of {} begins after entry {begins_after}, and no readable snapshot reaches \
-                 that far. `mainstayctl salvage` recovers what remains",
-                path.display()
-            )));
-        }
-        Ok(state)
-    }
-
-    /// Loads the newest readable snapshot, if any. Returns the position where log replay starts.
-    fn newest_snapshot(&mut self, directory: &IdleDirectory) -> Result<Behind, Failure> {
-        for index in directory.snapshots()? {
-            let mut loaded = State::default();
-            match directory.snapshot(index).and_then(|snapshot| loaded.load(&snapshot)) {
-                Ok(behind) => {
-                    *self = loaded;
-                    return Ok(behind);
-                }
-                // An older one will do, or the log alone, as long as the log reaches back to it.
-                Err(error) => eprintln!("warning: {error}; using an older snapshot or the WAL"),
-            }
-        }
-        Ok(Behind::default())
     }
 
     pub(crate) fn load(&mut self, snapshot: &Snapshot) -> Result<Behind, SnapshotError> {

@@ -229,3 +229,17 @@ pub(super) const NEW_PASSWORDS_WAITING: usize = 64;
 /// The polling interval and number of polls while waiting for a turn: 10 s in total.
 pub(super) const PASSWORD_WAIT: Duration = Duration::from_millis(10);
 pub(super) const PASSWORD_WAITS: usize = 1_000;
+
+/// How often a sealed segment is written. That much is lost with the machine, and each is a request to pay
+/// for and to read again.
+pub(super) const ARCHIVE_SEAL: Duration = Duration::from_secs(4);
+
+/// Sealed segments that are fetched at once.
+pub(super) const ARCHIVE_READ_AHEAD: usize = 8;
+
+/// The most that is read of a base file or of the description of a history.
+pub(super) const DESCRIPTION_BYTES: u64 = 4096;
+
+/// How often and how long a member tries to record its next backup, while other members do the same.
+pub(super) const HISTORY_ATTEMPTS: usize = 50;
+pub(super) const HISTORY_WAIT: Duration = Duration::from_secs(15);

@@ -140,7 +140,7 @@ async fn supervise(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
 }
 
 /// A server that was full before the download began can still be backed up.
-fn has_filled_memory(used_before: u64) -> bool {
+pub(super) fn has_filled_memory(used_before: u64) -> bool {
     let grown = memory::used_bytes().saturating_sub(used_before);
     memory::level() == Level::Refuse
         && memory::budget_bytes()

@@ -4,9 +4,6 @@
 //! Only references to the versions are held, and the file is built a piece at a time.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io::{self, Read as _};
-use std::path::Path;
 use std::sync::Arc;
 
 use aws_lc_rs::digest;
@@ -191,23 +188,6 @@ impl File {
     }
 }
 
-/// Checks the checksum at the end of a written file. Blocks.
-pub(super) fn verify(path: &Path) -> io::Result<()> {
-    let mut file = fs::File::open(path)?;
-    let mut sum = [0; digest::SHA256_OUTPUT_LEN];
-    let mut content = (&file).take(file.metadata()?.len().saturating_sub(sum.len() as u64));
-    let mut digest = digest::Context::new(&digest::SHA256);
-    let mut piece = vec![0; limits::SNAPSHOT_PIECE_BYTES];
-    while let length @ 1.. = content.read(&mut piece)? {
-        digest.update(&piece[..length]);
-    }
-    file.read_exact(&mut sum)?;
-    match digest.finish().as_ref() == sum {
-        true => Ok(()),
-        false => Err(io::Error::other("the file does not match its checksum when it is read back")),
-    }
-}
-
 /// Adds leases that keys refer to but that were granted and revoked during the read. They get a TTL
 /// of one second, because their keys are already deleted.
 fn with_ended(leases: &[Lease], records: &[Record]) -> Vec<Lease> {
@@ -216,24 +196,4 @@ fn with_ended(leases: &[Lease], records: &[Record]) -> Vec<Lease> {
         all.entry(id).or_insert(Lease { id, ttl: 1, remaining_ttl: 1 });
     }
     all.into_values().collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_changed_or_truncated_file_is_not_verified() {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        let is_verified = |bytes: &[u8]| {
-            fs::write(&file, bytes).unwrap();
-            verify(file.path()).is_ok()
-        };
-        let mut bytes = vec![7; limits::SNAPSHOT_PIECE_BYTES + 5];
-        bytes.extend(digest::digest(&digest::SHA256, &bytes).as_ref());
-        assert!(is_verified(&bytes));
-        assert!(!is_verified(&bytes[..bytes.len() - 1]) && !is_verified(b""));
-        bytes[limits::SNAPSHOT_PIECE_BYTES] ^= 1;
-        assert!(!is_verified(&bytes));
-    }
 }

@@ -13,7 +13,7 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::{self, Core};
 use mainstay_etcd::archive::Archiver;
 use mainstay_etcd::auto_compaction::Retention;
-use mainstay_etcd::backup::Schedule;
+use mainstay_etcd::backup::Backups;
 use mainstay_etcd::{EtcdServer, EtcdServerOptions, auto_compaction, metrics};
 use mainstay_kube::Kube;
 use mainstay_kube::storage::embedded::Embedded;
@@ -34,7 +34,7 @@ use super::{closed_listener, cluster, corruption, credentials, hold, memory, tel
 pub(super) struct CoreConfig {
     pub(super) plan: Arc<Plan>,
     pub(super) retention: Option<Retention>,
-    pub(super) backups: Option<Schedule>,
+    pub(super) backups: Option<Backups>,
     /// Of the etcd API.
     pub(super) tracer: Option<Arc<Tracer>>,
     pub(super) corruption: corruption::Checks,
@@ -56,6 +56,7 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
     }
     if core.number == 0 {
         start_etcd_background(&core, &config);
+        mainstay_etcd::backup::settle_forced(&core.store).await;
     }
     let archiver = if core.number == 0 { start_backups(&core, &config) } else { None };
     let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
@@ -223,11 +224,11 @@ fn start_backups(core: &Core, config: &CoreConfig) -> Option<Archiver> {
     let (store, shutdown) = (core.store.clone(), core.shutdown.clone());
     let archiver = flags.archive.backup_archive.then(|| {
         let store_dirs = flags.storage.wal_dir.iter().chain([&flags.data_dir]).cloned().collect();
-        Archiver::start(store.clone(), backups.directory.clone(), store_dirs)
+        Archiver::start(store.clone(), backups.location.clone(), store_dirs)
     });
     let (link, options) = (archiver.as_ref().map(Archiver::link), config.options.clone());
     runtime::spawn_local(async move {
-        backups.run_with(link.as_ref(), &store, &options, &shutdown).await;
+        backups.run(link.as_ref(), &store, &options, &shutdown).await;
     });
     archiver
 }

@@ -365,6 +365,12 @@ impl Cluster {
         self.register(via, false)
     }
 
+    /// Likewise for a learner.
+    #[doc(hidden)]
+    pub fn add_stopped_learner(&mut self, via: usize) -> usize {
+        self.register(via, true)
+    }
+
     fn add(&mut self, via: usize, is_learner: bool, kubernetes: Option<String>) -> usize {
         let number = self.register(via, is_learner);
         self.members[number].kubernetes = kubernetes;

@@ -12,8 +12,8 @@ use mainstay_tests::migration::{fill, look_at, refused, text, tool};
 use mainstay_tests::process::{Directory, Mainstay, binary};
 
 use crate::support::{
-    DISK_BYTES, copy_directory, files, flip_a_bit_of, get, get_at, has_etcdctl, marked, put,
-    wait_for,
+    DISK_BYTES, copy_directory, files, flip_a_bit_of, get, get_at, has_etcdctl, has_programs,
+    marked, put, wait_for,
 };
 
 fn paths<const N: usize>(directory: &Directory, names: [&str; N]) -> [PathBuf; N] {
@@ -120,6 +120,74 @@ fn the_last_member_of_three_is_backed_up_without_a_quorum() {
 }
 
 #[test]
+fn no_acknowledged_write_is_left_out_of_an_offline_backup_without_a_warning() {
+    let (directory, mut cluster) = (Directory::new(), crate::support::start(3));
+    let leader = cluster.leader();
+    let last = (0..50).map(|_| put(cluster.client(leader), "a", "1")).max().unwrap();
+    (0..3).for_each(|member| cluster.kill(member));
+    let has_all = |member: &usize| {
+        let [(plain, said), (whole, _)] = [&[][..], &["--include-unconfirmed"]].map(|flags| {
+            let (file, data) =
+                (directory.path().join(format!("{member}-{}", flags.len())), Directory::new());
+            let said = tool(
+                &[&["backup", text(&file), "--data-dir", text(cluster.data(*member))], flags]
+                    .concat(),
+            );
+            tool(&["restore", text(&file), "--data-dir", text(data.path())]);
+            (look_at(&Mainstay::store(data.path(), &[]).etcd).revision, said)
+        });
+        assert!(said.contains("Its WAL ends at term") && said.contains("\"m2\""), "{said}");
+        assert!(plain == whole || said.contains("may have been acknowledged"), "{said}");
+        whole == last
+    };
+    assert!((0..3).filter(has_all).count() >= 2);
+}
+
+#[test]
+fn compressed_snapshots_restore_and_truncated_ones_are_refused() {
+    if !has_programs("compressed snapshots", &["gzip", "zip", "zstd"]) {
+        return;
+    }
+    let source = Directory::new();
+    let server = Mainstay::store(source.path(), &[]);
+    block_on(async { fill(&Client::connect(&server.etcd).await).await });
+    for pack in ["gzip <b.db", "zstd <b.db", "zip -q - b.db"] {
+        let folder = Directory::new();
+        let script = format!(
+            "cd \"$FOLDER\"; mainstayctl backup - --endpoints={} >b.db; {pack} >packed; head -c -40 packed >cut",
+            server.etcd
+        );
+        crate::runbook::run(&script, &[("FOLDER", text(folder.path()))]).unwrap();
+        let [packed, cut, data] = paths(&folder, ["packed", "cut", "data"]);
+        assert!(refused(&["restore", text(&cut), "--data-dir", text(&data)]).contains(text(&cut)));
+        tool(&["restore", text(&packed), "--data-dir", text(&data)]);
+        assert_eq!(look_at(&Mainstay::store(&data, &[]).etcd), look_at(&server.etcd), "{pack}");
+    }
+}
+
+#[test]
+fn a_restore_across_a_rotation_does_not_ask_for_the_retired_authority() {
+    let directory = Directory::new();
+    let [data, file, new] = paths(&directory, ["data", "b.db", "new"]);
+    let server = Mainstay::serve(&data, &[]);
+    let published =
+        |server: &Mainstay| get(&server.etcd, "/registry/configmaps/default/kube-root-ca.crt");
+    wait_for("the authority is published", || published(&server).is_some());
+    let retired = published(&server);
+    tool(&["backup", "--endpoints", &server.etcd, text(&file)]);
+    assert!(server.stop().success());
+    for step in ["start", "switch", "finish"] {
+        tool(&["ca", "rotate", step, "--data-dir", text(&data)]);
+        assert!(Mainstay::serve(&data, &[]).stop().success());
+    }
+    let said = tool(&["restore", text(&file), "--data-dir", text(&new), "--keys", text(&data)]);
+    assert!(said.contains("nothing is to be done") && !said.contains("warning"), "{said}");
+    let server = Mainstay::serve(&new, &[]);
+    wait_for("the current one is published", || published(&server) != retired);
+    assert!(!server.stderr().contains("SHA-256"), "{}", server.stderr());
+}
+
+#[test]
 fn scheduled_backups_are_pruned_and_restore_with_their_keys() {
     let directory = Directory::new();
     let [data, backups, restored, etcd] = paths(&directory, ["data", "backups", "new", "etcd"]);
@@ -150,6 +218,7 @@ fn scheduled_backups_are_pruned_and_restore_with_their_keys() {
     assert!(server.stop().success());
 
     let mut kept = files(&backups);
+    kept.retain(|file| file.parent() == Some(&backups) && !text(file).ends_with(".part"));
     kept.sort();
     assert_eq!((kept.len(), &kept[0]), (3, &foreign), "{kept:?}");
     tool(&["restore", text(&kept[2]), "--data-dir", text(&restored)]);
@@ -182,7 +251,7 @@ fn retention_continues_after_a_restart_and_spares_the_backups_of_lost_data() {
     let run = || {
         let server = Mainstay::store(&data, &flags);
         server.wait_for_log("backup of revision");
-        let has_warned = server.stderr().contains("never deletes them");
+        let has_warned = server.stderr().contains("backups of another history");
         assert!(server.stop().success());
         let mut found = files(&backups);
         found.retain(|file| file.extension().is_some_and(|extension| extension == "db"));

@@ -11,6 +11,7 @@ mod disks;
 mod faults;
 mod group_commit;
 mod held;
+mod installation;
 mod keys;
 mod members;
 mod moving;

@@ -36,6 +36,15 @@ pub(crate) fn has_etcdctl(what: &str) -> bool {
     is_present
 }
 
+/// Likewise for other programs.
+pub(crate) fn has_programs(what: &str, programs: &[&str]) -> bool {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let missing = programs
+        .iter()
+        .find(|name| !std::env::split_paths(&path).any(|folder| folder.join(name).exists()));
+    missing.inspect(|name| mainstay_tests::skip(what, format!("{name} is not installed"))).is_none()
+}
+
 /// Starts a cluster and waits until every member knows that all have started.
 pub(crate) fn start(members: usize) -> Cluster {
     let cluster = Cluster::start(Options { members, ..Options::three(Kind::Mainstay) });

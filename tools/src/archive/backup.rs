@@ -1,36 +1,34 @@
 //! Reads a backup that an archive continues.
 
-use std::path::Path;
-
 use mainstay_bbolt::etcd::read::{self, Facts, Version};
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader;
 use mainstay_engine::Record;
 use mainstay_etcd::archive::Base;
+use mainstay_location::Location;
 
 use crate::failure::Failure;
-use crate::import::Database;
+use crate::import::{Database, Reading};
 
 /// Visits the backup's records, and returns the rest of it. Fails unless it is the backup that
 /// `base` describes.
 pub(crate) fn read_backup(
-    path: &Path,
-    base: &Base,
-    skip_hash_check: bool,
+    path: &Location,
+    base: Option<&Base>,
+    reading: Reading<'_>,
     mut visit: impl FnMut(Record),
 ) -> Result<(Facts, Keys), Failure> {
-    let database = Database::of_backup(path, skip_hash_check)?;
-    let damaged = |source| Failure::Database { path: path.display().to_string(), source };
+    let database = Database::of_backup(path, reading)?;
+    let damaged = |source| Failure::Database { path: path.to_string(), source };
     let pages = reader::Database::open(&database.source).map_err(damaged)?;
     let facts = read::facts(&pages).map_err(damaged)?;
     // The first revision is not recorded as compacted.
     let revision = facts.compacted.max(1);
-    if revision != base.revision {
+    if let Some(base) = base.filter(|base| base.revision != revision) {
         return Err(Failure::other(format!(
             "{} has revision {revision}, and the archive continues one with revision {}: the file \
              was replaced",
-            path.display(),
-            base.revision
+            path, base.revision
         )));
     }
     let mut versions = read::versions(&pages).map_err(damaged)?;

@@ -1,8 +1,9 @@
 //! `restore --to-time` and `--to-revision`: applies an archive to a backup, in memory, and writes
 //! the result as another backup, which is then restored like any other.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::fmt;
-use std::path::Path;
 
 use clap::Args;
 use mainstay_bbolt::etcd::document;
@@ -11,12 +12,14 @@ use mainstay_engine::Revision;
 use mainstay_engine::effect::{Batch, Item};
 use mainstay_engine::log::replay::Reached;
 use mainstay_etcd::archive::{Archive, Base, Block, Reader};
+use mainstay_etcd::backup::Backup;
+use mainstay_location::Location;
 
+use super::histories::{Copies, history_of};
 use super::times::parse_time;
 use super::{Span, format_time, read_backup};
-use crate::export;
 use crate::failure::Failure;
-use crate::import::Database;
+use crate::import::Reading;
 use crate::state::State;
 
 /// How long before `--to-time` a change that is left out may have been committed. That is a tenth
@@ -26,8 +29,8 @@ const TIME_TOLERANCE_MS: i64 = 5_000;
 #[derive(Args)]
 #[group(multiple = false)]
 pub(crate) struct TargetFlags {
-    /// Restore the store as it was at this time, such as 2030-01-31T09:30:00Z. FILE is then the
-    /// --backup-dir of a server with --backup-archive, or one archive in it
+    /// Restore what there was at this time, such as 2030-01-31T09:30:00Z, from the --backup-dir of a
+    /// server with --backup-archive, or one archive in it
     #[arg(long, value_name = "TIME", value_parser = |text: &str| parse_time(text).map(Target::Time))]
     to_time: Option<Target>,
     /// The same for a revision, or `latest` for the end of the archive
@@ -36,7 +39,7 @@ pub(crate) struct TargetFlags {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Target {
+pub(crate) enum Target {
     Time(i64),
     Revision(Revision),
     Latest,
@@ -61,39 +64,50 @@ impl fmt::Display for Target {
 }
 
 impl TargetFlags {
-    /// The backup to restore: `source`, or with a target one that is written to `scratch`.
-    pub(crate) fn database(
-        &self,
-        source: &Path,
-        skip_hash_check: bool,
-        scratch: &Path,
-    ) -> Result<Database, Failure> {
-        let Some(target) = self.to_time.or(self.to_revision) else {
-            if Archive::at(source).is_some() || Archive::list(source).is_ok_and(|it| !it.is_empty())
-            {
-                return Err(Failure::other(format!(
-                    "{} holds a WAL archive: give --to-time or --to-revision, or one backup file",
-                    source.display()
-                )));
-            }
-            return Database::of_backup(source, skip_hash_check);
-        };
-        let spans = Span::find(source)?;
-        let span = target.span(&spans)?;
-        let (backup, mut replay, keys) = target.load(span, skip_hash_check)?;
-        replay.run(&span.archive)?;
-        println!(
-            "{} and the archive give revision {}, as of {}",
-            backup.display(),
-            replay.state.reached.revision,
-            format_time(replay.time_ms)
-        );
-        export::save(replay.state, &keys, scratch)?;
-        Database::of_backup(scratch, false)
+    pub(crate) fn given(&self) -> Option<Target> {
+        self.to_time.or(self.to_revision)
     }
 }
 
+/// A state with its key files and its history.
+type Rebuilt = (State, Keys, Option<u64>);
+
 impl Target {
+    /// Builds the state in memory.
+    pub(crate) fn rebuild(self, copies: &Copies, reading: Reading<'_>) -> Result<Rebuilt, Failure> {
+        let mut spans = self.spans(copies)?;
+        if self == Target::Latest {
+            let archived =
+                spans.iter().map(|span| span.end.map_or(Revision::MAX, |end| end.revision)).max();
+            let is_later = |backup: &&Backup| {
+                archived.is_none() || backup.record.map(|record| record.revision) > archived
+            };
+            let later: Vec<_> = copies.inventory.backups.iter().filter(is_later).rev().collect();
+            if let Some(rebuilt) = newest_readable(copies, &later, reading)? {
+                return Ok(rebuilt);
+            }
+            // An archive that ends earlier must not stand in for an unusable one.
+            spans.truncate(1);
+        }
+        let (archives, mut failures) = (copies.archives()?, Vec::new());
+        for span in spans.into_iter().filter(|span| self.is_covered_by(span)) {
+            let replayed = self.load(span, reading).and_then(|(backup, mut replay, keys)| {
+                replay.run(&span.archive)?;
+                let (revision, time) = (replay.state.reached.revision, format_time(replay.time_ms));
+                println!("{backup} and the archive give revision {revision}, as of {time}");
+                Ok((replay.state, keys, span.history))
+            });
+            match replayed {
+                Err(failure) => failures.push(failure),
+                rebuilt => return rebuilt,
+            }
+        }
+        let missing = || {
+            Failure::other(format!("{self} is not in the archive, which has:{}", listed(archives)))
+        };
+        Err(failures.into_iter().next().unwrap_or_else(missing))
+    }
+
     fn is_in(self, span: &Span) -> bool {
         let Some((first, end)) = span.range() else { return false };
         match self {
@@ -112,31 +126,60 @@ impl Target {
         self.is_in(span) || span.bases.iter().any(|(_, base)| self.is_at(base))
     }
 
-    /// The archive to restore from. Members of one cluster have the same history, so any will do.
-    fn span(self, spans: &[Span]) -> Result<&Span, Failure> {
-        // An older archive must not stand in for an unusable newer one.
+    /// The archives to restore from, the best first. Fails unless they are of one history.
+    fn spans(self, copies: &Copies) -> Result<Vec<&Span>, Failure> {
         let is_candidate = |span: &&Span| self == Target::Latest || self.is_covered_by(span);
-        let found: Vec<&Span> = spans.iter().filter(is_candidate).collect();
+        let mut found: Vec<&Span> = copies.spans.iter().filter(is_candidate).collect();
+        let mut histories: BTreeSet<u64> = found.iter().filter_map(|span| span.history).collect();
+        if self == Target::Latest {
+            histories.extend(
+                copies
+                    .inventory
+                    .backups
+                    .iter()
+                    .filter(|one| !copies.is_continued(one))
+                    .map(history_of),
+            );
+        }
         let differ = |left: &Span, right: &Span| {
             let (left, right) = (&left.archive, &right.archive);
             let is_repeated = left.member_id == right.member_id && left.number != right.number;
             left.cluster_id != right.cluster_id || (is_repeated && self != Target::Latest)
         };
-        if found.iter().any(|left| found.iter().any(|right| differ(left, right))) {
+        if histories.len() > 1
+            || found.iter().any(|left| found.iter().any(|right| differ(left, right)))
+        {
             return Err(Failure::other(format!(
-                "archives of different histories have {self}. Give one of them instead of the \
-                 backup directory:{}",
+                "backups or archives of different histories have {self}. Choose one with --history, or \
+                 give one archive instead of the backup directory:{}{}",
+                copies.describe(&histories),
                 listed(found)
             )));
         }
-        let end_of = |span: &&Span| span.end.map_or(i64::MAX, |end| end.complete_ms);
-        found.into_iter().max_by_key(end_of).filter(|span| self.is_covered_by(span)).ok_or_else(
-            || Failure::other(format!("{self} is not in the archive, which has:{}", listed(spans))),
-        )
+        found.sort_by_key(|span| Reverse(span.end.map_or(i64::MAX, |end| end.complete_ms)));
+        match self {
+            Target::Time(time_ms) if found.len() > 1 => {
+                found.sort_by_cached_key(|span| Reverse(span.complete_until(time_ms)))
+            }
+            // One without a backup is of no use while another has all of its revisions.
+            Target::Latest => {
+                let usable =
+                    found.iter().filter_map(|span| span.range()).map(|(_, end)| end.revision).max();
+                found.retain(|span| {
+                    !span.bases.is_empty() || span.end.is_none_or(|end| Some(end.revision) > usable)
+                });
+            }
+            _ => {}
+        }
+        Ok(found)
     }
 
     /// Loads the newest readable backup from before the target.
-    fn load(self, span: &Span, skip_hash_check: bool) -> Result<(&Path, Replay, Keys), Failure> {
+    fn load<'a>(
+        self,
+        span: &'a Span,
+        reading: Reading<'_>,
+    ) -> Result<(&'a Location, Replay, Keys), Failure> {
         let is_in_archive = self.is_in(span);
         let precedes = |base: &Base| match self {
             _ if !is_in_archive => self.is_at(base),
@@ -154,12 +197,13 @@ impl Target {
         }
         span.unreadable_bases.iter().for_each(|error| eprintln!("warning: {error}"));
         for (path, base) in bases.into_iter().rev() {
-            match load_backup(path, base, skip_hash_check) {
+            match load_backup(path, Some(base), reading) {
                 Ok((state, keys)) => {
                     let (base, time_ms) = (*base, base.time_ms);
                     let replay = Replay { target: self, base, state, time_ms, has_started: false };
                     return Ok((path, replay, keys));
                 }
+                Err(error) if error.is_inaccessible() => return Err(error),
                 Err(error) => eprintln!("warning: {error}. Looking for an older backup"),
             }
         }
@@ -176,9 +220,42 @@ fn listed<'a>(spans: impl IntoIterator<Item = &'a Span>) -> String {
     spans.into_iter().map(lines).collect()
 }
 
-fn load_backup(path: &Path, base: &Base, skip_hash_check: bool) -> Result<(State, Keys), Failure> {
+/// The first of `backups` that is not damaged.
+fn newest_readable(
+    copies: &Copies,
+    backups: &[&Backup],
+    reading: Reading<'_>,
+) -> Result<Option<Rebuilt>, Failure> {
+    for backup in backups {
+        let file = copies.inventory.location.join(&backup.name);
+        match load_backup(&file, None, reading) {
+            Ok((state, keys)) => {
+                println!(
+                    "{file} gives revision {}, as of {}",
+                    state.reached.revision,
+                    format_time(backup.time * 1000)
+                );
+                return Ok(Some((state, keys, Some(history_of(backup)))));
+            }
+            Err(error) if error.is_inaccessible() => return Err(error),
+            Err(error) => eprintln!("warning: {error}. Looking for an older backup"),
+        }
+    }
+    match copies.spans.is_empty() {
+        true => {
+            Err(Failure::other(format!("{} has no readable backup", copies.inventory.location)))
+        }
+        false => Ok(None),
+    }
+}
+
+fn load_backup(
+    path: &Location,
+    base: Option<&Base>,
+    reading: Reading<'_>,
+) -> Result<(State, Keys), Failure> {
     let mut state = State::default();
-    let (facts, keys) = read_backup(path, base, skip_hash_check, |record| state.install(record))?;
+    let (facts, keys) = read_backup(path, base, reading, |record| state.install(record))?;
     for lease in &facts.leases {
         state.add_lease(lease.id, lease.ttl, lease.remaining_ttl);
     }
@@ -186,7 +263,11 @@ fn load_backup(path: &Path, base: &Base, skip_hash_check: bool) -> Result<(State
         let content = document::encode(&facts.auth).map_err(Failure::Other)?;
         state.documents.insert(document::NAME.into(), content);
     }
-    state.reached = Reached { index: base.start_index, term: facts.term, revision: base.revision };
+    state.reached = Reached {
+        index: base.map_or(0, |base| base.start_index),
+        term: facts.term,
+        revision: facts.compacted.max(1),
+    };
     Ok((state, keys))
 }
 
@@ -227,11 +308,7 @@ impl Replay {
         match self.target {
             Target::Latest if end.revision >= self.base.revision => Ok(()),
             Target::Time(time_ms) if end.complete_ms >= time_ms => Ok(()),
-            _ => Err(self.stopped(format!(
-                "{} ends at revision {}",
-                archive.path.display(),
-                end.revision
-            ))),
+            _ => Err(self.stopped(format!("{} ends at revision {}", archive.path, end.revision))),
         }
     }
 
@@ -249,7 +326,7 @@ impl Replay {
         Err(self.stopped(format!(
             "{} has a gap: the WAL entries after revision {start_revision}, where the backup began, \
              are missing",
-            archive.path.display()
+            archive.path
         )))
     }
 

@@ -32,7 +32,7 @@ pub(crate) fn scan(spans: &[Span], mut visit: impl FnMut(usize, Block)) -> Vec<P
         match span.bases.first() {
             Some((_, base)) if span.start.is_some_and(|start| start.index <= base.start_index) => {}
             Some((backup, base)) => {
-                let (archive, backup) = (span.archive.path.display(), backup.display());
+                let (archive, backup) = (&span.archive.path, backup);
                 let text = format!("{archive} has a gap: the segment after {backup} is missing");
                 problems.push(Problem::new(span, base.revision, text));
             }
@@ -52,7 +52,10 @@ pub(crate) fn scan(spans: &[Span], mut visit: impl FnMut(usize, Block)) -> Vec<P
                 Err(error) => {
                     let after = error.revision_before_gap();
                     let after = after.or(reader.position().map(|end| end.revision));
-                    problems.push(Problem::new(span, after.unwrap_or(first), error));
+                    problems.push(Problem::new(span, after.unwrap_or(first), &error));
+                    if error.is_inaccessible() {
+                        break;
+                    }
                 }
             }
         }
@@ -68,7 +71,7 @@ fn gaps_between(spans: &[Span]) -> Vec<Problem> {
         let Some((start, end)) = span.start.zip(span.end) else { continue };
         let reached = reached.entry(span.archive.cluster_id).or_insert(start.revision);
         if *reached < start.revision {
-            let (first, last, path) = (*reached + 1, start.revision, span.archive.path.display());
+            let (first, last, path) = (*reached + 1, start.revision, &span.archive.path);
             let text =
                 format!("there is a gap before {path}: revisions {first} to {last} are missing");
             problems.push(Problem::new(span, *reached, text));

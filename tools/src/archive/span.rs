@@ -1,9 +1,10 @@
 //! Finds archives, and what each of them can restore.
 
 use std::fmt;
-use std::path::{Path, PathBuf};
 
 use mainstay_etcd::archive::{Archive, ArchiveError, Base, Point, Reader};
+use mainstay_etcd::backup::Inventory;
+use mainstay_location::Location;
 
 use super::format_time;
 use crate::failure::Failure;
@@ -11,8 +12,10 @@ use crate::failure::Failure;
 /// An archive with its ends and its backups. What lies between the ends has not been read.
 pub(crate) struct Span {
     pub(crate) archive: Archive,
+    /// That of its newest backup.
+    pub(crate) history: Option<u64>,
     /// Oldest first.
-    pub(crate) bases: Vec<(PathBuf, Base)>,
+    pub(crate) bases: Vec<(Location, Base)>,
     pub(super) unreadable_bases: Vec<ArchiveError>,
     pub(super) start: Option<Point>,
     pub(crate) end: Option<Point>,
@@ -21,43 +24,36 @@ pub(crate) struct Span {
 }
 
 impl Span {
-    /// The archive at `path`, or all those in it, oldest first. Fails if there is none.
-    pub(crate) fn find(path: &Path) -> Result<Vec<Span>, Failure> {
-        if path.is_file() {
-            return Err(Failure::other(format!(
-                "{} is a file: give the server's --backup-dir, which has the backups and the archive",
-                path.display()
-            )));
-        }
-        let path = path.canonicalize().map_err(Failure::file("reading", path))?;
-        let archives = match Archive::at(&path) {
-            Some(archive) => vec![archive],
-            None => Archive::list(&path).map_err(Failure::file("reading", &path))?,
-        };
-        if archives.is_empty() {
-            return Err(Failure::other(format!(
-                "{} has no WAL archive. A server writes one to its --backup-dir if it has \
-                 --backup-archive",
-                path.display()
-            )));
-        }
-        let mut spans = archives.into_iter().map(Span::of).collect::<Result<Vec<_>, _>>()?;
-        spans.sort_by_key(|span| span.start.map_or(i64::MAX, |start| start.complete_ms));
-        Ok(spans)
-    }
-
-    fn of(archive: Archive) -> Result<Span, Failure> {
+    pub(super) fn of(archive: Archive, inventory: &Inventory) -> Result<Span, Failure> {
         let (mut bases, mut unreadable_bases) = (Vec::new(), Vec::new());
-        for (backup, base) in archive.bases().map_err(Failure::file("reading", &archive.path))? {
+        for (backup, base) in archive.bases().map_err(Failure::at("reading", &archive.path))? {
             match base {
                 Ok(base) => bases.push((backup, base)),
                 Err(error) => unreadable_bases.push(error),
             }
         }
         bases.sort_by_key(|(_, base)| (base.start_index, base.time_ms));
-        let start = Reader::start_of(&archive).map_err(Failure::other)?;
+        // Another history's archive may be encrypted to a key that is not at hand.
+        let start = Reader::start_of(&archive).unwrap_or_default();
         let (end, end_error) = Reader::end_of(&archive);
-        Ok(Span { archive, bases, unreadable_bases, start, end, end_error })
+        let history = bases
+            .iter()
+            .rev()
+            .find_map(|(file, _)| inventory.named(file.name()))
+            .map(super::histories::history_of);
+        Ok(Span { archive, history, bases, unreadable_bases, start, end, end_error })
+    }
+
+    /// The time up to which a restore to `time_ms` has every change. It is earlier if the member was away.
+    pub(super) fn complete_until(&self, time_ms: i64) -> Option<i64> {
+        let (_, base) = self.bases.iter().rfind(|(_, base)| base.time_ms <= time_ms)?;
+        let mut reader = Reader::new(&self.archive, base.start_index).ok()?;
+        while let Some(block) = reader.next_block().ok()? {
+            if block.latest_ms > time_ms && !block.batches.is_empty() {
+                return Some(block.earliest_ms.min(time_ms));
+            }
+        }
+        Some(time_ms)
     }
 
     /// The first and the last point that a restore can reach.
@@ -68,7 +64,7 @@ impl Span {
 
 impl fmt::Display for Span {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}: ", self.archive.path.display())?;
+        write!(formatter, "{}: ", self.archive.path)?;
         match self.range() {
             Some((first, end)) => write!(
                 formatter,

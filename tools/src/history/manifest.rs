@@ -29,17 +29,25 @@ const SERVER_METADATA: [&str; 8] = [
 /// The labels with which a Job finds its pods by its uid.
 const JOB_UID_LABELS: [&str; 2] = ["batch.kubernetes.io/controller-uid", "controller-uid"];
 
-/// The manifest of `record`. `config` is the server's encryption configuration.
-pub(super) fn yaml(record: &Record, config: Option<&Path>) -> Result<String, Failure> {
+/// What `kubectl apply` can keep in its annotation.
+const APPLIED_BYTES: usize = 256 << 10;
+
+/// The object of `record`. `config` is the server's encryption configuration.
+pub(crate) fn object_of(record: &Record, config: Option<&Path>) -> Result<Object, Failure> {
     let (key, revision) = (record.key().escape_ascii(), record.mod_revision());
     let stored = decrypt(record, config)
         .map_err(|reason| Failure::other(format!("{key} is encrypted: {reason}")))?;
-    let mut object = decode(record.key(), &stored).map_err(|reason| {
+    decode(record.key(), &stored).map_err(|reason| {
         Failure::other(format!(
             "{key} is no Kubernetes object at revision {revision} ({reason}). -o value prints its \
              bytes"
         ))
-    })?;
+    })
+}
+
+/// The manifest of `record`.
+pub(super) fn yaml(record: &Record, config: Option<&Path>) -> Result<String, Failure> {
+    let mut object = object_of(record, config)?;
     if !object::list_at(&object, &["metadata", "ownerReferences"]).is_empty() {
         eprintln!(
             "warning: ownerReferences are left out, since the object would be deleted again if its \
@@ -47,7 +55,18 @@ pub(super) fn yaml(record: &Record, config: Option<&Path>) -> Result<String, Fai
         );
     }
     make_applicable(&mut object);
-    Ok(yaml_text::write(&Value::Object(object)))
+    remove(
+        &mut object,
+        &["metadata", "annotations"],
+        &["kubectl.kubernetes.io/last-applied-configuration"],
+    );
+    let object = Value::Object(object);
+    if object.to_string().len() >= APPLIED_BYTES {
+        eprintln!(
+            "warning: the object is too large for `kubectl apply`; use `kubectl create -f -`"
+        );
+    }
+    Ok(yaml_text::write(&object))
 }
 
 fn decrypt<'a>(record: &'a Record, config: Option<&Path>) -> Result<Cow<'a, [u8]>, String> {
@@ -107,12 +126,15 @@ fn decode(key: &[u8], stored: &[u8]) -> Result<Object, String> {
 }
 
 /// Removes what belongs to the object's earlier life, and would get a new one refused or deleted.
-fn make_applicable(object: &mut Object) {
-    object.remove("status");
+pub(crate) fn make_applicable(object: &mut Object) {
+    // Kubernetes' controllers derive a status again, while an operator may keep its only state there.
+    let group = object::text(object, "apiVersion").split_once('/').map_or("", |(group, _)| group);
+    if Schema::builtin().resources().iter().any(|resource| resource.group == group) {
+        object.remove("status");
+    }
     remove(object, &["metadata"], &SERVER_METADATA);
     remove(object, &["metadata"], &["ownerReferences"]);
     let annotations = ["metadata", "annotations"];
-    remove(object, &annotations, &["kubectl.kubernetes.io/last-applied-configuration"]);
     if let Some(finalizers) =
         object::metadata_mut(object).get_mut("finalizers").and_then(Value::as_array_mut)
     {
@@ -126,6 +148,13 @@ fn make_applicable(object: &mut Object) {
             remove(object, &["spec", "template", "metadata", "labels"], &JOB_UID_LABELS);
         }
         ("v1", "Pod") => remove(object, &["spec"], &["ephemeralContainers"]),
+        // The token names the old uids. The token controller issues a new one.
+        ("v1", "Secret")
+            if object::text(object, "type") == "kubernetes.io/service-account-token" =>
+        {
+            remove(object, &annotations, &["kubernetes.io/service-account.uid"]);
+            remove(object, &["data"], &["token"]);
+        }
         ("v1", "Namespace") => remove(object, &["spec"], &["finalizers"]),
         ("v1", "PersistentVolume") => {
             remove(object, &["spec", "claimRef"], &["resourceVersion", "uid"]);
@@ -138,7 +167,7 @@ fn make_applicable(object: &mut Object) {
 }
 
 /// Removes fields of the map at `path`, and maps on the path that this leaves empty.
-fn remove(object: &mut Object, path: &[&str], names: &[&str]) {
+pub(crate) fn remove(object: &mut Object, path: &[&str], names: &[&str]) {
     let Some((first, rest)) = path.split_first() else {
         return object.retain(|name, _| !names.contains(&name.as_str()));
     };

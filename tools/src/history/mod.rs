@@ -3,7 +3,7 @@
 //! `subject` says which keys are meant, `versions` collects them from archives or from a `server`,
 //! and `manifest` prints an object.
 
-mod manifest;
+pub(crate) mod manifest;
 mod server;
 mod subject;
 mod versions;
@@ -18,7 +18,7 @@ use serde_json::json;
 use subject::Subject;
 use versions::{Change, Versions};
 
-use crate::archive::{self, Span, format_time};
+use crate::archive::{self, format_time};
 use crate::failure::Failure;
 use crate::remote::Access;
 
@@ -47,6 +47,8 @@ pub(crate) struct History {
     endpoints: Option<String>,
     #[command(flatten)]
     access: Access,
+    #[command(flatten)]
+    source: archive::SourceFlags,
     /// Output format
     #[arg(long, short = 'o', value_name = "FORMAT", default_value = "text")]
     output: Output,
@@ -82,7 +84,7 @@ impl History {
         };
         let mut versions = Versions::new(&subject, prints_one.then_some(self.revision));
         let searched = match (&self.backup_dir, &self.endpoints) {
-            (Some(directory), _) => versions.add_archives(&Span::find(directory)?),
+            (Some(directory), _) => versions.add_archives(self.source.read(directory)?.archives()?),
             (None, Some(endpoint)) => server::read(endpoint, &self.access, &mut versions)?,
             (None, None) => return Err(Failure::other("give --backup-dir or --endpoints")),
         };

@@ -25,6 +25,8 @@ pub(super) struct Origin {
     /// Counts the archives, oldest first.
     pub(super) number: usize,
     pub(super) cluster_id: u64,
+    /// A store that starts empty may have the cluster ID of the one before it.
+    pub(super) history: Option<u64>,
     pub(super) time_ms: Option<i64>,
 }
 
@@ -37,6 +39,9 @@ pub(super) struct Version {
     pub(super) bytes: usize,
 }
 
+/// A cluster, a history and a key.
+type CandidateKey = (u64, Option<u64>, Bytes);
+
 pub(super) struct Versions<'a> {
     pub(super) subject: &'a Subject,
     /// Present if a version will be printed, and then its revision if one was given.
@@ -44,7 +49,7 @@ pub(super) struct Versions<'a> {
     pub(super) list: Vec<Version>,
     pub(super) problems: Vec<Problem>,
     /// The versions that may be printed, by cluster and key. Only they keep their values.
-    candidates: BTreeMap<(u64, Bytes), Vec<(usize, Record)>>,
+    candidates: BTreeMap<CandidateKey, Vec<(usize, Record)>>,
     /// Several members may have archived a version.
     seen: HashSet<(u64, Revision, Bytes, u32)>,
 }
@@ -60,6 +65,7 @@ impl Versions<'_> {
         let origin = |number: usize, time_ms| Origin {
             number,
             cluster_id: spans[number].archive.cluster_id,
+            history: spans[number].history,
             time_ms: Some(time_ms),
         };
         self.problems = scan(spans, |number, block| {
@@ -71,7 +77,7 @@ impl Versions<'_> {
         for (number, span) in spans.iter().enumerate() {
             for (path, base) in &span.bases {
                 let visit = |record| self.add_existing(origin(number, base.time_ms), &record);
-                match read_backup(path, base, false, visit) {
+                match read_backup(path, Some(base), Default::default(), visit) {
                     // After a gap or damage, a later backup may have versions that the archive lacks.
                     Ok(_) if self.problems.is_empty() => break,
                     Ok(_) => {}
@@ -106,7 +112,10 @@ impl Versions<'_> {
         }
         let is_wanted = self.wanted.is_some_and(|wanted| wanted.is_none_or(|it| it == revision));
         if is_wanted && change != Change::Deleted {
-            let known = self.candidates.entry((origin.cluster_id, key.clone())).or_default();
+            let known = self
+                .candidates
+                .entry((origin.cluster_id, origin.history, key.clone()))
+                .or_default();
             known.push((origin.number, record.clone()));
             if self.wanted == Some(None) {
                 known.sort_by_key(|(number, record)| (*number, record.mod_revision()));
@@ -123,7 +132,7 @@ impl Versions<'_> {
 
     /// The version at `revision`, or else the last one that has a value.
     pub(super) fn chosen(&self, revision: Option<Revision>) -> Result<&Record, Failure> {
-        let candidates = self.candidates.iter().flat_map(|((cluster_id, _), records)| {
+        let candidates = self.candidates.iter().flat_map(|((cluster_id, ..), records)| {
             records.iter().map(|(_, record)| (*cluster_id, record))
         });
         match (&candidates.collect::<Vec<_>>()[..], revision) {
@@ -154,7 +163,7 @@ impl Versions<'_> {
             }
             (several, _) => Err(Failure::other(format!(
                 "{} versions match, of different keys or histories. Give one key or name, \
-                 --revision, or one archive as --backup-dir",
+                 --revision, --history, or one archive as --backup-dir",
                 several.len()
             ))),
         }

@@ -46,6 +46,8 @@ pub(crate) struct LoadOptions {
     pub(crate) without_auth: bool,
     /// If not 0, the revision is raised by this much and all history is compacted.
     pub(crate) bump_revision: u64,
+    /// The highest revision that clients are known to have seen.
+    pub(crate) seen_revision: i64,
 }
 
 /// `revision` raised by `--bump-revision`.
@@ -59,7 +61,7 @@ pub(crate) fn bumped(revision: i64, bump: u64) -> Result<i64, Failure> {
 pub(crate) fn load(
     database: &Database,
     staging: &Staging,
-    LoadOptions { without_auth, bump_revision }: LoadOptions,
+    LoadOptions { without_auth, bump_revision, seen_revision }: LoadOptions,
 ) -> Result<Loaded, Failure> {
     let mut progress = Progress::new("importing");
     let damaged = |source| Failure::Database { path: database.path.display().to_string(), source };
@@ -106,7 +108,15 @@ pub(crate) fn load(
     loaded.compacted = facts.compacted;
     loaded.revision = versions.revision().max(facts.compacted);
     if bump_revision > 0 {
-        loaded.revision = bumped(loaded.revision, bump_revision)?;
+        // In whole steps, so that members whose old data ends at slightly different revisions agree.
+        let steps = (u64::try_from(seen_revision - loaded.revision).unwrap_or(0) + 1)
+            .div_ceil(bump_revision);
+        if steps > 1 {
+            loaded.notes.push(format!(
+                "revision {seen_revision} was in use, so --bump-revision is added {steps} times"
+            ));
+        }
+        loaded.revision = bumped(loaded.revision, bump_revision.saturating_mul(steps))?;
         loaded.compacted = loaded.revision;
     }
     // Advance first: a store cannot be compacted to a revision that it has not reached.

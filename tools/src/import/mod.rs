@@ -12,7 +12,8 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use load::Loaded;
 pub(crate) use load::{LoadOptions, add_lease, bumped, load};
-pub(crate) use source::Database;
+use mainstay_location::Location;
+pub(crate) use source::{Database, Reading};
 
 use crate::failure::Failure;
 use crate::keys::KeySource;
@@ -59,11 +60,15 @@ impl Import {
         }
         let staging = Staging::begin(&self.data_dir)?.with_keys(&self.keys)?;
         let database = match (&self.from.from, &self.from.endpoints) {
-            (Some(path), _) => Database::find(path, self.skip_hash_check)?,
+            (Some(path), _) => Database::find(
+                &Location::parse(path).map_err(Failure::Other)?,
+                Reading { skip_hash_check: self.skip_hash_check, scratch: Some(staging.folder()) },
+            )?,
             (None, Some(endpoint)) => Database::fetch(endpoint, &self.access, &staging.scratch())?,
             (None, None) => return Err(Failure::other("give --from or --endpoints")),
         };
-        let options = LoadOptions { without_auth: self.without_auth, bump_revision: 0 };
+        let options =
+            LoadOptions { without_auth: self.without_auth, bump_revision: 0, seen_revision: 0 };
         let loaded = load(&database, &staging, options)?;
         staging.complete()?;
         report(&self.data_dir, &loaded);

@@ -1,10 +1,11 @@
 //! Opens an etcd database from a file, a data directory or a server.
 
-use std::fs::{File, TryLockError};
+use std::fs::TryLockError;
 use std::path::{Path, PathBuf};
 
 use mainstay_bbolt::keys::Keys;
 use mainstay_bbolt::reader::{FileSource, Source};
+use mainstay_location::Location;
 
 use crate::failure::Failure;
 use crate::files::{SUM_BYTES, check_sum, has_sum};
@@ -21,27 +22,35 @@ pub(crate) struct Database {
     pub(super) note: Option<String>,
 }
 
+/// How a database file is read.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Reading<'a> {
+    pub(crate) skip_hash_check: bool,
+    /// The folder for a copy of one that is remote, compressed or encrypted.
+    pub(crate) scratch: Option<&'a Path>,
+}
+
 impl Database {
     /// A snapshot file, a database file, or that of an etcd's data directory.
-    pub(super) fn find(path: &Path, skip_hash_check: bool) -> Result<Database, Failure> {
-        if path.is_dir() {
+    pub(super) fn find(file: &Location, reading: Reading<'_>) -> Result<Database, Failure> {
+        if let Some(path) = file.local().filter(|path| path.is_dir()) {
             return Database::of_directory(path);
         }
-        let database = Database::open(path.to_owned())?;
-        if has_sum(database.source.length()) && !skip_hash_check {
-            check_sum(path, &database.source)?;
+        let database = Database::open(file, reading.scratch)?;
+        if has_sum(database.source.length()) && !reading.skip_hash_check {
+            check_sum(&database.path, &database.source)?;
         }
         Ok(database)
     }
 
     /// A backup file. Unlike a database that was copied from an etcd, it must have a checksum.
-    pub(crate) fn of_backup(path: &Path, skip_hash_check: bool) -> Result<Database, Failure> {
-        let database = Database::find(path, skip_hash_check)?;
-        if !has_sum(database.source.length()) && !skip_hash_check {
+    pub(crate) fn of_backup(file: &Location, reading: Reading<'_>) -> Result<Database, Failure> {
+        let database = Database::find(file, reading)?;
+        if !has_sum(database.source.length()) && !reading.skip_hash_check {
             return Err(Failure::other(format!(
                 "{}: snapshot missing hash but --skip-hash-check=false: the file is truncated, or \
                  is not a backup",
-                path.display()
+                database.path.display()
             )));
         }
         Ok(database)
@@ -59,7 +68,7 @@ impl Database {
     /// Downloads a running server's database to `path`.
     pub(super) fn fetch(endpoint: &str, access: &Access, path: &Path) -> Result<Database, Failure> {
         let note = remote::everything(endpoint, access, path)?;
-        Ok(Database { note, ..Database::open(path.to_owned())? })
+        Ok(Database { note, ..Database::open(&path.into(), None)? })
     }
 
     fn of_directory(directory: &Path) -> Result<Database, Failure> {
@@ -70,15 +79,17 @@ impl Database {
                 directory.display()
             )));
         }
-        let database = Database::open(path)?;
+        let database = Database::open(&(&path).into(), None)?;
         let note = "changes that the etcd had not moved from its log to its database are not \
                     imported: there are none after a clean shutdown. `etcdctl snapshot save` of a \
                     running etcd has everything";
         Ok(Database { note: Some(note.to_owned()), ..database })
     }
 
-    fn open(path: PathBuf) -> Result<Database, Failure> {
-        let file = File::open(&path).map_err(Failure::file("opening", &path))?;
+    fn open(file: &Location, scratch: Option<&Path>) -> Result<Database, Failure> {
+        let path = PathBuf::from(file.to_string());
+        let file = crate::location::open_unpacked(file, scratch)
+            .map_err(Failure::file("opening", &path))?;
         match file.try_lock_shared() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {

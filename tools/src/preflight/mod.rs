@@ -106,7 +106,7 @@ impl Preflight {
                 if std::fs::read_to_string(path).is_ok_and(|present| present == text) {
                     return Ok(());
                 }
-                let mut draft = Draft::create(path)?;
+                let mut draft = Draft::create(&path.into())?;
                 draft.write(text.as_bytes())?;
                 draft.complete()
             }

@@ -39,7 +39,7 @@ pub(super) async fn fetch(client: &Client, path: &Path) -> Result<String, Failur
         ..Facts::default()
     };
     let contents = Contents::new(&facts, versions).map_err(Failure::other)?;
-    files::write_database(path, Arc::new(contents), &Keys::default())?;
+    files::write_database(&path.into(), Arc::new(contents), &Keys::default())?;
     let mut note = "the server has no snapshots: the newest versions were listed, without older \
                     ones, users and roles"
         .to_owned();

@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 pub(crate) use client::{CallError, Client, ResponseStream};
 use mainstay_bbolt::keys::Keys;
+use mainstay_location::Location;
 pub(crate) use reader::{FIRST_KEY, Grants};
 
 use crate::failure::Failure;
@@ -60,7 +61,7 @@ pub(crate) fn snapshot(
     endpoint: &str,
     access: &Access,
     keys: &Keys,
-    path: &Path,
+    path: &Location,
 ) -> Result<u64, Failure> {
     run(endpoint, async {
         let client = Client::connect(endpoint, access).await?;
@@ -76,7 +77,7 @@ pub(crate) fn everything(
 ) -> Result<Option<String>, Failure> {
     run(endpoint, async {
         let client = Client::connect(endpoint, access).await?;
-        match snapshot::fetch(&client, path, &Keys::default()).await {
+        match snapshot::fetch(&client, &path.into(), &Keys::default()).await {
             Ok(_) => Ok(None),
             Err(CallError::Refused { code: UNIMPLEMENTED, .. }) => {
                 keys::fetch(&client, path).await.map(Some)

@@ -1,10 +1,9 @@
 //! Method Maintenance.Snapshot.
 
-use std::path::Path;
-
 use aws_lc_rs::digest;
 use bytes::Bytes;
 use mainstay_bbolt::keys::Keys;
+use mainstay_location::Location;
 use mainstay_proto::maintenance::{SnapshotRequest, SnapshotResponse};
 
 use super::client::{CallError, Client};
@@ -13,7 +12,7 @@ use crate::progress::Progress;
 
 /// Writes the server's database to `path` after verifying its checksum, and appends `keys`. Returns
 /// the length.
-pub(super) async fn fetch(client: &Client, path: &Path, keys: &Keys) -> Result<u64, CallError> {
+pub(super) async fn fetch(client: &Client, path: &Location, keys: &Keys) -> Result<u64, CallError> {
     let mut stream = client
         .stream::<_, SnapshotResponse>("/etcdserverpb.Maintenance/Snapshot", &SnapshotRequest {})
         .await?;

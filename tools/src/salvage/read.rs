@@ -23,7 +23,20 @@ pub(super) fn read(directory: &IdleDirectory) -> Result<(State, Losses), Failure
     if snapshots.is_empty() && survey.entries().all(|entry| !entry.is_intact) {
         return Err(Failure::other("neither a snapshot nor a WAL entry is readable"));
     }
-    let (mut state, mut losses) = base(&snapshots, &survey);
+    // What a server would recover needs no tolerance.
+    let (mut state, mut losses) = match directory.state() {
+        Ok(mut stored) => {
+            crate::stopped::print_membership(&stored);
+            let recovered = (State::of(&mut stored), Losses::after(stored.applied, survey.end()));
+            if stored.ignores_wal {
+                return Ok(recovered);
+            }
+            crate::stopped::unconfirmed(&stored)
+                .inspect(|text| eprintln!("{text}. They are included"));
+            recovered
+        }
+        Err(_) => base(&snapshots, &survey),
+    };
     let base_index = state.reached.index;
     for entry in survey.entries().filter(|entry| entry.header.index > base_index) {
         let header = entry.header;

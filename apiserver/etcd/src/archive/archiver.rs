@@ -2,7 +2,7 @@
 //! archive. The WAL has no times, so the commit index is sampled. Nothing here waits for a disk.
 
 use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -11,6 +11,7 @@ use mainstay_engine::log::replay::Reached;
 use mainstay_engine::runtime::archive_source::ArchiveSource;
 use mainstay_engine::runtime::{run_blocking, spawn_local, timer};
 use mainstay_engine::{Revision, Store};
+use mainstay_location::Location;
 
 use super::Archive;
 use super::format::{Base, Window};
@@ -104,7 +105,7 @@ pub struct Archiver {
 
 impl Archiver {
     /// Starts on core 0. The archive leaves room on the file systems of `store_dirs`.
-    pub fn start(store: Store, backup_dir: PathBuf, store_dirs: Vec<PathBuf>) -> Archiver {
+    pub fn start(store: Store, backup_dir: Location, store_dirs: Vec<PathBuf>) -> Archiver {
         metrics::archive().is_enabled.set(1);
         let link = BackupLink { shared: Arc::default(), wal: ArchiveSource::of(&store) };
         let ids = (store.cluster_id(), store.member_id());
@@ -208,12 +209,13 @@ impl BackupLink {
 }
 
 impl PendingBase {
-    /// Blocks. A failure is the archive's, and leaves the backup valid.
-    pub(crate) fn record(self, backup: &Path) {
-        if let Err(error) = self.archive.add_base(backup, &self.base) {
-            let (archive, backup) = (self.archive.path.display(), backup.display());
-            tracing::error!(%error, "{backup} cannot be recorded in the WAL archive {archive}");
+    /// Blocks, and returns whether it succeeded. A failure is the archive's, and leaves the backup valid.
+    pub(crate) fn record(self, backup: &Location) -> bool {
+        let added = self.archive.add_base(backup, &self.base);
+        if let Err(error) = &added {
+            tracing::error!(%error, "{backup} cannot be recorded in the WAL archive {}", self.archive.path);
             metrics::archive().failures.add(1);
         }
+        added.is_ok()
     }
 }

@@ -1,148 +1,209 @@
 //! The files of an archive, and their retention.
 //!
-//! An archive is the directory `archive-CLUSTER-MEMBER-NUMBER` in the backup directory. A segment is
-//! named `INDEX.wal` after the entry that precedes it, and a base file after its backup.
+//! An archive is the folder `archive-CLUSTER-MEMBER-NUMBER` at the backup location. A segment is named
+//! `INDEX.wal` after the entry that precedes it, and a base file after its backup.
+//!
+//! A segment in a bucket, or one that is compressed or encrypted, is *sealed*: it is written once. Its
+//! name goes on with its end, `INDEX-INDEX-TERM-REVISION-CRC-TIME.wal2`, since the server may be unable
+//! to read it. For the same reason base files, which have only positions, are never encrypted.
 
-use std::fs::{self, DirBuilder, File};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
-use std::path::{Path, PathBuf};
+use std::collections::HashMap;
+use std::io;
+use std::time::SystemTime;
+
+use mainstay_location::{Entry, Location, without_suffix};
 
 use super::ArchiveError;
-use super::format::Base;
+use super::format::{Base, Point};
 use crate::limits;
 
-const SEGMENT: &str = "wal";
-const BASE: &str = "base";
+const SEGMENT: &str = ".wal";
+const SEALED: &str = ".wal2";
+const BASE: &str = ".base";
 
 /// One member's sequence of segments.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Archive {
-    pub path: PathBuf,
+    pub path: Location,
     pub cluster_id: u64,
     pub member_id: u64,
     /// Counts the member's archives from 1.
     pub number: u64,
 }
 
+#[derive(Debug, Clone)]
+pub(super) struct SegmentFile {
+    pub(super) path: Location,
+    pub(super) after_index: u64,
+    /// Known if it is sealed.
+    pub(super) end: Option<Point>,
+    modified: Option<SystemTime>,
+}
+
 impl Archive {
     /// The archive at `path`, if that is named like one.
-    pub fn at(path: &Path) -> Option<Archive> {
-        let ids = path.file_name()?.to_str()?.strip_prefix("archive-")?;
+    pub fn at(path: &Location) -> Option<Archive> {
+        let ids = path.name().strip_prefix("archive-")?;
         let [cluster, member, number] = ids.split('-').collect::<Vec<_>>()[..] else { return None };
         Some(Archive {
-            path: path.to_owned(),
+            path: path.clone(),
             cluster_id: u64::from_str_radix(cluster, 16).ok()?,
             member_id: u64::from_str_radix(member, 16).ok()?,
             number: number.parse().ok()?,
         })
     }
 
-    /// The archives in a backup directory, by cluster, member and number.
-    pub fn list(backup_dir: &Path) -> io::Result<Vec<Archive>> {
-        let paths = paths_in(backup_dir)?;
-        let directories = paths.iter().filter(|path| path.is_dir());
-        let mut archives: Vec<Archive> = directories.filter_map(|path| Archive::at(path)).collect();
+    /// The archives at a backup location, by cluster, member and number.
+    pub fn list(location: &Location) -> io::Result<Vec<Archive>> {
+        let folders = location.list()?.into_iter().filter(|entry| entry.is_folder);
+        let mut archives: Vec<_> =
+            folders.filter_map(|entry| Archive::at(&location.join(&entry.name))).collect();
         archives.sort_by_key(|archive| (archive.cluster_id, archive.member_id, archive.number));
         Ok(archives)
     }
 
     pub(super) fn create(
-        backup_dir: &Path,
+        location: &Location,
         (cluster_id, member_id): (u64, u64),
         number: u64,
     ) -> io::Result<Archive> {
-        let path = backup_dir.join(format!("archive-{cluster_id:016x}-{member_id:016x}-{number}"));
-        DirBuilder::new().mode(0o700).create(&path)?;
-        File::open(backup_dir)?.sync_all()?;
+        let path = location.join(&format!("archive-{cluster_id:016x}-{member_id:016x}-{number}"));
+        path.create_folder()?;
         Ok(Archive { path, cluster_id, member_id, number })
     }
 
-    /// The segments in order, each with the index that precedes it.
-    pub(super) fn segments(&self) -> io::Result<Vec<(u64, PathBuf)>> {
-        let index_of = |path: &Path| u64::from_str_radix(path.file_stem()?.to_str()?, 16).ok();
-        let files = self.files(SEGMENT)?.into_iter();
-        let mut segments: Vec<_> =
-            files.filter_map(|path| Some((index_of(&path)?, path))).collect();
-        segments.sort();
+    fn segment_file(&self, Entry { name, modified, .. }: Entry) -> Option<SegmentFile> {
+        let stem =
+            name.strip_suffix(SEGMENT).or_else(|| without_suffix(&name).strip_suffix(SEALED))?;
+        let numbers: Option<Vec<_>> =
+            stem.split('-').map(|hex| u64::from_str_radix(hex, 16).ok()).collect();
+        let (after_index, end) = match numbers?[..] {
+            [after] => (after, None),
+            [after, index, term, revision, crc, ms] => (
+                after,
+                Some(Point {
+                    index,
+                    term,
+                    revision: revision.cast_signed(),
+                    entry_crc: crc.try_into().ok()?,
+                    complete_ms: ms.cast_signed(),
+                }),
+            ),
+            _ => return None,
+        };
+        Some(SegmentFile { path: self.path.join(&name), after_index, end, modified })
+    }
+
+    /// In order. Of those with one start, the one that reaches furthest is first.
+    fn segment_files(&self) -> io::Result<Vec<SegmentFile>> {
+        let mut files: Vec<_> =
+            self.path.list()?.into_iter().filter_map(|entry| self.segment_file(entry)).collect();
+        files.sort_by_key(|file| {
+            (file.after_index, std::cmp::Reverse(file.end.map(|end| (end.index, end.complete_ms))))
+        });
+        Ok(files)
+    }
+
+    /// The segments in order.
+    pub(super) fn segments(&self) -> io::Result<Vec<SegmentFile>> {
+        let mut segments = self.segment_files()?;
+        segments.dedup_by_key(|segment| segment.after_index);
         Ok(segments)
     }
 
-    pub(super) fn segment_path(&self, after_index: u64) -> PathBuf {
-        self.path.join(format!("{after_index:016x}.{SEGMENT}"))
+    /// The highest revision that it is known to have, or 0. This needs no key.
+    pub fn last_revision(&self) -> i64 {
+        let named = self.segments().ok().and_then(|mut segments| segments.pop()?.end);
+        named.or_else(|| super::Reader::end_of(self).0).map_or(0, |end| end.revision)
+    }
+
+    pub(super) fn segment_path(&self, after_index: u64) -> Location {
+        self.path.join(&format!("{after_index:016x}{SEGMENT}"))
+    }
+
+    pub(super) fn sealed_path(&self, after_index: u64, end: Point) -> Location {
+        let (Point { index, term, revision, entry_crc, complete_ms }, suffix) =
+            (end, self.path.codec().suffix());
+        self.path.join(&format!("{after_index:016x}-{index:x}-{term:x}-{revision:x}-{entry_crc:x}-{complete_ms:x}{SEALED}{suffix}"))
+    }
+
+    /// The base files, each with its backup if that still exists.
+    fn base_files(&self) -> io::Result<Vec<(Location, Option<Location>)>> {
+        // A backup is written before its base file, and therefore listed after it.
+        let (own, location) = (self.path.list()?, self.path.parent());
+        let backups: HashMap<_, _> = location
+            .list()?
+            .into_iter()
+            .filter_map(|entry| Some((base_name(&entry.name)?, location.join(&entry.name))))
+            .collect();
+        let bases = own.into_iter().filter(|entry| entry.name.ends_with(BASE));
+        Ok(bases
+            .map(|entry| (self.path.join(&entry.name), backups.get(&entry.name).cloned()))
+            .collect())
     }
 
     /// The backups that this archive continues and that still exist, in no particular order.
-    pub fn bases(&self) -> io::Result<Vec<(PathBuf, Result<Base, ArchiveError>)>> {
-        let read = |path: &Path| {
-            let bytes = fs::read(path).map_err(ArchiveError::file(path))?;
+    pub fn bases(&self) -> io::Result<Vec<(Location, Result<Base, ArchiveError>)>> {
+        let read = |path: &Location| {
+            let bytes = path.read(limits::DESCRIPTION_BYTES).map_err(ArchiveError::file(path))?;
             Base::decode(&bytes).map_err(ArchiveError::at(path, 0))
         };
-        let mut bases = Vec::new();
-        for path in self.files(BASE)? {
-            let backup = self.backup_of(&path);
-            if backup.try_exists()? {
-                bases.push((backup, read(&path)));
-            }
-        }
-        Ok(bases)
+        Ok(self
+            .base_files()?
+            .into_iter()
+            .filter_map(|(base, backup)| Some((backup?, read(&base))))
+            .collect())
     }
 
-    pub(super) fn add_base(&self, backup: &Path, base: &Base) -> io::Result<()> {
-        let path = self.path.join(backup.file_name().unwrap_or_default()).with_extension(BASE);
-        self.put(&path, &base.encode()).map(drop)
-    }
-
-    /// Creates or replaces a file, durably and in one step. Returns it, open for appending.
-    pub(super) fn put(&self, path: &Path, bytes: &[u8]) -> io::Result<File> {
-        // One name for each kind of file, so that the next attempt replaces what a crash has left.
-        let draft = self.path.join(path.extension().unwrap_or_default()).with_extension("part");
-        let mut options = File::options();
-        let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(&draft)?;
-        file.write_all(bytes)?;
-        file.sync_all()?;
-        fs::rename(&draft, path)?;
-        File::open(&self.path)?.sync_all()?;
-        Ok(file)
-    }
-
-    fn backup_of(&self, base: &Path) -> PathBuf {
-        self.path.with_file_name(base.file_name().unwrap_or_default()).with_extension("db")
-    }
-
-    fn files(&self, extension: &str) -> io::Result<Vec<PathBuf>> {
-        let mut paths = paths_in(&self.path)?;
-        paths.retain(|path| path.extension().is_some_and(|found| found == extension));
-        Ok(paths)
+    pub(super) fn add_base(&self, backup: &Location, base: &Base) -> io::Result<()> {
+        let name = base_name(backup.name()).ok_or(io::ErrorKind::InvalidFilename)?;
+        self.path.join(&name).plain().write("base.part", &base.encode())
     }
 
     /// Whether no member has written to it for a long time.
     fn is_abandoned(&self) -> io::Result<bool> {
-        let newest = self.segments()?.pop().map_or_else(|| self.path.clone(), |(_, path)| path);
-        let idle = fs::metadata(newest)?.modified()?.elapsed();
-        Ok(idle.is_ok_and(|idle| idle > limits::ARCHIVE_ABANDONED))
+        let of_folder = || self.path.local()?.metadata().ok()?.modified().ok();
+        let modified = self.segments()?.pop().map_or_else(of_folder, |newest| newest.modified);
+        Ok(modified
+            .and_then(|time| time.elapsed().ok())
+            .is_some_and(|idle| idle > limits::ARCHIVE_ABANDONED))
     }
 
     /// Deletes the base files of deleted backups, and the segments that end by `needed_after`.
     fn trim(&self, needed_after: u64) -> io::Result<()> {
-        for base in self.files(BASE)? {
-            if !self.backup_of(&base).try_exists()? {
-                fs::remove_file(base)?;
-            }
-        }
-        let segments = self.segments()?;
-        let mut unneeded = segments.windows(2).take_while(|pair| pair[1].0 <= needed_after);
-        unneeded.try_for_each(|pair| fs::remove_file(&pair[0].1))
+        self.base_files()?
+            .iter()
+            .filter(|(_, backup)| backup.is_none())
+            .try_for_each(|(base, _)| base.remove())?;
+        let files = self.segment_files()?;
+        let first_needed =
+            files.iter().map(|file| file.after_index).rfind(|after| *after <= needed_after);
+        files
+            .iter()
+            .take_while(|file| Some(file.after_index) < first_needed)
+            .try_for_each(|file| file.path.remove())
     }
 }
 
+fn base_name(backup: &str) -> Option<String> {
+    Some(without_suffix(backup).strip_suffix(".db")?.to_owned() + BASE)
+}
+
+/// Whether new segments at this location are sealed.
+pub(super) fn seals(location: &Location) -> bool {
+    location.local().is_none() || !location.codec().suffix().is_empty()
+}
+
 /// Deletes what continues none of a cluster's remaining backups. Other members may share the
-/// directory, and trim their own archives.
-pub(crate) fn prune(backup_dir: &Path, (cluster_id, member_id): (u64, u64)) -> io::Result<()> {
-    let mut archives = Archive::list(backup_dir)?;
+/// location, and trim their own archives.
+pub(crate) fn prune(location: &Location, (cluster_id, member_id): (u64, u64)) -> io::Result<()> {
+    let mut archives = Archive::list(location)?;
     archives.retain(|archive| archive.cluster_id == cluster_id);
-    let newest = archives.iter().rfind(|archive| archive.member_id == member_id);
+    let newest = archives
+        .iter()
+        .rfind(|archive| archive.member_id == member_id)
+        .map(|archive| archive.number);
     for archive in &archives {
         let is_own = archive.member_id == member_id;
         let bases = archive.bases()?;
@@ -150,15 +211,11 @@ pub(crate) fn prune(backup_dir: &Path, (cluster_id, member_id): (u64, u64)) -> i
         let starts = bases.iter().map(|(_, base)| base.as_ref().map_or(0, |base| base.start_index));
         match starts.min() {
             Some(start) if is_own => archive.trim(start)?,
-            None if (is_own && Some(archive) != newest) || archive.is_abandoned()? => {
-                fs::remove_dir_all(&archive.path)?;
+            None if (is_own && Some(archive.number) != newest) || archive.is_abandoned()? => {
+                archive.path.remove_folder()?
             }
             _ => {}
         }
     }
     Ok(())
-}
-
-fn paths_in(directory: &Path) -> io::Result<Vec<PathBuf>> {
-    fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect()
 }

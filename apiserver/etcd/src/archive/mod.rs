@@ -15,34 +15,35 @@ mod tests;
 mod writer;
 
 use std::io;
-use std::path::{Path, PathBuf};
 
 pub use archiver::{Archiver, BackupLink};
 pub use directory::Archive;
 pub(crate) use directory::prune;
 pub use format::{Base, Point};
 use mainstay_engine::Revision;
+use mainstay_location::Location;
 pub use reader::{Block, Reader};
 
 /// Why part of an archive cannot be read.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ArchiveError {
-    #[error("reading {}: {source}", path.display())]
-    File { path: PathBuf, source: io::Error },
-    #[error("{} is damaged at byte {offset}: {reason}", path.display())]
-    Damaged { path: PathBuf, offset: u64, reason: String },
+    #[error("reading {path}: {source}")]
+    File { path: Location, source: io::Error },
+    #[error("{path} is damaged at byte {offset}: {reason}")]
+    Damaged { path: Location, offset: u64, reason: String },
     #[error(
         "{} has archive format {number}, and this version reads format {}: use a newer version",
-        path.display(), format::NUMBER
+        path,
+        format::NUMBER
     )]
-    Format { path: PathBuf, number: u32 },
+    Format { path: Location, number: u32 },
     #[error(
         "the archive has a gap before {}: the WAL entries between revisions {after} and {before} \
          are missing",
-        next.display()
+        next
     )]
-    Gap { next: PathBuf, after: Revision, before: Revision },
+    Gap { next: Location, after: Revision, before: Revision },
 }
 
 impl ArchiveError {
@@ -54,11 +55,16 @@ impl ArchiveError {
         }
     }
 
-    fn file(path: &Path) -> impl Fn(io::Error) -> ArchiveError {
+    /// Whether a key, a permission or the bucket is missing, which says nothing about the file.
+    pub fn is_inaccessible(&self) -> bool {
+        matches!(self, ArchiveError::File { source, .. } if mainstay_location::is_inaccessible(source))
+    }
+
+    fn file(path: &Location) -> impl Fn(io::Error) -> ArchiveError {
         move |source| ArchiveError::File { path: path.to_owned(), source }
     }
 
-    fn at(path: &Path, offset: u64) -> impl Fn(format::Defect) -> ArchiveError {
+    fn at(path: &Location, offset: u64) -> impl Fn(format::Defect) -> ArchiveError {
         move |defect| match defect {
             format::Defect::Format(number) => {
                 ArchiveError::Format { path: path.to_owned(), number }

@@ -4,16 +4,19 @@
 //! failed write, and the next segment has it again.
 
 use std::collections::VecDeque;
-use std::fs::File;
 use std::io::{BufReader, Read};
-use std::path::PathBuf;
+use std::thread::JoinHandle;
 
 use mainstay_engine::effect::Batch;
+use mainstay_engine::runtime::thread;
+use mainstay_location::Location;
 
+use super::directory::SegmentFile;
 use super::format::{
     BLOCK_HEADER_BYTES, BlockHeader, Point, SEGMENT_HEADER_BYTES, SegmentHeader, damaged,
 };
 use super::{Archive, ArchiveError};
+use crate::limits;
 
 /// Entries that were committed between two times.
 #[derive(Debug)]
@@ -26,21 +29,23 @@ pub struct Block {
 }
 
 /// A cursor over the blocks of an archive. A server may be appending to it.
-#[derive(Debug)]
 pub struct Reader {
     cluster_id: u64,
     /// The unopened segments.
-    segments: VecDeque<(u64, PathBuf)>,
+    segments: VecDeque<SegmentFile>,
+    /// The first of them, if they are in a bucket, where each takes a round trip.
+    opening: VecDeque<JoinHandle<Opened>>,
     segment: Option<Segment>,
     position: Option<Point>,
     /// Whether an error has been returned for what follows `position`.
     has_failed: bool,
 }
 
-#[derive(Debug)]
+type Opened = Result<(Segment, Point), ArchiveError>;
+
 struct Segment {
-    path: PathBuf,
-    file: BufReader<File>,
+    path: Location,
+    file: BufReader<Box<dyn Read + Send>>,
     offset: u64,
     /// Of the last header.
     crc: u32,
@@ -50,16 +55,26 @@ impl Reader {
     /// Starts at the segment that has the entry after `index`, or else at the first.
     pub fn new(archive: &Archive, index: u64) -> Result<Reader, ArchiveError> {
         let mut segments = archive.segments().map_err(ArchiveError::file(&archive.path))?;
-        segments.drain(..segments.partition_point(|(after, _)| *after <= index).saturating_sub(1));
+        segments
+            .drain(..segments.partition_point(|file| file.after_index <= index).saturating_sub(1));
         let (cluster_id, segments) = (archive.cluster_id, segments.into());
-        Ok(Reader { cluster_id, segments, segment: None, position: None, has_failed: false })
+        Ok(Reader {
+            cluster_id,
+            segments,
+            opening: VecDeque::new(),
+            segment: None,
+            position: None,
+            has_failed: false,
+        })
     }
 
     /// Where the first readable segment starts.
     pub fn start_of(archive: &Archive) -> Result<Option<Point>, ArchiveError> {
         let segments = Reader::new(archive, 0)?.segments;
         let mut opened = segments.into_iter().map(|name| Segment::open(name, archive.cluster_id));
-        Ok(opened.find_map(Result::ok).map(|(_, start)| start))
+        let first =
+            opened.find(|opened| opened.as_ref().err().is_none_or(ArchiveError::is_inaccessible));
+        Ok(first.transpose()?.map(|(_, start)| start))
     }
 
     /// Where the newest readable segment ends, and the error that ends it, if any.
@@ -70,15 +85,35 @@ impl Reader {
                 Ok(reader) => reader,
                 Err(error) => return (None, Some(error)),
             };
-            let first = reader.segments.front().map(|(after, _)| *after);
+            let first = reader.segments.front().map(|file| file.after_index);
             let error =
                 std::iter::from_fn(|| reader.next_block().transpose()).find_map(Result::err);
+            if error.as_ref().is_some_and(ArchiveError::is_inaccessible) {
+                return (None, error);
+            }
             newest_error = error.or(newest_error);
             match first.filter(|first| (1..=index).contains(first) && reader.position.is_none()) {
                 Some(first) => index = first - 1,
                 None => return (reader.position, newest_error),
             }
         }
+    }
+
+    fn open_next(&mut self) -> Option<Opened> {
+        let ahead = self.segments.iter().take(limits::ARCHIVE_READ_AHEAD).skip(self.opening.len());
+        for file in ahead.take_while(|file| file.path.local().is_none()).cloned() {
+            let cluster_id = self.cluster_id;
+            let Ok(thread) = thread::spawn("archive-read", move || Segment::open(file, cluster_id))
+            else {
+                break;
+            };
+            self.opening.push_back(thread);
+        }
+        let file = self.segments.pop_front()?;
+        Some(match self.opening.pop_front() {
+            Some(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
+            None => Segment::open(file, self.cluster_id),
+        })
     }
 
     /// The end of what has been read.
@@ -91,15 +126,14 @@ impl Reader {
     pub fn next_block(&mut self) -> Result<Option<Block>, ArchiveError> {
         loop {
             if let (Some(mut segment), Some(position)) = (self.segment.take(), self.position)
-                && self.segments.front().is_none_or(|(after, _)| *after != position.index)
+                && self.segments.front().is_none_or(|file| file.after_index != position.index)
                 && let Some(block) =
                     segment.block(position).inspect_err(|_| self.has_failed = true)?
             {
                 (self.segment, self.position) = (Some(segment), Some(block.end));
                 return Ok(Some(block));
             }
-            let Some(name) = self.segments.pop_front() else { return Ok(None) };
-            let opened = Segment::open(name, self.cluster_id);
+            let Some(opened) = self.open_next() else { return Ok(None) };
             let (segment, start) = opened.inspect_err(|_| self.has_failed = true)?;
             let next = segment.path.clone();
             self.segment = Some(segment);
@@ -119,11 +153,8 @@ impl Reader {
 }
 
 impl Segment {
-    fn open(
-        (after_index, path): (u64, PathBuf),
-        cluster_id: u64,
-    ) -> Result<(Segment, Point), ArchiveError> {
-        let file = BufReader::new(File::open(&path).map_err(ArchiveError::file(&path))?);
+    fn open(SegmentFile { after_index, path, .. }: SegmentFile, cluster_id: u64) -> Opened {
+        let file = BufReader::new(path.open().map_err(ArchiveError::file(&path))?);
         let mut segment = Segment { path, file, offset: 0, crc: 0 };
         let bytes = segment.read(SEGMENT_HEADER_BYTES)?;
         let decoded = SegmentHeader::decode(&bytes).and_then(|(header, crc)| {

@@ -30,8 +30,8 @@ impl Directory {
     }
 
     fn archive(&self, ids: (u64, u64), number: u64) -> Tail {
-        let archive = Archive::create(&self.0, ids, number).unwrap();
-        Tail { archive, end: Point::after(&put(0), 0), segment: None }
+        let archive = Archive::create(&(&self.0).into(), ids, number).unwrap();
+        Tail { archive, end: Point::after(&put(0), 0), segment: None, sealed: None }
     }
 
     /// Adds a backup that began at `index`.
@@ -46,7 +46,7 @@ impl Directory {
             end_revision: revision,
             time_ms: 0,
         };
-        tail.archive.add_base(&path, &base).unwrap();
+        tail.archive.add_base(&(&path).into(), &base).unwrap();
         path
     }
 }
@@ -89,7 +89,7 @@ fn marks(last: u64) -> Vec<Mark> {
 
 /// Appends the entries up to `last` in a new segment.
 fn add_segment(tail: &mut Tail, last: u64) -> PathBuf {
-    let path = tail.archive.segment_path(tail.end.index);
+    let path = tail.archive.segment_path(tail.end.index).local().unwrap().to_owned();
     tail.segment = None;
     tail.append(&(tail.end.index + 1..=last).map(put).collect::<Vec<_>>(), &marks(last)).unwrap();
     path
@@ -238,12 +238,14 @@ fn retention_keeps_what_the_remaining_backups_need() {
         .map(|(tail, name, index)| directory.backup(tail, name, index));
     let expected =
         [[true, true, true], [false, true, true], [false, false, true], [false, false, true]];
-    prune(&directory.0, IDS).unwrap();
-    assert!(old.archive.path.exists());
+    prune(&(&directory.0).into(), IDS).unwrap();
+    assert!(old.archive.path.list().is_ok());
     for (backup, expected) in backups.iter().zip(expected) {
         fs::remove_file(backup).unwrap();
-        prune(&directory.0, IDS).unwrap();
+        prune(&(&directory.0).into(), IDS).unwrap();
         assert_eq!(segments.each_ref().map(|path| path.exists()), expected, "{backup:?}");
     }
-    assert!(!old.archive.path.exists() && others.iter().all(|it| it.archive.path.exists()));
+    assert!(
+        old.archive.path.list().is_err() && others.iter().all(|it| it.archive.path.list().is_ok())
+    );
 }

@@ -13,19 +13,23 @@ use mainstay_engine::log::replay::Reached;
 use mainstay_engine::runtime::archive_source::ArchiveSource;
 use mainstay_engine::runtime::disk::EntriesRead;
 use mainstay_engine::sequencer::LogEntry;
+use mainstay_location::Location;
 use mainstay_net::metrics::process::available_bytes;
 
 use super::archiver::{Mark, Shared, now_ms};
+use super::directory::{SegmentFile, seals};
 use super::format::{Point, SegmentHeader, Window, put_block};
 use super::{Archive, ArchiveError, Reader};
 use crate::{limits, metrics};
+
+const DRAFT: &str = "wal.part";
 
 pub(super) struct Writer {
     shared: Arc<Shared>,
     wal: ArchiveSource,
     /// Of the cluster and the member.
     ids: (u64, u64),
-    backup_dir: PathBuf,
+    backup_dir: Location,
     store_dirs: Vec<PathBuf>,
     tail: Option<Tail>,
 }
@@ -36,6 +40,8 @@ pub(super) struct Tail {
     pub(super) end: Point,
     /// `None` if the next block starts a new one.
     pub(super) segment: Option<Segment>,
+    /// The last sealed segment, and whether it has entries.
+    pub(super) sealed: Option<(Location, bool)>,
 }
 
 pub(super) struct Segment {
@@ -66,7 +72,7 @@ impl Writer {
         shared: Arc<Shared>,
         wal: ArchiveSource,
         ids: (u64, u64),
-        backup_dir: PathBuf,
+        backup_dir: Location,
         store_dirs: Vec<PathBuf>,
     ) -> Writer {
         Writer { shared, wal, ids, backup_dir, store_dirs, tail: None }
@@ -86,7 +92,7 @@ impl Writer {
             drop(exchange);
             if let Some(newest) = marks.last() {
                 let error = self.advance(&marks, newest, is_last).err().map(|it| it.to_string());
-                let directory = self.backup_dir.display();
+                let directory = &self.backup_dir;
                 match &error {
                     _ if error == logged => {}
                     Some(error) => {
@@ -95,7 +101,8 @@ impl Writer {
                     None => tracing::info!("archiving the WAL to {directory} continues"),
                 }
                 metrics::archive().failures.add(error.is_some().into());
-                (pause, logged) = (limits::ARCHIVE_FLUSH, error);
+                pause = if seals(directory) { limits::ARCHIVE_SEAL } else { limits::ARCHIVE_FLUSH };
+                logged = error;
             }
             if is_last {
                 return;
@@ -119,7 +126,7 @@ impl Writer {
                 tracing::error!(
                     "the WAL archive has a gap: {reason}. {} starts at revision {}, with a new \
                      backup",
-                    path.display(),
+                    path,
                     newest.end.revision
                 );
                 Ok(())
@@ -161,14 +168,12 @@ impl Writer {
 
     /// Finds the end of the archive, at the start and when its files were removed or replaced.
     fn resume(&mut self, newest: &Mark) -> Result<(), Stop> {
-        if self.tail.as_ref().is_some_and(Tail::is_in_place) {
+        if self.tail.as_ref().map_or(Ok(false), Tail::is_in_place)? {
             return Ok(());
         }
         let Some(archive) = self.newest_archive()? else {
             return match &self.tail {
-                Some(tail) => {
-                    Err(Stop::Gap(format!("{} was deleted", tail.archive.path.display())))
-                }
+                Some(tail) => Err(Stop::Gap(format!("{} was deleted", tail.archive.path))),
                 None => Ok(self.begin(newest).map(drop)?),
             };
         };
@@ -176,18 +181,18 @@ impl Writer {
         let is_continued = end.index <= newest.end.index
             && Point::after(&self.read(end.index, end.index)?[0], 0).is_same_entry(end);
         if !is_continued {
-            let (path, revision) = (archive.path.display(), end.revision);
+            let (path, revision) = (&archive.path, end.revision);
             return Err(Stop::Gap(format!(
                 "the store does not continue {path}, which ends at revision {revision}"
             )));
         }
         let needs_backup = !archive.bases()?.iter().any(|(_, base)| base.is_ok());
-        self.adopt(Tail { archive, end, segment: None }, needs_backup);
+        self.adopt(Tail { archive, end, segment: None, sealed: None }, needs_backup);
         Ok(())
     }
 
     /// Starts a new archive at `newest`. Returns its path.
-    fn begin(&mut self, newest: &Mark) -> io::Result<PathBuf> {
+    fn begin(&mut self, newest: &Mark) -> io::Result<Location> {
         let (Reached { index, term, revision }, complete_ms) = (newest.end, newest.complete_ms);
         let end = match self.read(index, index) {
             Ok(entries) => Point::after(&entries[0], complete_ms),
@@ -197,7 +202,7 @@ impl Writer {
         let number = self.newest_archive()?.map_or(0, |archive| archive.number) + 1;
         let archive = Archive::create(&self.backup_dir, self.ids, number)?;
         let path = archive.path.clone();
-        self.adopt(Tail { archive, end, segment: None }, true);
+        self.adopt(Tail { archive, end, segment: None, sealed: None }, true);
         Ok(path)
     }
 
@@ -210,7 +215,7 @@ impl Writer {
 
     fn append(&mut self, marks: &[Mark], newest: &Mark, is_last: bool) -> Result<(), Stop> {
         loop {
-            let Some(Tail { end, segment, .. }) = &self.tail else { return Ok(()) };
+            let Some(Tail { end, segment, sealed, .. }) = &self.tail else { return Ok(()) };
             let idle_ms = newest.complete_ms.abs_diff(end.complete_ms);
             let entries = match end.index < newest.end.index {
                 true => self.read(end.index + 1, newest.end.index)?,
@@ -218,7 +223,7 @@ impl Writer {
                 false if idle_ms >= limits::ARCHIVE_IDLE_MS || (is_last && idle_ms > 0) => {
                     Vec::new()
                 }
-                false if segment.is_none() => Vec::new(),
+                false if segment.is_none() && sealed.is_none() => Vec::new(),
                 false => return Ok(()),
             };
             self.check_room(entries.iter().map(|entry| entry.payload.len() as u64).sum())?;
@@ -237,11 +242,12 @@ impl Writer {
 
     /// Refuses to take the last space of a file system that the store writes to.
     fn check_room(&self, bytes: u64) -> io::Result<()> {
+        let Some(folder) = self.backup_dir.local() else { return Ok(()) };
         let device = |path: &Path| fs::metadata(path).ok().map(|metadata| metadata.dev());
-        let own = device(&self.backup_dir);
+        let own = device(folder);
         let is_shared = self.store_dirs.iter().any(|path| device(path) == own);
         let needed = limits::ARCHIVE_RESERVE_BYTES + bytes;
-        if is_shared && available_bytes(&self.backup_dir).is_some_and(|free| free < needed) {
+        if is_shared && available_bytes(folder).is_some_and(|free| free < needed) {
             let mebibytes = limits::ARCHIVE_RESERVE_BYTES >> 20;
             let reason = format!("the last {mebibytes} MiB of its disk are left to the store");
             return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
@@ -252,9 +258,13 @@ impl Writer {
 
 /// The point in the newest segment up to which `archive` is intact, made durable.
 fn intact_end(archive: &Archive) -> Result<Point, Stop> {
-    let Some((after_index, newest)) = archive.segments()?.pop() else {
-        return Err(Stop::Gap(format!("{} has no segments", archive.path.display())));
+    let Some(SegmentFile { after_index, path, end, .. }) = archive.segments()?.pop() else {
+        return Err(Stop::Gap(format!("{} has no segments", archive.path)));
     };
+    if end.is_some() != seals(&archive.path) {
+        return Err(Stop::Gap(format!("{} was written with other flags", archive.path)));
+    }
+    let (None, Some(newest)) = (end, path.local()) else { return Ok(end.expect("it is sealed")) };
     // A killed process may have left its last blocks in the page cache only.
     File::open(newest)?.sync_all()?;
     match Reader::end_of(archive) {
@@ -270,20 +280,58 @@ fn intact_end(archive: &Archive) -> Result<Point, Stop> {
 
 impl Tail {
     /// Whether the files are still where they were written.
-    fn is_in_place(&self) -> bool {
-        match &self.segment {
-            Some(open) => fs::metadata(&open.path).is_ok_and(|found| found.len() == open.length),
-            None => self.archive.path.is_dir(),
-        }
+    fn is_in_place(&self) -> io::Result<bool> {
+        Ok(match (&self.segment, &self.sealed) {
+            (Some(open), _) => {
+                fs::metadata(&open.path).is_ok_and(|found| found.len() == open.length)
+            }
+            (None, Some((last, _))) => last.is_file()?,
+            (None, None) => self.archive.path.local().is_none_or(Path::is_dir),
+        })
     }
 
     /// Durably appends the entries that follow `end`, with the times of `marks`, which cover them.
     /// Without entries, records that the archive is complete up to the newest mark.
-    pub(super) fn append(&mut self, mut entries: &[LogEntry], marks: &[Mark]) -> Result<(), Stop> {
+    pub(super) fn append(&mut self, entries: &[LogEntry], marks: &[Mark]) -> Result<(), Stop> {
+        if seals(&self.archive.path) {
+            return self.append_sealed(entries, marks);
+        }
         // After a failure it stays taken, because the state of its end is unknown.
         let open = self.segment.take().filter(|open| open.length < limits::ARCHIVE_SEGMENT_BYTES);
         let mut segment = open.map_or_else(|| self.new_segment(), Ok)?;
-        let (mut bytes, mut end) = (Vec::new(), self.end);
+        let mut bytes = Vec::new();
+        let end = self.put_blocks(&mut bytes, &mut segment.crc, entries, marks)?;
+        segment.file.write_all(&bytes)?;
+        segment.file.sync_data()?;
+        segment.length += bytes.len() as u64;
+        (self.end, self.segment) = (end, Some(segment));
+        Ok(())
+    }
+
+    fn append_sealed(&mut self, entries: &[LogEntry], marks: &[Mark]) -> Result<(), Stop> {
+        let (mut bytes, mut crc) = self.header();
+        let end = self.put_blocks(&mut bytes, &mut crc, entries, marks)?;
+        let path = self.archive.sealed_path(self.end.index, end);
+        path.write(DRAFT, &bytes)?;
+        self.end = end;
+        // One without entries only told the time, and an idle store must not collect them.
+        if let Some((replaced, false)) = self.sealed.replace((path.clone(), !entries.is_empty()))
+            && replaced.name() != path.name()
+        {
+            let _trimmed_later = replaced.remove();
+        }
+        Ok(())
+    }
+
+    /// Encodes `entries` after the header whose checksum is `crc`. Returns their end.
+    fn put_blocks(
+        &self,
+        bytes: &mut Vec<u8>,
+        crc: &mut u32,
+        mut entries: &[LogEntry],
+        marks: &[Mark],
+    ) -> Result<Point, Stop> {
+        let mut end = self.end;
         loop {
             let next = entries.first().map_or(u64::MAX, |entry| entry.index);
             let mark = marks[marks.partition_point(|it| it.end.index < next).min(marks.len() - 1)];
@@ -300,25 +348,24 @@ impl Tail {
                 end.complete_ms = mark.complete_ms;
             }
             let window = Window { earliest_ms, ..mark.window };
-            segment.crc = put_block(&mut bytes, segment.crc, covered, end, window)
+            *crc = put_block(bytes, *crc, covered, end, window)
                 .map_err(|error| Stop::Gap(format!("a WAL entry is unreadable: {error}")))?;
             if entries.is_empty() {
-                break;
+                return Ok(end);
             }
         }
-        segment.file.write_all(&bytes)?;
-        segment.file.sync_data()?;
-        segment.length += bytes.len() as u64;
-        (self.end, self.segment) = (end, Some(segment));
-        Ok(())
+    }
+
+    fn header(&self) -> (Vec<u8>, u32) {
+        SegmentHeader { cluster_id: self.archive.cluster_id, start: self.end }.encode()
     }
 
     /// Replaces a segment that starts at the same point, since that has no intact entries.
     fn new_segment(&self) -> io::Result<Segment> {
-        let (cluster_id, start) = (self.archive.cluster_id, self.end);
-        let (header, crc) = SegmentHeader { cluster_id, start }.encode();
-        let path = self.archive.segment_path(start.index);
-        let file = self.archive.put(&path, &header)?;
+        let ((header, crc), segment) = (self.header(), self.archive.segment_path(self.end.index));
+        segment.write(DRAFT, &header)?;
+        let path = segment.local().expect("only sealed segments are elsewhere").to_owned();
+        let file = File::options().append(true).open(&path)?;
         Ok(Segment { path, file, length: header.len() as u64, crc })
     }
 }

@@ -1,119 +1,116 @@
 //! Scheduled backups: files like those of `mainstayctl backup`, written by the server itself.
 //!
-//! A file is named `mainstay-CLUSTER-TIME.db`. It gets that name only if a quorum has confirmed its
-//! contents and it was read back, because it then replaces an older one.
+//! `history` says whose backups they are, and `inventory` names, lists and deletes them. The location is
+//! used only from a thread of its own, so a slow one delays nothing else.
 
-mod retention;
+mod compat;
+mod history;
+mod inventory;
 
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
-use std::path::{Path, PathBuf};
+use std::io::{self, Write as _};
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::PathBuf;
 use std::pin::pin;
 use std::time::Duration;
 
-use futures_util::future::{Either, select};
+use futures_util::future::select;
 use mainstay_bbolt::keys::Keys;
 use mainstay_engine::Store;
+use mainstay_engine::runtime::disk::lineage::Origin;
 use mainstay_engine::runtime::signal::Shutdown;
-use mainstay_engine::runtime::{blocking, timer};
-use time::format_description::BorrowedFormatItem;
-use time::macros::format_description;
-use time::{OffsetDateTime, PrimitiveDateTime};
+use mainstay_engine::runtime::{blocking, memory, run_blocking, timer};
+use mainstay_location::{Location, Upload};
+use time::OffsetDateTime;
 
-use self::retention::OwnBackups;
+pub use self::compat::Schedule;
+#[doc(hidden)]
+pub use self::history::{History, settle_forced};
+#[doc(hidden)]
+pub use self::inventory::{Backup, Inventory, Record};
 use super::archive::{self, BackupLink};
 use super::{EtcdServerOptions, limits, metrics, snapshot_file};
 
-const TIME: &[BorrowedFormatItem<'_>] =
-    format_description!("[year][month][day]T[hour][minute][second]Z");
-
 /// Where, how often and what to back up.
+#[doc(hidden)]
 #[derive(Debug, Clone)]
-pub struct Schedule {
-    pub directory: PathBuf,
-    /// At least a second, the resolution of the file names.
+pub struct Backups {
+    pub location: Location,
     pub interval: Duration,
-    /// The number of files to keep; at least 1.
     pub retention: usize,
     /// The data directory whose certificate authority and service account key are included.
     pub keys_of: Option<PathBuf>,
 }
 
-impl Schedule {
-    /// Creates the directory and checks that files can be written to it.
+impl Backups {
+    /// Creates a folder and checks that files can be written to it. A server starts without its bucket.
     pub fn prepare(&self) -> io::Result<()> {
-        DirBuilder::new().recursive(true).mode(0o700).create(&self.directory)?;
-        let probe = self.directory.join(format!(".probe-{}", std::process::id()));
+        let Some(directory) = self.location.local() else { return Ok(()) };
+        DirBuilder::new().recursive(true).mode(0o700).create(directory)?;
+        let probe = directory.join(format!(".probe-{}", std::process::id()));
         File::create(&probe).and_then(|_| fs::remove_file(&probe))
     }
 
-    /// Takes backups until shutdown, continuing the schedule of the newest file. Runs on one core.
-    pub async fn run(&self, store: &Store, options: &EtcdServerOptions, shutdown: &Shutdown) {
-        self.run_with(None, store, options, shutdown).await;
-    }
-
-    /// Like [`run`](Schedule::run). With a WAL archive, also takes a backup when a new one starts.
-    #[doc(hidden)]
-    pub async fn run_with(
+    /// Takes backups until shutdown, continuing the schedule of the newest one, and whenever a WAL archive
+    /// begins. Runs on one core.
+    pub async fn run(
         &self,
         link: Option<&BackupLink>,
         store: &Store,
         options: &EtcdServerOptions,
         shutdown: &Shutdown,
     ) {
-        let (directory, cluster_id) = (self.directory.clone(), store.cluster_id());
-        let existing = blocking(move || list(&directory, cluster_id)).await.unwrap_or_default();
-        if let Some(newest) = existing.last() {
-            record_success(*newest);
-        }
         metrics::of_server().backup_interval_seconds.set(self.interval.as_secs());
-        let Some(mut own) = own_backups(store, shutdown).await else { return };
-        let others = existing.iter().map(|time| file_name(cluster_id, *time));
-        let others: Vec<String> = others.filter(|name| !own.contains(name)).collect();
-        if let Some(newest) = others.last() {
-            tracing::warn!(
-                "{} has {} backups that this data directory does not list, the newest being \
-                 {newest}. This server never deletes them. If it has lost its data, restore one of \
-                 them; see docs/backup.md",
-                self.directory.display(),
-                others.len(),
-            );
-        }
-        let mut wait = match existing.last() {
-            Some(newest) => {
-                self.interval.saturating_sub((now() - *newest).try_into().unwrap_or_default())
+        let taking = async {
+            let (mut wait, mut spacing) = (self.first_wait(store).await, Duration::ZERO);
+            if link.is_some() {
+                wait = wait.max(self.interval.min(limits::ARCHIVE_START));
             }
-            None => Duration::ZERO,
+            loop {
+                spacing = match timer::timeout(wait, requested_by(link, spacing)).await {
+                    Some(()) => (spacing * limits::ARCHIVE_BACKUP_SPACING_FACTOR)
+                        .max(limits::ARCHIVE_BACKUP_SPACING),
+                    None => Duration::ZERO,
+                };
+                wait = match self.take(link, store, options, shutdown).await {
+                    Ok(()) => self.interval,
+                    Err(error) => {
+                        tracing::error!(%error, "backup to {} failed", self.location);
+                        metrics::of_server().backup_failures.add(1);
+                        self.interval.min(limits::BACKUP_RETRY)
+                    }
+                };
+            }
         };
-        if link.is_some() {
-            wait = wait.max(self.interval.min(limits::ARCHIVE_START));
+        select(pin!(shutdown.requested()), pin!(taking)).await;
+    }
+
+    async fn inventory(&self) -> io::Result<Inventory> {
+        let location = self.location.clone();
+        run_blocking(move || Inventory::read(&location)).await?
+    }
+
+    /// Waits until the member has caught up, and returns the time until a backup is due.
+    async fn first_wait(&self, store: &Store) -> Duration {
+        while !snapshot_file::has_quorum(store).await {
+            timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
         }
-        let mut spacing = Duration::ZERO;
-        loop {
-            let (stop, request) = (pin!(shutdown.requested()), pin!(requested_by(link, spacing)));
-            spacing = match timer::timeout(wait, select(stop, request)).await {
-                Some(Either::Left(_)) => return,
-                Some(Either::Right(_)) => (spacing * limits::ARCHIVE_BACKUP_SPACING_FACTOR)
-                    .max(limits::ARCHIVE_BACKUP_SPACING),
-                None => Duration::ZERO,
-            };
-            wait = match self.take(&mut own, link, store, options, shutdown).await {
-                Ok(()) => self.interval,
-                Err(_) if shutdown.is_requested() => return,
-                Err(error) => {
-                    let directory = self.directory.display();
-                    tracing::error!(%error, "backup to {directory} failed");
-                    metrics::of_server().backup_failures.add(1);
-                    self.interval.min(limits::BACKUP_RETRY)
-                }
-            };
-        }
+        let (Ok(inventory), Some(history)) = (self.inventory().await, history::read(store).await)
+        else {
+            return Duration::ZERO;
+        };
+        report_other_histories(&inventory, &history);
+        let newest = inventory.of(history.id).rfind(|one| one.is_verified());
+        let Some(newest) = newest.filter(|one| one.time <= history.last_backup) else {
+            return Duration::ZERO;
+        };
+        record_success(newest.time);
+        self.interval
+            .saturating_sub(Duration::from_secs((now() - newest.time).try_into().unwrap_or(0)))
     }
 
     async fn take(
         &self,
-        own: &mut OwnBackups,
         link: Option<&BackupLink>,
         store: &Store,
         options: &EtcdServerOptions,
@@ -122,6 +119,10 @@ impl Schedule {
         if !snapshot_file::has_quorum(store).await {
             return Err(io::Error::other("no quorum confirms that this member is up to date"));
         }
+        let (inventory, ids) = (self.inventory().await?, (store.cluster_id(), store.member_id()));
+        let history = claim_name(store, &inventory).await;
+        let time = history.map_or_else(|| inventory.free_time(ids.0, now()), |one| one.last_backup);
+        let name = inventory::file_name(ids.0, time)? + self.location.codec().suffix();
         let start = link.and_then(BackupLink::before_backup);
         let keys = match self.keys_of.clone() {
             Some(data_dir) => blocking(move || Keys::of_data_directory(&data_dir)).await?,
@@ -129,85 +130,78 @@ impl Schedule {
         };
         let contents = snapshot_file::File::with_quorum(store, options, &keys).await;
         let contents = contents.map_err(|status| io::Error::other(status.message))?;
-        let (revision, cluster_id, member_id) =
-            (contents.revision, store.cluster_id(), store.member_id());
+        let (revision, own, shutdown) = (contents.revision, self.clone(), shutdown.clone());
         let base = link.zip(start).map(|(link, start)| link.after_backup(start, revision));
-        let time = now();
-        // One name per member, so that the next attempt replaces what a crash has left.
-        let draft = self.directory.join(format!(".mainstay-{member_id:016x}.part"));
-        let written = write(contents, draft.clone(), shutdown).await;
-        let (schedule, mut updated) = (self.clone(), own.clone());
-        let path;
-        (path, *own) = blocking(move || {
-            if let Err(error) = written.and_then(|()| snapshot_file::verify(&draft)) {
-                let _absent = fs::remove_file(&draft);
-                return Err(error);
+        run_blocking(move || {
+            let (file, draft) =
+                (own.location.join(&name), format!(".mainstay-{:016x}.part", ids.1));
+            let upload = || write(contents, file.create(&draft)?, &shutdown);
+            match &history {
+                Some(history) => inventory.add(history, (&name, revision), &draft, upload)?,
+                None => upload()?,
             }
-            let target = schedule.publish(&draft, cluster_id, time)?;
-            if let Some(base) = base {
-                base.record(&target);
-            }
-            let name = target.file_name().unwrap_or_default().to_string_lossy().into_owned();
-            if let Err(error) =
-                updated.add(&schedule.directory, (revision, name), schedule.retention)
+            // An older backup is not superseded while only it leads into the archive.
+            if base.is_none_or(|base| base.record(&file))
+                && let Some(history) = history
             {
-                tracing::error!(%error, "the retention of backups failed");
-                metrics::of_server().backup_failures.add(1);
+                own.delete_superseded(&history, ids);
             }
-            if let Err(error) = archive::prune(&schedule.directory, (cluster_id, member_id)) {
-                tracing::warn!(%error, "expired parts of the WAL archive cannot be deleted");
-            }
-            Ok((target, updated))
+            record_success(now());
+            tracing::info!("backup of revision {revision} written to {file}");
+            Ok(())
         })
-        .await?;
-        record_success(time);
-        let path = path.display();
-        tracing::info!("backup of revision {revision} written to {path}");
-        Ok(())
+        .await?
     }
 
-    /// Durably names `draft` after `time`, or after the next second that has no backup. An archive
-    /// may continue the existing one.
-    fn publish(
-        &self,
-        draft: &Path,
-        cluster_id: u64,
-        mut time: OffsetDateTime,
-    ) -> io::Result<PathBuf> {
-        let directory = File::open(&self.directory)?;
-        // Against members that share the directory. Without it, a restore notices the wrong file.
-        let _unsupported = directory.lock();
-        loop {
-            let path = self.directory.join(file_name(cluster_id, time));
-            if !path.try_exists()? {
-                fs::rename(draft, &path)?;
-                return directory.sync_all().map(|()| path);
-            }
-            time += Duration::from_secs(1);
+    fn delete_superseded(&self, history: &History, ids: (u64, u64)) {
+        if let Err(error) = Inventory::read(&self.location)
+            .and_then(|found| found.retain(history.id, self.retention))
+        {
+            tracing::error!(%error, "the retention of backups failed");
+            metrics::of_server().backup_failures.add(1);
+        }
+        if let Err(error) = archive::prune(&self.location, ids) {
+            tracing::warn!(%error, "expired parts of the WAL archive cannot be deleted");
         }
     }
 }
 
-/// Reads the data directory's list as soon as the member has caught up. `None` at shutdown.
-async fn own_backups(store: &Store, shutdown: &Shutdown) -> Option<OwnBackups> {
-    loop {
-        let mut pause = limits::BACKUP_QUORUM_CHECK;
-        if snapshot_file::has_quorum(store).await
-            && let Some(member_dir) = store.member_directory()
-        {
-            let revision = store.revision();
-            match blocking(move || OwnBackups::open(&member_dir, revision)).await {
-                Ok(own) => return Some(own),
-                Err(error) => {
-                    tracing::error!(%error, "no backup is taken: DATA_DIR/member/backups is unusable");
-                    metrics::of_server().backup_failures.add(1);
-                    pause = limits::BACKUP_RETRY;
-                }
-            }
+/// Records the time of the next backup in the store's history, which makes its name unique among the
+/// members. A store that refuses writes needs a backup most, so that is then taken without a history.
+async fn claim_name(store: &Store, inventory: &Inventory) -> Option<History> {
+    let claiming = history::update(store, |mut history| {
+        if inventory.of(history.id).any(|one| one.time > history.last_backup) {
+            history = history.child(Origin::OlderCopy)?;
         }
-        if timer::timeout(pause, shutdown.requested()).await.is_some() {
-            return None;
-        }
+        let last_backup =
+            inventory.free_time(store.cluster_id(), now().max(history.last_backup + 1));
+        Ok(History { last_backup, ..history })
+    });
+    let claimed = timer::timeout(limits::HISTORY_WAIT, claiming)
+        .await
+        .unwrap_or(Err(io::ErrorKind::TimedOut.into()));
+    let warn = |error: &io::Error| tracing::warn!(%error, "the store cannot record its next backup, which will therefore never be deleted");
+    claimed.inspect_err(warn).ok().inspect(|history| report_other_histories(inventory, history))
+}
+
+/// Raises an alert while the location has backups of data that this store seems to have lost.
+fn report_other_histories(inventory: &Inventory, history: &History) {
+    let is_lost = |one: &&Backup| match history.lineage.origin {
+        Origin::Empty => one.history() != Some(history.id),
+        Origin::OlderCopy => one.history() == history.lineage.parent,
+        _ => false,
+    };
+    let lost: Vec<_> = inventory.backups.iter().filter(is_lost).collect();
+    metrics::of_server().backups_of_other_history.set(lost.len() as u64);
+    if let Some(newest) = lost.last() {
+        tracing::error!(
+            "this store {}, and {} has {} backups of another history, the newest being {}. They are \
+             never deleted. If data was lost, restore from them; otherwise move them away",
+            history.lineage.origin,
+            inventory.location,
+            lost.len(),
+            newest.name
+        );
     }
 }
 
@@ -220,53 +214,32 @@ async fn requested_by(link: Option<&BackupLink>, spacing: Duration) {
     }
 }
 
-/// Writes and syncs the file, one piece per turn on a blocking thread.
-async fn write(
+/// Blocks. `contents` keeps overwritten values in memory, so a slow upload must not go on at any price.
+fn write(
     mut contents: snapshot_file::File,
-    path: PathBuf,
+    mut upload: Upload,
     shutdown: &Shutdown,
 ) -> io::Result<()> {
-    let create =
-        move || File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
-    let mut file = blocking(create).await?;
-    while !shutdown.is_requested() {
-        let step = move || match contents.next() {
-            Some((rest, piece)) => file.write_all(&piece).map(|()| Some((rest, file))),
-            None => file.sync_all().map(|()| None),
-        };
-        match blocking(step).await? {
-            Some(next) => (contents, file) = next,
-            None => return Ok(()),
+    let used_before = memory::used_bytes();
+    while let Some((rest, piece)) = contents.next() {
+        if shutdown.is_requested() {
+            return Err(io::ErrorKind::Interrupted.into());
         }
+        if crate::snapshot::has_filled_memory(used_before) {
+            return Err(io::Error::other(
+                "it is too slow: the values that were overwritten meanwhile fill --max-memory-bytes",
+            ));
+        }
+        upload.write_all(&piece)?;
+        contents = rest;
     }
-    Err(io::ErrorKind::Interrupted.into())
+    upload.finish()
 }
 
-fn record_success(time: OffsetDateTime) {
-    metrics::of_server().backup_seconds.set(time.unix_timestamp().try_into().unwrap_or(0));
+fn record_success(time: i64) {
+    metrics::of_server().backup_seconds.set(time.try_into().unwrap_or(0));
 }
 
-fn now() -> OffsetDateTime {
-    timer::wall_clock().into()
-}
-
-fn file_name(cluster_id: u64, time: OffsetDateTime) -> String {
-    let time = time.format(TIME).expect("a date and time has all of these components");
-    format!("mainstay-{cluster_id:016x}-{time}.db")
-}
-
-fn parse_file_name(cluster_id: u64, name: &str) -> Option<OffsetDateTime> {
-    let time = name.strip_prefix(&format!("mainstay-{cluster_id:016x}-"))?.strip_suffix(".db")?;
-    PrimitiveDateTime::parse(time, TIME).ok().map(PrimitiveDateTime::assume_utc)
-}
-
-/// The times of a cluster's backups, oldest first.
-fn list(directory: &Path, cluster_id: u64) -> io::Result<Vec<OffsetDateTime>> {
-    let mut times = Vec::new();
-    for entry in fs::read_dir(directory)? {
-        times
-            .extend(entry?.file_name().to_str().and_then(|name| parse_file_name(cluster_id, name)));
-    }
-    times.sort_unstable();
-    Ok(times)
+fn now() -> i64 {
+    OffsetDateTime::from(timer::wall_clock()).unix_timestamp()
 }

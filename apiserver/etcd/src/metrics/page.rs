@@ -254,6 +254,9 @@ fn backups(page: &mut Encoder) {
         "The time of the newest scheduled backup; 0 if there is none.",
         server.backup_seconds.get(),
     );
+    let help =
+        "Backups of data that this store lacks, because it started empty or from an older copy.";
+    page.gauge("mainstay_backup_other_history_files", help, server.backups_of_other_history.get());
     let failures = server.backup_failures.get() as f64;
     page.counter("mainstay_backup_failures_total", "Scheduled backups that failed.", failures);
 }

@@ -89,6 +89,7 @@ pub struct ServerMetrics {
     /// The Unix time of the newest scheduled backup; 0 if there is none.
     pub(crate) backup_seconds: Value,
     pub(crate) backup_failures: Counter,
+    pub(crate) backups_of_other_history: Value,
     peers: OnceLock<Arc<PeerMetrics>>,
     data_dir: OnceLock<PathBuf>,
 }
@@ -110,6 +111,7 @@ pub(super) static SERVER: ServerLocal<ServerMetrics> = ServerLocal::new(|| Serve
     backup_interval_seconds: Value(AtomicU64::new(0)),
     backup_seconds: Value(AtomicU64::new(0)),
     backup_failures: Counter::new(),
+    backups_of_other_history: Value::new(),
     peers: OnceLock::new(),
     data_dir: OnceLock::new(),
 });

@@ -41,6 +41,8 @@ use pool::Pool;
 pub use response_body::ResponseBody;
 pub use tls::TlsOptions;
 #[doc(hidden)]
+pub use tls::system_bundle;
+#[doc(hidden)]
 pub use tunnel::Tunnel;
 
 use super::metrics::{Counter, REGISTRY};

@@ -97,7 +97,7 @@ const SYSTEM_BUNDLES: [&str; 5] = [
     "/etc/ssl/cert.pem",
 ];
 
-pub(crate) fn system_bundle() -> Option<std::path::PathBuf> {
+pub fn system_bundle() -> Option<std::path::PathBuf> {
     let named = std::env::var_os("SSL_CERT_FILE").map(Into::into);
     let mut paths = named.into_iter().chain(SYSTEM_BUNDLES.map(std::path::PathBuf::from));
     paths.find(|path| std::fs::File::open(path).is_ok())

@@ -51,7 +51,11 @@ impl StoredTrust {
             false => keys.root.is_empty() || overlap(&self.root, &keys.root),
         };
         Missing {
-            authorities: if is_kept { Vec::new() } else { self.authorities().to_vec() },
+            authorities: if is_kept || keys.is_rotated {
+                Vec::new()
+            } else {
+                self.authorities().to_vec()
+            },
             substitute_key: keys.own_key.clone().filter(|_| self.has_objects && keys.key_is_new),
         }
     }
@@ -80,6 +84,8 @@ pub struct KeysInUse {
     pub own_key: Option<Fingerprint>,
     /// That key was generated at this start.
     pub key_is_new: bool,
+    /// The operator has replaced its CA, so data from before that names a retired one.
+    pub is_rotated: bool,
 }
 
 /// The keys that Kubernetes data was made with, and that its server does not have.

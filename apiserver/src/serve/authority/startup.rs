@@ -35,6 +35,7 @@ pub(in crate::serve) fn keys_in_use(
         clients: published.flat_map(|(_, pem)| of_certificates(pem.as_bytes())).collect(),
         own_key: own.filter(|_| signs_with_own).map(|own| own.service_account_key.clone()),
         key_is_new,
+        is_rotated: own.is_some_and(|own| own.steps > 0),
     }
 }
 

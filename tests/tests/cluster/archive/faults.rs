@@ -249,4 +249,8 @@ fn every_member_archives_what_was_committed_and_nothing_else() {
     assert_eq!(site.history("key").len() as i64, expected.keys[0].version);
     assert_refused(&archives[leader], &[&while_stopped], &["while this member was stopped"]);
     assert_eq!(restored(&archives[followers[0]], &while_stopped).revision, missed);
+    // The archive of the member that was stopped is now the one that reaches furthest.
+    followers.iter().for_each(|member| cluster.kill(*member));
+    cluster.stop(leader);
+    assert_eq!(restored(&site.backups, &while_stopped).revision, missed);
 }

@@ -1,8 +1,12 @@
 //! The WAL archive, point-in-time restore and `mainstayctl history`.
 
+mod bucket;
 mod faults;
+mod histories;
 mod restore;
 mod runbook;
+mod s3;
+mod undelete;
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -136,10 +136,21 @@ fn a_running_server_has_the_history_since_its_last_compaction() {
     assert!(error.contains(&format!("revisions {compacted} to")), "{error}");
 }
 
-/// The fixture must never be written again: a later format gets one of its own.
 #[test]
 fn an_archive_of_format_1_is_read_whole() {
-    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures/archive-1");
+    assert_read_whole("archive-1");
+}
+
+#[test]
+fn an_archive_of_format_2_is_read_whole() {
+    assert_read_whole("archive-2");
+    let listed = tool(&["archive", concat!(env!("CARGO_MANIFEST_DIR"), "/fixtures/archive-2")]);
+    assert!(listed.contains("the store started empty"), "{listed}");
+}
+
+/// A fixture must never be written again: a later format gets one of its own.
+fn assert_read_whole(name: &str) {
+    let fixture = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(name);
     let listed = tool(&["history", "/", "--prefix", "--backup-dir", text(&fixture)]);
     assert_eq!(listed, std::fs::read_to_string(fixture.join("history.txt")).unwrap());
     let time = |revision: &str| {

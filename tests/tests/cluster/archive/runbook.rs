@@ -118,6 +118,10 @@ fn a_deleted_namespace_comes_back_by_undelete_and_by_a_restore_to_the_second_bef
         let same = if old["kind"] == "Job" { "/spec/template/spec" } else { "/spec" };
         assert_eq!((old.pointer(same), &old["data"]), (new.pointer(same), &new["data"]));
     }
+    kubectl.ok(&["delete", "namespace", "shop"]);
+    archived();
+    runbook.run("Bring back a namespace", &[&variables[..], &[("FLAGS", &key)]].concat());
+    assert_eq!(shop(&kubectl)[3]["data"]["a"], PASSWORD);
     let first = site.history("/registry/deployments/shop/web")[0].0.to_string();
     let first =
         tool(&[&history[..], &["--object=deploy/web", "-oyaml", "--revision", &first]].concat());

@@ -204,7 +204,11 @@ impl Follower<'_> {
         // A download is costly for the source, so a failed one counts as a copy.
         let database = Database::fetch(self.endpoint, &self.import.access, &download)
             .map_err(|failure| Stop::Outdated(format!("the download failed ({failure})")))?;
-        let options = LoadOptions { without_auth: self.import.without_auth, bump_revision: 0 };
+        let options = LoadOptions {
+            without_auth: self.import.without_auth,
+            bump_revision: 0,
+            seen_revision: 0,
+        };
         let loaded =
             self.workspace.replace_copy(cluster_id, || load(&database, staging, options))?;
         for note in &loaded.notes {

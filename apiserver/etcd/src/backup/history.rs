@@ -1,0 +1,107 @@
+//! The identity of a store's history.
+//!
+//! A cluster ID does not tell histories apart: a store that starts on an empty disk derives the same one
+//! from its flags. So the store holds a random ID, in a replicated document that is lost with the data.
+//! The document also has the time of the last backup, which exposes a data directory that was put back to
+//! an older copy: the backup location then has a later backup than the store knows of.
+
+use std::io;
+use std::path::Path;
+
+use mainstay_engine::runtime::disk::lineage::{self, Lineage, Origin};
+use mainstay_engine::runtime::{blocking, random, timer};
+use mainstay_engine::{Store, StoreError};
+use serde_json::{Value, json};
+
+use crate::limits;
+
+const DOCUMENT: &[u8] = b"etcd/history";
+const FORMAT: u64 = 1;
+
+/// A sequence of states, of which each later one supersedes the earlier ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct History {
+    pub id: u64,
+    pub lineage: Lineage,
+    /// The Unix time in the name of the last backup that any member has begun.
+    pub(super) last_backup: i64,
+}
+
+impl History {
+    pub(super) fn begin(lineage: Lineage) -> io::Result<History> {
+        Ok(History { id: random()?, lineage, last_backup: 0 })
+    }
+
+    pub(super) fn child(&self, origin: Origin) -> io::Result<History> {
+        History::begin(Lineage { origin, parent: Some(self.id) })
+    }
+
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let (Lineage { origin, parent }, hex) = (self.lineage, |id: u64| format!("{id:016x}"));
+        let fields = json!({"format": FORMAT, "id": hex(self.id), "origin": origin.name(), "parent": parent.map(hex), "lastBackup": self.last_backup});
+        format!("{fields}\n").into()
+    }
+
+    pub(super) fn decode(bytes: &[u8]) -> Option<History> {
+        let fields = serde_json::from_slice::<Value>(bytes)
+            .ok()
+            .filter(|fields| fields["format"] == FORMAT)?;
+        let hex = |name: &str| u64::from_str_radix(fields[name].as_str()?, 16).ok();
+        let lineage =
+            Lineage { origin: Origin::named(fields["origin"].as_str()?)?, parent: hex("parent") };
+        Some(History { id: hex("id")?, lineage, last_backup: fields["lastBackup"].as_i64()? })
+    }
+}
+
+/// The history that this member has applied, if one has begun.
+pub(super) async fn read(store: &Store) -> Option<History> {
+    History::decode(&store.document(DOCUMENT).await?)
+}
+
+/// What the data directory has noted about a history that has yet to begin.
+pub(super) async fn noted(store: &Store) -> io::Result<Option<Lineage>> {
+    in_member_directory(store, lineage::read).await
+}
+
+async fn in_member_directory<T: Send + 'static>(
+    store: &Store,
+    work: fn(&Path) -> io::Result<T>,
+) -> io::Result<T> {
+    let directory = store.member_directory().ok_or(io::ErrorKind::NotFound)?;
+    blocking(move || work(&directory)).await
+}
+
+/// Stores what `change` makes of the history, which this begins if need be.
+pub(super) async fn update(
+    store: &Store,
+    change: impl Fn(History) -> io::Result<History>,
+) -> io::Result<History> {
+    for _ in 0..limits::HISTORY_ATTEMPTS {
+        store.read_barrier().await.map_err(io::Error::other)?;
+        let (stored, noted) = (store.document(DOCUMENT).await, noted(store).await?);
+        let history = change(match (stored.as_deref().and_then(History::decode), noted) {
+            (Some(old), Some(Lineage { origin: Origin::Forced, .. })) => {
+                old.child(Origin::Forced)?
+            }
+            (Some(current), _) => current,
+            (None, noted) => History::begin(noted.unwrap_or_default())?,
+        })?;
+        match store.swap_document(DOCUMENT, stored, history.encode().into()).await {
+            Ok(()) => return in_member_directory(store, lineage::remove).await.map(|()| history),
+            Err(StoreError::DocumentChanged) => timer::sleep(limits::BACKUP_QUORUM_CHECK).await,
+            Err(error) => return Err(io::Error::other(error)),
+        }
+    }
+    Err(io::Error::other(StoreError::DocumentChanged))
+}
+
+/// Begins a new history after `--force-new-cluster`, also if only other members will take backups.
+#[doc(hidden)]
+pub async fn settle_forced(store: &Store) {
+    let is_forced = matches!(noted(store).await, Ok(Some(Lineage { origin: Origin::Forced, .. })));
+    if is_forced
+        && let Some(Err(error)) = timer::timeout(limits::HISTORY_WAIT, update(store, Ok)).await
+    {
+        tracing::warn!(%error, "the new cluster's history begins only with this member's next backup");
+    }
+}

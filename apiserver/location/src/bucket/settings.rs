@@ -1,0 +1,117 @@
+//! The settings of AWS's own tools: variables first, then the profile in their two files.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use rusty_s3::Credentials;
+
+/// The variables, and the profile as it was when this was read.
+pub(super) struct Settings {
+    variable: fn(&str) -> Option<String>,
+    profile: Vec<(String, String)>,
+}
+
+/// A text file as any editor saves it.
+pub(crate) fn read_text(path: &Path) -> io::Result<String> {
+    let bytes = std::fs::read(path)?;
+    let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+        String::from_utf16_lossy(&rest.as_chunks().0.iter().copied().map(unit).collect::<Vec<_>>())
+    };
+    let text = match &bytes[..] {
+        [0xff, 0xfe, rest @ ..] => wide(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => wide(rest, u16::from_be_bytes),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8_lossy(rest).into_owned(),
+    };
+    Ok(text.replace("\r\n", "\n").replace('\r', "\n"))
+}
+
+/// The keys and values of the section `[NAME]` or `[profile NAME]`.
+fn section(text: &str, name: &str) -> Vec<(String, String)> {
+    let (mut is_inside, mut found) = (false, Vec::new());
+    for line in text.lines().map(str::trim) {
+        if let Some((title, _)) = line.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+            is_inside = title.trim().trim_start_matches("profile ").trim() == name;
+        } else if let Some((key, value)) = line.split_once('=').filter(|_| is_inside) {
+            let value = [" #", " ;"]
+                .iter()
+                .fold(value, |value, comment| value.split(comment).next().unwrap_or(value));
+            found.push((
+                key.trim().to_lowercase(),
+                value.trim().trim_matches(['"', '\'']).to_owned(),
+            ));
+        }
+    }
+    found
+}
+
+impl Settings {
+    pub(super) fn read() -> Result<Settings, String> {
+        let variable = |name: &str| {
+            std::env::var(name)
+                .ok()
+                .map(|text| text.trim().to_owned())
+                .filter(|text| !text.is_empty())
+        };
+        let (name, mut profile) =
+            (variable("AWS_PROFILE").unwrap_or("default".to_owned()), Vec::new());
+        for (named_by, default) in [
+            ("AWS_SHARED_CREDENTIALS_FILE", ".aws/credentials"),
+            ("AWS_CONFIG_FILE", ".aws/config"),
+        ] {
+            let text = match variable(named_by) {
+                Some(path) => match read_text(path.as_ref()) {
+                    Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+                    read => Some(read.map_err(|error| format!("{named_by}={path}: {error}"))?),
+                },
+                None => variable("HOME")
+                    .and_then(|home| read_text(&PathBuf::from(home).join(default)).ok()),
+            };
+            profile.extend(section(&text.unwrap_or_default(), &name));
+        }
+        Ok(Settings { variable, profile })
+    }
+
+    /// The first of `variables` that is set, or else the profile's `key`.
+    pub(super) fn get(&self, variables: &[&str], key: &str) -> Option<String> {
+        let in_profile = || {
+            self.profile
+                .iter()
+                .find(|(own, value)| own == key && !value.is_empty())
+                .map(|(_, value)| value.clone())
+        };
+        variables.iter().copied().find_map(self.variable).or_else(in_profile)
+    }
+
+    /// All parts come from one source.
+    pub(super) fn credentials(&self) -> Result<Credentials, String> {
+        let from = |read: &dyn Fn(&str) -> Option<String>| {
+            let (id, secret) = (read("AWS_ACCESS_KEY_ID")?, read("AWS_SECRET_ACCESS_KEY")?);
+            Some(match read("AWS_SESSION_TOKEN") {
+                Some(token) => Credentials::new_with_token(id, secret, token),
+                None => Credentials::new(id, secret),
+            })
+        };
+        from(&self.variable).or_else(|| from(&|name| self.get(&[], &name.to_lowercase()))).ok_or_else(|| {
+            "there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or put them into \
+             the profile (AWS_PROFILE) of ~/.aws/credentials (AWS_SHARED_CREDENTIALS_FILE)".to_owned()
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn variables_precede_the_profile_and_credentials_are_never_mixed() {
+        let text = "[default]\nregion = wrong\n[ profile b ] # c\n# region = wrong\nRegion= \"r\" ; d\n\
+                    aws_access_key_id=id\naws_secret_access_key = a/b+=\naws_session_token=t";
+        let of = |variable| Settings { variable, profile: section(text, "b") };
+        let files = of(|name| (name == "AWS_ACCESS_KEY_ID").then(|| "alone".to_owned()));
+        assert_eq!(files.get(&["AWS_REGION"], "region").as_deref(), Some("r"));
+        assert_eq!(files.credentials(), Ok(Credentials::new_with_token("id", "a/b+=", "t")));
+        let variables = of(|name| (name != "AWS_SESSION_TOKEN").then(|| "v".to_owned()));
+        assert_eq!(variables.get(&["AWS_REGION"], "region").as_deref(), Some("v"));
+        assert_eq!(variables.credentials(), Ok(Credentials::new("v", "v")));
+    }
+}

@@ -1,0 +1,150 @@
+//! Uploads and downloads, one part at a time. A part that fails is repeated by itself.
+
+use std::io::{self, Cursor, ErrorKind, Read};
+use std::sync::Arc;
+
+use http::{Method, Response, StatusCode};
+use rusty_s3::S3Action as _;
+use rusty_s3::actions::CreateMultipartUpload;
+
+use super::Bucket;
+use crate::limits::{PART_BYTES, PARTS, SIGNATURE_LIFETIME};
+
+/// An upload. It becomes a multipart one when it outgrows a part, and is aborted if it is dropped.
+pub(crate) struct Parts {
+    bucket: Arc<Bucket>,
+    key: String,
+    part: Vec<u8>,
+    id: Option<String>,
+    tags: Vec<String>,
+}
+
+pub(crate) struct Download {
+    bucket: Arc<Bucket>,
+    key: String,
+    part: Cursor<Vec<u8>>,
+    /// Where the next part begins, if there may be one.
+    next: Option<usize>,
+}
+
+impl Bucket {
+    pub(crate) fn upload(self: &Arc<Self>, key: &str) -> Parts {
+        Parts {
+            bucket: self.clone(),
+            key: key.to_owned(),
+            part: Vec::new(),
+            id: None,
+            tags: Vec::new(),
+        }
+    }
+
+    pub(crate) fn download(self: &Arc<Self>, key: &str) -> Download {
+        Download {
+            bucket: self.clone(),
+            key: key.to_owned(),
+            part: Cursor::default(),
+            next: Some(0),
+        }
+    }
+}
+
+fn header<'a>(response: &'a Response<Vec<u8>>, name: &str) -> io::Result<&'a str> {
+    let value = response.headers().get(name).and_then(|value| value.to_str().ok());
+    value.ok_or_else(|| io::Error::other(format!("the response has no {name} header")))
+}
+
+impl Parts {
+    pub(crate) fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.part.len() == PART_BYTES && !bytes.is_empty() {
+            self.send_part()?;
+        }
+        let length = bytes.len().min(PART_BYTES - self.part.len());
+        self.part.extend_from_slice(&bytes[..length]);
+        Ok(length)
+    }
+
+    fn send_part(&mut self) -> io::Result<()> {
+        let Parts { bucket, key, part, id, tags } = self;
+        let id = match id {
+            Some(id) => id,
+            None => {
+                let begun = bucket.call(Method::POST, None, &[], &|own| {
+                    bucket.signer.create_multipart_upload(own, key).sign(SIGNATURE_LIFETIME).into()
+                })?;
+                let begun =
+                    CreateMultipartUpload::parse_response(&String::from_utf8_lossy(begun.body()));
+                id.insert(begun.map_err(io::Error::other)?.upload_id().to_owned())
+            }
+        };
+        let number = u16::try_from(tags.len() + 1)
+            .ok()
+            .filter(|number| *number <= PARTS)
+            .ok_or(ErrorKind::FileTooLarge)?;
+        let sent = bucket.call(Method::PUT, None, part, &|own| {
+            bucket.signer.upload_part(own, key, number, id).sign(SIGNATURE_LIFETIME).into()
+        })?;
+        tags.push(header(&sent, "etag")?.to_owned());
+        part.clear();
+        Ok(())
+    }
+
+    /// The caller reads the file back.
+    pub(crate) fn finish(mut self) -> io::Result<()> {
+        if self.id.is_some() {
+            self.send_part()?;
+        }
+        let (Parts { bucket, key, part, id, tags }, signer) = (&self, &self.bucket.signer);
+        let Some(id) = id else {
+            return bucket
+                .call(Method::PUT, None, part, &|own| {
+                    signer.put_object(own, key).sign(SIGNATURE_LIFETIME).into()
+                })
+                .map(drop);
+        };
+        let tags = || tags.iter().map(String::as_str);
+        let body = signer.complete_multipart_upload(None, key, id, tags()).body();
+        let completed = bucket.call(Method::POST, None, body.as_bytes(), &|own| {
+            signer.complete_multipart_upload(own, key, id, tags()).sign(SIGNATURE_LIFETIME).into()
+        });
+        match completed {
+            // An attempt whose response was lost may have completed it.
+            Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
+            _ => self.id = None,
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Parts {
+    fn drop(&mut self) {
+        let Parts { bucket, key, id: Some(id), .. } = self else { return };
+        let _left_to_the_lifecycle_rule = bucket.call(Method::DELETE, None, &[], &|own| {
+            bucket.signer.abort_multipart_upload(own, key, id).sign(SIGNATURE_LIFETIME).into()
+        });
+    }
+}
+
+impl Read for Download {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let Download { bucket, key, part, next } = self;
+        if let Some(start) = next.filter(|_| part.position() == part.get_ref().len() as u64) {
+            *part = Cursor::default();
+            let range = format!("bytes={start}-{}", start + PART_BYTES - 1);
+            let response = bucket.call(Method::GET, Some(range), &[], &|own| {
+                bucket.signer.get_object(own, key).sign(SIGNATURE_LIFETIME).into()
+            })?;
+            let end = start + response.body().len();
+            *next = match response.status() {
+                StatusCode::RANGE_NOT_SATISFIABLE => return Ok(0),
+                StatusCode::PARTIAL_CONTENT
+                    if !header(&response, "content-range")?.ends_with(&format!("/{end}")) =>
+                {
+                    Some(end)
+                }
+                _ => None,
+            };
+            *part = Cursor::new(response.into_body());
+        }
+        part.read(buffer)
+    }
+}

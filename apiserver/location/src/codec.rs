@@ -1,0 +1,178 @@
+//! Compression with zstd, and encryption with age. Their own tools read the results.
+
+use std::io::{self, Cursor, Read, Write};
+use std::path::Path;
+
+pub use age::x25519::Recipient;
+
+use crate::limits::COMPRESSION_LEVEL;
+use crate::upload::Stored;
+
+const AGE: &[u8] = b"age-encryption.org/";
+const GZIP: &[u8] = b"\x1f\x8b";
+const ZSTD: &[u8] = b"\x28\xb5\x2f\xfd";
+
+/// How files are written, and the keys with which they are read.
+#[derive(Default)]
+pub struct Codec {
+    compresses: bool,
+    pub(crate) recipients: Vec<Recipient>,
+    identities: Vec<age::x25519::Identity>,
+}
+
+impl std::fmt::Debug for Codec {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_tuple("Codec").field(&self.suffix()).finish()
+    }
+}
+
+/// Whether a file that begins with these bytes is compressed or encrypted.
+pub fn is_encoded(head: &[u8]) -> bool {
+    [AGE, GZIP, ZSTD].iter().any(|magic| head.starts_with(magic))
+}
+
+/// A file's name without what [`Codec::suffix`] has added.
+pub fn without_suffix(name: &str) -> &str {
+    [".age", ".zst"].iter().fold(name, |name, suffix| name.strip_suffix(suffix).unwrap_or(name))
+}
+
+/// A writer that has an end.
+pub(crate) trait Stage: Write + Send {
+    fn finish(self: Box<Self>) -> io::Result<Stored>;
+}
+
+impl Stage for zstd::Encoder<'static, Box<dyn Stage>> {
+    fn finish(self: Box<Self>) -> io::Result<Stored> {
+        (*self).finish()?.finish()
+    }
+}
+
+impl Stage for age::stream::StreamWriter<Box<dyn Stage>> {
+    fn finish(self: Box<Self>) -> io::Result<Stored> {
+        (*self).finish()?.finish()
+    }
+}
+
+type Reader = Box<dyn Read + Send>;
+
+/// The first bytes, and a reader of all.
+fn peek(mut reader: Reader) -> io::Result<(Vec<u8>, Reader)> {
+    let mut head = Vec::new();
+    reader.by_ref().take(AGE.len() as u64).read_to_end(&mut head)?;
+    Ok((head.clone(), Box::new(Cursor::new(head).chain(reader))))
+}
+
+impl Codec {
+    /// `recipients` are public keys. The error does not repeat one, since it may be a private key.
+    pub fn for_writing(compresses: bool, recipients: &[String]) -> Result<Codec, &'static str> {
+        let recipients =
+            recipients.iter().map(|text| text.trim().parse()).collect::<Result<_, _>>();
+        let recipients = recipients.map_err(
+            |_| "give a public key that starts with age1, as `age-keygen -y KEY_FILE` prints it",
+        )?;
+        Ok(Codec { compresses, recipients, identities: Vec::new() })
+    }
+
+    /// Reads a file of private keys, as `age-keygen` writes it.
+    pub fn for_reading(identity_file: &Path) -> io::Result<Codec> {
+        let text = crate::bucket::read_text(identity_file)?;
+        let keys = text
+            .lines()
+            .map(str::trim)
+            .zip(1..)
+            .filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
+        let invalid = |number: usize| {
+            io::Error::other(format!(
+                "line {number} is not a private key that starts with AGE-SECRET-KEY-1"
+            ))
+        };
+        let identities = keys
+            .map(|(line, number)| line.parse().map_err(|_| invalid(number)))
+            .collect::<io::Result<Vec<_>>>()?;
+        match identities.is_empty() {
+            true => Err(io::Error::other("it has no line that starts with AGE-SECRET-KEY-")),
+            false => Ok(Codec { identities, ..Codec::default() }),
+        }
+    }
+
+    /// What the names of its files end with.
+    pub fn suffix(&self) -> &'static str {
+        match (self.compresses, !self.recipients.is_empty()) {
+            (false, false) => "",
+            (true, false) => ".zst",
+            (false, true) => ".age",
+            (true, true) => ".zst.age",
+        }
+    }
+
+    pub(crate) fn encode(&self, mut stage: Box<dyn Stage>) -> io::Result<Box<dyn Stage>> {
+        if !self.recipients.is_empty() {
+            let encryptor =
+                age::Encryptor::with_recipients(self.recipients.iter().map(|one| one as _));
+            stage = Box::new(encryptor.map_err(io::Error::other)?.wrap_output(stage)?);
+        }
+        if self.compresses {
+            stage = Box::new(zstd::Encoder::new(stage, COMPRESSION_LEVEL)?);
+        }
+        Ok(stage)
+    }
+
+    pub(crate) fn decode(&self, stored: Reader) -> io::Result<Reader> {
+        let (mut head, mut reader) = peek(stored)?;
+        if head == AGE {
+            let identities = self.identities.iter().map(|one| one as _);
+            let plain = age::Decryptor::new(reader).and_then(|file| file.decrypt(identities));
+            (head, reader) = peek(Box::new(plain.map_err(|error| self.explain(error))?))?;
+        }
+        Ok(match head {
+            _ if head.starts_with(GZIP) => Box::new(flate2::read::MultiGzDecoder::new(reader)),
+            _ if head.starts_with(ZSTD) => Box::new(zstd::Decoder::new(reader)?),
+            _ => reader,
+        })
+    }
+
+    fn explain(&self, error: age::DecryptError) -> io::Error {
+        let denied = |reason| io::Error::new(io::ErrorKind::PermissionDenied, reason);
+        match error {
+            age::DecryptError::Io(error) => error,
+            _ if self.identities.is_empty() => {
+                denied("it is encrypted: give the file with the private key as --identity")
+            }
+            age::DecryptError::NoMatchingKeys => {
+                denied("it is encrypted to another key than those of --identity")
+            }
+            error => io::Error::new(io::ErrorKind::InvalidData, error),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use age::secrecy::ExposeSecret as _;
+
+    use super::*;
+    use crate::Location;
+
+    #[test]
+    fn an_encoded_file_gives_back_all_of_its_content_or_an_error() {
+        let (folder, key) = (tempfile::tempdir().unwrap(), age::x25519::Identity::generate());
+        let [path, key_file] = ["file", "key"].map(|name| folder.path().join(name));
+        std::fs::write(
+            &key_file,
+            format!("\u{feff}# a\r\n {} \r\n", key.to_string().expose_secret()),
+        )
+        .unwrap();
+        let reader = Location::from(&path).with_codec(Codec::for_reading(&key_file).unwrap());
+        let (content, public) = (b"content".repeat(30_000), [key.to_public().to_string()]);
+        for (compresses, recipients) in [(true, &public[..0]), (false, &public), (true, &public)] {
+            let codec = Codec::for_writing(compresses, recipients).unwrap();
+            Location::from(&path).with_codec(codec).write("draft", &content).unwrap();
+            assert_eq!(reader.read(u64::MAX).unwrap(), content);
+            assert_eq!(Location::from(&path).read(1).is_ok(), recipients.is_empty());
+            let stored = std::fs::read(&path).unwrap();
+            assert_eq!(stored.len() < 1000, compresses);
+            std::fs::write(&path, &stored[..stored.len() - 1]).unwrap();
+            assert!(reader.read(u64::MAX).is_err());
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! A blocking HTTP client.
+
+use std::sync::Arc;
+
+use ureq::Agent;
+use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, parse_pem};
+
+use crate::limits::{REQUEST_TIMEOUT, RESPONSE_TIMEOUT};
+
+fn certificates(pem: &[u8]) -> Vec<Certificate<'static>> {
+    let certificate = |item| match item {
+        PemItem::Certificate(certificate) => Some(certificate),
+        _ => None,
+    };
+    parse_pem(pem).map_while(Result::ok).filter_map(certificate).collect()
+}
+
+/// A client that trusts `authorities`, or else the system's, and follows no redirect. `identity` is a
+/// certificate and its key. All are PEM.
+pub fn new(authorities: Option<&[u8]>, identity: Option<(&[u8], &[u8])>) -> Result<Agent, String> {
+    let of_system = || std::fs::read(mainstay_net::client::system_bundle()?).ok();
+    let roots =
+        authorities.map_or_else(|| certificates(&of_system().unwrap_or_default()), certificates);
+    if roots.is_empty() && authorities.is_some() {
+        return Err("the CA bundle has no PEM certificate".to_owned());
+    }
+    let identity = identity.map(|(chain, key)| {
+        PrivateKey::from_pem(key).map(|key| ClientCert::new_with_certs(&certificates(chain), key))
+    });
+    let tls = TlsConfig::builder()
+        .root_certs(RootCerts::new_with_certs(&roots))
+        .client_cert(identity.transpose().map_err(|error| format!("the client's key: {error}"))?)
+        .unversioned_rustls_crypto_provider(
+            Arc::new(rustls::crypto::aws_lc_rs::default_provider()),
+        );
+    let config = Agent::config_builder()
+        .tls_config(tls.build())
+        .user_agent(concat!("mainstay/", env!("CARGO_PKG_VERSION")))
+        .http_status_as_error(false)
+        .max_redirects(0)
+        .timeout_connect(Some(RESPONSE_TIMEOUT))
+        .timeout_recv_response(Some(RESPONSE_TIMEOUT))
+        .timeout_global(Some(REQUEST_TIMEOUT));
+    Ok(config.build().into())
+}

@@ -1,0 +1,26 @@
+//! Limits and timeouts.
+
+use std::time::Duration;
+
+/// One request of an upload or download, which is all that is held in memory. S3 allows 10,000 parts, so
+/// a file may have 156 GiB.
+pub(crate) const PART_BYTES: usize = 16 << 20;
+pub(crate) const PARTS: u16 = 10_000;
+
+/// The pauses between the attempts of one request. Callers try again later.
+pub(crate) const RETRY_PAUSES_MS: [u64; 5] = [50, 200, 500, 1500, 4000];
+
+/// For a connection, and for the head of a response.
+pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(40);
+
+/// For a whole request: a part at 56 KB a second.
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
+
+/// How long a signature is valid, which is the clock skew that S3 allows.
+pub(crate) const SIGNATURE_LIFETIME: Duration = Duration::from_secs(900);
+
+/// Pages of a thousand names in one listing: the segments of more than a year.
+pub(crate) const LIST_PAGES: usize = 10_000;
+
+/// zstd's fastest ordinary level, since a backup shares its CPUs with the server.
+pub(crate) const COMPRESSION_LEVEL: i32 = 1;

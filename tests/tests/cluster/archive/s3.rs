@@ -1,0 +1,196 @@
+//! SeaweedFS on loopback with the bucket `backups`, behind a proxy that can fail requests.
+
+use std::fs::{self, File};
+use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::PathBuf;
+use std::process::{Child, Command};
+use std::sync::{Arc, Mutex};
+
+use mainstay_tests::cluster::free_port;
+use mainstay_tests::migration::text;
+use mainstay_tests::process::{Directory, Mainstay, wrapped_server};
+use mainstay_tests::tls::{Authority, replace};
+
+use crate::runbook::run;
+use crate::support::{TIMEOUT, has_programs, wait_for};
+
+pub(super) const SECRET: &str = "secret/of+the=test";
+
+#[derive(Clone, Copy, Default)]
+pub(super) enum Mode {
+    #[default]
+    Working,
+    /// Every third request fails, in one of three ways.
+    Failing,
+    /// Requests get no response.
+    Hanging,
+}
+
+#[derive(Default)]
+struct Proxy {
+    mode: Mode,
+    requests: Vec<String>,
+    held: Vec<TcpStream>,
+}
+
+pub(super) struct S3 {
+    server: Child,
+    grpc_sockets: Vec<String>,
+    proxy: Arc<Mutex<Proxy>>,
+    port: u16,
+    pub(super) tls_port: u16,
+    /// The home directory of the clients. It has `ca.crt`, and the operator's key `backup.key`.
+    pub(super) home: Directory,
+}
+
+impl S3 {
+    pub(super) fn start(test: &str) -> Option<S3> {
+        has_programs(test, &["weed", "age", "zstd", "curl"]).then_some(())?;
+        let (home, authority) = (Directory::new(), Authority::new("s3"));
+        let own = authority.sign("s3", &["127.0.0.1"], 1);
+        for (name, pem) in
+            [("ca.crt", authority.pem), ("s3.crt", own.certificate), ("s3.key", own.key)]
+        {
+            fs::write(home.path().join(name), pem).unwrap();
+        }
+        let (port, tls_port, mut grpc_sockets) = (free_port(), free_port(), Vec::new());
+        let flags = "-logtostderr server -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.telemetry=false \
+                     -master.peers=none -master.volumeSizeLimitMB=1024 -volume.max=32 -filer.localSocket=f \
+                     -s3 -s3.localSocket=s -s3.port.iceberg=0 -s3.cert.file=s3.crt -s3.key.file=s3.key";
+        let mut weed = Command::new("weed");
+        weed.args(flags.split(' ')).arg(format!("-s3.port.https={tls_port}"));
+        for (part, port) in
+            [("master", free_port()), ("volume", free_port()), ("filer", free_port()), ("s3", port)]
+        {
+            let grpc = free_port();
+            weed.args([format!("-{part}.port={port}"), format!("-{part}.port.grpc={grpc}")]);
+            grpc_sockets.push(format!("/tmp/seaweedfs-{part}-grpc-{grpc}.sock"));
+        }
+        weed.envs([("AWS_ACCESS_KEY_ID", "id"), ("AWS_SECRET_ACCESS_KEY", SECRET)])
+            .current_dir(home.path());
+        let log = File::create(home.path().join("log")).unwrap();
+        let server = weed.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+        let s3 = S3 { server, grpc_sockets, proxy: Arc::default(), port, tls_port, home };
+
+        let (listener, proxy) = (TcpListener::bind("127.0.0.1:0").unwrap(), s3.proxy.clone());
+        let config =
+            format!("[default]\nendpoint_url = http://{}\n", listener.local_addr().unwrap());
+        fs::create_dir(s3.path(".aws")).unwrap();
+        fs::write(s3.path(".aws/config"), config).unwrap();
+        s3.set_secret(SECRET);
+        std::thread::spawn(move || {
+            for client in listener.incoming().flatten() {
+                let proxy = proxy.clone();
+                std::thread::spawn(move || forward(client, port, &proxy));
+            }
+        });
+        wait_for("a bucket", || s3.curl("-X PUT", "backups").is_ok());
+        wait_for("an object", || s3.curl("-T ca.crt", "backups/first").is_ok());
+        s3.run("age-keygen -o backup.key").unwrap();
+        Some(s3)
+    }
+
+    pub(super) fn path(&self, name: &str) -> PathBuf {
+        self.home.path().join(name)
+    }
+
+    /// Shell commands after which no other S3 server or credentials are configured.
+    fn environment(&self) -> String {
+        format!(
+            "for name in $(env | grep -o '^AWS_[A-Z0-9_]*'); do unset $name; done\nexport HOME='{}' NO_PROXY=127.0.0.1\ncd\n",
+            text(self.home.path())
+        )
+    }
+
+    /// Runs a script in the home directory.
+    pub(super) fn run(&self, script: &str) -> Result<String, String> {
+        run(&format!("set -o pipefail\n{}{script}", self.environment()), &[])
+    }
+
+    /// A request that bypasses the proxy.
+    pub(super) fn curl(&self, flags: &str, path: &str) -> Result<String, String> {
+        self.run(&format!(
+            "curl -sSf -m 30 --aws-sigv4 aws:amz:us-east-1:s3 -u id:{SECRET} -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
+             {flags} 'http://127.0.0.1:{}/{path}'", self.port
+        ))
+    }
+
+    /// A `mainstay` that uses this server.
+    pub(super) fn program(&self) -> PathBuf {
+        wrapped_server(self.home.path(), &self.environment())
+    }
+
+    pub(super) fn store(&self, data: &str, flags: &[&str]) -> Mainstay {
+        let mut command = Command::new(self.program());
+        command
+            .args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir", data])
+            .args(flags);
+        Mainstay::spawn(command)
+    }
+
+    pub(super) fn public_key(&self) -> String {
+        self.run("age-keygen -y backup.key").unwrap().trim().to_owned()
+    }
+
+    pub(super) fn set_secret(&self, secret: &str) {
+        replace(
+            &self.path(".aws/credentials"),
+            &format!("[default]\naws_access_key_id = id\naws_secret_access_key = {secret}\n"),
+        );
+    }
+
+    pub(super) fn set_mode(&self, mode: Mode) {
+        let mut proxy = self.proxy.lock().unwrap();
+        (proxy.mode, proxy.held) = (mode, Vec::new());
+    }
+
+    pub(super) fn has_seen(&self, part: &str) -> bool {
+        self.proxy.lock().unwrap().requests.iter().any(|line| line.contains(part))
+    }
+
+    pub(super) fn holds_a_request(&self) -> bool {
+        !self.proxy.lock().unwrap().held.is_empty()
+    }
+}
+
+impl Drop for S3 {
+    fn drop(&mut self) {
+        let _ended = (self.server.kill(), self.server.wait());
+        self.grpc_sockets.iter().for_each(|path| drop(fs::remove_file(path)));
+    }
+}
+
+/// Serves one request, and closes the connection.
+fn forward(mut client: TcpStream, port: u16, proxy: &Mutex<Proxy>) -> io::Result<()> {
+    client.set_read_timeout(Some(TIMEOUT))?;
+    let (mut reader, mut head) = (BufReader::new(&client), String::new());
+    while reader.read_line(&mut head)? > 2 {}
+    let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+    let mut request = format!("{}\r\nconnection: close\r\n\r\n", head.trim_end()).into_bytes();
+    reader.take(length.unwrap_or(0)).read_to_end(&mut request)?;
+    let mut state = proxy.lock().unwrap();
+    state.requests.push(head);
+    let fault = match state.mode {
+        Mode::Working => None,
+        Mode::Failing => Some(state.requests.len() % 9),
+        Mode::Hanging => {
+            state.held.push(client);
+            return Ok(());
+        }
+    };
+    drop(state);
+    if fault == Some(0) {
+        return client.write_all(
+            b"HTTP/1.1 503 Slow Down\r\nconnection: close\r\ncontent-length: 0\r\n\r\n",
+        );
+    }
+    let (mut server, mut response) = (TcpStream::connect(("127.0.0.1", port))?, Vec::new());
+    server.write_all(&request)?;
+    server.read_to_end(&mut response)?;
+    match fault {
+        Some(3) => Ok(()),
+        Some(6) => client.write_all(&response[..response.len() * 3 / 4]),
+        _ => client.write_all(&response),
+    }
+}

@@ -1,0 +1,72 @@
+//! Reads the data of a stopped server, and says how far it can be trusted.
+
+use std::path::Path;
+
+use clap::Args;
+use mainstay_engine::cluster::MemberInfo;
+use mainstay_engine::log::replay::Reached;
+use mainstay_engine::runtime::disk::offline::{IdleDirectory, StoredState};
+
+use crate::failure::Failure;
+use crate::state::State;
+
+#[derive(Args)]
+pub(crate) struct Stopped {
+    /// Include the last entries of a stopped member's WAL, which it does not know to be committed. After
+    /// a crash of the whole cluster they can hold acknowledged writes; see docs/backup.md
+    #[arg(long, conflicts_with = "endpoints")]
+    include_unconfirmed: bool,
+}
+
+impl Stopped {
+    pub(crate) fn read(&self, path: &Path) -> Result<State, Failure> {
+        let mut stored = IdleDirectory::open(path)?.state()?;
+        if let Some(index) = stored.damaged {
+            return Err(Failure::other(format!(
+                "entry {index} in the WAL of {} is damaged. Use another member, or `mainstayctl salvage`",
+                path.display()
+            )));
+        }
+        print_membership(&stored);
+        let mut state = State::of(&mut stored);
+        match unconfirmed(&stored) {
+            Some(text) if self.include_unconfirmed => {
+                for entry in &stored.unconfirmed {
+                    state.apply(&entry.batch().map_err(Failure::other)?);
+                }
+                eprintln!("{text}. They are included");
+            }
+            Some(text) => {
+                eprintln!("warning: {text}. They are left out; --include-unconfirmed takes them")
+            }
+            None => {}
+        }
+        Ok(state)
+    }
+}
+
+/// Names the cluster's members, and this one's position, if there are others.
+pub(crate) fn print_membership(stored: &StoredState) {
+    if stored.members.iter().all(|member| member.id == stored.member_id) {
+        return;
+    }
+    let named = |one: &MemberInfo| {
+        format!("{:x} {:?}{}", one.id, one.name, if one.is_learner { " (learner)" } else { "" })
+    };
+    let members = stored.members.iter().map(named).collect::<Vec<_>>().join(", ");
+    let Reached { term, index, .. } = stored.reached;
+    eprintln!(
+        "this is member {:x} of {members}. Its WAL ends at term {term}, index {index}. Other members may \
+         have later writes: of a majority, use the one with the highest term, and then index",
+        stored.member_id
+    );
+}
+
+/// Describes the entries whose outcome this member does not know, if there are any.
+pub(crate) fn unconfirmed(stored: &StoredState) -> Option<String> {
+    let (from, to) = (stored.applied, stored.reached);
+    (to.index > from.index).then(|| format!(
+        "entries {} to {}, with {} revision(s) after {}, are not known to be committed, and may have been acknowledged",
+        from.index + 1, to.index, to.revision - from.revision, from.revision
+    ))
+}

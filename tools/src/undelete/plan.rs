@@ -1,0 +1,126 @@
+//! Which objects come back, in which form, and in which order.
+//!
+//! Dependents come before their owners and data before workloads, so that no controller replaces what is
+//! still to come. Owner references are added last, since they need the new uids.
+
+use std::cmp::Reverse;
+use std::collections::HashMap;
+use std::fmt;
+
+use mainstay_json::Value;
+use mainstay_machinery::object::{self, Object};
+
+use crate::history::manifest::{make_applicable, remove};
+
+/// Owner references may form a cycle.
+const DEEPEST_OWNER: usize = 16;
+
+pub(super) struct Item {
+    pub(super) old: Value,
+    /// What is created.
+    pub(super) new: Value,
+}
+
+pub(super) fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+pub(super) fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+impl fmt::Display for Item {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}/{}", self.kind().1.to_lowercase(), self.name().escape_debug())
+    }
+}
+
+impl Item {
+    pub(super) fn of(old: Object) -> Item {
+        let mut new = old.clone();
+        make_applicable(&mut new);
+        let mut item = Item { old: Value::Object(old), new: Value::Null };
+        if item.kind() == ("v1", "Pod") {
+            // Its node may be gone or full.
+            remove(&mut new, &["spec"], &["nodeName"]);
+        }
+        if item.is_finished_job() {
+            // It would run again before it has its status.
+            object::map_mut(&mut new, "spec").insert("suspend", true.into());
+        }
+        item.new = Value::Object(new);
+        item
+    }
+
+    pub(super) fn kind(&self) -> (&str, &str) {
+        (text(&self.old["apiVersion"]), text(&self.old["kind"]))
+    }
+
+    pub(super) fn name(&self) -> &str {
+        text(&self.old["metadata"]["name"])
+    }
+
+    pub(super) fn uid(&self) -> &str {
+        text(&self.old["metadata"]["uid"])
+    }
+
+    pub(super) fn owners(&self) -> impl Iterator<Item = &Value> {
+        list(&self.old["metadata"]["ownerReferences"])
+    }
+
+    pub(super) fn is_finished_job(&self) -> bool {
+        let is_final = |one: &Value| {
+            one["status"] == "True" && matches!(text(&one["type"]), "Complete" | "Failed")
+        };
+        self.kind() == ("batch/v1", "Job") && list(&self.old["status"]["conditions"]).any(is_final)
+    }
+
+    /// Why it does not come back.
+    pub(super) fn omission(&self) -> Option<&'static str> {
+        let is_owned_by = |kind: &str| self.owners().any(|owner| owner["kind"] == kind);
+        match self.kind() {
+            _ if !self.old["metadata"]["deletionTimestamp"].is_null() => {
+                Some("it was being deleted")
+            }
+            ("v1", "Pod")
+                if matches!(text(&self.old["status"]["phase"]), "Succeeded" | "Failed") =>
+            {
+                Some("it had finished")
+            }
+            ("v1", "Pod") if is_owned_by("Job") || is_owned_by("Node") => {
+                Some("its owner makes it")
+            }
+            (_, "EndpointSlice") if is_owned_by("Service") || is_owned_by("Endpoints") => {
+                Some("its owner makes it")
+            }
+            _ => None,
+        }
+    }
+
+    fn stage(&self) -> u8 {
+        match self.kind() {
+            ("v1", "ServiceAccount") => 0,
+            ("v1", "Secret" | "ConfigMap" | "PersistentVolumeClaim") => 1,
+            ("v1", "Service") | ("rbac.authorization.k8s.io/v1", _) | (_, "NetworkPolicy") => 2,
+            // They would refuse or change objects from before their time.
+            ("v1", "ResourceQuota" | "LimitRange") => 4,
+            _ => 3,
+        }
+    }
+}
+
+/// The objects of a namespace in the order of their creation, without Events.
+pub(super) fn items(objects: Vec<Object>) -> Vec<Item> {
+    let mut items: Vec<Item> =
+        objects.into_iter().map(Item::of).filter(|item| item.kind() != ("v1", "Event")).collect();
+    let owner_of =
+        |item: &Item| Some((item.uid().to_owned(), text(&item.owners().next()?["uid"]).to_owned()));
+    let owners: HashMap<String, String> = items.iter().filter_map(owner_of).collect();
+    let depth = |item: &Item| {
+        std::iter::successors(owners.get(item.uid()), |uid| owners.get(*uid))
+            .take(DEEPEST_OWNER)
+            .count()
+    };
+    items.sort_by_cached_key(|item| (item.stage(), Reverse(depth(item)), item.to_string()));
+    items
+}
