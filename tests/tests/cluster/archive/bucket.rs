@@ -151,7 +151,12 @@ fn a_cluster_that_loses_all_disks_comes_back_from_the_bucket_and_the_key() {
         wait_for("a backup", || cluster.log(member).contains("backup of revision"))
     });
     let keys = std::env::var("MAINSTAY_TEST_DRILL_KEYS").unwrap_or("5000".to_owned());
-    s3.run(&format!("'{}' etcd --endpoints={} --workload=range --key-space={keys} --total=1 --warmup=0s --keep-data", text(mainstay_bench()), cluster.client(0))).unwrap();
+    s3.run(&format!(
+        "'{}' etcd --endpoints={} --workload=range --key-space={keys} --total=1 --keep-data",
+        text(mainstay_bench()),
+        cluster.client(0)
+    ))
+    .unwrap();
 
     let seed = seed();
     eprintln!("MAINSTAY_TEST_SEED={seed} repeats this run");

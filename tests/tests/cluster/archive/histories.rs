@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use mainstay_tests::cluster::{Cluster, Kind, MEMBERS_MAX, Options};
+use mainstay_tests::cluster::{Cluster, Kind, Options};
 use mainstay_tests::etcdctl::Etcdctl;
 use mainstay_tests::history::seed;
 use mainstay_tests::migration::{StoreContents, look_at, text, tool};
@@ -42,11 +42,19 @@ impl Model {
         wait_for("two backups", || written() >= before + 2);
     }
 
-    /// Starts the voter, writes, and kills it at some point of a backup's interval.
-    fn run(&mut self, step: Step, flags: &[&str]) {
-        let alone = format!("--initial-cluster=m0={}", self.cluster.peer_url(0));
+    fn initial_cluster(&self) -> String {
+        format!("--initial-cluster=m0={}", self.cluster.peer_url(0))
+    }
+
+    fn start(&mut self, flags: &[&str]) {
+        let alone = self.initial_cluster();
         self.cluster.start_member_with(0, &[&[alone.as_str()], flags].concat());
         self.cluster.wait_member_healthy(0);
+    }
+
+    /// Starts the voter, writes, and kills it at some point of a backup's interval.
+    fn run(&mut self, step: Step, flags: &[&str]) {
+        self.start(flags);
         let address = self.cluster.client(0).to_owned();
         for _ in 0..self.random.between(1, 20) {
             put(
@@ -60,8 +68,8 @@ impl Model {
             wait_until_archived(&address, contents.revision);
         }
         self.wait_for_backups(0);
-        if step == Step::Join && self.cluster.size() < MEMBERS_MAX {
-            self.join(&alone);
+        if step == Step::Join {
+            self.join();
         }
         if matches!(step, Step::LoseDisk | Step::OlderDisk) && !self.histories.is_empty() {
             let page = mainstay_tests::http::get(&address, "/metrics").body;
@@ -84,9 +92,10 @@ impl Model {
         self.histories.insert(self.current.clone(), contents);
     }
 
-    fn join(&mut self, alone: &str) {
+    fn join(&mut self) {
         let member = self.cluster.add_stopped_learner(0);
-        let both = format!("{alone},m{member}={}", self.cluster.peer_url(member));
+        let both =
+            format!("{},m{member}={}", self.initial_cluster(), self.cluster.peer_url(member));
         self.cluster.start_member_with(member, &[&both, "--initial-cluster-state=existing"]);
         self.wait_for_backups(member);
         let id = id(&self.cluster, member);
@@ -114,7 +123,13 @@ impl Model {
         let (data, mut parent) = (self.cluster.data(0).to_owned(), self.current.clone());
         let highest = self.histories.values().map(|one| one.revision).max();
         match step {
-            Step::Crash | Step::Join | Step::Force => {}
+            Step::Crash | Step::Join => {}
+            // The flag changes nothing for the only member of a cluster.
+            Step::Force => {
+                self.start(&[]);
+                self.cluster.add_stopped_learner(0);
+                self.cluster.kill(0);
+            }
             Step::LoseDisk => fs::remove_dir_all(&data).unwrap(),
             Step::OlderDisk => {
                 copy_directory(&data, &self.site.data);
