@@ -5,6 +5,7 @@
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, resume_unwind};
+use std::pin::pin;
 use std::rc::Rc;
 
 use futures_channel::{mpsc, oneshot};
@@ -13,6 +14,7 @@ use futures_util::{FutureExt as _, StreamExt as _};
 use http::StatusCode;
 use mainstay_engine::runtime::{spawn_local, yield_now};
 use mainstay_machinery::status::ApiError;
+use mainstay_net::trace::Parent;
 
 /// The server of an executor and its parts, each of another type. A job gets the one of its own layer.
 type Parts = [Rc<dyn Any>];
@@ -56,9 +58,11 @@ impl Executor {
 
     /// Queues `work`. Jobs begin in order, and run to their end.
     pub(crate) fn spawn<P: 'static>(&self, work: impl AsyncFnOnce(Rc<P>) + Send + 'static) {
+        let parent = Parent::current();
         let _stopped = self.0.unbounded_send(Box::new(move |parts| {
             let part = parts.iter().find_map(|part| part.clone().downcast().ok());
-            Box::pin(work(part.expect("an executor has all parts")))
+            let part = part.expect("an executor has all parts");
+            Box::pin(async move { parent.into_scope().run(pin!(work(part))).await })
         }));
     }
 

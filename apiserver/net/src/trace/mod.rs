@@ -224,6 +224,25 @@ fn current() -> Option<Span> {
     span
 }
 
+/// A span as another thread knows it.
+#[doc(hidden)]
+pub struct Parent(Option<(Arc<Tracer>, SpanContext)>);
+
+impl Parent {
+    /// The current span, if there is one.
+    pub fn current() -> Parent {
+        Parent(current().map(|Span(span)| (span.tracer.clone(), span.context.clone())))
+    }
+
+    /// A scope in which new spans are children of this one.
+    pub fn into_scope(self) -> Scope {
+        let span = self.0.map(|(tracer, context)| {
+            Span(Rc::new(Inner { tracer, context, begun_us: 0, record: None }))
+        });
+        Scope { is_traced: span.is_some(), span }
+    }
+}
+
 /// Holds the current span of a task between its polls.
 pub struct Scope {
     is_traced: bool,
