@@ -232,7 +232,9 @@ impl GenericRegistry {
         if entry.kind.metadata_rules != MetadataRules::None && !is_exempt {
             errors.extend(of_change);
             // Names are held to the rule of the default release, which accepts those of the older ones.
-            errors.extend(crate::metadata::new_object::validate_new(new, entry));
+            let default = mainstay_resources::Features::default();
+            errors
+                .extend(default.apply_to(|| crate::metadata::new_object::validate_new(new, entry)));
         }
         errors.extend(
             entry.features.apply_to(|| entry.kind.validate_update(&target.subresource, new, old)),
