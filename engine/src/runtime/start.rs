@@ -233,6 +233,8 @@ pub(super) fn replay(
             if let Some(cluster_config) = &cluster_config {
                 restart.config.options = cluster_config.options.raft_options();
             }
+            let cache_bytes = &mut restart.config.options.cache_bytes;
+            *cache_bytes = super::memory::scaled_bytes(*cache_bytes);
             if let Some(host) = simulated::host() {
                 host.tune_raft(&mut restart.config.options);
             }

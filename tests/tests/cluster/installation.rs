@@ -16,9 +16,11 @@ fn a_snapshot_of_half_the_budget_is_installed_within_it() {
     let budget = format!("--max-memory-bytes={}", BUDGET_KIB << 10);
     cluster.start_member_with(learner, &["--initial-cluster-state=existing", &budget]);
     let (leader, value) = (cluster.client(0).to_owned(), "x".repeat(125_000));
-    let write = |count: usize| (0..count).map(|key| put(&leader, &key.to_string(), &value)).max();
+    let keys = BUDGET_KIB / 2 / 125;
+    let write =
+        |count: usize| (0..count).map(|key| put(&leader, &(key % keys).to_string(), &value)).max();
     let revision = |cluster: &Cluster| Some(cluster.status(learner)?.header?.revision);
-    let filled = write(BUDGET_KIB / 2 / 125);
+    let filled = write(keys);
     wait_for("the learner has the data", || revision(&cluster) == filled);
 
     // A new leader keeps no WAL for a member that it has not heard from.
