@@ -152,7 +152,9 @@ impl Inventory {
         });
         self.location.join(HISTORIES).create_folder()?;
         if self.of(history.id).next().is_none() {
-            self.description(history.id).write(draft, &history.encode())?;
+            // Several members may write it at once, so all write the same bytes.
+            self.description(history.id)
+                .write(draft, &History { last_backup: 0, ..*history }.encode())?;
         }
         begun.write(draft, b"\n")?;
         upload()?;

@@ -86,7 +86,10 @@ impl S3 {
             }
         });
         wait_for("a bucket", || s3.curl("-X PUT", "backups").is_ok());
-        wait_for("an object", || s3.curl("-T ca.crt", "backups/first").is_ok());
+        // After the first object, it stores none until it has run for 15 seconds.
+        for _ in 0..2 {
+            wait_for("an object", || s3.curl("-T ca.crt", "backups/first").is_ok());
+        }
         s3.run("age-keygen -o backup.key").unwrap();
         Some(s3)
     }
