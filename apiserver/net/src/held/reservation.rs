@@ -70,6 +70,15 @@ impl Requester {
             true => Standing::Largest,
             false => account.standing(budget),
         });
+        // The level rises only when the memory is used, which is too late for so much.
+        if let Some(account) =
+            self.0.as_ref().filter(|it| !it.is_privileged() && bytes >= budget / HEAVY_USER_SHARE)
+            && let Some(of_process) = memory::budget_bytes()
+            && let more_bytes = (account.user().bytes.load(Relaxed) + bytes) as u64
+            && Level::of(memory::used_bytes() + more_bytes, of_process) == Level::Refuse
+        {
+            return None;
+        }
         let limit = standing.unwrap_or(Standing::Reserved).limit_bytes(budget, memory::level());
         ledger
             .reserved
