@@ -22,8 +22,13 @@ pub(crate) fn set_realtime_priority() -> io::Result<()> {
 pub(crate) fn prioritize_io_workers(owner: libc::pid_t) {
     // Thread names are cut at 15 bytes.
     let name = format!("{:.15}\n", format!("iou-wrk-{owner}"));
+    // The name has the owner's ID in the initial PID namespace, which cannot be learned inside another.
+    // There all workers are taken, since hardly anything but the WAL needs one.
+    let is_initial =
+        fs::read_link("/proc/self/ns/pid").is_ok_and(|link| link.as_os_str() == "pid:[4026531836]");
+    let name = if is_initial { &name } else { "iou-wrk-" };
     for task in fs::read_dir("/proc/self/task").into_iter().flatten().flatten() {
-        if fs::read_to_string(task.path().join("comm")).is_ok_and(|found| found == name)
+        if fs::read_to_string(task.path().join("comm")).is_ok_and(|found| found.starts_with(name))
             && let Some(worker) = task.file_name().to_str().and_then(|id| id.parse().ok())
         {
             let _ = set_realtime_priority_of(worker);
