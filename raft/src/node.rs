@@ -194,6 +194,9 @@ impl Node {
         self.elapsed = self.elapsed.saturating_add(1);
         if self.elapsed >= self.timeout && self.may_campaign() {
             self.campaign();
+        } else if self.elapsed >= self.timeout && self.leader != 0 {
+            // A learner, too, must notice that it has no leader.
+            self.become_follower(self.hard_state.term, 0);
         }
     }
 
