@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 use crate::cluster::MemberChange;
 use crate::error::StoreError;
 use crate::limits;
-use crate::message::{Outcome, Request, Token};
+use crate::message::{Outcome, Request, Response, Token};
 use crate::peer::PeerMessage;
 use crate::replica::{Outbox, Output, Ticket, reply};
 
@@ -44,6 +44,14 @@ pub(crate) struct Forwarding {
     /// Requests from other members: sender and its request number, by token.
     remote: HashMap<Token, (u64, u64)>,
     next_token: Token,
+}
+
+impl UnappliedResponse {
+    /// A write that a read here would miss is not acknowledged. A member that was removed never applies that.
+    fn give_up(self, mail: &mut Outbox<'_>) {
+        let stands = matches!(self.outcome, Err(_) | Ok(Response::Members(_)));
+        reply(self.ticket, if stands { self.outcome } else { Err(StoreError::TimedOut) }, mail);
+    }
 }
 
 fn is_idempotent(request: &Request) -> bool {
@@ -123,7 +131,8 @@ impl Forwarding {
         let again = unknown && (forwarded.may_have_removed || is_idempotent(&forwarded.request));
         if (undone && !moves) || again {
             self.again.push(forwarded);
-        } else if index <= applied {
+        } else if index <= applied || is_idempotent(&forwarded.request) {
+            // Nothing about leases is read from this member's state, so a renewal need not wait for it.
             reply(forwarded.ticket, outcome, mail);
         } else {
             let ForwardedRequest { ticket, deadline_ms, .. } = forwarded;
@@ -174,15 +183,15 @@ impl Forwarding {
         for forwarded in expired {
             reply(forwarded.ticket, Err(StoreError::TimedOut), mail);
         }
-        // The request took effect, so release its response even if it is not applied here yet.
         let mut released = 0;
         for early in self.early.values_mut() {
             for early in early.extract_if(.., |early| early.deadline_ms <= now_ms) {
                 released += 1;
-                reply(early.ticket, early.outcome, mail);
+                early.give_up(mail);
             }
         }
         self.early_count -= released;
+        self.early.retain(|_, early| !early.is_empty());
     }
 
     /// Fails all requests, because no leader is expected any more.
@@ -193,10 +202,8 @@ impl Forwarding {
         for forwarded in std::mem::take(&mut self.sent).into_values() {
             reply(forwarded.ticket, Err(StoreError::LeaderChanged), mail);
         }
-        // These requests took effect, so release their responses even if they are not applied here
-        // yet.
         for early in std::mem::take(&mut self.early).into_values().flatten() {
-            reply(early.ticket, early.outcome, mail);
+            early.give_up(mail);
         }
         self.early_count = 0;
     }
