@@ -21,6 +21,8 @@ pub mod log;
 pub mod memory_quota;
 pub mod message;
 pub mod mvcc;
+#[doc(hidden)]
+pub mod obstacle;
 pub mod peer;
 pub mod placement;
 mod prefetch;
@@ -36,6 +38,7 @@ pub mod shared;
 mod shares;
 mod slab;
 pub mod snapshot;
+mod space;
 pub mod watch;
 
 pub use error::StoreError;

@@ -218,10 +218,27 @@ pub const LOG_SEGMENT_REVISIONS: i64 = 1 << 31;
 /// [`LOG_SEGMENT_BYTES`] and are prepared in the background.
 pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 
-/// Free bytes that a new segment must leave on the file system. Below that, requests that add data
-/// fail with [`NoSpace`](crate::StoreError::NoSpace), while the current segment has room for
-/// deletes, compactions and writes in flight.
+/// Free bytes that ordinary writes leave on the file system, besides the room for a snapshot. Below
+/// that, requests that add data fail with [`NoSpace`](crate::StoreError::NoSpace). The reserve is for
+/// writes in flight, deletions and compactions.
 pub const DISK_RESERVE_BYTES: u64 = 64 << 20;
+
+/// What a snapshot needs for each key and lease besides the live bytes.
+pub(crate) const SNAPSHOT_ROW_BYTES: u64 = 80;
+
+/// How often a member reports its full disk, and how long the others believe a report.
+pub(crate) const DISK_REPORT_MS: u64 = 1_000;
+pub(crate) const DISK_REPORT_LIFETIME_MS: u64 = 3_500;
+
+/// How long the WAL is kept for a peer that has been told of a compaction and still has no room: the
+/// time of a snapshot of a few GiB.
+pub(crate) const FULL_PEER_WAIT_MS: u64 = 30_000;
+
+/// How often suspect files are looked for, and the pause after entries for a peer were unreadable.
+pub(crate) const SUSPECT_INTERVAL: Duration = Duration::from_secs(1);
+
+/// How long an applied entry waits for a copy from a peer before a snapshot covers it instead.
+pub(crate) const REPAIR_WAIT_MS: u64 = 5_000;
 
 /// How often the WAL's durable position is recorded beside it. After a crash, damage to the writes
 /// of the last interval cannot be told from a torn write.
@@ -365,6 +382,9 @@ pub(crate) const LOG_BYTES_FOR_ARCHIVE: u64 = 1 << 30;
 
 /// Delay before a failed write of a received snapshot part is retried.
 pub const SNAPSHOT_PART_RETRY: Duration = Duration::from_secs(1);
+
+/// How long a leader fails to give a peer a snapshot before it transfers the leadership.
+pub(crate) const SNAPSHOT_FAILING_MS: u64 = 15_000;
 
 /// Milliseconds until a snapshot that failed is tried again.
 pub const SNAPSHOT_RETRY_MS: u64 = 60_000;

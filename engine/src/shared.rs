@@ -12,9 +12,11 @@ use crate::limits;
 use crate::log::replay::Reached;
 use crate::memory_quota::{MemoryQuota, SharedQuota};
 use crate::mvcc::Usage;
+use crate::obstacle::Obstacle;
 use crate::placement::Placement;
 use crate::record::Revision;
 use crate::shares::Mailbox;
+use crate::space::SharedSpace;
 use crate::watch::{PrefixFilter, SharedFilter, Summary};
 
 /// Counters of one store. Everything else travels in messages.
@@ -34,7 +36,9 @@ pub struct Shared {
     archive_needs_from: AtomicU64,
     /// Counts document changes, so that an API layer can cache a decoded document.
     documents_version: AtomicU64,
-    /// There is no room for another segment of the log.
+    space: SharedSpace,
+    obstacle: std::sync::Mutex<Option<Obstacle>>,
+    /// Only the reserve is left.
     disk_is_full: AtomicBool,
     /// A WAL write has been pending for two election timeouts.
     disk_is_stalled: AtomicBool,
@@ -162,6 +166,8 @@ impl Shared {
             compacted: AtomicI64::new(compacted),
             archive_needs_from: AtomicU64::new(u64::MAX),
             documents_version: AtomicU64::new(0),
+            space: SharedSpace::new(),
+            obstacle: None.into(),
             disk_is_full: AtomicBool::new(false),
             disk_is_stalled: AtomicBool::new(false),
             quota_bytes: AtomicU64::new(0),
@@ -336,6 +342,33 @@ impl Shared {
         self.uncommitted_bytes_max.store(bytes, Ordering::Relaxed);
     }
 
+    pub(crate) fn uncommitted_bytes(&self) -> usize {
+        self.uncommitted.bytes.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn space(&self) -> &SharedSpace {
+        &self.space
+    }
+
+    #[doc(hidden)]
+    pub fn obstacle(&self) -> Option<Obstacle> {
+        *self.obstacle.lock().expect("no panic while held")
+    }
+
+    pub(crate) fn set_obstacle(&self, obstacle: Option<Obstacle>) {
+        *self.obstacle.lock().expect("no panic while held") = obstacle;
+    }
+
+    /// Whether this member's disk is full, or one that it needs for a quorum.
+    pub(crate) fn lacks_disk_space(&self) -> bool {
+        self.disk_is_full() || self.space.quorum_is_full()
+    }
+
+    /// Whether a deletion would take the room of the compaction that has to follow it.
+    pub(crate) fn refuses_deletions(&self) -> bool {
+        self.disk_is_full() && self.space.is_exhausted()
+    }
+
     /// Whether the disk is full, so that requests that add data are rejected.
     pub fn disk_is_full(&self) -> bool {
         self.disk_is_full.load(Ordering::Relaxed)
@@ -461,14 +494,16 @@ impl Shared {
     /// that the other cores change with each write.
     pub(crate) fn may_lack_space(&self) -> bool {
         let (most, quota) = (self.live_bytes_max.load(Ordering::Relaxed), self.quota_bytes());
-        self.disk_is_full() || (quota > 0 && most >= quota) || most >= self.memory_quota.get().bytes
+        self.lacks_disk_space()
+            || (quota > 0 && most >= quota)
+            || most >= self.memory_quota.get().bytes
     }
 
     /// Whether the disk or the quota is full. It clears as soon as keys are deleted or the quota is
     /// raised.
     pub fn no_space(&self) -> bool {
         let quota = self.quota_bytes();
-        self.disk_is_full() || (quota > 0 && self.live_bytes() >= quota)
+        self.lacks_disk_space() || (quota > 0 && self.live_bytes() >= quota)
     }
 
     /// Sets whether requests of `core` wait for commits. Sequentially consistent with

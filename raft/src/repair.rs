@@ -17,7 +17,8 @@
 //! * A follower that has applied it, and more than the leader's snapshot holds, cannot install that
 //!   snapshot. It forgets the damage, because the entry is committed and the leader's snapshot
 //!   covers it. A start that needs the entry finds the damage again.
-//! * If no reachable member has it, the cluster waits for one that does.
+//! * If no reachable member has it, the cluster waits for one that does. A member that has applied it
+//!   can cover it with a snapshot of its own instead.
 //!
 //! A disk that cannot identify the entries that it lost counts as a lost disk.
 //!
@@ -39,6 +40,7 @@ use crate::error::StepError;
 use crate::membership::Membership;
 use crate::messages::{Body, RepairResult};
 use crate::node::Node;
+use crate::progress::State;
 use crate::quorum;
 use crate::types::{Damage, EntriesWanted, Entry, EntryKind, Role};
 
@@ -79,6 +81,7 @@ impl Node {
     pub fn damaged(&mut self, damage: Damage) {
         let index = damage.index;
         self.forget_reading(index);
+        self.repairs.repair_reads.retain(|read| read.1 != index);
         let known = self.log.term_at(index) == Some(damage.term) && index > self.log.base_index;
         if !known || index > self.log.durable {
             return;
@@ -88,6 +91,15 @@ impl Node {
         if let Some(copy) = copy {
             self.offer_repair(&copy);
         }
+    }
+
+    /// Reports that the owner's snapshot covers the entries up to `index`, so that damaged ones need no
+    /// copy. The owner answers requests for those with [`entries_compacted`](Node::entries_compacted).
+    #[doc(hidden)]
+    pub fn damage_covered(&mut self, index: u64) {
+        assert!(index <= self.applied, "a snapshot holds only what was applied");
+        self.give_up_repairs(index);
+        if self.role == Role::Leader { self.advance_commit() } else { self.acknowledge() }
     }
 
     /// Damaged entries that are not repaired yet.
@@ -143,6 +155,24 @@ impl Node {
 
     fn send_repair_response(&mut self, to: u64, index: u64, entry_term: u64, result: RepairResult) {
         self.send(to, Body::RepairResponse { index, entry_term, answer: result });
+    }
+
+    /// The owner cannot read an entry that peers requested for repair, so they need its snapshot.
+    pub(crate) fn refuse_repair_copies(&mut self, index: u64) {
+        let reads: Vec<_> =
+            self.repairs.repair_reads.extract_if(.., |read| read.1 == index).collect();
+        let Some(term) = self.log.term_at(index).filter(|_| index <= self.applied) else { return };
+        for (peer, _) in reads {
+            self.send_repair_response(peer, index, term, RepairResult::Compacted);
+            if self
+                .leading
+                .peers
+                .get(&peer)
+                .is_some_and(|progress| !matches!(progress.state, State::Snapshot(_)))
+            {
+                self.begin_snapshot(peer);
+            }
+        }
     }
 
     /// Sends an entry that the owner has read to the peers that requested it for repair.

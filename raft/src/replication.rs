@@ -138,6 +138,7 @@ impl Node {
         for peer in self.readers(from) {
             self.begin_snapshot(peer);
         }
+        self.refuse_repair_copies(from);
     }
 
     /// The follower's side (Raft paper, figure 2, AppendEntries).

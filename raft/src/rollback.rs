@@ -47,7 +47,9 @@ impl Node {
     pub(crate) fn detect_rollback(&mut self, commit: u64) -> bool {
         // A new incarnation gets heartbeats that were meant for the old one until it is readmitted.
         let membership = self.history.membership();
-        if membership.contains(self.id) && membership.incarnation(self.id) == self.incarnation {
+        let is_listed =
+            membership.contains(self.id) && membership.incarnation(self.id) == self.incarnation;
+        if is_listed || self.incarnation == 0 {
             self.rollback.acknowledged = self.rollback.acknowledged.max(commit);
         }
         self.detect_rollback_at(self.log.last_index + 1)

@@ -93,7 +93,11 @@ impl EtcdServer {
             None if !serializable && self.store.disk_is_stalled() => Err("DISK STALLED".to_owned()),
             None if !serializable && self.store.leader() == 0 => Err("RAFT NO LEADER".to_owned()),
             None => {
-                let read = self.read(serializable).await;
+                let read = if serializable {
+                    self.read(true).await
+                } else {
+                    self.read_with_quorum().await
+                };
                 read.map_err(|reason| format!("RANGE ERROR:{reason}"))
             }
         };
@@ -109,6 +113,13 @@ impl EtcdServer {
                 let body = format!("{{\"health\":\"false\",\"reason\":{}}}\n", json!(reason));
                 respond(StatusCode::SERVICE_UNAVAILABLE, PLAIN, body)
             }
+        }
+    }
+
+    async fn read_with_quorum(&self) -> Result<(), String> {
+        match self.store.obstacle() {
+            Some(obstacle) => Err(format!("this member makes no progress: {obstacle}")),
+            None => self.read(false).await,
         }
     }
 
@@ -181,7 +192,7 @@ impl EtcdServer {
                 "linearizable_read" if self.store.disk_is_stalled() => {
                     Err("the disk is stalled: a WAL write does not complete".to_owned())
                 }
-                "linearizable_read" => self.read(false).await,
+                "linearizable_read" => self.read_with_quorum().await,
                 "data_corruption"
                     if self.options.alarms.is_raised(&self.store, AlarmType::Corrupt) =>
                 {

@@ -22,7 +22,7 @@ pub(super) async fn status(
     _request: StatusRequest,
 ) -> Result<StatusResponse, Status> {
     let status = server.store.status();
-    let alarms = server.options.alarms.list(&server.store, AlarmType::None);
+    let alarms = server.options.alarms.list_of_cluster(&server.store, AlarmType::None);
     let leaderless = (status.leader == 0).then(|| errors::NO_LEADER.1.to_owned());
     Ok(StatusResponse {
         header: Some(server.header(status.revision)),
@@ -57,7 +57,7 @@ pub(super) async fn alarm(
             if server.store.leader() != 0 {
                 alarms.catch_up(&server.store).await.map_err(from_store)?;
             }
-            alarms.list(&server.store, kind)
+            alarms.list_of_cluster(&server.store, kind)
         }
         _ if kind == AlarmType::None => Vec::new(),
         AlarmAction::Activate => {

@@ -24,17 +24,23 @@ impl Member {
 
     /// The error with which a request must be rejected now, if any.
     fn refusal(&self, request: &Request, shared: &Shared) -> Option<StoreError> {
-        let (writes, adds) = match request {
+        let (writes, lacks_space) = match request {
             Request::Transact(transaction) => {
-                (owner::writes(transaction), owner::adds(transaction) && shared.no_space())
+                let writes = owner::writes(transaction);
+                (
+                    writes,
+                    (owner::adds(transaction) && shared.no_space())
+                        || (writes && shared.refuses_deletions()),
+                )
             }
             Request::LeaseGrant { .. } => {
                 (true, shared.no_space() || shared.reached_memory_quota().is_some())
             }
             // Documents are exempt from the quota, because operators need them to recover, for
             // example to disarm an alarm.
-            Request::PutDocument { .. } => (true, shared.disk_is_full()),
-            Request::Compact { .. } | Request::LeaseRevoke { .. } => (true, false),
+            Request::PutDocument { .. } => (true, shared.lacks_disk_space()),
+            Request::LeaseRevoke { .. } => (true, shared.refuses_deletions()),
+            Request::Compact { .. } => (true, false),
             // A keep-alive may log a checkpoint.
             Request::LeaseKeepAlive { .. } if self.controls_are_full() => (true, false),
             _ => (false, false),
@@ -42,7 +48,7 @@ impl Member {
         if writes && (shared.is_overloaded() || self.controls_are_full()) {
             return Some(StoreError::TooManyRequests);
         }
-        adds.then_some(StoreError::NoSpace)
+        lacks_space.then_some(StoreError::NoSpace)
     }
 
     pub(super) fn receive(

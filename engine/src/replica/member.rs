@@ -221,7 +221,7 @@ impl Member {
             return false;
         }
         // While the disk is stalled or revocations are queued, more work would only queue.
-        if shared.is_overloaded() || self.controls_are_full() {
+        if shared.is_overloaded() || self.controls_are_full() || shared.refuses_deletions() {
             (self.expiring, self.checkpoint_slices) = (false, 0);
         }
         if self.expiring && self.coordinator.has_revocations_waiting() {

@@ -12,8 +12,11 @@ use super::leadership::raft_driver::Phase;
 use super::write::committing::AfterCommit;
 use super::{Member, Outbox, Ticket, reply};
 use crate::cluster::{self, ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
+use crate::effect::Control;
 use crate::error::StoreError;
 use crate::limits;
+use crate::log::EntryKind;
+use crate::log::raw::RawBatch;
 use crate::message::{Outcome, Request, Response};
 use crate::reconfiguration::{self, Reconfiguration, Situation};
 use crate::shared::Shared;
@@ -77,6 +80,42 @@ impl Member {
         let membership = self.sequencer.node().membership();
         let mut members = cluster::members(membership, |name| self.documents.get(name));
         cluster::add_initial_attributes(&mut members, &self.cluster.initial_members);
+        // A vote counts once it is in the log, and so must the address, which was committed before it.
+        for member in members.iter_mut().filter(|member| member.peer_urls.is_empty()) {
+            member.peer_urls =
+                self.unapplied_attributes(member.id).next().unwrap_or_default().peer_urls;
+        }
+        members
+    }
+
+    /// The attributes of a member in the entries that are not applied, oldest first.
+    fn unapplied_attributes(&self, id: u64) -> impl Iterator<Item = MemberInfo> {
+        let wanted = MemberInfo::document_name(id);
+        let tail = self.is_clustered().then(|| self.sequencer.tail().readable());
+        let entries = tail.into_iter().flatten().filter(|entry| entry.kind == EntryKind::Normal);
+        entries.filter_map(|entry| RawBatch::of(entry).ok()).filter_map(move |batch| {
+            batch.controls().find_map(|control| match control {
+                Control::Document { name, content } if *name == wanted => {
+                    MemberInfo::decode(content)
+                }
+                _ => None,
+            })
+        })
+    }
+
+    /// The members, for one that starts without data at these URLs. A name tells it that it has run before
+    /// and must not count as the same voter, so it gets one on any evidence of that.
+    pub(crate) fn members_for_joiner(&self, peer_urls: &[String]) -> Vec<MemberInfo> {
+        let mut members = self.members();
+        let is_joiner =
+            |member: &&mut MemberInfo| member.peer_urls.iter().any(|url| peer_urls.contains(url));
+        if let Some(joiner) =
+            members.iter_mut().find(is_joiner).filter(|joiner| joiner.name.is_empty())
+            && (self.cluster.peer_activity.have_promised.contains(&joiner.id)
+                || self.unapplied_attributes(joiner.id).any(|known| !known.name.is_empty()))
+        {
+            joiner.name = format!("{:x}", joiner.id);
+        }
         members
     }
 

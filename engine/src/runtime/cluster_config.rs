@@ -200,7 +200,8 @@ impl Handler for PeerHandler {
     }
 
     fn join(&self, peer_urls: &[String]) -> Option<JoinResponse> {
-        JoinResponse::of_member((self.cluster_id, self.own_id), self.core.members(), peer_urls)
+        let members = self.core.with_member(|member| member.members_for_joiner(peer_urls));
+        JoinResponse::of_member((self.cluster_id, self.own_id), members, peer_urls)
     }
 
     fn lost(&self, peer: u64) {

@@ -10,6 +10,7 @@ use mainstay_raft::{PeerState, Role};
 use super::core::CoreState;
 use super::timer::{sleep, until_tick};
 use crate::limits;
+use crate::obstacle::Obstacle;
 use crate::replica::Member;
 
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(100);
@@ -32,6 +33,7 @@ struct Sample {
     /// Peers to which a snapshot is being sent.
     snapshot_receivers: Vec<u64>,
     disk_wait_ms: u64,
+    obstacle: Option<Obstacle>,
 }
 
 impl Sample {
@@ -51,6 +53,7 @@ impl Sample {
             learners: node.membership().learners.clone(),
             snapshot_receivers: receivers.map(|(id, _)| id).collect(),
             disk_wait_ms,
+            obstacle: None,
         }
     }
 }
@@ -76,7 +79,9 @@ pub(super) async fn run(core: Rc<CoreState>) {
     let mut observer = Observer::default();
     loop {
         sleep(until_tick(SAMPLE_INTERVAL)).await;
-        for line in observer.observe(core.with_member(Sample::of)) {
+        for line in observer
+            .observe(Sample { obstacle: core.shared().obstacle(), ..core.with_member(Sample::of) })
+        {
             match line {
                 Line::Info(text) => tracing::info!("{text}"),
                 Line::Warning(text) => tracing::warn!("{text}"),
@@ -102,6 +107,9 @@ impl Observer {
             lines.push(Line::Info(text));
         }
         lines.extend(self.disk(now.disk_wait_ms));
+        if let Some(obstacle) = now.obstacle.filter(|_| now.obstacle != self.last.obstacle) {
+            lines.push(Line::Warning(format!("this member makes no progress: {obstacle}")));
+        }
         self.last = now;
         lines
     }

@@ -291,9 +291,9 @@ impl Restored {
         Ok(restart)
     }
 
-    /// The hard state in the newest snapshot, if this member wrote it.
+    /// The hard state in the newest snapshot that this member wrote.
     pub(super) fn hard_state(&self) -> HardState {
-        let own = self.retained.last().filter(|newest| !newest.layout().is_foreign());
+        let own = self.retained.iter().rfind(|file| !file.layout().is_foreign());
         own.map_or(HardState::default(), |newest| {
             let header = newest.layout().header;
             let (term, vote) = (header.raft_term, header.raft_vote);

@@ -1,8 +1,8 @@
 //! Rereads the sealed segments and the snapshots in the background, to find damage while it can
-//! still be repaired.
+//! still be repaired. A file in which a reader has failed is verified at once.
 //!
 //! A damaged entry is fetched from a peer. For other damage a new snapshot is taken from memory, so
-//! that the next start does not need the damaged file.
+//! that neither the next start nor a peer needs the damaged file.
 
 use std::rc::Rc;
 use std::sync::Arc;
@@ -11,14 +11,14 @@ use std::time::Duration;
 
 use mainstay_runtime::context::ServerLocal;
 
-use super::blocking;
 use super::core::CoreState;
 use super::disk::{SealedSegment, SnapshotFile, SnapshotFolder, Verification};
-use super::timer::{monotonic_ms, sleep};
+use super::timer::{monotonic_ms, sleep, until_tick};
 use super::transfers::SnapshotSet;
+use super::{blocking, spawn_local};
 use crate::limits::{
-    SCRUB_BYTES_PER_SECOND, SCRUB_FIRST_PAUSE, SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MAX,
-    SCRUB_PAUSE_MIN, SCRUB_PIECE_BYTES,
+    REPAIR_WAIT_MS, SCRUB_BYTES_PER_SECOND, SCRUB_FIRST_PAUSE, SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MAX,
+    SCRUB_PAUSE_MIN, SCRUB_PIECE_BYTES, SUSPECT_INTERVAL,
 };
 use crate::log::verify::Finding;
 use crate::snapshot::{SnapshotBytes, SnapshotError};
@@ -50,14 +50,13 @@ pub fn counts() -> ScrubCounts {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Scrubber {
     core: Rc<CoreState>,
     snapshots: Rc<SnapshotSet>,
     folder: SnapshotFolder,
     /// The damaged files of this pass.
     damaged_files: u64,
-    /// The newest segment whose damage has caused a snapshot. That covers older ones too.
-    covered_segment: u64,
 }
 
 impl Scrubber {
@@ -67,8 +66,8 @@ impl Scrubber {
         snapshots: Rc<SnapshotSet>,
         folder: SnapshotFolder,
     ) {
-        let mut scrubber =
-            Scrubber { core, snapshots, folder, damaged_files: 0, covered_segment: 0 };
+        let mut scrubber = Scrubber { core, snapshots, folder, damaged_files: 0 };
+        spawn_local(scrubber.clone().follow_readers());
         sleep(SCRUB_FIRST_PAUSE).await;
         loop {
             let started_ms = monotonic_ms();
@@ -80,6 +79,75 @@ impl Scrubber {
             DAMAGED_FILES.get().store(damaged_files, Relaxed);
             let took = Duration::from_millis(monotonic_ms() - started_ms);
             sleep((took * SCRUB_PAUSE_FACTOR).clamp(SCRUB_PAUSE_MIN, SCRUB_PAUSE_MAX)).await;
+        }
+    }
+
+    /// Verifies suspect files, and gives up the repairs that no peer responds to.
+    async fn follow_readers(mut self) {
+        let mut waiting = (None, 0);
+        while self.scrub_suspects().await.is_some() && !self.core.snapshots_have_to_stop() {
+            let first = self
+                .core
+                .with_member(|member| Some(member.sequencer().node().damages().next()?.index));
+            match first.filter(|index| *index <= self.core.shared().committed_index()) {
+                Some(index) if waiting.0 == first && monotonic_ms() >= waiting.1 => {
+                    self.cover(index).await
+                }
+                applied if applied != waiting.0 => {
+                    waiting = (applied, monotonic_ms() + REPAIR_WAIT_MS)
+                }
+                _ => {}
+            }
+            sleep(until_tick(SUSPECT_INTERVAL)).await;
+        }
+    }
+
+    async fn scrub_suspects(&mut self) -> Option<()> {
+        self.damaged_files = 0;
+        let suspect = self
+            .snapshots
+            .retained
+            .borrow()
+            .iter()
+            .find(|file| file.condition.is_suspect())
+            .cloned();
+        if let Some(file) = suspect {
+            self.scrub_snapshot(file).await?;
+        }
+        for sequence in self.core.history.suspect_segments() {
+            if let Some(segment) = self.sealed(sequence).await {
+                self.scrub_segment(segment).await?;
+            }
+        }
+        Some(())
+    }
+
+    /// Only a sealed segment can be verified, and skipped at a start.
+    async fn sealed(&self, sequence: u64) -> Option<SealedSegment> {
+        if sequence == self.core.history.newest_segment() && !self.core.shared().refuses_deletions()
+        {
+            self.core.wal()?.seal(sequence).await.ok()?;
+        }
+        self.core
+            .history
+            .sealed_segment_after(sequence - 1)
+            .filter(|found| found.sequence() == sequence)
+    }
+
+    /// Has a snapshot take the place of an applied entry, and tells Raft once there is one.
+    async fn cover(&self, index: u64) {
+        if let Some(sequence) = self.core.history.segment_of(index) {
+            let Some(segment) = self.sealed(sequence).await else { return };
+            segment.set_damaged(true);
+        }
+        if self.snapshots.newest_intact() >= index {
+            let covered =
+                self.snapshots.newest_intact().min(self.core.history.damaged_up_to()).max(index);
+            let covered = covered.min(self.core.shared().committed_index());
+            tracing::warn!(
+                "no member has sent a copy of the damaged entry {index}: a snapshot covers it"
+            );
+            self.core.drive(|replica, out| replica.damage_covered(covered, monotonic_ms(), out));
         }
     }
 
@@ -115,7 +183,10 @@ impl Scrubber {
     }
 
     async fn scrub_snapshot(&mut self, file: Arc<SnapshotFile>) -> Option<()> {
-        let Err(error) = self.verify_snapshot(&file).await? else { return Some(()) };
+        let Err(error) = self.verify_snapshot(Arc::clone(&file)).await? else {
+            file.condition.set_damaged(false);
+            return Some(());
+        };
         // It may have been deleted or replaced meanwhile.
         if self.snapshots.mark_damaged(&file) {
             self.count_damaged_file(1);
@@ -128,11 +199,10 @@ impl Scrubber {
         Some(())
     }
 
-    async fn verify_snapshot(&self, file: &SnapshotFile) -> Option<Result<(), SnapshotError>> {
-        // Opened again, which verifies its header, directory and footer.
-        let (folder, index) = (self.folder.clone(), file.kept().index);
-        let mut verification = match blocking(move || folder.read(index)).await {
-            Ok(file) => Verification::new(Arc::new(file)),
+    async fn verify_snapshot(&self, file: Arc<SnapshotFile>) -> Option<Result<(), SnapshotError>> {
+        let folder = self.folder.clone();
+        let mut verification = match blocking(move || Verification::reopen(&folder, &file)).await {
+            Ok(verification) => verification,
             Err(error) => return Some(Err(error)),
         };
         loop {
@@ -162,16 +232,14 @@ impl Scrubber {
             let Some(bytes) = verified else { break };
             self.pace(bytes).await?;
         }
+        let is_repairable = findings.iter().all(|finding| finding.entry.is_some())
+            && findings.iter().filter(|finding| !self.request_copy(finding)).count() == 0;
+        segment.set_damaged(!is_repairable);
         let Some(first) = findings.first() else { return Some(()) };
         self.count_damaged_file(findings.len());
-        let is_requested = |finding: &&Finding| self.request_copy(finding);
-        let remedy = if findings.iter().filter(is_requested).count() == findings.len() {
+        let remedy = if is_repairable {
             "The other members are asked for copies"
         } else {
-            if segment.sequence() > self.covered_segment {
-                self.covered_segment = segment.sequence();
-                self.snapshots.needed.set(true);
-            }
             "A snapshot is taken, so that no current data is lost. Until a compaction releases the \
              file, reads of its revisions fail, and so does a start if the damage is at byte 0: \
              compact, and take a backup"

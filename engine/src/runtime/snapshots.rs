@@ -22,8 +22,8 @@ use super::scrub::Scrubber;
 use super::simulated;
 use super::start::SnapshotSetup;
 use super::thread::on_a_thread;
-use super::timer::{monotonic_ms, monotonic_us, sleep, until_tick};
-use super::transfers::{SnapshotSet, serve};
+use super::timer::{monotonic_ms, monotonic_us, sleep, timeout, until_tick};
+use super::transfers::{SnapshotSet, damaged_up_to, serve};
 use super::wal::WalHandle;
 use super::{archive_source, blocking, huge_pages, spawn_local};
 use crate::limits;
@@ -34,6 +34,7 @@ use crate::replica::Installed;
 use crate::restored::State;
 use crate::snapshot::policy::{Pace, RetainedSnapshot, Retention, Situation};
 use crate::snapshot::{Header, Part, Slice, Step, Taking};
+use crate::space::NextSnapshot;
 
 /// Interval for checking whether a snapshot is due.
 const TICK: Duration = Duration::from_millis(200);
@@ -63,8 +64,8 @@ pub(super) struct SnapshotManager {
     retained: Option<(Revision, usize)>,
     /// The index up to which the WAL has been, or is about to be, reduced to history files.
     history_only_up_to: u64,
-    /// The earliest retry after a failure.
-    not_before_ms: u64,
+    /// The earliest retry after a failure, and the compacted revision then.
+    not_before: (u64, Revision),
     /// Whether huge pages have been enabled.
     has_huge_pages: bool,
 }
@@ -73,7 +74,7 @@ pub(super) struct SnapshotManager {
 enum Ended {
     /// The store is shutting down.
     Stopped,
-    /// A received snapshot is about to replace the state.
+    /// A received snapshot is about to replace the state, or space has to be released first.
     Superseded,
     Failed(String),
 }
@@ -100,7 +101,7 @@ impl SnapshotManager {
             grown: (monotonic_ms(), setup.log_bytes),
             retained: None,
             history_only_up_to: 0,
-            not_before_ms: 0,
+            not_before: (0, 0),
             has_huge_pages: false,
         };
         manager.update_base();
@@ -124,9 +125,14 @@ impl SnapshotManager {
                 match self.take().await {
                     Ok(()) => continue,
                     Err(Ended::Stopped) => break,
-                    Err(Ended::Superseded) => continue,
+                    Err(Ended::Superseded) if self.shelf.install.borrow().is_some() => continue,
+                    Err(Ended::Superseded) => {}
                     Err(Ended::Failed(reason)) => {
-                        self.not_before_ms = monotonic_ms() + limits::SNAPSHOT_RETRY_MS;
+                        self.shelf.note_failure();
+                        self.not_before = (
+                            monotonic_ms() + limits::SNAPSHOT_RETRY_MS,
+                            self.core.shared().compacted_revision(),
+                        );
                         tracing::warn!(
                             "a snapshot failed and is retried in {} seconds: {reason}. Until then \
                              the WAL grows",
@@ -136,6 +142,9 @@ impl SnapshotManager {
                 }
             }
             sleep(until_tick(TICK)).await;
+            // Not earlier, since the snapshot that a new one has replaced is closed in the background.
+            self.wal()
+                .leave_room_for(NextSnapshot { bytes: self.estimated_bytes(), has_begun: false });
         }
         let core = Rc::clone(&self.core);
         // Release its files before the directory is unlocked.
@@ -153,20 +162,49 @@ impl SnapshotManager {
         if bytes != self.grown.1 {
             self.grown = (now_ms, bytes);
         }
-        let facts = self.core.shared().facts();
+        let (shared, retained) = (self.core.shared(), self.shelf.retained.borrow());
+        let (live_bytes, compacted) = (shared.live_bytes(), shared.compacted_revision());
+        // Deleted data takes its space in the newest snapshot, however little the deletion has logged.
+        let deleted_bytes = retained
+            .last()
+            .map_or(0, |newest| newest.layout().footer.live_bytes.saturating_sub(live_bytes));
         let situation = Situation {
-            log_bytes: bytes - self.bytes_before,
-            live_bytes: facts.iter().map(|core| core.live_bytes.load(Ordering::Relaxed)).sum(),
+            log_bytes: bytes - self.bytes_before + deleted_bytes,
+            live_bytes,
             idle_ms: now_ms - self.grown.0,
-            compacted: self.core.shared().compacted_revision(),
-            newest_end: self.shelf.retained.borrow().last().map(|newest| newest.kept().end),
+            compacted,
+            newest_end: retained.last().map(|newest| newest.kept().end),
         };
-        let due = self.shelf.needed.get() || self.pace.is_due(&situation);
+        let Some((space, _)) = self.wal().space() else { return false };
+        let newest = self.shelf.newest_intact();
+        let is_needed = self.shelf.needed.get() || newest < damaged_up_to(&self.core);
+        let due = is_needed
+            || self.pace.is_due(&situation)
+            || (shared.disk_is_full() && self.pace.is_due_when_full(&situation, space.reserve));
+        let is_awaited = situation.newest_end.unwrap_or(0) < compacted;
+        let fits = space.fits_snapshot(
+            if is_awaited { live_bytes } else { self.estimated_bytes() },
+            is_awaited,
+        );
+        if is_needed && !fits {
+            self.shelf.note_failure();
+        }
+        // A compaction may have made room, and a peer should not wait for long.
+        let (retry_ms, failed_at) = self.not_before;
+        let is_urgent = is_needed || shared.disk_is_full();
+        let may_retry = now_ms >= retry_ms
+            || (is_urgent
+                && (compacted > failed_at
+                    || now_ms + limits::SNAPSHOT_RETRY_MS * 5 / 6 >= retry_ms));
         // The WAL also grows by entries that are not committed, and no snapshot covers those.
-        let retained = self.shelf.retained.borrow();
-        let intact = retained.last().filter(|newest| !self.shelf.is_damaged(newest));
-        let newest = intact.map_or(0, |newest| newest.kept().index);
-        due && now_ms >= self.not_before_ms && self.core.shared().committed_index() > newest
+        due && fits && may_retry && shared.committed_index() > newest
+    }
+
+    /// The size that a snapshot would have.
+    fn estimated_bytes(&self) -> u64 {
+        let rows = self.core.shared().facts().iter().flat_map(|core| [&core.keys, &core.leases]);
+        let rows: u64 = rows.map(|count| count.load(Ordering::Relaxed)).sum();
+        self.core.shared().live_bytes() + rows * limits::SNAPSHOT_ROW_BYTES
     }
 
     /// Takes a snapshot and verifies it.
@@ -189,12 +227,14 @@ impl SnapshotManager {
         if written.is_err() {
             self.thread.run(|draft| *draft = None).await;
         }
+        self.wal().leave_room_for(NextSnapshot::default());
         let file = Arc::new(written?);
         self.verify(&file).await?;
         self.damaged.retain(|&index| index != header.index);
         self.obsolete.append(&mut self.damaged);
         self.add(file);
         self.shelf.needed.set(false);
+        self.shelf.failing_since_ms.set(None);
         self.bytes_before = bytes_before;
         Ok(())
     }
@@ -206,7 +246,7 @@ impl SnapshotManager {
         // One that started at the same entry has lost its name.
         retained.retain(|old| old.kept().index != file.kept().index);
         let is_replaced =
-            |old: &mut Arc<SnapshotFile>| self.shelf.is_damaged(old) && old.kept().end > compacted;
+            |old: &mut Arc<SnapshotFile>| old.condition.is_damaged() && old.kept().end > compacted;
         self.obsolete.extend(retained.extract_if(.., is_replaced).map(|old| old.kept().index));
         retained.push(file);
         self.retained = None;
@@ -250,9 +290,14 @@ impl SnapshotManager {
                         draft.as_mut().expect("it was begun").add(run as u32, slice)
                     };
                     let written = self.thread.run(add).await?;
+                    let bytes = self.estimated_bytes().saturating_sub(written);
+                    self.wal().leave_room_for(NextSnapshot { bytes, has_begun: true });
                     self.pause(written, started_us).await;
                 }
                 Step::End => taking.end(self.core.drive(|replica, _| replica.snapshot_end())),
+                Step::AwaitDurable(_) if self.has_urgent_release() => {
+                    return Err(Ended::Superseded);
+                }
                 Step::AwaitDurable(_) => sleep(PAUSE_MIN).await,
                 Step::Complete(end) => {
                     let complete = move |draft: &mut Work| {
@@ -319,6 +364,14 @@ impl SnapshotManager {
         }
     }
 
+    /// Whether the WAL may be waiting for the space that a new compaction can release.
+    fn has_urgent_release(&self) -> bool {
+        let shared = self.core.shared();
+        shared.disk_is_full()
+            && shared.disk_is_stalled()
+            && self.retained.is_none_or(|(compacted, _)| compacted < shared.compacted_revision())
+    }
+
     fn check_stop(&self) -> Result<(), Ended> {
         if self.core.snapshots_have_to_stop() {
             return Err(Ended::Stopped);
@@ -354,7 +407,8 @@ impl SnapshotManager {
         if self.retained == Some((compacted, kept.len())) {
             return;
         }
-        let retention = Retention::of(&kept, compacted);
+        // A snapshot that ends at the compacted revision can be the base, since that revision's entry stays.
+        let retention = Retention::of(&kept, compacted + Revision::from(compacted > 0));
         // The snapshot before the newest remains a way to recover.
         if let [.., fallback, _] = kept[..]
             && Some(fallback.index) > retention.base
@@ -364,11 +418,16 @@ impl SnapshotManager {
         let Retention { mut delete, base } = retention.with_wal(&kept, self.wal_begins_after());
         // While peers need older entries, the oldest snapshot stays the base.
         let released = match base {
-            Some(base) => self.release_log(base).await,
+            Some(base) => self.release_log(base, compacted).await,
             None => true,
         };
         if released {
             self.update_base();
+            if let Some(base) =
+                kept.iter().find(|one| Some(one.index) == base && one.end == compacted)
+            {
+                self.release_revisionless(base.index).await;
+            }
         } else {
             let oldest = self.shelf.retained.borrow().first().map(|file| file.kept().index);
             delete.retain(|&index| Some(index) != oldest);
@@ -386,13 +445,15 @@ impl SnapshotManager {
 
     /// Releases the WAL and the history files up to `base`, unless peers need them. Returns whether
     /// it did.
-    async fn release_log(&self, base: u64) -> bool {
+    async fn release_log(&self, base: u64, compacted: Revision) -> bool {
         if base >= self.wal_begins_after() && !self.give_up_entries(base).await {
             return false;
         }
         // Set the base before releasing the segments that it covers.
         self.update_base();
-        self.wal().release_before(base + 1);
+        // A watch may start at the compacted revision.
+        let watchable = self.core.history.first_index_with(compacted);
+        self.wal().release_before(watchable.unwrap_or(u64::MAX).min(base + 1));
         true
     }
 
@@ -403,7 +464,9 @@ impl SnapshotManager {
         // A simulation often disregards the other entries, so that its few leases get here.
         let other = other * (simulated::at_most(2) as u64 - 1);
         if self.format.is_dense()
-            && self.pace.keeps_only_history(revisionless, other)
+            && index >= self.history_only_up_to
+            && (self.pace.keeps_only_history(revisionless, other)
+                || (self.core.shared().disk_is_full() && revisionless > other))
             && self.give_up_entries(index).await
         {
             self.history_only_up_to = index;
@@ -414,11 +477,15 @@ impl SnapshotManager {
     /// Readies Raft and the WAL for the release of the entries up to the snapshot at `index`.
     /// Returns false if they are still needed.
     async fn give_up_entries(&self, index: u64) -> bool {
-        let within_bounds = self.core.history.unpacked_bytes() < limits::LOG_BYTES_FOR_PEERS;
+        let within_bounds = self.core.history.unpacked_bytes() < limits::LOG_BYTES_FOR_PEERS
+            && !self.core.shared().disk_is_full();
         let sending = self.shelf.sending(limits::SNAPSHOT_SENDING_MS);
-        let lagging = self.core.drive(|replica, _| {
-            let node = replica.member().map(|member| member.sequencer().node());
-            node.and_then(|node| node.peers().values().map(|peer| peer.matched).min())
+        let lagging = self.core.with_member(|member| {
+            let peers = member.sequencer().node().peers().into_iter();
+            peers
+                .filter(|(id, _)| !member.stays_without_room(*id))
+                .map(|(_, peer)| peer.matched)
+                .min()
         });
         // A snapshot receiver needs the entries after that snapshot; a lagging peer needs those it
         // lacks.
@@ -432,8 +499,30 @@ impl SnapshotManager {
         if !self.core.drive(|replica, _| replica.may_compact_log(index)) {
             return false;
         }
-        // The released segments may hold the newest hard state, such as a vote.
-        !self.core.shared().is_clustered() || self.wal().repeat_hard_state().await.is_ok()
+        !self.core.shared().is_clustered() || self.keep_hard_state(index).await
+    }
+
+    /// The released segments may hold the newest hard state, such as a vote, so it is written again. On a
+    /// full disk that write may wait for this very release, which another copy then permits.
+    async fn keep_hard_state(&self, index: u64) -> bool {
+        let mut repeated = pin!(self.wal().repeat_hard_state());
+        loop {
+            if let Some(written) = timeout(TICK, &mut repeated).await {
+                return written.is_ok();
+            }
+            let (state, retained) = (self.wal().hard_state(), self.shelf.retained.borrow());
+            let mut later =
+                retained.iter().filter(|file| file.kept().index >= index).map(|file| file.layout());
+            let is_in_snapshots = later.all(|one| {
+                !one.is_foreign()
+                    && (one.header.raft_term, one.header.raft_vote) == (state.term, state.vote)
+            });
+            if self.core.shared().disk_is_full()
+                && (is_in_snapshots || self.wal().has_hard_state_after(index))
+            {
+                return true;
+            }
+        }
     }
 
     /// Replaces the state with a received snapshot. A failure exits the process; the next start

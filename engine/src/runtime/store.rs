@@ -303,6 +303,18 @@ impl Store {
         self.core().shared().disk_is_full()
     }
 
+    /// The other members that report a full disk.
+    #[doc(hidden)]
+    pub fn full_peers(&self) -> Vec<u64> {
+        self.core().shared().space().full_peers()
+    }
+
+    /// Why this member makes no progress, if so.
+    #[doc(hidden)]
+    pub fn obstacle(&self) -> Option<crate::obstacle::Obstacle> {
+        self.core().shared().obstacle()
+    }
+
     /// Whether a write to this member's WAL has been pending for two election timeouts.
     pub fn disk_is_stalled(&self) -> bool {
         self.core().shared().disk_is_stalled()

@@ -2,27 +2,22 @@
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
-use mainstay_raft::{Damage, EntriesWanted, EntryKind, Install, SnapshotWanted};
+use mainstay_raft::{EntriesWanted, Install, SnapshotWanted};
 
 use super::core::CoreState;
-use super::disk::{
-    EntriesRead, HistoryError, HistoryReader, Outgoing, SnapshotFile, SnapshotFolder,
-};
+use super::disk::{EntriesRead, HistoryReader, Outgoing, SnapshotFile, SnapshotFolder};
 use super::timer::{monotonic_ms, sleep};
 use super::{blocking, spawn_local};
-use crate::limits::DISK_READ_TIMEOUT;
-use crate::replica::Replica;
+use crate::limits::{DISK_READ_TIMEOUT, SNAPSHOT_FAILING_MS, SUSPECT_INTERVAL};
 
 /// This member's snapshots and the state of transfers.
 #[derive(Default)]
 pub(super) struct SnapshotSet {
     /// Usable snapshots, by index.
     pub(super) retained: RefCell<Vec<Arc<SnapshotFile>>>,
-    /// Those of them that were found damaged. They are not sent, but may still be the base.
-    damaged: RefCell<Vec<Weak<SnapshotFile>>>,
-    /// Set when a peer needs a snapshot and none is usable, or when a file is damaged.
+    /// Set when a peer needs a snapshot and none is usable, or when one is damaged.
     pub(super) needed: Cell<bool>,
     /// A received snapshot that is waiting to be installed.
     pub(super) install: RefCell<Option<Box<Install>>>,
@@ -30,6 +25,8 @@ pub(super) struct SnapshotSet {
     preparing: Cell<bool>,
     /// When a part was last requested.
     sent_ms: Cell<u64>,
+    /// Since when every attempt to give a peer a snapshot has failed.
+    pub(super) failing_since_ms: Cell<Option<u64>>,
 }
 
 impl SnapshotSet {
@@ -37,21 +34,29 @@ impl SnapshotSet {
         SnapshotSet { retained: RefCell::new(retained), ..SnapshotSet::default() }
     }
 
-    /// Records that a snapshot is damaged. Returns false if it is no longer retained.
+    /// Records that a snapshot is damaged. It is not sent, but may still be the base. Returns false if it
+    /// is no longer retained.
     pub(super) fn mark_damaged(&self, file: &Arc<SnapshotFile>) -> bool {
         let is_retained = self.retained.borrow().iter().any(|kept| Arc::ptr_eq(kept, file));
-        if is_retained && !self.is_damaged(file) {
-            let mut damaged = self.damaged.borrow_mut();
-            damaged.retain(|earlier| earlier.strong_count() > 0);
-            damaged.push(Arc::downgrade(file));
+        if is_retained && !file.condition.is_damaged() {
+            file.condition.set_damaged(true);
             self.outgoing.take();
             self.needed.set(true);
         }
         is_retained
     }
 
-    pub(super) fn is_damaged(&self, file: &Arc<SnapshotFile>) -> bool {
-        self.damaged.borrow().iter().any(|damaged| damaged.as_ptr() == Arc::as_ptr(file))
+    /// The index of the snapshot that a start would load; 0 if there is none or it is damaged.
+    pub(super) fn newest_intact(&self) -> u64 {
+        self.retained
+            .borrow()
+            .last()
+            .filter(|newest| !newest.condition.is_damaged())
+            .map_or(0, |newest| newest.kept().index)
+    }
+
+    pub(super) fn note_failure(&self) {
+        self.failing_since_ms.update(|since_ms| since_ms.or(Some(monotonic_ms())));
     }
 
     /// The start index of the snapshot being sent, if a part was requested within `within_ms`.
@@ -96,31 +101,53 @@ async fn read_entries(core: Rc<CoreState>, wanted: EntriesWanted) {
         }
         sleep(DISK_READ_TIMEOUT).await;
     };
+    let is_lost = match &read {
+        Ok(read) => {
+            matches!(read, EntriesRead::Damaged(_)) && wanted.from <= core.history.damaged_up_to()
+        }
+        Err(_) => true,
+    };
+    if let Err(error) = &read
+        && wanted.from > core.history.damaged_up_to()
+    {
+        tracing::warn!("entry {}: {error}", wanted.from);
+        // The scrubber has yet to find out which snapshots the WAL still continues.
+        sleep(SUSPECT_INTERVAL).await;
+    }
     core.drive(|replica, out| {
         let now_ms = monotonic_ms();
+        let is_applied = wanted.from <= core.shared().committed_index();
         match read {
             Ok(EntriesRead::Entries(entries)) => replica.entries_read(entries, now_ms, out),
-            Ok(EntriesRead::Damaged(damage)) => replica.entry_damaged(damage, now_ms, out),
+            Ok(EntriesRead::Damaged(damage)) if !is_lost && is_applied => {
+                replica.entry_damaged(damage, now_ms, out)
+            }
             // If the entries were overwritten, Raft requests them again.
             Ok(EntriesRead::Compacted | EntriesRead::Absent) => {
                 replica.entries_compacted(wanted.from, now_ms, out);
             }
-            Err(error) => {
-                let damage = unreadable(replica, wanted.from, &error);
-                match damage {
-                    Some(damage) => replica.entry_damaged(damage, now_ms, out),
-                    None => replica.entries_compacted(wanted.from, now_ms, out),
-                }
+            Ok(EntriesRead::Damaged(_)) | Err(_) => {
+                replica.entries_unreadable(wanted.from, now_ms, out)
             }
         }
     });
 }
 
-/// Describes an unreadable entry from what Raft remembers of it.
-fn unreadable(replica: &Replica, index: u64, error: &HistoryError) -> Option<Damage> {
-    tracing::warn!("entry {index}: {error}");
-    let term = replica.member()?.sequencer().node().term_at(index)?;
-    Some(Damage { index, term, kind: EntryKind::Normal })
+/// A leader that cannot give a peer a snapshot lets another member try.
+fn report_unavailable(core: &Rc<CoreState>, snapshots: &SnapshotSet, to: u64) {
+    let now_ms = monotonic_ms();
+    core.drive(|replica, out| replica.snapshot_unavailable(to, now_ms, out));
+    if snapshots
+        .failing_since_ms
+        .get()
+        .is_some_and(|since_ms| now_ms >= since_ms + SNAPSHOT_FAILING_MS)
+    {
+        snapshots.failing_since_ms.set(Some(now_ms));
+        tracing::warn!(
+            "this member cannot give member {to:x} a snapshot, and transfers the leadership"
+        );
+        core.drive(|replica, out| replica.hand_over(now_ms, out));
+    }
 }
 
 async fn send_part(
@@ -132,9 +159,7 @@ async fn send_part(
     snapshots.sent_ms.set(monotonic_ms());
     let outgoing = outgoing(&core, &snapshots, folder, &wanted).await;
     let Some(outgoing) = outgoing else {
-        return core.drive(|replica, out| {
-            replica.snapshot_unavailable(wanted.to, monotonic_ms(), out);
-        });
+        return report_unavailable(&core, &snapshots, wanted.to);
     };
     let name = outgoing.name();
     let resumes =
@@ -144,21 +169,25 @@ async fn send_part(
     let read = move |_: &HistoryReader| outgoing.read(offset, wanted.max_bytes);
     let read = core.history.run_within(DISK_READ_TIMEOUT, read).await;
     let read = read.unwrap_or_else(|error| Err(std::io::Error::other(error)));
-    core.drive(|replica, out| match read {
+    match read {
         Ok((data, done)) => {
-            replica.snapshot_part(wanted.to, name, offset, data, done, monotonic_ms(), out);
+            snapshots.failing_since_ms.set(None);
+            core.drive(|replica, out| {
+                replica.snapshot_part(wanted.to, name, offset, data, done, monotonic_ms(), out)
+            });
         }
         Err(error) => {
-            warn_of_unreadable_snapshot(wanted.to, &error);
-            replica.snapshot_unavailable(wanted.to, monotonic_ms(), out);
+            note_unreadable(&snapshots, wanted.to, &error);
+            report_unavailable(&core, &snapshots, wanted.to);
         }
-    });
+    }
 }
 
-fn warn_of_unreadable_snapshot(to: u64, error: &dyn std::fmt::Display) {
+fn note_unreadable(snapshots: &SnapshotSet, to: u64, error: &dyn std::fmt::Display) {
+    snapshots.note_failure();
     tracing::warn!(
         "cannot read the snapshot that member {to:x} needs: {error}. It is tried again; if this \
-         repeats, check this member's disk or move the leadership (etcdctl move-leader)"
+         repeats, check this member's disk"
     );
 }
 
@@ -184,7 +213,7 @@ async fn outgoing(
         Some(file) => {
             let history = core.history.clone();
             let prepared = blocking(move || Outgoing::prepare(file, &history, &folder)).await;
-            prepared.map_err(|error| warn_of_unreadable_snapshot(wanted.to, &error)).ok()
+            prepared.map_err(|error| note_unreadable(snapshots, wanted.to, &error)).ok()
         }
         None => {
             snapshots.needed.set(true);
@@ -206,17 +235,22 @@ fn choose(
 ) -> Option<Arc<SnapshotFile>> {
     let retained = snapshots.retained.borrow();
     let mut usable =
-        retained.iter().filter(|file| !snapshots.is_damaged(file) && is_usable(core, file));
+        retained.iter().filter(|file| !file.condition.is_damaged() && is_usable(core, file));
     let name = |file: &SnapshotFile| (file.layout().footer.end.index, file.layout().fingerprint());
     let known = wanted.snapshot.as_ref().map(|known| (known.index, known.fingerprint));
     let same = usable.clone().find(|file| known == Some(name(file)));
     same.or_else(|| usable.next()).cloned()
 }
 
+/// The last applied entry that the WAL may have lost.
+pub(super) fn damaged_up_to(core: &CoreState) -> u64 {
+    core.history.damaged_up_to().min(core.shared().committed_index())
+}
+
 /// Whether a peer can use the snapshot and Raft knows the term of its last entry.
 fn is_usable(core: &Rc<CoreState>, file: &SnapshotFile) -> bool {
     let (header, end) = (file.layout().header, file.layout().footer.end);
-    let begins_after = core.history.begins_after_index();
+    let begins_after = core.history.begins_after_index().max(damaged_up_to(core));
     header.cluster_id != 0
         && header.index >= begins_after
         && core.drive(|replica, _| {

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
@@ -26,6 +27,7 @@ use crate::log::replay::Reached;
 use crate::log::{HardState, Membership};
 use crate::sequencer::{LogEntry, LogWrite};
 use crate::shared::Shared;
+use crate::space::{NextSnapshot, Space};
 
 /// Maximum time that a busy core serves ready requests before it writes a batch: about two writes
 /// of a fast disk. A durable write costs as much CPU as five to ten requests.
@@ -72,6 +74,8 @@ pub(super) struct WalHandle {
     side: Rc<SideQueue>,
     /// The durable hard state.
     hard_state: Cell<HardState>,
+    /// An entry that precedes its frame.
+    hard_state_after: Cell<u64>,
     bytes: Cell<u64>,
     shared: Arc<Shared>,
     durable_index: Cell<u64>,
@@ -79,6 +83,8 @@ pub(super) struct WalHandle {
     /// The newest durable Raft write number.
     durable_write: Cell<u64>,
     begun_number: Cell<u64>,
+    /// `durable_number` when the disk was last measured.
+    measured_number: Cell<u64>,
     commit_latency: RefCell<CommitLatency>,
 }
 
@@ -105,12 +111,14 @@ impl WalHandle {
                 progress: Flag::default(),
             }),
             hard_state: Cell::new(hard_state),
+            hard_state_after: Cell::new(0),
             bytes: Cell::new(bytes),
             shared,
             durable_index: Cell::new(index),
             durable_number: Cell::new(0),
             durable_write: Cell::new(0),
             begun_number: Cell::new(0),
+            measured_number: Cell::new(u64::MAX),
             commit_latency: RefCell::default(),
         }
     }
@@ -137,15 +145,40 @@ impl WalHandle {
         })
     }
 
-    /// Whether the disk is too full for the WAL to grow. Also retries the allocation.
-    pub(super) fn is_out_of_space(&self) -> bool {
-        let writer = self.writer.borrow();
-        let Some(writer) = writer.as_ref() else { return false };
-        let full = writer.space_warning().is_some_and(|failure| failure.out_of_space);
-        if full {
-            writer.look_for_space();
+    /// The last measurement of the disk, and whether it has refused a segment. `None` once closed.
+    pub(super) fn space(&self) -> Option<(Space, bool)> {
+        Some(self.writer.borrow().as_ref()?.shared.lock().space())
+    }
+
+    pub(super) fn is_low_on_space(&self) -> bool {
+        self.writer
+            .borrow()
+            .as_ref()
+            .is_some_and(|writer| writer.shared.is_low_on_space.load(Ordering::Relaxed))
+    }
+
+    /// Has the disk measured in the background, and a refused segment prepared again. An idle store with
+    /// ample space wakes no thread for that.
+    pub(super) fn measure_space(&self) {
+        let has_grown =
+            self.measured_number.replace(self.durable_number.get()) != self.durable_number.get();
+        if has_grown || self.shared.disk_is_full() || self.is_low_on_space() {
+            self.writer.borrow().iter().for_each(LogWriter::look_for_space);
         }
-        full
+    }
+
+    /// Takes effect with the next measurement.
+    pub(super) fn leave_room_for(&self, snapshot: NextSnapshot) {
+        self.writer
+            .borrow()
+            .iter()
+            .for_each(|writer| writer.shared.lock().next_snapshot = snapshot);
+    }
+
+    /// Continues in a new segment, if this one is still being written.
+    pub(super) async fn seal(&self, sequence: u64) -> Result<(), LogFailure> {
+        self.writer.borrow().iter().for_each(|writer| writer.shared.lock().sealed = sequence);
+        self.repeat_hard_state().await
     }
 
     /// The current limit of batches in flight.
@@ -274,6 +307,7 @@ impl WalHandle {
             }
             if let Some(hard_state) = first.hard_state {
                 self.hard_state.set(hard_state);
+                self.hard_state_after.set(self.durable_index.get().min(hard_state.commit));
             }
         }
         if let Some(last) = last_index {
@@ -365,6 +399,11 @@ impl WalHandle {
         self.hard_state.get()
     }
 
+    /// Whether the durable hard state stays in the WAL if the entries up to `index` are released.
+    pub(super) fn has_hard_state_after(&self, index: u64) -> bool {
+        self.hard_state_after.get() > index
+    }
+
     /// Bytes of durable entries since the snapshot that this process started from.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes.get()
@@ -424,14 +463,20 @@ impl SideQueue {
             match work {
                 Work::Repair(entry) => {
                     let (history, index) = (self.history.clone(), entry.index);
-                    if let Err(error) = blocking(move || history.repair_blocking(&entry)).await {
-                        exit_after(format!(
+                    let repair =
+                        move || history.locate(index).map(|()| history.repair_blocking(&entry));
+                    match blocking(repair).await {
+                        Ok(Ok(())) => tracing::info!("repaired entry {index} from a peer"),
+                        // A header is damaged too. The copy is applied, and a snapshot then covers the segment.
+                        Err(error) => {
+                            tracing::warn!("entry {index} cannot be repaired in its place: {error}")
+                        }
+                        Ok(Err(error)) => exit_after(format!(
                             "cannot write the repair of WAL entry {index}: {error}. The member stops. \
                              After an I/O error, check the disk (dmesg, SMART) and start again; \
                              otherwise replace the member"
-                        ));
+                        )),
                     }
-                    tracing::info!("repaired entry {index} from a peer");
                 }
                 Work::Part(part) => self.write_part(part).await,
             }
@@ -455,7 +500,7 @@ impl SideQueue {
             let mut partial = taken.expect("one part is written at a time");
             let theirs = Arc::clone(&part);
             let (partial, written) = blocking(move || {
-                let written = partial.write(&theirs);
+                let written = partial.check_room(&theirs).and_then(|()| partial.write(&theirs));
                 (partial, written)
             })
             .await;

@@ -179,6 +179,11 @@ impl Tail {
         Some(repaired)
     }
 
+    /// The entries that are not applied, except those that wait for a repair.
+    pub(crate) fn readable(&self) -> impl Iterator<Item = &LogEntry> {
+        self.entries.iter().filter(|waiting| !waiting.is_absent).map(|waiting| &waiting.entry)
+    }
+
     /// An entry that is not applied.
     pub(crate) fn get(&self, index: u64) -> Option<&LogEntry> {
         let position = usize::try_from(index.checked_sub(self.index + 1)?).ok()?;

@@ -62,6 +62,12 @@ impl Pace {
         (quiet || compacted_beyond) && log_bytes >= self.quiet_log_bytes.max(live_bytes / 8)
     }
 
+    /// The same on a full disk, where the next compaction is to release all that it can.
+    pub(crate) fn is_due_when_full(&self, situation: &Situation, reserve_bytes: u64) -> bool {
+        situation.newest_end.is_none_or(|end| end < situation.compacted)
+            || situation.log_bytes >= reserve_bytes / 16
+    }
+
     /// Whether the WAL before a snapshot should be reduced to its revisions, given the stored bytes
     /// of its entries that change none, and of the rest. That copies the rest, and a member that
     /// joins later does not get it, so it has to halve the size at least.

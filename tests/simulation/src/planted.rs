@@ -43,7 +43,8 @@ plants! {
     ConfirmSkipped VoteTwice TruncationLost RollbackSkipped AnswerTooEarly UncommittedApplied
     ChangeNotReplicated ForwardedTwice LeaseNotExtended ComesBackAsItself SnapshotTooEarly
     InstallationForgotten RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader
-    TransferLost DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced LockEndsEarly FlushPerFrame;
+    TransferLost DirectorySyncSkipped DurablePositionUnrecorded PackedNotSynced LockEndsEarly FlushPerFrame
+    CompactionNotShared NoSnapshotForDamage AddressUnapplied UnappliedAcknowledged;
     crate::Bug {
         AckBeforeSync DropFrameAtRecovery ChecksumIgnored ReplaySkipsBatch SnapshotMissesKey
         SnapshotSliceOld ReleaseTooMuch TailNotWiped RevisionReused ProgressAhead EventLost
@@ -58,7 +59,8 @@ plants! {
     }
     DrillBug {
         RestoredAlone OldMembersAccepted RollbackUnnoticed JoinNeedsLeader TransferLost
-        DirectorySyncSkipped DurablePositionUnrecorded LockEndsEarly FlushPerFrame;
+        DirectorySyncSkipped DurablePositionUnrecorded LockEndsEarly FlushPerFrame
+    CompactionNotShared NoSnapshotForDamage AddressUnapplied UnappliedAcknowledged;
     }
 }
 

@@ -24,11 +24,14 @@ pub(crate) struct FaultWeights {
     pub(crate) flip_bits: usize,
     pub(crate) stop: usize,
     pub(crate) skip_time: usize,
+    pub(crate) small_disk: usize,
+    pub(crate) fail_opens: usize,
+    pub(crate) flip_any_bit: usize,
     pub(crate) nothing: usize,
 }
 
 impl FaultWeights {
-    pub(crate) fn weights(&self) -> [usize; 15] {
+    pub(crate) fn weights(&self) -> [usize; 18] {
         [
             self.crash,
             self.crash_all,
@@ -44,6 +47,9 @@ impl FaultWeights {
             self.flip_bits,
             self.stop,
             self.skip_time,
+            self.small_disk,
+            self.fail_opens,
+            self.flip_any_bit,
             self.nothing,
         ]
     }
@@ -76,6 +82,8 @@ pub(crate) struct Swarm {
     pub(crate) spares: usize,
     /// The only member runs without cluster flags.
     pub(crate) is_standalone: bool,
+    /// Only a majority heals at first.
+    pub(crate) demands_progress: bool,
     /// Some keys have relaxed durability classes.
     pub(crate) is_relaxed: bool,
     /// A few keys count as many, so that work on them is sliced or moved to another thread.
@@ -208,6 +216,16 @@ impl Swarm {
         self.ring_bytes = WATCH_RING_BYTES;
     }
 
+    /// Adds the faults that never heal by themselves, and ends the fault phase at any moment.
+    pub(crate) fn demand_progress(&mut self, random: &mut Random) {
+        let faults = &mut self.fault_weights;
+        [faults.small_disk, faults.fail_opens, faults.flip_any_bit] =
+            [6, 2, 6].map(|weight| random.pick(&[0, weight]));
+        self.fault_phase_us = random.between(2_000_000, self.fault_phase_us as usize) as u64;
+        (self.demands_progress, self.dense_from_us) = (true, 0);
+        self.allow_lagging_wal();
+    }
+
     /// Makes everything fast, and Raft's windows and the segments as wide as in production.
     pub(crate) fn make_flushes_the_limit(&mut self) {
         self.allow_lagging_wal();
@@ -237,6 +255,7 @@ impl Swarm {
             members: random.pick(&[1, 3, 3, 3, 3, 5]),
             spares: random.below(3),
             is_standalone: false,
+            demands_progress: false,
             is_relaxed: false,
             has_small_thresholds,
             cores_max: random.pick(&[1, 2, 3, 3, 4, 8]),
@@ -307,7 +326,7 @@ fn fault_weights(random: &mut Random) -> FaultWeights {
         lose_disk: weight(2),
         flip_bits: weight(2),
         stop: weight(2),
-        skip_time: 0,
         nothing: 2,
+        ..FaultWeights::default()
     }
 }

@@ -34,7 +34,7 @@ fn fresh_seeds_find_no_contradiction() {
 #[test]
 fn histories_of_a_single_node_reach_every_path_and_fault() {
     let mut total = Report::default();
-    for seed in 0..160 {
+    for seed in 0..180 {
         total += simulation::run(seed, 400, None)
             .unwrap_or_else(|failure| panic!("{}\nagain: {}", failure.reason, failure.command()));
     }
@@ -101,10 +101,14 @@ mod clusters {
     }
 
     /// Runs a script with a few seeds. Every drill checks that its situation arose.
+    /// `MAINSTAY_TEST_DRILL_SEEDS=FIRST-LAST` chooses others, and traces a single one.
     fn scripted(members: usize, script: &[Drill]) -> Report {
+        let seeds = std::env::var("MAINSTAY_TEST_DRILL_SEEDS").unwrap_or("1-3".to_owned());
+        let (first, last) = seeds.split_once('-').expect("FIRST-LAST");
         let mut total = Report::default();
-        for seed in 1..=3 {
-            let scenario = Scenario { seed, members: Some(members), ..Scenario::default() };
+        for seed in first.parse().expect("a seed")..=last.parse().expect("a seed") {
+            let scenario =
+                Scenario { seed, members: Some(members), trace: first == last, bug: None };
             let outcome = cluster::run_drills(scenario, script, None);
             total += outcome.unwrap_or_else(|failure| panic!("seed {seed}: {}", failure.reason)).0;
         }
@@ -195,6 +199,38 @@ mod clusters {
         for members in [1, 3] {
             scripted(members, &[Drill::FailedFlush, Drill::RestartAll]);
         }
+    }
+
+    #[test]
+    fn compaction_frees_full_disks() {
+        scripted(1, &[Drill::FillDisks, Drill::RestartAll]);
+        scripted(3, &[Drill::FillDisks, Drill::RestartAll]);
+    }
+
+    #[test]
+    fn full_follower_catches_up_without_more_space() {
+        scripted(3, &[Drill::FillFollower, Drill::RestartAll, Drill::FillFollower]);
+    }
+
+    #[test]
+    fn snapshot_takes_the_place_of_an_entry_that_nobody_can_repair() {
+        let script = [Drill::SnapshotAfter(u64::MAX), Drill::DamageLeader, Drill::RestartAll];
+        assert!(scripted(3, &script).installed > 0);
+    }
+
+    #[test]
+    fn majority_with_a_new_voter_elects_a_leader() {
+        scripted(3, &[Drill::AddVoterAndLosePower]);
+    }
+
+    #[test]
+    fn lagging_members_do_no_harm() {
+        scripted(3, &[Drill::LaggingFollower, Drill::CutLearnerOff]);
+    }
+
+    #[test]
+    fn member_without_a_name_returns_as_a_new_incarnation() {
+        scripted(3, &[Drill::LoseDiskEarly]);
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use mainstay_proto::kv::{CompactionRequest, CompactionResponse};
 use mainstay_proto::maintenance::{AlarmRequest, AlarmResponse, AlarmType};
 use mainstay_tests::api::ApiServer;
 use mainstay_tests::cluster::scenario::{announce, one_at_a_time};
@@ -13,7 +14,7 @@ use mainstay_tests::kubernetes::Api;
 use mainstay_tests::process::Mainstay;
 use serde_json::json;
 
-use crate::support::{DISK_BYTES, has_etcdctl, id, put, try_put, wait_for};
+use crate::support::{DISK_BYTES, files, has_etcdctl, id, put, try_put, wait_for};
 
 #[test]
 fn leader_with_a_stalled_disk_commits_hands_over_and_is_not_ready() {
@@ -98,6 +99,96 @@ fn full_disk_raises_nospace_until_there_is_space() {
     put(&server.etcd, "a", "2");
     assert_eq!(alarms(&server.etcd), [0; 0]);
     assert_eq!(http::get(&server.etcd, "/health").status, 200);
+}
+
+fn compact(address: &str, revision: i64) {
+    let _: CompactionResponse = block_on(async {
+        let request = CompactionRequest { revision, physical: false };
+        Client::connect(address).await.unary("/etcdserverpb.KV/Compact", &request).await.unwrap()
+    });
+}
+
+fn stored_bytes(data: &std::path::Path) -> u64 {
+    files(data).iter().filter_map(|path| Some(path.metadata().ok()?.len())).sum()
+}
+
+#[test]
+fn deleting_and_compacting_at_the_newest_revision_frees_a_full_disk() {
+    let disk = match SmallDisk::new(180 << 20) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip("compaction on a full disk", reason),
+    };
+    if !has_etcdctl("compaction on a full disk") {
+        return;
+    }
+    let (data, value) = (disk.path().join("data"), "x".repeat(1_000_000));
+    let server = Mainstay::store(&data, &[]);
+    let written =
+        (0..200).map_while(|key| try_put(&server.etcd, &format!("k{}", key % 30), &value).ok());
+    let last = written.last().unwrap();
+    assert_eq!(alarms(&server.etcd), [i32::from(AlarmType::NoSpace)]);
+    Etcdctl::new(&server.etcd).ok(&["del", "--prefix", "k"]);
+    compact(&server.etcd, last + 1);
+    wait_for("the files follow the data", || stored_bytes(&data) < 25 << 20);
+    put(&server.etcd, "a", &value);
+}
+
+#[test]
+fn full_follower_is_visible_says_why_it_lags_and_recovers_by_a_compaction() {
+    const WHAT: &str = "a follower with a full disk";
+    let _exclusive = one_at_a_time();
+    let disk = match SmallDisk::new(100 << 20) {
+        Ok(disk) => disk,
+        Err(reason) => return mainstay_tests::skip(WHAT, reason),
+    };
+    let data_of = Some((2, disk.path().join("data")));
+    let mut cluster = Cluster::start(Options { data_of, ..Options::three(Kind::Mainstay) });
+    let value = "x".repeat(1_000_000);
+    let last = (0..130).map(|_| put(cluster.client(0), "a", &value)).max().unwrap();
+    wait_for("it says why", || {
+        http::get(cluster.client(2), "/readyz").body.contains("its disk has no room")
+    });
+    for member in 0..2 {
+        wait_for("its alarm", || alarms(cluster.client(member)) == [i32::from(AlarmType::NoSpace)]);
+        cluster.wait_member_healthy(member);
+    }
+    compact(cluster.client(0), last);
+    cluster.wait_member_healthy(2);
+    wait_for("the alarm ends", || alarms(cluster.client(0)).is_empty());
+    cluster.assert_replicas_equal(put(cluster.client(2), "b", ""));
+}
+
+#[test]
+fn workers_of_the_wal_get_their_priority_in_a_pid_namespace() {
+    const UNSHARE: [&str; 4] = ["--pid", "--fork", "--mount-proc", "--kill-child"];
+    let unshared = || {
+        let mut command = std::process::Command::new("unshare");
+        command.args(UNSHARE);
+        command
+    };
+    if !unshared()
+        .args(["chrt", "--fifo", "1", "true"])
+        .output()
+        .is_ok_and(|ran| ran.status.success())
+    {
+        return mainstay_tests::skip(
+            "real-time priority in a PID namespace",
+            "it is not permitted",
+        );
+    }
+    let (data, mut command) = (mainstay_tests::process::Directory::new(), unshared());
+    command
+        .arg(mainstay_tests::process::binary())
+        .args(["store", "--listen-client-urls=http://127.0.0.1:0", "--data-dir"])
+        .arg(data.path());
+    let server = Mainstay::spawn(command);
+    wait_for("a worker has real-time priority", || {
+        put(&server.etcd, "a", "1");
+        let threads = std::process::Command::new("ps")
+            .args(["-Lo", "cls=,comm=", "--ppid", &server.pid().to_string()])
+            .output();
+        String::from_utf8_lossy(&threads.unwrap().stdout).contains("FF iou-wrk")
+    });
 }
 
 /// The quota refuses the compactor's own key just as a full disk does, with far fewer bytes.

@@ -132,6 +132,18 @@ impl Alarms {
         set.list(kind)
     }
 
+    /// With the full disks of other members, which do not make this one unhealthy.
+    pub(super) fn list_of_cluster(&self, store: &Store, kind: AlarmType) -> Vec<AlarmMember> {
+        let mut alarms = self.list(store, kind);
+        for member_id in store.full_peers() {
+            let alarm = AlarmMember { member_id, alarm: AlarmType::NoSpace.into() };
+            if kind != AlarmType::Corrupt && !alarms.contains(&alarm) {
+                alarms.push(alarm);
+            }
+        }
+        alarms
+    }
+
     pub(super) fn is_raised(&self, store: &Store, kind: AlarmType) -> bool {
         !self.list(store, kind).is_empty()
     }

@@ -208,7 +208,7 @@ impl Storage for Embedded {
     }
 
     fn disk_is_stalled(&self) -> bool {
-        self.store.disk_is_stalled()
+        self.store.disk_is_stalled() || self.store.obstacle().is_some()
     }
 }
 

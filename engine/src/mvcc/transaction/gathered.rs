@@ -33,6 +33,11 @@ impl Gathered {
         append(&mut self.newest, &mut records);
     }
 
+    /// What the deletion of all its records would log.
+    pub(crate) fn key_bytes(&self) -> u64 {
+        self.newest.iter().map(|record| record.key().len() as u64 + 3).sum()
+    }
+
     /// Sorts the records once all are added, making the view readable. May take long.
     pub fn ready(mut self) -> Gathered {
         // The stable sort exploits that each shard's records are sorted.

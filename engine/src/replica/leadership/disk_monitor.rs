@@ -23,7 +23,7 @@ const MARKS: usize = 256;
 pub(crate) struct DiskMonitor {
     observed_ms: u64,
     /// Milliseconds during which the process was running.
-    clock_ms: u64,
+    pub(super) clock_ms: u64,
     /// The newest write's number at past observations, and the clock then.
     marks: VecDeque<(u64, u64)>,
     /// The clock when the last leadership transfer began.
@@ -71,7 +71,9 @@ impl Member {
         let pause_ms = if wait_ms >= election_ms && is_overtaken {
             // A transfer that fails blocks proposals for one election timeout.
             2 * election_ms
-        } else if shared.disk_is_full() {
+        } else if shared.disk_is_full()
+            && self.successor().is_some_and(|id| !self.has_full_disk(id))
+        {
             limits::FULL_DISK_TRANSFER_MS
         } else {
             return;

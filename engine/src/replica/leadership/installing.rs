@@ -44,6 +44,22 @@ impl Replica {
         self.with_raft(now_ms, out, |node| node.entries_compacted(from));
     }
 
+    /// Reports that the requested entries from `from` on cannot be read or repaired. Until an entry is
+    /// applied it is in memory, and afterwards a snapshot can take its place.
+    pub(crate) fn entries_unreadable(&mut self, from: u64, now_ms: u64, out: &mut Output) {
+        let tail = self.member.as_ref().expect("only core 0 has raft").sequencer.tail();
+        let entry = tail.readable().find(|entry| entry.index == from).cloned();
+        match entry {
+            Some(entry) => self.entries_read(vec![entry], now_ms, out),
+            None => self.entries_compacted(from, now_ms, out),
+        }
+    }
+
+    /// Stops waiting for copies of the entries up to `index`, which a verified snapshot covers.
+    pub(crate) fn damage_covered(&mut self, index: u64, now_ms: u64, out: &mut Output) {
+        self.with_raft(now_ms, out, |node| node.damage_covered(index));
+    }
+
     /// Reports an unreadable entry, to be repaired from peers.
     pub fn entry_damaged(&mut self, damage: Damage, now_ms: u64, out: &mut Output) {
         self.with_raft(now_ms, out, |node| node.damaged(damage));

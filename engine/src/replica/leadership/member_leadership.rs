@@ -63,12 +63,21 @@ impl Member {
     }
 
     /// Passes a peer's message to Raft.
-    pub(crate) fn step(&mut self, from: u64, message: RaftMessage, shared: &Shared) {
+    pub(crate) fn step(&mut self, from: u64, mut message: RaftMessage, shared: &Shared) {
         if !self.is_clustered() || !Sequencer::is_well_formed(&message) {
             return;
         }
+        self.cluster.progress.note(&message.body);
+        if matches!(
+            message.body,
+            Body::AppendResponse { .. } | Body::VoteResponse { pre: false, granted: true }
+        ) {
+            self.cluster.peer_activity.have_promised.insert(from);
+        }
         // The leader goes on with the other members, and sends the entries again. Heartbeats pass.
-        if matches!(message.body, Body::Append { .. }) && self.backlog_is_full(shared) {
+        if let Body::Append { entries, .. } = &mut message.body
+            && (self.backlog_is_full(shared) || !self.fit_to_disk(entries, shared))
+        {
             return;
         }
         // Raft drops invalid messages: the sender is faulty or from another cluster.

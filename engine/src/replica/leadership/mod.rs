@@ -2,8 +2,10 @@
 //! committed. When leadership is lost, they all roll back before anything else is applied.
 
 pub(super) mod disk_monitor;
+mod disk_reports;
 pub(super) mod installing;
 pub(super) mod member_leadership;
+mod progress;
 pub(super) mod raft_driver;
 pub(super) mod stopping;
 

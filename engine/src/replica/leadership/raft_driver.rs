@@ -6,6 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use mainstay_raft::{EntryKind, Install, Role};
 
 use super::disk_monitor::DiskMonitor;
+use super::disk_reports::DiskReports;
+use super::progress::ProgressMonitor;
 use super::stopping::Stopping;
 use crate::cluster::MemberInfo;
 use crate::message::{LeadershipEpoch, Message, Response};
@@ -90,12 +92,16 @@ pub(crate) struct ClusterState {
     pub(crate) initial_members: Vec<MemberInfo>,
     pub(crate) stopping: Stopping,
     pub(crate) disk: DiskMonitor,
+    pub(super) disk_reports: DiskReports,
+    pub(super) progress: ProgressMonitor,
 }
 
 /// When each peer last sent a message.
 #[derive(Debug, Default)]
 pub(crate) struct PeerActivity {
     at_ms: BTreeMap<u64, u64>,
+    /// Those that have voted for this process or acknowledged its entries.
+    pub(crate) have_promised: BTreeSet<u64>,
     now_ms: u64,
 }
 
@@ -142,6 +148,8 @@ impl ClusterState {
             initial_members: Vec::new(),
             stopping: Stopping::default(),
             disk: DiskMonitor::default(),
+            disk_reports: DiskReports::default(),
+            progress: ProgressMonitor::default(),
         }
     }
 }
@@ -330,6 +338,8 @@ impl Replica {
         if member.is_clustered() {
             member.cluster.peer_activity.tick(now_ms);
             member.monitor_disk(now_ms, &self.shared);
+            member.monitor_progress(&self.shared);
+            member.report_disk(now_ms, &self.shared, out);
             member.sequencer.node_mut().tick();
             member.cluster.raft_pending = true;
             let mut mail = Outbox { own: &mut self.own, out };
@@ -372,6 +382,9 @@ impl Replica {
     /// Handles a message from a peer. Malformed messages are dropped.
     pub fn peer_message(&mut self, from: u64, message: PeerMessage, now_ms: u64, out: &mut Output) {
         let member = self.member.as_mut().expect("only core 0 has peers");
+        if member.take_disk_message((from, &message), now_ms, &self.shared, out) {
+            return;
+        }
         member.cluster.peer_activity.note(from, now_ms);
         match message {
             PeerMessage::Raft(message) => member.step(from, message, &self.shared),

@@ -12,15 +12,20 @@ pub(crate) struct Stopping {
 }
 
 impl Member {
-    /// Begins a leadership transfer to the most up-to-date active voter. Returns whether there is
-    /// one.
-    pub(crate) fn hand_over(&mut self) -> bool {
+    /// The most up-to-date active voter, if possible among those with space.
+    pub(super) fn successor(&self) -> Option<u64> {
         let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
-        let node = self.sequencer.node_mut();
+        let node = self.sequencer.node();
         let peers = node.peers().into_iter().filter(|(id, _)| lately.contains(id));
         let voters = peers.filter(|(id, _)| node.membership().is_voter(*id));
-        let best = voters.max_by_key(|(_, peer)| peer.matched);
-        let has_begun = best.is_some_and(|(id, _)| node.transfer_leader(id).is_ok());
+        Some(voters.max_by_key(|(id, peer)| (!self.has_full_disk(*id), peer.matched))?.0)
+    }
+
+    /// Begins a leadership transfer. Returns whether there is a successor.
+    pub(crate) fn hand_over(&mut self) -> bool {
+        let has_begun = self
+            .successor()
+            .is_some_and(|id| self.sequencer.node_mut().transfer_leader(id).is_ok());
         self.cluster.raft_pending |= has_begun;
         has_begun
     }

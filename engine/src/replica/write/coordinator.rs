@@ -248,7 +248,13 @@ impl Coordinator {
                 let committed = shared.committed_revision();
                 let quota = shared.reached_memory_quota().filter(|_| owner::adds(transaction));
                 let is_heavy = records > RECORDS_HERE.get();
-                if is_heavy && quota.is_none() {
+                // The entry of a large deletion must not block the WAL.
+                let fits = || {
+                    !shared.disk_is_full()
+                        || !owner::writes(transaction)
+                        || shared.space().take(|| view.key_bytes())
+                };
+                if is_heavy && quota.is_none() && fits() {
                     let transaction = std::mem::take(transaction);
                     self.heavy.push_back(Heavy { job, transaction, view, committed });
                     return self.start_heavy(mail);

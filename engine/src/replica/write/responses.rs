@@ -46,6 +46,7 @@ impl Replica {
         let quota = self.shared.reached_memory_quota();
         quota.is_some_and(|quota| !quota.allows(self.shared.live_bytes(), transaction, &self.shard))
             || (self.shared.no_space() && owner::adds(transaction))
+            || (self.shared.refuses_deletions() && owner::writes(transaction))
     }
 
     pub(crate) fn finish(&mut self, ticket: Ticket, outcome: shard::Outcome, out: &mut Output) {

@@ -76,6 +76,7 @@ impl CoreState {
             self.drive(|replica, out| replica.tick(monotonic_ms(), out));
             self.refresh_facts();
             self.check_space();
+            self.wal.iter().for_each(WalHandle::measure_space);
             self.relocate.raise();
             // Drain commit messages, which arrive without a wake-up when this core has no waiter.
             self.mesh.wake_self();

@@ -76,6 +76,9 @@ impl CoreState {
         let wal = self.wal.as_ref().expect("started on core 0");
         loop {
             let durable = wal.durable().await;
+            if wal.is_low_on_space() {
+                self.check_space();
+            }
             // Effects that were sent while the log was full belong in the next batch.
             self.receive_messages();
             self.drive_log(wal, |replica, out| {
@@ -137,20 +140,6 @@ impl CoreState {
         match self.shared.disk_is_stalled() {
             true => Vec::new(),
             false => self.with_member(|member| member.sequencer().node().signs_of_life()),
-        }
-    }
-
-    /// Updates the disk-full flag, which makes the store reject requests that add data.
-    pub(super) fn check_space(self: &Rc<Self>) {
-        let Some(wal) = &self.wal else { return };
-        let full = wal.is_out_of_space();
-        match (self.shared.set_disk_is_full(full), full) {
-            (false, true) => tracing::warn!(
-                "the disk has no space for the WAL: writes that add data are refused. Free space, \
-                 delete keys, or compact"
-            ),
-            (true, false) => tracing::info!("the disk has space for the WAL again"),
-            _ => {}
         }
     }
 

@@ -11,6 +11,7 @@ mod lookups;
 mod peer_hashes;
 mod requests;
 mod shard_reads;
+mod space;
 mod watchers;
 
 use std::cell::{Cell, RefCell};

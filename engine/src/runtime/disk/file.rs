@@ -5,6 +5,7 @@ use std::os::fd::{AsRawFd, RawFd};
 use std::path::{Path, PathBuf};
 
 use super::buffer::AlignedBuffer;
+use super::condition::Condition;
 use super::error::DiskError;
 use super::fs::{self, Access, File, FileHandle};
 use crate::log::frame::{BLOCK_BYTES, HEADER_BYTES, frame_bytes};
@@ -40,6 +41,7 @@ pub(crate) struct SegmentFile {
     pub(super) capacity: u64,
     pub(super) mode: OpenMode,
     form: Form,
+    pub(super) condition: Condition,
 }
 
 #[derive(Debug)]
@@ -61,14 +63,21 @@ impl SegmentFile {
         if capacity < BLOCK_BYTES as u64 || first.bytes().starts_with(&packed::MAGIC) {
             return SegmentFile::open_packed(&path, sequence);
         }
-        Ok(SegmentFile { sequence, path, capacity, mode, form: Form::Plain(file) })
+        Ok(SegmentFile {
+            sequence,
+            path,
+            capacity,
+            mode,
+            form: Form::Plain(file),
+            condition: Condition::default(),
+        })
     }
 
     pub(super) fn open_packed(path: &Path, sequence: u64) -> io::Result<SegmentFile> {
         let packed = Unpacked::open(StoredFile::open(path, sequence, Access::WRITE)?)?;
         let (capacity, mode) = (packed.length(), OpenMode { direct: false, synced: false });
         let (path, form) = (path.to_owned(), Form::Packed(packed));
-        Ok(SegmentFile { sequence, path, capacity, mode, form })
+        Ok(SegmentFile { sequence, path, capacity, mode, form, condition: Condition::default() })
     }
 
     /// The same open file, after it got another name.

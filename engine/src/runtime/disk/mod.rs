@@ -45,6 +45,7 @@
 
 mod block_on;
 mod buffer;
+mod condition;
 mod directory;
 mod error;
 mod file;

@@ -51,6 +51,10 @@ pub trait Host {
     fn log_options(&self) -> LogOptions;
     fn watch_ring_bytes(&self) -> usize;
     fn tune_raft(&self, options: &mut mainstay_raft::Options);
+    #[doc(hidden)]
+    fn disk_reserve_bytes(&self) -> u64 {
+        crate::limits::DISK_RESERVE_BYTES
+    }
     /// False keeps the data directory from being raised to format 4, as an older member does.
     fn allows_dense_format(&self) -> bool {
         true
@@ -112,6 +116,10 @@ pub fn enter<T>(host: Rc<dyn Host>, work: impl FnOnce() -> T) -> T {
 pub(super) fn host() -> Option<Rc<dyn Host>> {
     let system: Rc<dyn Any> = system()?;
     system.downcast_ref::<HostSystem>().map(|system| system.0.clone())
+}
+
+pub(super) fn disk_reserve_bytes() -> u64 {
+    host().map_or(crate::limits::DISK_RESERVE_BYTES, |host| host.disk_reserve_bytes())
 }
 
 /// `limit`, or in a simulation often less, so that work is interleaved more finely.

@@ -8,6 +8,7 @@
 
 use std::io;
 
+use mainstay_engine::Revision;
 use mainstay_engine::log::frame::{BLOCK_BYTES, FrameKind, HEADER_BYTES, frame_bytes};
 use mainstay_engine::log::packed::Unpacked;
 use mainstay_engine::log::scan::{LogEnd, ScannedFrame, Scanner};
@@ -135,6 +136,55 @@ impl World {
         }
         let is_payload = self.random.chance(75);
         self.corrupt_frame(&disk, is_payload).is_some()
+    }
+
+    /// Flips a bit in the header or the payload of an entry, while its member runs.
+    pub(crate) fn corrupt_entry(&mut self, id: u64, index: u64) {
+        let disk = self.members[&id].disk.clone();
+        let frame = frames(&disk)
+            .into_iter()
+            .rfind(|frame| frame.header.kind.is_entry() && frame.header.index == index);
+        let byte = self.random.pick(&[50, HEADER_BYTES]);
+        with_frame(&disk, &frame.expect("a follower needs it"), |bytes| bytes[byte] ^= 1);
+        self.member(id).was_corrupted = true;
+    }
+
+    /// Flips any bit of any file of a running member, except in the frames that could pass for a torn write.
+    pub(crate) fn corrupt_any_file(&mut self, id: u64) -> bool {
+        let disk = self.members[&id].disk.clone();
+        let files = disk.files();
+        let (name, length) = &files[self.random.below(files.len())];
+        let (frames, byte, bit) =
+            (frames(&disk), self.random.below(*length as usize), self.random.below(8));
+        // The newest frames and `DURABLE` may be lost with the power, and then prove nothing.
+        let proven = |up_to: u64| {
+            frames
+                .iter()
+                .rfind(|frame| frame.header.position <= up_to)
+                .map_or(0, |frame| frame.header.durable_position)
+        };
+        let proven = proven(proven(u64::MAX));
+        let end = frames
+            .iter()
+            .find(|frame| frame.header.position > proven)
+            .map(|frame| (frame.header.segment, frame.offset));
+        let is_unproven = |sequence| {
+            end.is_none_or(|end| {
+                (sequence, byte as u64) >= end
+                    || (sequence == end.0 && unpacked(&disk, name.clone()).is_packed())
+            })
+        };
+        if *length == 0 || parse_file_name(base_name(name)).is_some_and(is_unproven) {
+            return false;
+        }
+        if name.ends_with(".history") || name.ends_with(".snap") {
+            // A later start may report the revisions that depend on it as compacted.
+            self.truth.discarding(Revision::MAX);
+        }
+        self.log(|| format!("{id} has bit {bit} of byte {byte} in {name} flipped"));
+        disk.with_bytes(name, |bytes| bytes[byte] ^= 1 << bit);
+        self.faults.bits_flipped += 1;
+        true
     }
 
     /// Zeroes a WAL from a frame that is recorded as durable. Returns false if none qualifies.

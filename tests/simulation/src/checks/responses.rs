@@ -18,8 +18,6 @@ use super::evaluate::{check, check_range};
 use crate::planted::Plant;
 use crate::world::{PendingRequest, Requester, World};
 
-/// How long a member waits for the leader, at least.
-const REQUEST_TIMEOUT_US: u64 = 6_500_000;
 /// The longest time that a cluster member may take to respond.
 const RESPONSE_US: u64 = 140_000_000;
 
@@ -138,13 +136,8 @@ impl World {
         let (request, floor) = (&sent.request, self.floor(sent));
         assert!(revision >= floor, "stale at {revision}, before {floor}: {request:?}");
         assert!(revision <= self.truth.model.revision, "not committed at {revision}: {request:?}");
-        // After the request timeout, or when it stops, a member returns the leader's response
-        // without having applied it.
         let applied = self.shared(member).expect("it is up").committed_revision();
-        let is_late = self.now_us() - sent.at_us >= REQUEST_TIMEOUT_US;
-        let is_stopping = self.machine(member).is_some_and(|one| one.shutdown.is_requested());
-        let may_be_ahead = (is_late || is_stopping) && !matches!(request, Request::Range(_));
-        assert!(revision <= applied || may_be_ahead, "not applied at {revision}: {request:?}");
+        assert!(revision <= applied, "not applied at {revision}: {request:?}");
     }
 
     fn check_read(
@@ -242,12 +235,15 @@ impl World {
             }
             StoreError::KeyNotFound => matches!(request, Request::Transact(_)),
             StoreError::NoSpace => {
-                let is_full = self.shared(member).is_some_and(|shared| shared.disk_is_full());
+                let is_full = self.shared(member).is_some_and(|shared| shared.no_space());
                 is_full || self.ledger.full_us.is_some_and(|full_us| full_us >= sent.at_us)
             }
             StoreError::TooManyRequests => true,
             StoreError::Stopped => self.ledger.stopping_us.is_some_and(|at_us| at_us >= sent.at_us),
-            StoreError::HistoryUnreadable(_) => self.members.values().any(|one| one.was_corrupted),
+            StoreError::HistoryUnreadable(_) => {
+                self.operator.has_unreadable_files
+                    || self.members.values().any(|one| one.was_corrupted)
+            }
             // A read of old versions has a deadline for the disk.
             StoreError::TimedOut if self.is_single_node() => {
                 let reads = matches!(

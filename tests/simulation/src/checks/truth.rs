@@ -8,6 +8,7 @@ use mainstay_engine::effect::{Batch, Control, Item};
 use mainstay_engine::request::KeyRange;
 use mainstay_engine::sequencer::LogEntry;
 use mainstay_engine::{LeaseId, Record, Revision};
+use mainstay_raft::{EntryKind, Membership};
 
 use super::model::{Logged, Model, logged};
 use crate::clients::translate;
@@ -52,6 +53,7 @@ pub(crate) struct Truth {
     is_importing: bool,
     /// The newest payload that was given to a WAL, by index and term.
     submitted: BTreeMap<(u64, u64), Bytes>,
+    memberships: BTreeMap<(u64, u64), Membership>,
     revokes: BTreeMap<LeaseId, Revokes>,
     /// The earliest time at which each lease may expire, and the position of its grant in `log`.
     deadlines: BTreeMap<LeaseId, (u64, usize)>,
@@ -82,7 +84,31 @@ impl Truth {
         self.installed = self.installed.max(entry.revision + 1);
     }
 
+    /// A member may lose its history up to here: it has no room for it, or it is damaged.
+    pub(crate) fn discarding(&mut self, revision: Revision) {
+        self.installed = self.installed.max(revision);
+    }
+
+    /// The last committed membership, and those that may yet be committed.
+    pub(crate) fn possible_memberships(&self, initial: Membership) -> Vec<Membership> {
+        let mut possible = vec![initial];
+        for ((index, term), membership) in &self.memberships {
+            match self.entries.get(index) {
+                Some(entry) if entry.term == *term => possible = vec![membership.clone()],
+                Some(_) => {}
+                None => possible.push(membership.clone()),
+            }
+        }
+        possible
+    }
+
     pub(crate) fn submitted(&mut self, entry: LogEntry) {
+        if entry.kind == EntryKind::Membership {
+            self.memberships.insert(
+                (entry.index, entry.term),
+                Membership::decode(&entry.payload).expect("a leader encoded it"),
+            );
+        }
         self.submitted.insert((entry.index, entry.term), entry.payload);
     }
 

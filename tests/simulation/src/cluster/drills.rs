@@ -55,6 +55,19 @@ pub enum Drill {
     FailedFlush,
     /// Gives a follower a slow disk, stops the other followers, and lets them catch up.
     SlowFollower,
+    /// Fills every disk with history, deletes keys, and compacts.
+    FillDisks,
+    /// Fills one follower's disk until it takes no more entries.
+    FillFollower,
+    /// Damages an entry on the running leader, which the only other running member needs.
+    DamageLeader,
+    /// Adds a voter, cuts the power, and starts a majority that needs the new voter.
+    AddVoterAndLosePower,
+    /// Renews a lease and writes through a follower whose disk is stalled.
+    LaggingFollower,
+    CutLearnerOff,
+    /// A member loses its disk before its name is committed.
+    LoseDiskEarly,
 }
 
 /// A planted bug that only a drill can show.
@@ -79,6 +92,14 @@ pub enum DrillBug {
     LockEndsEarly,
     /// Each frame of the WAL takes a flush of its own.
     FlushPerFrame,
+    /// A member learns of a compaction only through the log.
+    CompactionNotShared,
+    /// No snapshot takes the place of an entry that cannot be repaired.
+    NoSnapshotForDamage,
+    /// A new voter's address is known only once its addition is known to be committed.
+    AddressUnapplied,
+    /// A follower acknowledges a write before it has applied it.
+    UnappliedAcknowledged,
 }
 
 impl DrillBug {
@@ -93,6 +114,10 @@ impl DrillBug {
         (DrillBug::DurablePositionUnrecorded, 1, Drill::Traffic),
         (DrillBug::LockEndsEarly, 1, Drill::LateWrites),
         (DrillBug::FlushPerFrame, 3, Drill::SlowFollower),
+        (DrillBug::CompactionNotShared, 3, Drill::FillFollower),
+        (DrillBug::NoSnapshotForDamage, 3, Drill::DamageLeader),
+        (DrillBug::AddressUnapplied, 3, Drill::AddVoterAndLosePower),
+        (DrillBug::UnappliedAcknowledged, 3, Drill::LaggingFollower),
     ];
 }
 
@@ -130,6 +155,20 @@ pub fn run_drills(
         }
         if script.contains(&Drill::SlowFollower) {
             swarm.make_flushes_the_limit();
+        }
+        if script.iter().any(|drill| {
+            matches!(
+                drill,
+                Drill::FillDisks
+                    | Drill::FillFollower
+                    | Drill::DamageLeader
+                    | Drill::LaggingFollower
+            )
+        }) {
+            // These write keys themselves, and no client's compaction is to help them.
+            (swarm.is_recorded, swarm.request_weights) =
+                (false, std::array::from_fn(|kind| usize::from(kind == 0)));
+            swarm.allow_lagging_wal();
         }
         let mut world = World::new(random, swarm, scenario.trace);
         match &script[..] {

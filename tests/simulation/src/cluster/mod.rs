@@ -53,7 +53,10 @@ pub fn run(scenario: Scenario) -> Result<(Report, Faults), Failure> {
     let Scenario { seed, members, bug, trace } = scenario;
     let history = move || {
         let mut random = Random::new(seed);
-        let swarm = Swarm::of_cluster(&mut random, members, bug.map(Plant::from));
+        let mut swarm = Swarm::of_cluster(&mut random, members, bug.map(Plant::from));
+        if bug.is_none() && random.chance(50) {
+            swarm.demand_progress(&mut random);
+        }
         let mut world = World::new(random, swarm, trace);
         world.run();
         (world.report, world.faults)

@@ -5,6 +5,7 @@
 //! throughout, so a second cluster shows as a violation of State Machine Safety.
 
 mod disks;
+mod liveness;
 pub(crate) mod operator;
 mod procedures;
 mod recovery;
@@ -33,7 +34,14 @@ const RANDOM: [Drill; 12] = [
 
 fn suits(drill: Drill, voters: usize) -> bool {
     match drill {
-        Drill::AddVoter | Drill::AddLearnerAndPromote => voters < VOTERS_MAX,
+        Drill::AddVoter
+        | Drill::AddLearnerAndPromote
+        | Drill::CutLearnerOff
+        | Drill::LoseDiskEarly => voters < VOTERS_MAX,
+        Drill::FillFollower
+        | Drill::DamageLeader
+        | Drill::AddVoterAndLosePower
+        | Drill::LaggingFollower => voters == 3,
         Drill::Remove
         | Drill::ForceNewCluster
         | Drill::OlderCopy
@@ -53,6 +61,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         | Drill::PowerCuts
         | Drill::LateWrites
         | Drill::FailedFlush
+        | Drill::FillDisks
         | Drill::Traffic => true,
     }
 }
@@ -97,6 +106,13 @@ impl World {
             Drill::RestartAll => voters.iter().for_each(|id| self.crash(*id)),
             Drill::SnapshotAfter(bytes) => self.snapshot_after(bytes, &voters),
             Drill::Traffic => self.serve_traffic(),
+            Drill::FillDisks => self.fill_all_disks(&voters),
+            Drill::FillFollower => self.fill_follower(leader, &followers),
+            Drill::DamageLeader => self.damage_running_leader(leader, &followers),
+            Drill::AddVoterAndLosePower => self.add_voter_and_lose_power(leader, &followers),
+            Drill::LaggingFollower => self.use_lagging_follower(leader, followers[0]),
+            Drill::CutLearnerOff => self.cut_learner_off(&voters),
+            Drill::LoseDiskEarly => self.lose_disk_of_unnamed_member(leader),
         }
         self.settle();
     }

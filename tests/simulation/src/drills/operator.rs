@@ -29,6 +29,10 @@ pub(crate) struct Operator {
     /// For a planted bug: whose clock jumps, and when.
     pub(crate) clock_jump: Option<(Life, u64)>,
     pub(crate) counts: DrillCounts,
+    /// Members that start now do not publish their names.
+    pub(crate) publishes_no_name: bool,
+    /// Some file could not be opened, or was damaged while its member ran.
+    pub(crate) has_unreadable_files: bool,
     /// The nemesis is suspended.
     pub(crate) is_calm: bool,
     /// The number of the newest request, and its response.
@@ -99,7 +103,7 @@ impl World {
             };
             self.knows(id, &membership)
                 && self.node(id, follows) == Some(true)
-                && !shared.disk_is_full()
+                && !shared.no_space()
                 && shared.committed_index() >= commit
         };
         let is_settled = membership.learners.is_empty() && membership.voters.iter().all(is_current);

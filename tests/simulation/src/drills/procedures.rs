@@ -42,7 +42,7 @@ impl World {
     }
 
     /// Adds a member and starts it some time after the response.
-    fn add(&mut self, is_learner: bool) -> u64 {
+    pub(super) fn add(&mut self, is_learner: bool) -> u64 {
         let id = self.new_member();
         let peer_urls = vec![peer_url(id)];
         let members =
@@ -64,7 +64,12 @@ impl World {
     }
 
     pub(super) fn add_learner_and_promote(&mut self) {
-        let promote = MemberChange::Promote { id: self.add(true) };
+        let id = self.add(true);
+        self.promote(id);
+    }
+
+    pub(super) fn promote(&mut self, id: u64) {
+        let promote = MemberChange::Promote { id };
         self.wait_for("the promotion", |world| world.try_change(&promote)?.ok());
         self.operator.counts.learners_promoted += 1;
     }

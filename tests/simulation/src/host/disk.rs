@@ -5,8 +5,8 @@
 //!   not sync its name.
 //! * A process that is killed leaves its unsynced changes in the page cache.
 //!   Its WAL writes in flight may land at any later time: see `in_flight`.
-//! * The flush of a WAL write may fail.
-//! * The disk may be nearly or completely full, and any operation may take any time.
+//! * The flush of a WAL write may fail, and so may the opening of any file.
+//! * The disk may be small, nearly or completely full, and any operation may take any time.
 //! * Durable data may be corrupted: see `checks::damage`.
 //!
 //! No operation may come from an executor, which a stalled disk would block.
@@ -25,6 +25,11 @@ use crate::random::Random;
 
 /// Where every member has its data, on its own disk.
 pub(crate) const DATA_DIRECTORY: &str = "/simulated";
+
+/// The free space that the engine is told to reserve.
+pub(crate) const RESERVE_BYTES: u64 = 1 << 20;
+
+pub(crate) const OPEN_FAILURE: &str = "the file cannot be opened";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Space {
@@ -66,6 +71,9 @@ struct State {
     /// Modifications until the power fails.
     operations_left: u64,
     space: Space,
+    /// The size of a small disk, which only the member itself fills.
+    capacity: Option<u64>,
+    failing_opens: usize,
     has_refused_space: bool,
     in_flight: InFlight,
     next_flush_fails: bool,
@@ -101,6 +109,18 @@ fn apply(names: &mut Names, change: &NameChange) {
 impl State {
     fn node(&self, name: &str) -> io::Result<Node> {
         self.names.get(name).cloned().ok_or(ErrorKind::NotFound.into())
+    }
+
+    fn files(&self) -> impl Iterator<Item = (&String, u64)> {
+        self.names.iter().filter_map(|(name, node)| match node {
+            Node::File(file) => Some((name, lock(file).bytes.len() as u64)),
+            Node::Directory => None,
+        })
+    }
+
+    fn free_bytes(&self) -> u64 {
+        self.capacity
+            .map_or(u64::MAX, |bytes| bytes.saturating_sub(self.files().map(|file| file.1).sum()))
     }
 
     fn change_names(&mut self, change: NameChange) {
@@ -143,6 +163,8 @@ impl Disk {
             has_power: true,
             operations_left: u64::MAX,
             space: Space::Free,
+            capacity: None,
+            failing_opens: 0,
             has_refused_space: false,
             in_flight: InFlight::default(),
             next_flush_fails: false,
@@ -220,7 +242,7 @@ impl Disk {
         let state = &mut *lock(&self.0);
         (state.has_power, state.operations_left) = (true, u64::MAX);
         (state.has_refused_space, state.is_on_executor) = (false, false);
-        (state.next_flush_fails, state.has_failed_flush) = (false, false);
+        (state.next_flush_fails, state.has_failed_flush, state.failing_opens) = (false, false, 0);
         for node in state.names.values() {
             if let Node::File(file) = node {
                 lock(file).is_locked = false;
@@ -247,6 +269,38 @@ impl Disk {
             let fates = if name.ends_with(".log") { &mut state.counts.writes } else { &mut others };
             lock(file).lose_unsynced(&mut state.random, fates);
         }
+    }
+
+    /// Fails so many of the running process's next attempts to open a file.
+    pub(crate) fn fail_opens(&self, count: usize) {
+        lock(&self.0).failing_opens = count;
+    }
+
+    pub(crate) fn set_capacity(&self, bytes: Option<u64>) {
+        lock(&self.0).capacity = bytes;
+    }
+
+    pub(crate) fn is_small(&self) -> bool {
+        lock(&self.0).capacity.is_some()
+    }
+
+    /// The names and lengths of all files.
+    pub(crate) fn files(&self) -> Vec<(String, u64)> {
+        lock(&self.0).files().map(|(name, length)| (name.clone(), length)).collect()
+    }
+
+    pub(crate) fn used_bytes(&self) -> u64 {
+        lock(&self.0).files().map(|file| file.1).sum()
+    }
+
+    pub(crate) fn describe(&self) -> String {
+        let state = lock(&self.0);
+        format!(
+            "{:?}, {} bytes free, {:?}",
+            state.space,
+            state.free_bytes(),
+            Vec::from_iter(state.files())
+        )
     }
 
     pub(crate) fn space(&self) -> Space {
@@ -306,6 +360,10 @@ impl Disk {
 impl FileSystem for Disk {
     fn open(&self, path: &Path, access: Access) -> io::Result<Box<dyn FileHandle>> {
         let mut state = if access.create { self.modify()? } else { self.read() };
+        if state.failing_opens > 0 {
+            state.failing_opens -= 1;
+            return Err(io::Error::other(OPEN_FAILURE));
+        }
         let inode = state.next_inode;
         let contents = match state.node(name(path)) {
             Ok(Node::File(contents)) => contents,
@@ -394,7 +452,7 @@ impl FileSystem for Disk {
     fn free_bytes(&self, _directory: &Path) -> io::Result<u64> {
         let mut state = self.read();
         state.has_refused_space |= state.space != Space::Free;
-        Ok(if state.space == Space::Free { u64::MAX } else { 0 })
+        Ok(if state.space == Space::Free { state.free_bytes() } else { 0 })
     }
 }
 
@@ -445,8 +503,12 @@ impl FileHandle for File {
 
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> io::Result<()> {
         assert!(self.access.write, "the file is not open for writing");
-        let (mut state, mut contents) = (self.disk.modify()?, lock(&self.contents));
-        if state.space == Space::Exhausted && offset as usize + bytes.len() > contents.bytes.len() {
+        let mut state = self.disk.modify()?;
+        let growth = (offset + bytes.len() as u64).saturating_sub(self.length()?);
+        let is_refused =
+            growth > 0 && (state.space == Space::Exhausted || growth > state.free_bytes());
+        let mut contents = lock(&self.contents);
+        if is_refused {
             state.has_refused_space = true;
             return Err(ErrorKind::StorageFull.into());
         }

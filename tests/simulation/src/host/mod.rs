@@ -9,6 +9,6 @@ mod in_flight;
 mod process;
 
 pub(crate) use clock::Clock;
-pub(crate) use disk::{DATA_DIRECTORY, Disk, Space};
+pub(crate) use disk::{DATA_DIRECTORY, Disk, OPEN_FAILURE, RESERVE_BYTES, Space};
 pub(crate) use endpoint::Endpoint;
 pub(crate) use process::{Notice, Process, Recovery};

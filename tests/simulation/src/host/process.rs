@@ -12,7 +12,7 @@ use std::task::{Context, Wake, Waker};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use mainstay_engine::effect::SharedBatch;
+use mainstay_engine::effect::{Item, SharedBatch};
 use mainstay_engine::log::frame::BLOCK_BYTES;
 use mainstay_engine::log::replay::Reached;
 use mainstay_engine::message::{Message, Outcome, Response, Token};
@@ -116,6 +116,8 @@ pub(crate) struct Process {
     /// A graceful shutdown writes its marker from an executor.
     pub(crate) may_block: Cell<bool>,
     is_dead: Cell<bool>,
+    /// The index in the header of the last frame that the disk was given.
+    submitted_index: Cell<u64>,
 }
 
 impl Process {
@@ -148,6 +150,7 @@ impl Process {
             recovery: RefCell::default(),
             may_block: Cell::new(false),
             is_dead: Cell::new(false),
+            submitted_index: Cell::new(0),
         })
     }
 
@@ -276,6 +279,10 @@ impl Host for Process {
     fn begin_write(&self, path: &Path, offset: u64, bytes: &[u8]) {
         self.disk.begin_write(path, offset, bytes);
         let frames = bytes.chunks(BLOCK_BYTES).filter(|block| block.starts_with(b"MSLF"));
+        if let Some(last) = frames.clone().next_back() {
+            self.submitted_index
+                .set(u64::from_le_bytes(*last[56..].first_chunk().expect("a whole block")));
+        }
         let is_planted = self.swarm.plant == Some(Plant::FlushPerFrame);
         self.notify(Notice::Flushes(if is_planted { frames.count() as u64 } else { 1 }));
     }
@@ -293,6 +300,10 @@ impl Host for Process {
         (options.lease_reads, options.message_bytes) = (lease_reads, message_bytes);
         (options.cache_bytes, options.inflight_messages) = (cache_bytes, inflight_messages);
         (options.snapshot_part_bytes, options.entry_bytes) = (self.swarm.part_bytes, 0);
+    }
+
+    fn disk_reserve_bytes(&self) -> u64 {
+        super::RESERVE_BYTES
     }
 
     fn allows_dense_format(&self) -> bool {
@@ -339,6 +350,17 @@ impl Host for Process {
         for write in &out.writes {
             notices.extend(write.entries.iter().cloned().map(Notice::Submitted));
             notices.extend(write.repairs.first().map(|_| Notice::Repaired(write.repairs.len())));
+        }
+        for batch in out
+            .commits
+            .iter()
+            .filter(|batch| self.swarm.is_relaxed && batch.index > self.submitted_index.get())
+        {
+            let is_replicated = |item: &Item| matches!(item, Item::Effect(effect) if effect.changes.iter().any(|change| change.record.key().starts_with(b"k/0/1")));
+            assert!(
+                !batch.items.iter().any(is_replicated),
+                "a write of the class `replicated` is visible before the disk has it"
+            );
         }
         notices.extend(out.commits.iter().cloned().map(Notice::Committed));
         notices.extend(out.lookups.iter().map(|(_, lookups)| Notice::LookedUp(lookups.len())));

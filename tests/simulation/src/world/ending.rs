@@ -27,6 +27,9 @@ impl World {
         while self.now_us() < until_us && self.clients.submitted < self.swarm.requests {
             self.run_for(10_000);
         }
+        if self.swarm.demands_progress {
+            self.demand_progress();
+        }
         self.finish();
     }
 
@@ -65,14 +68,20 @@ impl World {
     pub(crate) fn heal_members(&mut self) {
         let all: Vec<u64> = self.members.keys().copied().collect();
         for id in all {
-            let member = self.member(id);
-            (member.paused_until_us, member.slow_disk) = (0, false);
-            member.disk.set_space(Space::Free);
-            member.disk.lose_power_after(u64::MAX);
-            member.disk.set_next_flush_fails(false);
-            if member.has_begun {
-                self.start(id);
-            }
+            self.members[&id].disk.set_capacity(None);
+            self.heal_member(id);
+        }
+    }
+
+    pub(super) fn heal_member(&mut self, id: u64) {
+        let member = self.member(id);
+        (member.paused_until_us, member.slow_disk) = (0, false);
+        member.disk.set_space(Space::Free);
+        member.disk.lose_power_after(u64::MAX);
+        member.disk.set_next_flush_fails(false);
+        member.disk.fail_opens(0);
+        if member.has_begun {
+            self.start(id);
         }
     }
 

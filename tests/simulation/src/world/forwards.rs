@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use mainstay_engine::StoreError;
+use mainstay_engine::message::Response;
 use mainstay_engine::peer::PeerMessage;
 use mainstay_engine::runtime::peers::Handler;
 use mainstay_raft::{Body, Message};
@@ -61,8 +62,22 @@ impl World {
     }
 
     /// Carries a message to another member.
-    pub(crate) fn send(&mut self, from: Life, to: u64, message: PeerMessage) {
+    pub(crate) fn send(&mut self, from: Life, to: u64, mut message: PeerMessage) {
         let way = (End::Member(from.member), End::Member(to));
+        match &mut message {
+            // The response to the report of a full disk.
+            PeerMessage::Answer { outcome: Ok(Response::Revision(revision)), index: 0, .. } => {
+                if self.has(Plant::CompactionNotShared) {
+                    *revision = 0;
+                } else if self.shared(from.member).is_some_and(|own| own.obstacle().is_some()) {
+                    self.truth.discarding(*revision);
+                }
+            }
+            PeerMessage::Answer { index, .. } if self.has(Plant::UnappliedAcknowledged) => {
+                *index = 0
+            }
+            _ => {}
+        }
         match message {
             PeerMessage::Raft(message) => {
                 let message = self.plant_in_message(message);
@@ -166,7 +181,8 @@ impl World {
             (Some(Plant::RollbackUnnoticed), Body::Heartbeat { commit, round: 1.., .. }) => {
                 *commit = 0
             }
-            (Some(Plant::TransferLost), body @ Body::TimeoutNow) => *body = Body::StaleTerm,
+            (Some(Plant::NoSnapshotForDamage), body @ Body::SnapshotPart(_))
+            | (Some(Plant::TransferLost), body @ Body::TimeoutNow) => *body = Body::StaleTerm,
             _ => {}
         }
         message

@@ -17,7 +17,7 @@ use mainstay_raft::{Node, PeerState};
 
 use super::member::Machine;
 use super::{End, Event, World};
-use crate::host::{DATA_DIRECTORY, Disk, Endpoint, Notice, Process, Recovery};
+use crate::host::{DATA_DIRECTORY, Disk, Endpoint, Notice, OPEN_FAILURE, Process, Recovery};
 use crate::planted::Plant;
 
 /// The interval at which a member tries to publish its name.
@@ -63,7 +63,7 @@ impl World {
     /// Starts a member unless it is running, and acts on a refusal as an operator would.
     pub(crate) fn start(&mut self, id: u64) {
         let member = &self.members[&id];
-        if member.machine.is_some() || member.is_retired {
+        if member.machine.is_some() || member.is_retired || member.stays_down {
             return;
         }
         let may_crash = self.swarm.fault_weights.crash > 0 && self.has_faults();
@@ -159,7 +159,11 @@ impl World {
             let (own, other) = (End::Member(id), End::Member(*peer));
             let is_cut = self.network.is_cut(own, other) || self.network.is_cut(other, own);
             let is_leaderless = self.node(*peer, Node::leader) == Some(0);
+            let is_uncommitted =
+                |node: &Node| node.membership_at(node.commit()).is_none_or(|all| !all.contains(id));
             let is_planted = self.has(Plant::ComesBackAsItself)
+                || (self.has(Plant::AddressUnapplied)
+                    && self.node(*peer, is_uncommitted) == Some(true))
                 || (is_leaderless && self.has(Plant::JoinNeedsLeader));
             !(is_cut || self.is_paused(*peer) || is_planted)
         };
@@ -167,7 +171,8 @@ impl World {
     }
 
     fn start_cores(&mut self, id: u64, starts: Vec<CoreStart>) {
-        let name = (!self.swarm.is_standalone).then(|| format!("m{id}"));
+        let name = (!self.swarm.is_standalone && !self.operator.publishes_no_name)
+            .then(|| format!("m{id}"));
         self.enter(id, |machine| {
             for (number, start) in starts.into_iter().enumerate() {
                 let (process, shutdown) = (Rc::clone(&machine.process), machine.shutdown.clone());
@@ -204,11 +209,15 @@ impl World {
     /// A process has given up, which only a fault of its disk justifies.
     pub(super) fn exited(&mut self, id: u64, reason: &str) {
         self.log(|| format!("{id} exits: {reason}"));
+        let has_hidden_damage = self.members.values().any(|member| member.has_hidden_damage);
         let member = self.member(id);
         if member.disk.has_failed_flush() {
             assert!(reason.contains("the flush has failed"), "member {id} exits: {reason}");
-        } else if member.disk.has_power() && !member.disk.has_refused_space() {
-            let is_torn = std::mem::take(&mut member.has_torn_snapshot);
+        } else if member.disk.has_power()
+            && !member.disk.has_refused_space()
+            && !reason.contains(OPEN_FAILURE)
+        {
+            let is_torn = std::mem::take(&mut member.has_torn_snapshot) || has_hidden_damage;
             assert!(is_torn && reason.contains("cannot install"), "member {id} exits: {reason}");
             self.faults.torn_snapshots += 1;
         }
@@ -262,11 +271,12 @@ impl World {
     }
 
     /// A member that is down comes back with an empty disk and the flags to join.
-    pub(super) fn replace_disk(&mut self, id: u64) {
+    pub(crate) fn replace_disk(&mut self, id: u64) {
         let disk = Disk::new(&mut self.random, self.swarm.plant);
         let keeps_flags = self.has(Plant::ComesBackAsItself);
         let member = self.member(id);
         (member.disk, member.is_affected, member.was_corrupted) = (disk, true, false);
+        member.has_hidden_damage = false;
         if !keeps_flags {
             member.initial_voters.clear();
         }
@@ -303,7 +313,8 @@ async fn publish(core: Core, name: String, shutdown: Shutdown) {
     loop {
         sleep(PUBLISH_INTERVAL).await;
         let members = core.inspect(|replica| replica.member().expect("core 0").members());
-        let is_published = members.iter().any(|info| info.id == id && !info.name.is_empty());
+        let is_published =
+            members.iter().any(|info| info.id == id && Some(&info.name) == update.name.as_ref());
         if is_published || shutdown.is_requested() {
             return;
         }

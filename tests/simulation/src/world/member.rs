@@ -45,6 +45,10 @@ pub(crate) struct Member {
     pub(crate) was_corrupted: bool,
     /// The power failed while it received a snapshot, which may have a hole now.
     pub(crate) has_torn_snapshot: bool,
+    /// A bit of any file was flipped, which may show only at a later start.
+    pub(crate) has_hidden_damage: bool,
+    /// It is not started while progress is demanded of the others.
+    pub(crate) stays_down: bool,
     /// It is not started any more.
     pub(crate) is_retired: bool,
     /// An operator removed it, or tried to.
@@ -156,6 +160,8 @@ impl World {
             is_rolled_back: false,
             was_corrupted: false,
             has_torn_snapshot: false,
+            has_hidden_damage: false,
+            stays_down: false,
             is_retired: false,
             was_removed: false,
             was_added: false,

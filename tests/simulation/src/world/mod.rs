@@ -3,6 +3,7 @@
 mod ending;
 mod forwards;
 mod lifecycle;
+mod liveness;
 mod member;
 mod nemesis;
 mod network;

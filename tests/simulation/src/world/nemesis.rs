@@ -6,7 +6,7 @@ use mainstay_engine::runtime::simulated::Host;
 use mainstay_raft::{Membership, Node};
 
 use super::{End, Ending, Event, Requester, World};
-use crate::host::Space;
+use crate::host::{RESERVE_BYTES, Space};
 use crate::swarm::peer_url;
 
 impl World {
@@ -47,6 +47,9 @@ impl World {
             11 => self.damage_disk(),
             12 => self.stop_one(),
             13 => self.skip_time(),
+            14 => self.any_up().into_iter().for_each(|id| self.shrink_disk(id)),
+            15 => self.fail_opens(),
+            16 => self.flip_any_bit(),
             _ => {}
         }
     }
@@ -170,6 +173,39 @@ impl World {
         }
     }
 
+    /// Leaves a disk little more than it uses, but what the manual asks for the live data.
+    pub(crate) fn shrink_disk(&mut self, id: u64) {
+        let (swarm, disk) = (&self.swarm, &self.members[&id].disk);
+        let snapshot_bytes =
+            (swarm.keys * (swarm.value_bytes + 100) + swarm.bulk * 150 + 60_000) as u64;
+        let least = (disk.used_bytes() + snapshot_bytes)
+            .max(4 * snapshot_bytes + 2 * swarm.log.segment_bytes);
+        if !disk.is_small() {
+            disk.set_capacity(Some(RESERVE_BYTES + least + self.random.below(200_000) as u64));
+            self.faults.full_disks += 1;
+            self.log(|| format!("the disk of {id} is small"));
+        }
+    }
+
+    fn fail_opens(&mut self) {
+        if let Some(id) = self.any_up() {
+            self.members[&id].disk.fail_opens(self.random.pick(&[1, 3, 1_000]));
+            self.operator.has_unreadable_files = true;
+            self.log(|| format!("{id} cannot open files"));
+        }
+    }
+
+    fn flip_any_bit(&mut self) {
+        if let Some(id) = self.victim().filter(|id| !self.members[id].was_corrupted)
+            && self.corrupt_any_file(id)
+        {
+            let member = self.member(id);
+            (member.was_corrupted, member.is_affected, member.has_hidden_damage) =
+                (true, true, true);
+            self.operator.has_unreadable_files = true;
+        }
+    }
+
     fn transfer(&mut self) {
         let Some(leader) = self.leader().filter(|id| !self.is_paused(*id)) else { return };
         let all = self.known_members();
@@ -238,7 +274,9 @@ impl World {
 
     /// Corrupts a member's disk.
     pub(crate) fn damage_disk(&mut self) {
-        let Some(id) = self.victim() else { return };
+        let Some(id) = self.victim().filter(|id| !self.members[id].has_hidden_damage) else {
+            return;
+        };
         self.crash(id);
         if self.corrupt(id) {
             self.log(|| format!("the disk of {id} is damaged"));
@@ -274,7 +312,8 @@ impl World {
                     && membership.incarnation(id) == node.incarnation()
                     && node.damages().count() == 0
             };
-            let has_recovered = self.node(id, has_recovered) == Some(true);
+            let has_recovered =
+                self.node(id, has_recovered) == Some(true) && !self.members[&id].has_hidden_damage;
             self.member(id).is_affected &= !has_recovered;
         }
         members.retain(|id| *id != own && self.members[id].is_affected);

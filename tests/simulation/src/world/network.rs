@@ -97,6 +97,13 @@ impl Network {
         self.cut.clear();
     }
 
+    /// Ends the losses, and the partitions between these members.
+    pub(crate) fn heal_among(&mut self, members: &[u64]) {
+        let is_inside = |end: &End| matches!(end, End::Member(id) if members.contains(id));
+        self.cut.retain(|(from, to)| !(is_inside(from) && is_inside(to)));
+        self.healed = true;
+    }
+
     /// Ends all network faults.
     pub(crate) fn heal(&mut self) {
         self.clear_partitions();

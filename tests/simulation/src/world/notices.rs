@@ -142,7 +142,8 @@ impl World {
         self.truth.installing(index);
         self.machine_mut(id).installing = Some(index);
         let is_provoked = self.has(Plant::InstallationForgotten);
-        if !self.healing && (is_provoked || self.random.chance(30)) {
+        if !self.healing && !self.members[&id].stays_down && (is_provoked || self.random.chance(30))
+        {
             self.members[&id].disk.lose_power_after(self.random.below(20) as u64);
         }
     }
@@ -151,7 +152,7 @@ impl World {
     fn observe(&mut self, id: u64) {
         let Some(shared) = self.shared(id) else { return };
         let (leads, applied) = (shared.is_leader(), shared.committed_index());
-        if shared.disk_is_full() {
+        if shared.no_space() {
             self.ledger.full_us = Some(self.now_us());
         }
         if self.node(id, Node::has_lost_entries) == Some(true) {

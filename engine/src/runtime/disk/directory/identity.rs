@@ -45,7 +45,15 @@ impl Identity {
         &self,
         snapshots: impl IntoIterator<Item = (&'a Layout, &'a (impl SnapshotBytes + 'a))>,
     ) -> Result<Voter, SnapshotError> {
-        let mut memberships = vec![(0, Membership::of_voters(&self.voters))];
+        // The log names the voters only once they have changed. A member that joined has the initial ones
+        // if the cluster ID is the hash of its list.
+        let has_initial = self.voters.is_empty()
+            && self.incarnation == 0
+            && crate::cluster::ids::cluster_id(&self.members) == self.cluster_id;
+        let initial =
+            has_initial.then(|| Vec::from_iter(self.members.iter().map(|member| member.id)));
+        let mut memberships =
+            vec![(0, Membership::of_voters(initial.as_ref().unwrap_or(&self.voters)))];
         let mut commit = 0;
         for (layout, bytes) in snapshots {
             if let Some(membership) = layout.membership(bytes)? {
@@ -210,6 +218,18 @@ mod tests {
             voters: vec![7, 9],
             members: vec![one, two],
         }
+    }
+
+    #[test]
+    fn a_member_that_joined_without_voters_finds_the_initial_ones() {
+        let joined = Identity { incarnation: 0, voters: Vec::new(), ..identity() };
+        let voters = |identity: &Identity| {
+            let no_snapshot = None::<(&Layout, &crate::runtime::disk::SnapshotFile)>;
+            identity.voter(no_snapshot).unwrap().memberships[0].1.voters.clone()
+        };
+        assert_eq!(voters(&joined), [0; 0]);
+        let cluster_id = crate::cluster::ids::cluster_id(&joined.members);
+        assert_eq!(voters(&Identity { cluster_id, ..joined }), [7, u64::MAX]);
     }
 
     #[test]

@@ -91,6 +91,11 @@ impl HistoryReader {
         written.map_err(|error| stretch.damaged(offset, error.to_string()))
     }
 
+    /// Fails if the headers on the way to an entry are unreadable. Blocks.
+    pub(in crate::runtime) fn locate(&self, index: u64) -> Result<(), HistoryError> {
+        self.frame_of(index).map(drop)
+    }
+
     /// Finds the frame and header of a durable entry.
     fn frame_of(&self, index: u64) -> Result<Option<(Extent, ReadHeader)>, HistoryError> {
         let mut next = self.outlined(|history| Ok(history.find_entry(index)))?;

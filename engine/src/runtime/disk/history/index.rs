@@ -492,7 +492,9 @@ impl Extent {
         !header.kind.is_entry() || header.index <= self.upto_index
     }
 
+    /// The error of every reader, which also has the file verified.
     pub(crate) fn damaged(&self, offset: u64, reason: String) -> HistoryError {
+        self.file.condition.suspect();
         HistoryError::Damaged { file: self.file.path.display().to_string(), offset, reason }
     }
 }

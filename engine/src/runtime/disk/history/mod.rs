@@ -136,6 +136,19 @@ impl HistoryReader {
         self.lock_index().segments().next().map_or(0, |(oldest, _)| oldest.first_index - 1)
     }
 
+    /// The first index of the segment that holds `revision`, unless that was released.
+    pub(in crate::runtime) fn first_index_with(&self, revision: Revision) -> Option<u64> {
+        let index = self.lock_index();
+        Some(
+            index
+                .segments()
+                .filter(|(segment, _)| segment.revision_before < revision)
+                .last()?
+                .0
+                .first_index,
+        )
+    }
+
     /// The revision that precedes the oldest readable batch.
     pub fn begins_after(&self) -> Revision {
         self.lock_index().begins_after
@@ -251,7 +264,9 @@ fn outline_of(
         Some(start) => outline(file, salt, &start.header),
         None => Err(damaged(next, 0, None)),
     });
-    positions.map_err(unreadable)
+    positions
+        .map_err(unreadable)
+        .inspect_err(|_| [file, next].iter().for_each(|one| one.condition.suspect()))
 }
 
 /// The positions of the frames in an extent. Payloads are not checked.

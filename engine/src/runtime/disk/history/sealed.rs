@@ -27,6 +27,28 @@ impl HistoryReader {
         self.lock_index().files.keys().next_back().copied().unwrap_or(0)
     }
 
+    /// The segments in which a reader has failed since they were verified.
+    pub(in crate::runtime) fn suspect_segments(&self) -> Vec<u64> {
+        self.lock_index()
+            .files
+            .values()
+            .filter(|file| file.condition.is_suspect())
+            .map(|file| file.sequence)
+            .collect()
+    }
+
+    pub(in crate::runtime) fn segment_of(&self, index: u64) -> Option<u64> {
+        Some(self.lock_index().find_entry(index)?.file.sequence)
+    }
+
+    /// The last index of the newest damaged segment, or 0. The WAL continues no snapshot before it.
+    pub(in crate::runtime) fn damaged_up_to(&self) -> u64 {
+        let index = self.lock_index();
+        let pairs = index.segments().zip(index.segments().skip(1));
+        let damaged = pairs.filter(|((_, file), _)| file.condition.is_damaged());
+        damaged.map(|(_, (next, _))| next.first_index - 1).max().unwrap_or(0)
+    }
+
     /// The oldest sealed segment with a sequence number above `after`.
     pub(in crate::runtime) fn sealed_segment_after(&self, after: u64) -> Option<SealedSegment> {
         let index = self.lock_index();
@@ -44,6 +66,12 @@ impl SealedSegment {
 
     pub(in crate::runtime) fn name(&self) -> String {
         self.name.clone()
+    }
+
+    pub(in crate::runtime) fn set_damaged(&self, is_damaged: bool) {
+        if let Some(file) = self.history.lock_index().files.get(&self.sequence) {
+            file.condition.set_damaged(is_damaged);
+        }
     }
 
     /// Verifies about `max_bytes` more and returns how many; `None` at the end. Blocks.

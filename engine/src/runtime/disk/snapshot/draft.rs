@@ -121,6 +121,19 @@ impl Verification {
         Verification { file, extents: extents.into_iter(), buffer: AlignedBuffer::default() }
     }
 
+    /// Opens a snapshot again, which verifies its header, directory and footer too.
+    pub(crate) fn reopen(
+        folder: &SnapshotFolder,
+        file: &SnapshotFile,
+    ) -> Result<Verification, SnapshotError> {
+        Ok(Verification::new(Arc::new(folder.read(file.kept().index)?)))
+    }
+
+    pub(super) fn finish(mut self) -> Result<(), SnapshotError> {
+        while self.next()?.is_some() {}
+        Ok(())
+    }
+
     /// Verifies the next extent and returns its size; `None` when done.
     pub(crate) fn next(&mut self) -> Result<Option<u64>, SnapshotError> {
         let Some(extent) = self.extents.next() else { return Ok(None) };

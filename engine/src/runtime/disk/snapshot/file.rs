@@ -22,6 +22,7 @@ pub struct SnapshotFile {
     /// Direct I/O, for sequential reads.
     direct: Option<DeletableFile>,
     layout: Layout,
+    pub(in crate::runtime) condition: crate::runtime::disk::condition::Condition,
 }
 
 /// A file whose layout has not been read yet.
@@ -78,7 +79,7 @@ impl SnapshotFile {
         let unread = Unread { path: &path, length, file: &file };
         let layout = Layout::read(&unread, owner, index)?;
         let (file, direct) = (file.into(), direct.map(DeletableFile::from));
-        Ok(SnapshotFile { path, length, file, direct, layout })
+        Ok(SnapshotFile { path, length, file, direct, layout, condition: Default::default() })
     }
 
     pub fn layout(&self) -> &Layout {
@@ -142,7 +143,8 @@ impl Base for SnapshotFile {
     }
 
     fn find(&self, key: &[u8]) -> Result<Option<Record>, HistoryError> {
-        let found = self.layout.find(self, key).map_err(|error| match error {
+        let found = self.layout.find(self, key).inspect_err(|_| self.condition.suspect());
+        let found = found.map_err(|error| match error {
             SnapshotError::Damaged { file, offset, reason }
             | SnapshotError::Unreadable { file, offset, reason } => {
                 HistoryError::Damaged { file, offset, reason }

@@ -82,11 +82,10 @@ impl Incoming {
         let index = folder.index_of(&draft)?;
         let path = folder.file(index);
         fs::rename(&draft, &path)?;
-        let checked = folder.read(index).map(Arc::new).and_then(|file| {
-            let mut verification = Verification::new(Arc::clone(&file));
-            while verification.next()?.is_some() {}
-            Ok(file)
-        });
+        let checked = folder
+            .read(index)
+            .map(Arc::new)
+            .and_then(|file| Verification::new(Arc::clone(&file)).finish().map(|()| file));
         match checked {
             Ok(file) => {
                 folder.sync()?;

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use mainstay_raft::EntriesWanted;
 
 use super::deletable::DeletableFile;
+use super::draft::Verification;
 use super::file::SnapshotFile;
 use super::folder::SnapshotFolder;
 use crate::runtime::disk::fs::{self, Access, File};
@@ -34,6 +35,11 @@ impl Outgoing {
         history: &HistoryReader,
         folder: &SnapshotFolder,
     ) -> io::Result<Outgoing> {
+        // The receiver would find damage only at the end, and ask for the same file again.
+        Verification::reopen(folder, &snapshot)
+            .and_then(Verification::finish)
+            .inspect_err(|_| snapshot.condition.suspect())
+            .map_err(io::Error::other)?;
         let entries = unlinked_file(folder)?;
         let (from, to) = (snapshot.layout().header.index + 1, snapshot.layout().footer.end.index);
         let mut next = from;

@@ -12,6 +12,8 @@ use mainstay_raft::{Membership, Snapshot, SnapshotPart};
 
 use super::folder::SnapshotFolder;
 use crate::runtime::disk::fs::{self, Access, FileHandle};
+use crate::runtime::simulated;
+use crate::space::Space;
 
 const MAGIC: [u8; 8] = *b"MSTYPART";
 
@@ -49,6 +51,21 @@ impl Partial {
     /// The snapshot being received and the number of bytes stored.
     pub fn state(&self) -> Option<(Snapshot, u64)> {
         Some((self.snapshot.clone()?, self.length))
+    }
+
+    /// Fails if a part would leave the WAL no room, or the last one none for the installation's copy.
+    pub(in crate::runtime) fn check_room(&self, part: &SnapshotPart) -> io::Result<()> {
+        let end = part.offset + part.data.len() as u64;
+        let needed = if part.done { 2 * end } else { end };
+        let space = Space {
+            reserve: simulated::disk_reserve_bytes(),
+            free: fs::free_bytes(self.folder.path())?,
+            ..Space::default()
+        };
+        space
+            .fits_snapshot(needed.saturating_sub(self.length), false)
+            .then_some(())
+            .ok_or(io::ErrorKind::StorageFull.into())
     }
 
     /// Durably stores a part. A part at offset 0 starts a new snapshot.

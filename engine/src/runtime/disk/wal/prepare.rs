@@ -19,7 +19,7 @@ use crate::runtime::disk::DirectoryFormat;
 use crate::runtime::disk::directory::{FORMAT_MEMBERS, raise_format};
 use crate::runtime::disk::error::LogFailure;
 use crate::runtime::disk::file::{OpenMode, SegmentFile, create_zeroed, install, is_packed};
-use crate::runtime::disk::fs::{self, free_bytes, sync_directory};
+use crate::runtime::disk::fs::{self, sync_directory};
 use crate::runtime::disk::history::HistoryReader;
 use crate::runtime::disk::history::files::{extract_next, history_file};
 use crate::runtime::disk::history::keys::key_file;
@@ -27,6 +27,7 @@ use crate::runtime::disk::history::pack::{Packed, Packing};
 use crate::runtime::disk::recovery::newest;
 use crate::runtime::local::AbortOnPanic;
 use crate::runtime::simulated;
+use crate::space::Space;
 
 /// Delay before retrying to release or pack a segment.
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
@@ -37,8 +38,12 @@ const SPARES: usize = 2;
 pub(crate) enum Command {
     Prepare {
         sequence: u64,
+        /// The size if space is ample, and the size that a waiting frame needs.
         capacity: u64,
+        needed: u64,
     },
+    /// Measure the free space.
+    Measure,
     /// Write the key index of a full segment.
     IndexKeys {
         sequence: u64,
@@ -94,7 +99,8 @@ impl Work {
             }
             if !self.files.release_next() && !self.shrink_next() {
                 match self.commands.recv_timeout(RETRY_INTERVAL) {
-                    Err(RecvTimeoutError::Timeout) => {}
+                    // An idle store needs no spares.
+                    Err(RecvTimeoutError::Timeout) => self.files.delete_spares(),
                     result => return result.ok(),
                 }
             }
@@ -137,9 +143,13 @@ impl Work {
     }
 
     /// Prepares a segment. On a full disk, first makes space by packing others.
-    fn prepare(&mut self, sequence: u64, capacity: u64) -> Result<Arc<SegmentFile>, LogFailure> {
+    fn prepare(
+        &mut self,
+        sequence: u64,
+        sizes: (u64, u64),
+    ) -> Result<Arc<SegmentFile>, LogFailure> {
         loop {
-            let prepared = self.files.prepare(sequence, capacity, &self.shared);
+            let prepared = self.files.prepare(sequence, sizes, &self.shared);
             let is_full = prepared.as_ref().is_err_and(|failure| failure.out_of_space);
             if !is_full || !(self.files.release_next() || self.shrink_next()) {
                 return prepared;
@@ -150,10 +160,14 @@ impl Work {
     fn carry_out(&mut self, command: Command) {
         let shared = Arc::clone(&self.shared);
         match command {
-            Command::Prepare { sequence, capacity } => match self.prepare(sequence, capacity) {
-                Ok(segment) => shared.add_prepared(segment),
-                Err(failure) => shared.change(|state| state.prepare_failed(failure)),
-            },
+            // The next segment meets the same error, and reports it.
+            Command::Measure => drop(self.files.measure(&shared)),
+            Command::Prepare { sequence, capacity, needed } => {
+                match self.prepare(sequence, (capacity, needed)) {
+                    Ok(segment) => shared.add_prepared(segment),
+                    Err(failure) => shared.change(|state| state.prepare_failed(failure)),
+                }
+            }
             Command::IndexKeys { sequence } => self.history.write_keys(sequence),
             Command::Release(segment) => self.files.released.push_back(segment),
             Command::KeepOnlyHistory { before } => self.files.history_before = before,
@@ -316,25 +330,42 @@ impl Files {
     pub(crate) fn prepare(
         &mut self,
         sequence: u64,
-        capacity: u64,
+        sizes: (u64, u64),
         shared: &Shared,
     ) -> Result<Arc<SegmentFile>, LogFailure> {
         let path = self.wal.join(file_name(sequence));
-        let prepared = self.make(sequence, capacity, shared);
+        let prepared = self.make(sequence, sizes, shared);
         prepared
             .map(Arc::new)
             .map_err(|error| LogFailure::new(&path, 0, "preparing the next segment", &error))
     }
 
-    fn make(&mut self, sequence: u64, capacity: u64, shared: &Shared) -> io::Result<SegmentFile> {
-        let spare = if capacity <= self.segment_bytes { self.spares.pop() } else { None };
+    fn delete_spares(&mut self) {
+        self.spares.retain(|spare| ignore_not_found(fs::remove_file(spare)).is_err());
+    }
+
+    /// Spares must not make a disk full.
+    fn measure(&mut self, shared: &Shared) -> io::Result<Space> {
+        if shared.is_low_on_space.load(Ordering::Relaxed) {
+            self.delete_spares();
+        }
+        shared.measure(&self.wal)
+    }
+
+    fn make(
+        &mut self,
+        sequence: u64,
+        (wanted, needed): (u64, u64),
+        shared: &Shared,
+    ) -> io::Result<SegmentFile> {
+        let spare = if needed <= self.segment_bytes { self.spares.pop() } else { None };
         let draft = match spare {
             Some(spare) => spare,
             None => {
-                let reserve = shared.reserve_bytes.load(Ordering::Relaxed);
-                if free_bytes(&self.wal)? < capacity.saturating_add(reserve) {
-                    return Err(io::ErrorKind::StorageFull.into());
-                }
+                let capacity = self
+                    .measure(shared)?
+                    .segment_bytes(wanted, needed)
+                    .ok_or(io::ErrorKind::StorageFull)?;
                 let draft = self.wal.join(format!("{}.tmp", file_name(sequence)));
                 let is_urgent = |done| shared.lock().outruns_preparing(done);
                 if let Err(error) = create_zeroed(&draft, capacity, self.mode.direct, is_urgent) {
@@ -342,6 +373,7 @@ impl Files {
                     let _ = fs::remove_file(&draft);
                     return Err(error);
                 }
+                self.measure(shared)?;
                 draft
             }
         };

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Waker;
@@ -27,7 +27,10 @@ use crate::log::terms::Terms;
 use crate::runtime::disk::error::LogFailure;
 use crate::runtime::disk::file::SegmentFile;
 use crate::runtime::disk::format::DirectoryFormat;
+use crate::runtime::disk::fs::free_bytes;
 use crate::runtime::disk::history::index::HistoryIndex;
+use crate::runtime::simulated;
+use crate::space::{NextSnapshot, Space};
 
 /// A frame that has not been assigned a position.
 pub(crate) struct Waiting {
@@ -114,6 +117,12 @@ pub(crate) struct State {
     staged_number: u64,
     /// The last attempt to prepare a segment failed. It is retried only when a segment is needed.
     pub(crate) prepare_failure: Option<LogFailure>,
+    /// The preparer's last measurement, and whether it has been asked for another.
+    measured: Space,
+    is_measuring: bool,
+    pub(crate) next_snapshot: NextSnapshot,
+    /// No more frames go into the segment with this sequence number.
+    pub(crate) sealed: u64,
     /// The next frame is waiting for a segment of this size.
     blocked: Option<u64>,
     /// No more appends will come, so a full disk is an error instead of a wait.
@@ -144,7 +153,8 @@ pub(crate) struct State {
 }
 
 pub(crate) struct Shared {
-    /// Free space that a new segment must leave on the file system.
+    pub(crate) is_low_on_space: AtomicBool,
+    /// See [`Space::reserve`].
     pub(crate) reserve_bytes: AtomicU64,
     /// The latency of the most recent durable write.
     pub(crate) write_us: AtomicU64,
@@ -163,7 +173,8 @@ impl Shared {
             segment_locks.add(segment)?;
         }
         Ok(Shared {
-            reserve_bytes: AtomicU64::new(limits::DISK_RESERVE_BYTES),
+            is_low_on_space: AtomicBool::new(false),
+            reserve_bytes: AtomicU64::new(simulated::disk_reserve_bytes()),
             write_us: AtomicU64::new(0),
             state: Mutex::new(state),
             segment_locks,
@@ -190,6 +201,17 @@ impl Shared {
             state.is_slow = elapsed_us >= limits::LOG_SLOW_WRITE_US;
             state.written(group, keys, &self.history);
         });
+    }
+
+    /// Measures the file system of the directory `wal`, and records the result. Blocks.
+    pub(super) fn measure(&self, wal: &std::path::Path) -> io::Result<Space> {
+        let (reserve, free) = (self.reserve_bytes.load(Ordering::Relaxed), free_bytes(wal));
+        let mut state = self.lock();
+        state.is_measuring = false;
+        state.measured =
+            Space { reserve, free: free?, snapshot: state.next_snapshot, ..Space::default() };
+        self.is_low_on_space.store(state.measured.is_low(), Ordering::Relaxed);
+        Ok(state.measured)
     }
 
     /// Locks a prepared segment and offers it to the writer.
@@ -278,6 +300,10 @@ impl State {
             staged: None,
             staged_number: 0,
             prepare_failure: None,
+            measured: Space { free: u64::MAX, ..Space::default() },
+            is_measuring: false,
+            next_snapshot: NextSnapshot::default(),
+            sealed: 0,
             blocked: None,
             closing: false,
             needs_format: None,
@@ -348,7 +374,8 @@ impl State {
         }
         let spans = first.meta.entry.is_none_or(|entry| self.appender.spans(entry.revision_before));
         let begins = first.meta.kind == FrameKind::Restart || self.first_replaces();
-        let elsewhere = staged.is_some_and(|sequence| sequence != self.segment.sequence);
+        let own = self.segment.sequence;
+        let elsewhere = staged.map_or(self.sealed == own, |sequence| sequence != own);
         if !self.appender.fits(length) || !spans || elsewhere || begins {
             return if group_bytes == 0 { self.change_segment(length) } else { None };
         }
@@ -550,16 +577,36 @@ impl State {
             return;
         }
         // A backlog does not wait for each of the growing sizes in turn.
-        let lengths =
-            self.waiting.iter().map(|frame| frame_bytes(frame.meta.payload_length as usize));
-        let backlog = (lengths.sum::<usize>() + BLOCK_BYTES).next_power_of_two() as u64;
+        let backlog = (self.queued_bytes() + BLOCK_BYTES as u64).next_power_of_two();
         // A member that is catching up has received only a part of its backlog.
         let growth = if self.waiting.len() >= limits::LOG_FRAMES_IN_FLIGHT { 16 } else { 4 };
         let capacity = (self.segment.capacity * growth).max(backlog).min(self.segment_bytes);
-        let capacity = capacity.max(needed);
         let sequence = self.segment.sequence + 1;
         // The preparer outlives the writer threads.
-        self.preparing = self.prepare.send(Command::Prepare { sequence, capacity }).is_ok();
+        self.preparing = self.prepare.send(Command::Prepare { sequence, capacity, needed }).is_ok();
+    }
+
+    fn queued_bytes(&self) -> u64 {
+        self.waiting
+            .iter()
+            .map(|frame| frame_bytes(frame.meta.payload_length as usize) as u64)
+            .sum()
+    }
+
+    pub(super) fn want_measured(&mut self) {
+        self.is_measuring = self.is_measuring || self.prepare.send(Command::Measure).is_ok();
+    }
+
+    /// The space, and whether the disk has refused a segment. A quota may do so despite free bytes.
+    pub(crate) fn space(&self) -> (Space, bool) {
+        let allocated: u64 =
+            self.prepared.iter().chain([&self.segment]).map(|segment| segment.capacity).sum();
+        let space = Space {
+            unused: allocated.saturating_sub(self.appender.offset()),
+            queued: self.queued_bytes(),
+            ..self.measured
+        };
+        (space, self.prepare_failure.as_ref().is_some_and(|failure| failure.out_of_space))
     }
 
     /// Whether segment preparation, at progress `done`, is behind schedule.

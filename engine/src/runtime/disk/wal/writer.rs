@@ -408,7 +408,11 @@ impl LogWriter {
     /// Retries preparing a segment after a [`space_warning`](Self::space_warning). Call it
     /// periodically: appends may be waiting.
     pub fn look_for_space(&self) {
-        self.shared.change(State::retry_prepare);
+        let mut state = self.shared.lock();
+        state.want_measured();
+        state.retry_prepare();
+        drop(state);
+        self.notify_simulated();
     }
 
     /// Releases the segments whose entries all precede `index`. Files are recycled or removed in

@@ -1,0 +1,181 @@
+//! A member whose disk is full tells the others, and learns from the leader how far it may compact.
+//!
+//! Neither can go through the log, for which that member may have no room. A report is a request for a
+//! document with a reserved name, which a member of an earlier release answers without harm.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use mainstay_raft::{Entry, Role};
+
+use crate::limits::{DISK_REPORT_LIFETIME_MS, DISK_REPORT_MS, FULL_PEER_WAIT_MS};
+use crate::log::frame::frame_bytes;
+use crate::message::{Request, Response};
+use crate::peer::PeerMessage;
+use crate::record::Revision;
+use crate::replica::{Member, Output};
+use crate::shared::Shared;
+
+/// The two highest bits in the numbers of reports. Those of forwarded requests start below 2^63.
+const NUMBER_TAG: u64 = 0b10;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Disk {
+    #[default]
+    Free,
+    Full,
+    /// The member drops the leader's entries.
+    Exhausted,
+}
+
+const NAMES: [(Disk, &[u8]); 3] =
+    [(Disk::Free, b"disk/free"), (Disk::Full, b"disk/full"), (Disk::Exhausted, b"disk/exhausted")];
+
+#[derive(Debug, Clone, Copy)]
+struct Report {
+    /// With the revision that the member was told.
+    state: (Disk, Revision),
+    unchanged_since_ms: u64,
+    received_ms: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct DiskReports {
+    /// Of the peers whose disks are not free.
+    received: BTreeMap<u64, Report>,
+    sent: Disk,
+    sent_ms: u64,
+    sent_count: u64,
+    /// The last entries of a leader did not fit.
+    pub(super) drops_entries: bool,
+}
+
+impl Member {
+    /// Removes the entries that the disk has no room for. Returns false if no new one is left of some.
+    pub(super) fn fit_to_disk(&mut self, entries: &mut Vec<Entry>, shared: &Shared) -> bool {
+        let node = self.sequencer.node();
+        let known = entries
+            .iter()
+            .take_while(|entry| node.term_at(entry.index) == Some(entry.term))
+            .count();
+        if known == entries.len() {
+            return true;
+        }
+        let fits = |entry: &&Entry| shared.space().take(|| frame_bytes(entry.data.len()) as u64);
+        // The room is a low estimate, and only a full disk is reported.
+        let new = entries[known..]
+            .iter()
+            .take_while(fits)
+            .count()
+            .max(usize::from(!shared.disk_is_full()));
+        entries.truncate(known + new);
+        self.cluster.disk_reports.drops_entries = new == 0;
+        new > 0
+    }
+
+    pub(super) fn has_full_disk(&self, peer: u64) -> bool {
+        self.cluster.disk_reports.received.contains_key(&peer)
+    }
+
+    /// Whether compacting has not given a peer room for the log, so that only a snapshot may fit.
+    pub(crate) fn stays_without_room(&self, peer: u64) -> bool {
+        self.cluster.disk_reports.received.get(&peer).is_some_and(|report| {
+            report.state.0 == Disk::Exhausted
+                && report.received_ms - report.unchanged_since_ms >= FULL_PEER_WAIT_MS
+        })
+    }
+
+    /// Sends this member's report if it is due, and publishes those of the others.
+    pub(super) fn report_disk(&mut self, now_ms: u64, shared: &Shared, out: &mut Output) {
+        let (reports, node) = (&mut self.cluster.disk_reports, self.sequencer.node());
+        reports.drops_entries &= shared.disk_is_full() && node.role() != Role::Leader;
+        let disk = match (shared.disk_is_full(), reports.drops_entries) {
+            (false, _) => Disk::Free,
+            (true, false) => Disk::Full,
+            (true, true) => Disk::Exhausted,
+        };
+        if disk != reports.sent
+            || (disk != Disk::Free && now_ms >= reports.sent_ms + DISK_REPORT_MS)
+        {
+            (reports.sent, reports.sent_ms) = (disk, now_ms);
+            // A member that is joining knows only its leader.
+            let mut peers = node.membership().members();
+            peers.extend(Some(node.leader()).filter(|id| *id != 0 && !peers.contains(id)));
+            for peer in peers.into_iter().filter(|id| *id != node.id()) {
+                reports.sent_count += 1;
+                let request =
+                    Request::Document { name: Bytes::from_static(NAMES[disk as usize].1) };
+                out.peer.push((
+                    peer,
+                    PeerMessage::Request { number: NUMBER_TAG << 62 | reports.sent_count, request },
+                ));
+            }
+        }
+
+        reports.received.retain(|_, report| now_ms < report.received_ms + DISK_REPORT_LIFETIME_MS);
+        let full: Vec<u64> = reports.received.keys().copied().collect();
+        let quorum_is_full = node.role() == Role::Leader
+            && full.iter().any(|id| node.membership().is_voter(*id))
+            && {
+                let active =
+                    self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
+                !node.is_quorum(|id| {
+                    id == node.id() || (active.contains(&id) && !full.contains(&id))
+                })
+            };
+        shared.space().set_full_peers(full, quorum_is_full);
+    }
+
+    /// Handles a message if it is a report or the response to one. Returns whether it was.
+    pub(super) fn take_disk_message(
+        &mut self,
+        (from, message): (u64, &PeerMessage),
+        now_ms: u64,
+        shared: &Shared,
+        out: &mut Output,
+    ) -> bool {
+        match *message {
+            PeerMessage::Request { number, request: Request::Document { ref name } } => {
+                let Some(&(disk, _)) = NAMES.iter().find(|one| one.1 == name) else { return false };
+                let state = (disk, self.compaction_for(from, disk, shared));
+                let received = &mut self.cluster.disk_reports.received;
+                let same = received.remove(&from).filter(|last| last.state == state);
+                if disk != Disk::Free {
+                    let unchanged_since_ms = same.map_or(now_ms, |last| last.unchanged_since_ms);
+                    received
+                        .insert(from, Report { state, unchanged_since_ms, received_ms: now_ms });
+                }
+                out.peer.push((
+                    from,
+                    PeerMessage::Answer {
+                        number,
+                        outcome: Ok(Response::Revision(state.1)),
+                        index: 0,
+                    },
+                ));
+            }
+            PeerMessage::Answer { number, ref outcome, .. } if number >> 62 == NUMBER_TAG => {
+                // Memory follows when the compaction arrives through the log.
+                if let Ok(Response::Revision(revision @ 1..)) = *outcome {
+                    shared.set_compacted(revision.min(shared.committed_revision()));
+                }
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// The revision up to which a peer is to discard its history; 0 for none.
+    fn compaction_for(&self, peer: u64, disk: Disk, shared: &Shared) -> Revision {
+        let node = self.sequencer.node();
+        match disk {
+            _ if node.role() != Role::Leader => 0,
+            Disk::Free => 0,
+            // Without this voter not even a compaction commits. The leader keeps its own history.
+            Disk::Exhausted if shared.obstacle().is_some() && node.membership().is_voter(peer) => {
+                self.sequencer.tail().last_revision()
+            }
+            Disk::Full | Disk::Exhausted => shared.compacted_revision(),
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! Notices that a member applies nothing although it should, and finds the reason.
+
+use mainstay_raft::{Body, Role};
+
+use crate::obstacle::Obstacle;
+use crate::replica::Member;
+use crate::shared::Shared;
+
+#[derive(Debug, Default)]
+pub(crate) struct ProgressMonitor {
+    /// The highest index that a leader has called committed.
+    known_commit: u64,
+    applied: u64,
+    /// When the member last applied an entry or had none to apply.
+    progress_ms: u64,
+}
+
+impl ProgressMonitor {
+    pub(super) fn note(&mut self, body: &Body) {
+        let commit = match body {
+            Body::Append { commit, .. } => *commit,
+            Body::ReadResponse { index, .. } => *index,
+            Body::SnapshotPart(part) => part.snapshot.index,
+            _ => return,
+        };
+        self.known_commit = self.known_commit.max(commit);
+    }
+}
+
+impl Member {
+    pub(super) fn monitor_progress(&mut self, shared: &Shared) {
+        let (node, applied) = (self.sequencer.node(), self.sequencer.tail().applied_index());
+        let (monitor, clock_ms) = (&mut self.cluster.progress, self.cluster.disk.clock_ms);
+        let leads = node.role() == Role::Leader;
+        let due = if leads { node.last_index() } else { monitor.known_commit.max(node.commit()) };
+        if applied > monitor.applied || applied >= due || node.leader() == 0 {
+            (monitor.applied, monitor.progress_ms) = (applied, clock_ms);
+        }
+        let is_stuck = clock_ms - monitor.progress_ms >= 3 * self.cluster.rules.election_ms;
+        shared.set_obstacle(is_stuck.then(|| match () {
+            () if shared.disk_is_full() && (!leads || shared.disk_is_stalled()) => {
+                Obstacle::FullDisk
+            }
+            () if shared.disk_is_stalled() => Obstacle::StalledDisk,
+            () if node.damages().next().is_some() => Obstacle::DamagedEntry,
+            () if applied < node.commit() && !self.cluster.installing => Obstacle::StalledExecutor,
+            () if leads => Obstacle::NoQuorum,
+            () => Obstacle::Behind,
+        }));
+    }
+}

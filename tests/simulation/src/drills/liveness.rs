@@ -1,0 +1,185 @@
+//! Drills of faults that stay, and from which a cluster has to recover by itself.
+
+use mainstay_engine::StoreError;
+use mainstay_engine::cluster::MemberChange;
+use mainstay_engine::message::{Outcome, Request};
+use mainstay_engine::request::{DeleteRange, KeyRange, Operation, Put, Transaction};
+use mainstay_engine::shared::Shared;
+
+use super::operator::{ELECTION_US, STEP_US};
+use crate::swarm::peer_url;
+use crate::world::{End, Ending, World};
+
+/// More writes than any small disk has room for.
+const WRITES_MAX: usize = 2_000;
+
+impl World {
+    fn operate(&mut self, member: u64, operation: Operation) -> Option<Outcome> {
+        let request = Request::Transact(Transaction::of(operation));
+        self.ledger.note_unknown(&request);
+        self.request(member, request)
+    }
+
+    fn put(&mut self, member: u64, key: String, bytes: usize) -> Option<Outcome> {
+        self.operate(
+            member,
+            Operation::Put(Put {
+                key: key.into(),
+                value: vec![b'x'; bytes].into(),
+                lease: 0,
+                previous: false,
+                ignore_value: false,
+                ignore_lease: false,
+            }),
+        )
+    }
+
+    fn any_leader(&mut self) -> u64 {
+        self.wait_for("a leader", |world| world.leader())
+    }
+
+    fn expect_caught_up(&mut self, id: u64, index: u64) {
+        let has_it =
+            |world: &mut World| (world.shared(id)?.committed_index() >= index).then_some(());
+        if self.within(60 * ELECTION_US, has_it).is_none() {
+            self.fail_progress(&format!("member {id} does not catch up"));
+        }
+    }
+
+    /// History fills every disk, deletions take all that they may, and one compaction is the remedy.
+    pub(super) fn fill_all_disks(&mut self, voters: &[u64]) {
+        let (leader, keys) = (self.any_leader(), 400);
+        (0..keys).for_each(|key| drop(self.put(leader, format!("small/{key}"), 1)));
+        voters.iter().for_each(|id| self.shrink_disk(*id));
+        let is_full = (0..WRITES_MAX).any(|_| {
+            let leader = self.any_leader();
+            matches!(self.put(leader, "large".to_owned(), 20_000), Some(Err(StoreError::NoSpace)))
+        });
+        assert!(is_full, "no write is refused");
+        for key in 0..keys {
+            let (leader, range) =
+                (self.any_leader(), KeyRange::Single(format!("small/{key}").into()));
+            self.operate(leader, Operation::DeleteRange(DeleteRange { range, previous: false }));
+        }
+        self.run_for(15 * ELECTION_US);
+        let leader = self.any_leader();
+        self.compact_all(leader);
+        let index = self.commit_a_write();
+        voters.iter().for_each(|id| self.expect_caught_up(*id, index));
+    }
+
+    /// A follower stops for lack of room. Then the operator compacts, or the other followers fail.
+    pub(super) fn fill_follower(&mut self, leader: u64, followers: &[u64]) {
+        let id = followers[0];
+        self.shrink_disk(id);
+        let is_stuck = (0..WRITES_MAX).any(|_| {
+            let outcome = self.put(leader, "large".to_owned(), 20_000);
+            assert!(
+                !matches!(outcome, Some(Err(StoreError::NoSpace))) || self.leader() != Some(leader),
+                "one full follower stops the writes"
+            );
+            self.shared(id).and_then(Shared::obstacle).is_some()
+        });
+        assert!(is_stuck, "member {id} does not say that it is stuck");
+        assert!(
+            self.shared(id).expect("it is up").compacted_revision() <= self.truth.model.compacted,
+            "member {id} discards history"
+        );
+        if self.random.chance(50) {
+            self.compact_all(leader);
+        } else {
+            followers[1..=followers.len() / 2].iter().for_each(|other| self.crash(*other));
+        }
+        let index = self.commit_a_write();
+        self.expect_caught_up(id, index);
+        let leader = self.any_leader();
+        self.compact_all(leader);
+    }
+
+    /// A follower needs an entry that is damaged on the running leader, and no other member has a copy.
+    pub(super) fn damage_running_leader(&mut self, leader: u64, followers: &[u64]) {
+        self.crash(followers[0]);
+        self.write_for(leader, 5 * STEP_US);
+        let index = self.commit_a_write();
+        // It has to leave Raft's cache.
+        (0..60).for_each(|_| drop(self.put(leader, "large".to_owned(), 20_000)));
+        self.corrupt_entry(leader, index);
+        followers[1..].iter().for_each(|id| self.crash(*id));
+        self.start(followers[0]);
+        let index = self.commit_a_write();
+        self.expect_caught_up(followers[0], index);
+    }
+
+    /// The power fails as soon as a voter is added, and a bare majority starts that includes the new one.
+    pub(super) fn add_voter_and_lose_power(&mut self, leader: u64, followers: &[u64]) {
+        let id = self.new_member();
+        let change = MemberChange::Add { id, peer_urls: vec![peer_url(id)], is_learner: false };
+        assert!(matches!(self.request(leader, Request::ChangeMember(change)), Some(Ok(_))));
+        self.crash(followers[0]);
+        followers[1..]
+            .iter()
+            .chain([&leader])
+            .for_each(|id| self.end_and_restart(*id, Ending::PowerLoss, 1_000));
+        self.start(id);
+        self.commit_a_write();
+    }
+
+    /// A follower that applies nothing renews leases, and acknowledges no write.
+    pub(super) fn use_lagging_follower(&mut self, leader: u64, id: u64) {
+        let lease = i64::MAX - self.now_us() as i64;
+        self.request(leader, Request::LeaseGrant { id: lease, ttl: 600, random: 0 });
+        self.member(id).disk_is_stalled = true;
+        self.wait_for("the follower says that it lags", |world| {
+            world.write_for(leader, 10 * STEP_US);
+            world.shared(id)?.obstacle()
+        });
+        let sent_us = self.now_us();
+        let renewal = self.request(id, Request::LeaseKeepAlive { id: lease });
+        assert!(
+            matches!(renewal, Some(Ok(_))) && self.now_us() - sent_us < ELECTION_US,
+            "a renewal waits for the follower"
+        );
+        let write = self.put(id, "lagging".to_owned(), 1);
+        assert!(
+            matches!(write, Some(Err(StoreError::TimedOut))),
+            "a write that is not applied gives {write:?}"
+        );
+        self.member(id).disk_is_stalled = false;
+    }
+
+    pub(super) fn cut_learner_off(&mut self, voters: &[u64]) {
+        let id = self.add(true);
+        self.wait_for("the learner has a leader", |world| {
+            (world.shared(id)?.leader() != 0).then_some(())
+        });
+        self.network.cut(
+            &[End::Member(id)],
+            &Vec::from_iter(voters.iter().map(|id| End::Member(*id))),
+            false,
+        );
+        self.run_for(3 * ELECTION_US);
+        assert_eq!(
+            self.shared(id).map(Shared::leader),
+            Some(0),
+            "the leader of a learner that is cut off"
+        );
+        self.network.clear_partitions();
+        self.promote(id);
+    }
+
+    /// A learner that has acknowledged entries loses its disk before it has published its name.
+    pub(super) fn lose_disk_of_unnamed_member(&mut self, leader: u64) {
+        self.operator.publishes_no_name = true;
+        let id = self.add(true);
+        self.wait_for("an acknowledgement", |world| {
+            world.node(leader, |node| node.peers()[&id].matched).filter(|index| *index > 0)
+        });
+        self.crash(id);
+        self.operator.publishes_no_name = false;
+        self.replace_disk(id);
+        let incarnation =
+            self.wait_for("the member starts", |world| world.node(id, |node| node.incarnation()));
+        assert!(incarnation > 0, "member {id} returns as if it had its disk");
+        self.promote(id);
+    }
+}
