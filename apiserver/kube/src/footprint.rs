@@ -26,9 +26,24 @@ pub(crate) fn of_tree(value: &[u8]) -> usize {
 }
 
 /// Counts no further than any request may reserve, since shared subtrees can make a tree very large.
+pub(crate) fn of_values(count_up_to: impl FnOnce(usize) -> usize) -> usize {
+    count_up_to(Reservation::limit_bytes() / RESERVED_PER_VALUE) * RESERVED_PER_VALUE
+}
+
 pub(crate) fn of_object(object: &Object) -> usize {
-    let most = Reservation::limit_bytes() / RESERVED_PER_VALUE;
-    object.extent(most).map_or(most + 1, |extent| extent.values) * RESERVED_PER_VALUE
+    of_values(|most| object.extent(most).map_or(most + 1, |extent| extent.values))
+}
+
+/// Refuses what no request may reserve.
+pub(crate) fn check(bytes: usize) -> Result<(), ApiError> {
+    let limit_bytes = Reservation::limit_bytes();
+    if bytes > limit_bytes { Err(too_large(bytes, limit_bytes)) } else { Ok(()) }
+}
+
+fn too_large(bytes: usize, limit_bytes: usize) -> ApiError {
+    ApiError::too_large(limit_bytes).prefixed(&format!(
+        "the request needs about {bytes} bytes of memory, more than three quarters of --max-held-bytes"
+    ))
 }
 
 /// What the deletion of an object reserves, of the `bytes` for a write. It only decodes and encodes the
@@ -40,9 +55,7 @@ pub(crate) fn of_deletion(bytes: usize) -> usize {
 pub(crate) async fn reserve(requester: &Requester, bytes: usize) -> Result<Reservation, ApiError> {
     Box::pin(requester.reserve(bytes)).await.map_err(|error| match error {
         ReservationError::Busy => used_up(),
-        ReservationError::TooLarge { limit_bytes } => ApiError::too_large(limit_bytes).prefixed(&format!(
-            "the request needs about {bytes} bytes of memory, more than three quarters of --max-held-bytes"
-        )),
+        ReservationError::TooLarge { limit_bytes } => too_large(bytes, limit_bytes),
     })
 }
 

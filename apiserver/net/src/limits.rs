@@ -205,6 +205,10 @@ pub const PENDING_BYTES_FREE: usize = 1 << 20;
 /// well-behaved clients are still served.
 pub const HELD_BYTES_ALWAYS: usize = 16 << 10;
 
+/// The response to an outbound call needs no reservation up to this size, so that a lack of memory
+/// never costs a webhook its verdict.
+pub(crate) const UNRESERVED_RESPONSE_BYTES: usize = 256 << 10;
+
 /// The approximate fixed memory of a connection: protocol and TLS buffers, and tables.
 pub const CONNECTION_BYTES: usize = 16 << 10;
 

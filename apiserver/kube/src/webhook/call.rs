@@ -10,7 +10,9 @@ use mainstay_net::client::{Bounds, Client, Route};
 
 use super::{Callee, CalleeLocation, Network, ServiceAddress, response};
 use crate::egress::Clients;
+use crate::footprint;
 use crate::limits::{WEBHOOK_REDIRECTS, WEBHOOK_RESPONSE_BYTES};
+use crate::slices::is_large_body;
 use crate::storage::time_left;
 
 const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
@@ -72,6 +74,10 @@ impl Callee {
             .fetch(choose, request, route, bounds)
             .await
             .map_err(|reason| failed(&reason))?;
+        if is_large_body(response.body()) {
+            footprint::check(footprint::of_tree(response.body()))
+                .map_err(|error| failed(&error.to_string()))?;
+        }
         response::read(&response)
     }
 }

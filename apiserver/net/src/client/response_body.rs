@@ -11,6 +11,8 @@ use hyper::body::Incoming;
 use super::Failure;
 use super::pool::Lease;
 use crate::BoxError;
+use crate::held::Requester;
+use crate::limits::UNRESERVED_RESPONSE_BYTES;
 
 /// A response body, read as it arrives. The server is blocked while it is not read. Dropping it
 /// before its end closes the connection.
@@ -44,12 +46,13 @@ impl ResponseBody {
     /// Reads the whole body, at most `limit` bytes.
     ///
     /// # Errors
-    /// The body is longer or ends early.
+    /// The body is longer, ends early, or is large and cannot be reserved.
     pub async fn collect(mut self, limit: usize) -> Result<Bytes, Failure> {
         if self.body.size_hint().lower() > limit as u64 {
             return Err(Failure::TooLarge(limit));
         }
-        let mut joined = BytesMut::new();
+        let (mut joined, mut reservations) = (BytesMut::new(), Vec::new());
+        let (requester, mut allowed) = (Requester::current(), UNRESERVED_RESPONSE_BYTES);
         loop {
             let next = poll_fn(|context| Pin::new(&mut self.body).poll_frame(context)).await;
             let Some(frame) = next else { break };
@@ -57,6 +60,13 @@ impl ResponseBody {
             let Ok(data) = frame.into_data() else { continue };
             if joined.len() + data.len() > limit {
                 return Err(Failure::TooLarge(limit));
+            }
+            while joined.len() + data.len() > allowed {
+                let more = allowed.min(limit - allowed);
+                let no_room =
+                    |_| Failure::Broken("--max-held-bytes has no room for the response".to_owned());
+                reservations.push(Box::pin(requester.reserve(more)).await.map_err(no_room)?);
+                allowed += more;
             }
             joined.extend_from_slice(&data);
         }

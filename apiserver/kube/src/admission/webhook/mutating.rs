@@ -5,6 +5,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::json as json_patch;
 use mainstay_machinery::status::{ApiError, quoted};
+use mainstay_net::held::Requester;
 
 use super::call::{CallError, call, match_hook};
 use super::hook::{Hook, Kind};
@@ -13,6 +14,8 @@ use crate::admission::extension::attributes::{AdmissionRequest, Objects, Version
 use crate::admission::extension::changes::ChangeError;
 use crate::admission::extension::json_in_order;
 use crate::admission::extension::reinvocation::Rounds;
+use crate::footprint;
+use crate::slices::is_large_body;
 
 /// Calls every matching webhook. Returns whether the object changed. `object` is `None` for a
 /// delete.
@@ -87,6 +90,14 @@ async fn patched(
 ) -> Result<Option<Object>, CallError> {
     let undecodable = |reason: String| {
         CallError::failed(hook, format!("received undecodable patch in webhook response: {reason}"))
+    };
+    let _reservation = match is_large_body(&patch.bytes) {
+        true => Some(
+            footprint::reserve(&Requester::current(), footprint::of_tree(&patch.bytes))
+                .await
+                .map_err(CallError::Rejected)?,
+        ),
+        false => None,
     };
     let operations = mainstay_json::parser::parse(&patch.bytes)
         .map_err(|error| undecodable(error.to_string()))?;
