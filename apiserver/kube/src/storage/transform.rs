@@ -12,7 +12,7 @@ use super::{
     Change, ChangeStream, Changes, LocalFuture, Page, SideWrite, Storage, StorageError, Stored,
     Usage, Write, Written,
 };
-use crate::limits::{LIST_COPIED_BYTES, LIST_DECODED_AT_ONCE};
+use crate::limits::{INLINE_BODY_BYTES, LIST_COPIED_BYTES, LIST_DECODED_AT_ONCE};
 
 type Outcome<'a, T> = LocalFuture<'a, Result<T, StorageError>>;
 
@@ -102,7 +102,7 @@ async fn open_page(
         (*value, *stale) = opened;
         copied_bytes += value.len();
         count += 1;
-        if count % LIST_DECODED_AT_ONCE == 0 {
+        if count % LIST_DECODED_AT_ONCE == 0 || value.len() > INLINE_BODY_BYTES {
             yield_now().await;
         }
     }
