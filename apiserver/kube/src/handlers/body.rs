@@ -83,6 +83,7 @@ impl ResourceRequest<'_> {
         }
         let object = into_object(decoded.value);
         self.kube.generic_registry.check_tree(&self.target, &object)?;
+        self.kube.generic_registry.check_defaults(&self.target, &object)?;
         let entry = &self.target.entry;
         self.call.trail.requested(&object, |object| match kind == entry.gvk() {
             true => entry.completed(object),

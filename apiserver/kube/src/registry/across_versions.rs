@@ -46,7 +46,7 @@ impl GenericRegistry {
         for _ in 0..CONVERSIONS_PER_VERSION * (others.len() + 1) {
             let versions: Vec<Version<'_>> = others.iter().map(|other| version_of(other)).collect();
             let round = Versions::run(&versions, &converted, |versions| {
-                changed_and_tracked(target, versions, edit, old, context)
+                changed_and_tracked(self, target, versions, edit, old, context)
             });
             let needed = match round {
                 Ok(change) => return change,
@@ -62,7 +62,7 @@ impl GenericRegistry {
                 Ok(result) => converted.push((needed, result)),
                 Err(error) if edit.is_apply() => return Err(error),
                 // As in kube-apiserver, an update does not fail for the sake of its managed fields.
-                Err(_) => return Self::changed(target, &Versions::default(), edit, old, context),
+                Err(_) => return self.changed(target, &Versions::default(), edit, old, context),
             }
         }
         Err(ApiError::internal("the managed fields need too many conversions"))
@@ -78,13 +78,14 @@ fn version_of(entry: &Entry) -> Version<'_> {
 }
 
 fn changed_and_tracked(
+    registry: &GenericRegistry,
     target: &Target,
     versions: &Versions<'_>,
     edit: &Edit,
     old: &Object,
     context: &WriteContext,
 ) -> Result<Change, ApiError> {
-    match GenericRegistry::changed(target, versions, edit, old, context)? {
+    match registry.changed(target, versions, edit, old, context)? {
         Change::Untracked(new) => Ok(Change::Tracked(tracked(target, versions, new, old, context))),
         applied => Ok(applied),
     }

@@ -120,7 +120,7 @@ impl GenericRegistry {
         let change = match target.subresource.as_str() {
             "scale" => self.scaled(target, edit, old, context)?,
             _ if others.is_empty() => {
-                Self::changed(target, &Versions::default(), edit, old, context)?
+                self.changed(target, &Versions::default(), edit, old, context)?
             }
             _ => Box::pin(self.changed_across(target, &others, edit, old, context)).await?,
         };
@@ -134,13 +134,14 @@ impl GenericRegistry {
 
     /// The result of an edit of `old`, if its preconditions hold.
     pub(super) fn changed(
+        &self,
         target: &Target,
         versions: &Versions<'_>,
         edit: &Edit,
         old: &Object,
         context: &WriteContext,
     ) -> Result<Change, ApiError> {
-        let new = GenericRegistry::edited(target, versions, edit, old, context)?;
+        let new = self.edited(target, versions, edit, old, context)?;
         match edit {
             Edit::Replace(_) => check_preconditions(target, &new, old, context)?,
             _ => check_version(target, requested_version(&new)?, old)?,
@@ -150,6 +151,7 @@ impl GenericRegistry {
 
     /// The decoded result of an edit of `old`. Only an apply updates the managed fields.
     pub(super) fn edited(
+        &self,
         target: &Target,
         versions: &Versions<'_>,
         edit: &Edit,
@@ -163,16 +165,15 @@ impl GenericRegistry {
                 unknown.into_iter().for_each(|warning| context.warnings.add(warning));
                 return Ok(new);
             }
-            Edit::Patch(patch) => GenericRegistry::patched(target, patch, old, context)?,
-            Edit::Apply(applied) => {
-                GenericRegistry::applied(target, versions, Some(old), applied, context)?
-            }
+            Edit::Patch(patch) => self.patched(target, patch, old, context)?,
+            Edit::Apply(applied) => self.applied(target, versions, Some(old), applied, context)?,
         };
         check_name(target, &new)?;
         Ok(new)
     }
 
     fn applied(
+        &self,
         target: &Target,
         versions: &Versions<'_>,
         live: Option<&Object>,
@@ -184,7 +185,7 @@ impl GenericRegistry {
         if let Some(applied) = applied.as_object() {
             target.entry.check_applied(applied, live)?;
         }
-        GenericRegistry::read_applied(target, merged, context)
+        self.read_applied(target, merged, context)
     }
 
     /// An apply creates a missing object. So does a PUT without preconditions, for some kinds.
@@ -205,7 +206,7 @@ impl GenericRegistry {
                 self.create(target, object.clone(), context).await
             }
             Edit::Apply(applied) => {
-                let mut new = Self::applied(target, &Versions::default(), None, applied, context)?;
+                let mut new = self.applied(target, &Versions::default(), None, applied, context)?;
                 check_new(target, &mut new)?;
                 self.admission.authorize_create(target, context).await?;
                 self.create_tracked(target, new, context).await

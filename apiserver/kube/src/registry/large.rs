@@ -15,8 +15,10 @@ use mainstay_net::held::Requester;
 
 use super::GenericRegistry;
 use crate::catalog::Target;
+use crate::crd::defaults;
 use crate::executors::Role;
 use crate::footprint;
+use crate::limits::INLINE_VALUES;
 use crate::slices::{is_large, is_wide};
 use crate::storage::Stored;
 use crate::write_context::{Deletion, Warnings, WriteContext, server_context};
@@ -42,6 +44,23 @@ impl GenericRegistry {
     pub(crate) fn check_tree(&self, target: &Target, object: &Object) -> Result<(), ApiError> {
         self.leave_core_if(target.may_compile() || is_large(object), || Origin::LargeWrite {
             new_bytes: footprint::of_object(object),
+            stored_bytes: 0,
+        })
+    }
+
+    /// Judges the defaults of a custom object before they are added, since each item of a list may get long ones.
+    pub(crate) fn check_defaults(&self, target: &Target, object: &Object) -> Result<(), ApiError> {
+        let Some(custom) = target.entry.custom.as_ref().filter(|custom| custom.has_defaults) else {
+            return Ok(());
+        };
+        let count = |most| defaults::count_values(object, custom.schema.value(), most);
+        if count(INLINE_VALUES) <= INLINE_VALUES {
+            return Ok(());
+        }
+        let bytes = footprint::of_values(count);
+        footprint::check(bytes)?;
+        self.leave_core_if(true, || Origin::LargeWrite {
+            new_bytes: bytes + footprint::of_object(object),
             stored_bytes: 0,
         })
     }

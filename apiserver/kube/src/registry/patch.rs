@@ -89,6 +89,7 @@ impl GenericRegistry {
 
     /// Decodes and checks the result of an apply as if it were a request body.
     pub(super) fn read_applied(
+        &self,
         target: &Target,
         merged: Object,
         context: &WriteContext,
@@ -105,7 +106,9 @@ impl GenericRegistry {
             }
             _ => {}
         }
-        Ok(target.entry.completed_for(&target.subresource, into_object(decoded.value)))
+        let new = into_object(decoded.value);
+        self.check_defaults(target, &new)?;
+        Ok(target.entry.completed_for(&target.subresource, new))
     }
 }
 

@@ -72,6 +72,7 @@ fn check_operation(operation: &Node<'_>, path: &str, problems: &mut Vec<String>)
 impl GenericRegistry {
     /// Patches the old object and checks the result as if it were a request body.
     pub(super) fn patched(
+        &self,
         target: &Target,
         patch: &Patch,
         old: &Object,
@@ -79,6 +80,10 @@ impl GenericRegistry {
     ) -> Result<Object, ApiError> {
         let (schema, type_id) = (target.entry.schema(), target.entry.resource.type_id);
         let tree = apply_patch(schema, type_id, patch.kind, &patch.value, old)?;
+        // The results of `copy` share their memory until they are decoded.
+        if let (PatchKind::Json, Value::Object(tree)) = (patch.kind, &tree) {
+            self.check_tree(target, tree)?;
+        }
         let formatted = || match patch.kind {
             PatchKind::Strategic => go_value(&patch.value),
             _ => touched_text(schema, type_id, &tree, old),
@@ -108,6 +113,7 @@ impl GenericRegistry {
             }
             _ => {}
         }
+        self.check_defaults(target, &new)?;
         Ok(target.entry.completed_for(&target.subresource, new))
     }
 }

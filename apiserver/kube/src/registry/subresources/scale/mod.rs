@@ -90,11 +90,12 @@ impl GenericRegistry {
                 true => Vec::new(),
                 false => self.reader.catalog.equivalents(entry),
             };
-        Self::edit_scale(target, self.reader.catalog.scale().clone(), others, edit, old, context)
+        self.edit_scale(target, self.reader.catalog.scale().clone(), others, edit, old, context)
     }
 
     /// `others` are the other versions that the managers of `old` may have used.
     fn edit_scale(
+        &self,
         target: &Target,
         scale_entry: Rc<Entry>,
         others: Vec<Rc<Entry>>,
@@ -110,8 +111,7 @@ impl GenericRegistry {
             object::map_mut(&mut old_scale, "spec").insert("replicas", UNSET.into());
         }
         ownership::copy_to_scale(old, &paths, &mut old_scale);
-        let mut scale =
-            GenericRegistry::edited(&of_scale, &Default::default(), edit, &old_scale, context)?;
+        let mut scale = self.edited(&of_scale, &Default::default(), edit, &old_scale, context)?;
         match edit {
             Edit::Replace(_) if entry.custom.is_none() => check_uid(target, &scale, old, context)?,
             _ => check_edited_uid(target, &scale, old)?,
