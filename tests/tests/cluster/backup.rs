@@ -122,7 +122,7 @@ fn the_last_member_of_three_is_backed_up_without_a_quorum() {
 #[test]
 fn no_acknowledged_write_is_left_out_of_an_offline_backup_without_a_warning() {
     let (directory, mut cluster) = (Directory::new(), crate::support::start(3));
-    let leader = cluster.leader();
+    let (leader, id) = (cluster.leader(), cluster.wait_member_id(2));
     let last = (0..50).map(|_| put(cluster.client(leader), "a", "1")).max().unwrap();
     (0..3).for_each(|member| cluster.kill(member));
     let has_all = |member: &usize| {
@@ -136,7 +136,7 @@ fn no_acknowledged_write_is_left_out_of_an_offline_backup_without_a_warning() {
             tool(&["restore", text(&file), "--data-dir", text(data.path())]);
             (look_at(&Mainstay::store(data.path(), &[]).etcd).revision, said)
         });
-        assert!(said.contains("Its WAL ends at term") && said.contains("\"m2\""), "{said}");
+        assert!(said.contains("Its WAL ends at term") && said.contains(&id), "{said}");
         assert!(plain == whole || said.contains("may have been acknowledged"), "{said}");
         whole == last
     };

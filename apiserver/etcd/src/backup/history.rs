@@ -76,6 +76,10 @@ pub(super) async fn update(
     store: &Store,
     change: impl Fn(History) -> io::Result<History>,
 ) -> io::Result<History> {
+    // A new store knows its directory from its first WAL write on. Callers have a timeout.
+    while store.member_directory().is_none() {
+        timer::sleep(limits::BACKUP_QUORUM_CHECK).await;
+    }
     for _ in 0..limits::HISTORY_ATTEMPTS {
         store.read_barrier().await.map_err(io::Error::other)?;
         let (stored, noted) = (store.document(DOCUMENT).await, noted(store).await?);
