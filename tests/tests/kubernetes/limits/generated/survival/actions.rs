@@ -152,37 +152,59 @@ fn wide_limits(tenant: &Tenant<'_>) {
 
 /// YAML whose anchors each contain the one before, deeply or many times.
 fn aliases(tenant: &Tenant<'_>) {
-    for (anchors, depth, copies) in
-        [(30, 200, 1), (2, 100, 1), (30, 1, 9), (2 + tenant.below(6), 1, 4 + tenant.below(6))]
-    {
+    let random = [(24 + tenant.below(16), 240, 1), (2 + tenant.below(6), 1, 4 + tenant.below(6))];
+    let shapes = [(30, 200, 1), (2, 100, 1), (2, 150, 1), (30, 1, 9)].into_iter().chain(random);
+    for (number, (anchors, depth, copies)) in shapes.enumerate() {
         let anchor = |level| {
             let inner = format!("[{}]", format!("*l{level} ,").repeat(copies));
-            format!(r#", "l{0}": &l{0} {1}"#, level + 1, nested(depth, &inner).replace(':', ": "))
+            let outer = match number % 2 {
+                0 => format!("{}{inner}{}", "[".repeat(depth), "]".repeat(depth)),
+                _ => nested(depth, &inner).replace(':', ": "),
+            };
+            format!(r#", "l{0}": &l{0} {outer}"#, level + 1)
         };
-        let spec = format!(
-            r#"{{"free": {{"l0": &l0 1{}}}}}"#,
-            (0..anchors).map(anchor).collect::<String>()
-        );
-        let body = format!("# YAML\n{}", thing("aliases", "", &spec));
-        tenant.write(4, "POST", THINGS, YAML, &body);
-        tenant.write(4, "PATCH", &format!("{THINGS}/aliases?fieldManager=m"), APPLY, &body);
+        let name = format!("aliases-{number}");
+        let tree = format!(r#"{{"l0": &l0 1{}}}"#, (0..anchors).map(anchor).collect::<String>());
+        for (collection, object) in objects_with_tree(&name, &tree) {
+            let body = format!("# YAML\n{object}");
+            tenant.write(2, "POST", collection, YAML, &body);
+            tenant.write(2, "PATCH", &format!("{collection}/{name}?fieldManager=m"), APPLY, &body);
+        }
     }
 }
 
 /// Objects around the limit on depth, to which managed fields and lists add levels.
 fn depth(tenant: &Tenant<'_>) {
     for levels in (244..258).chain([120 + tenant.below(20), 9000]) {
-        let (name, deep) = (format!("deep-{levels}"), nested(levels, "1"));
-        tenant.write(1, "POST", THINGS, JSON, thing(&name, "", &format!(r#"{{"free":{deep}}}"#)));
-        let revision = format!(r#"{{"metadata":{{"name":"{name}"}},"revision":1,"data":{deep}}}"#);
-        tenant.write(
-            1,
-            "POST",
-            "/apis/apps/v1/namespaces/tenant/controllerrevisions",
-            JSON,
-            revision,
-        );
+        let (name, tree) = (format!("deep-{levels}"), nested(levels, "1"));
+        for (collection, object) in objects_with_tree(&name, &tree) {
+            tenant.write(1, "POST", collection, JSON, object);
+        }
     }
+}
+
+/// A collection and an object for each kind of field that takes any tree: in a custom object,
+/// a `RawExtension`, and a template's managed fields.
+fn objects_with_tree(name: &str, tree: &str) -> [(&'static str, String); 3] {
+    let object = |kind: &str, fields: String| {
+        format!(
+            r#"{{"apiVersion":"apps/v1","kind":"{kind}","metadata":{{"name":"{name}"}},{fields}}}"#
+        )
+    };
+    let metadata = format!(r#"{{"labels":{{"a":"b"}},"managedFields":[{{"fieldsV1":{tree}}}]}}"#);
+    let template = format!(
+        r#"{{"metadata":{metadata},"spec":{{"containers":[{{"name":"c","image":"i"}}]}}}}"#
+    );
+    let spec =
+        format!(r#""spec":{{"selector":{{"matchLabels":{{"a":"b"}}}},"template":{template}}}"#);
+    [
+        (THINGS, thing(name, "", &format!(r#"{{"free":{tree}}}"#))),
+        (
+            "/apis/apps/v1/namespaces/tenant/controllerrevisions",
+            object("ControllerRevision", format!(r#""revision":1,"data":{tree}"#)),
+        ),
+        ("/apis/apps/v1/namespaces/tenant/deployments", object("Deployment", spec)),
+    ]
 }
 
 fn patches(tenant: &Tenant<'_>) {
