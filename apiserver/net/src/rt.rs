@@ -82,7 +82,7 @@ impl<S> HyperStream<S> {
         new_bytes
     }
 
-    /// Waits while a write of `buffers` is blocked. Resolves when the connection has to end.
+    /// Waits while a write of `buffers` is blocked. Resolves when the budget needs their memory.
     fn poll_blocked(
         &mut self,
         context: &mut Context<'_>,
@@ -99,11 +99,8 @@ impl<S> HyperStream<S> {
             let (check, checks) = self.stalled.get_or_insert_with(|| (sleep(), 0));
             std::task::ready!(check.as_mut().poll(context));
             (*check, *checks) = (sleep(), *checks + 1);
-            if *checks >= limits::STALLED_CHECKS {
-                return Poll::Ready(stopped());
-            }
             let bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
-            is_wasteful = bytes > limits::HELD_BYTES_ALWAYS;
+            is_wasteful = bytes > limits::HELD_BYTES_ALWAYS || *checks >= limits::STALLED_CHECKS;
         }
     }
 

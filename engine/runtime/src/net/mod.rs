@@ -36,12 +36,12 @@ pub use ports::ReservedPorts;
 pub use ports::check_free;
 use readiness::{Direction, Watched};
 pub use resolver::{look_up, look_up_name};
-use socket2::{Domain, Protocol, Socket, Type};
+use socket2::{Domain, Protocol, Socket, TcpKeepalive, Type};
 #[doc(hidden)]
 pub use spare::{SpareListener, Unclaimed};
 pub use unix::{UnixSocket, check_free as check_path_free};
 
-use super::{scheduler, timer};
+use super::{limits, scheduler, timer};
 
 /// Length of the accept queue.
 const BACKLOG: i32 = 1024;
@@ -132,6 +132,8 @@ impl Stream {
         if !is_unix {
             // Nagle's algorithm would delay small responses.
             socket.set_tcp_nodelay(true)?;
+            let probes = TcpKeepalive::new().with_time(limits::TCP_KEEPALIVE_IDLE);
+            socket.set_tcp_keepalive(&probes.with_interval(limits::TCP_KEEPALIVE_INTERVAL))?;
         }
         let socket = Watched::connection(socket, is_unix)?;
         Ok(Stream { socket, batching: Batching::default(), _counted: None })

@@ -499,3 +499,10 @@ fn a_polling_core_makes_no_system_call_under_steady_load() {
     };
     crate::scheduler::on_core(crate::io_backend::current(), Polling::WithThread, test);
 }
+
+#[test]
+fn the_kernel_looks_for_dead_peers() {
+    on_each_backend(|| async {
+        assert!(pair().await.0.socket.socket().keepalive().unwrap());
+    });
+}
