@@ -32,8 +32,15 @@ pub const STREAMS_ALWAYS: usize = 100;
 /// MiB; impersonation and tokens need a few KiB.
 pub const HEADER_LIST_BYTES: u32 = 256 << 10;
 
-/// The maximum size of an HTTP/1.1 request line and headers; Go's default is 1 MiB.
+/// The maximum size of an HTTP/1.1 request line and headers; Go's default is 1 MiB. hyper buffers as
+/// much of a response for each slow reader.
 pub const HTTP1_HEADER_BYTES: usize = 256 << 10;
+
+/// The header fields of an HTTP/1.1 message: about as many groups as fit into [`HEADER_LIST_BYTES`].
+pub(crate) const HTTP1_HEADER_FIELDS: usize = 4096;
+
+/// The longest path with its query that the `http` crate can represent.
+pub(crate) const TARGET_BYTES: usize = u16::MAX as usize - 1;
 
 /// How long an HTTP/1.1 connection may idle between requests, including the next request's head.
 /// kube-apiserver also uses 90 s.

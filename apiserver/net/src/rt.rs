@@ -14,6 +14,7 @@ use bytes::{Buf, Bytes};
 use futures_util::io::{AsyncRead, AsyncWrite};
 use mainstay_runtime::{spawn_local, timer};
 
+use super::head_limit::HeadLimit;
 use super::held::{self, Charge, Held, Pressure};
 use super::limits;
 use super::raw::{Duplex, Prefixed, RawStream};
@@ -38,6 +39,8 @@ pub(super) struct HyperStream<S> {
     held: Held,
     /// The large ones.
     charges: Vec<Charge>,
+    /// The incomplete head of a request.
+    head: Held,
     lines: RequestLines,
 }
 
@@ -50,6 +53,7 @@ impl<S> HyperStream<S> {
         mut lines: RequestLines,
     ) -> HyperStream<S> {
         let prefix = lines.rewrite(&prefix).unwrap_or(prefix);
+        lines.measure(&prefix);
         let mut held = Held::connection();
         held.set(limits::CONNECTION_BYTES);
         HyperStream {
@@ -60,6 +64,7 @@ impl<S> HyperStream<S> {
             stalled: None,
             held,
             charges: Vec::new(),
+            head: Held::received(),
             lines,
         }
     }
@@ -104,6 +109,11 @@ impl<S> HyperStream<S> {
         }
     }
 
+    /// The limit for which reading failed, if any.
+    pub(super) fn exceeded(&self) -> Option<HeadLimit> {
+        self.lines.exceeded
+    }
+
     /// Returns the stream after an upgrade; `read` is input that hyper buffered but did not
     /// consume.
     pub(super) fn into_raw(self, read: Bytes) -> RawStream
@@ -138,7 +148,12 @@ impl<S: AsyncRead + Unpin> hyper::rt::Read for HyperStream<S> {
         let length = buffer.len().min(into.remaining());
         match Pin::new(&mut this.stream).poll_read(context, &mut buffer[..length]) {
             Poll::Ready(Ok(read)) => {
-                if let Some(mut rewritten) = this.lines.rewrite(&buffer[..read]) {
+                let rewritten = this.lines.rewrite(&buffer[..read]);
+                this.head.set(this.lines.measure(rewritten.as_deref().unwrap_or(&buffer[..read])));
+                if let Some(limit) = this.lines.exceeded {
+                    return Poll::Ready(Err(io::Error::other(limit)));
+                }
+                if let Some(mut rewritten) = rewritten {
                     let first = rewritten.split_to(rewritten.len().min(into.remaining()));
                     into.put_slice(&first);
                     this.prefix = rewritten;

@@ -164,7 +164,7 @@ impl Connector {
         };
         let stream = self.for_hyper(self.secure(stream, destination).await?);
         let mut builder = http1::Builder::new();
-        builder.max_buf_size(limits::HTTP1_HEADER_BYTES);
+        builder.max_buf_size(limits::HTTP1_HEADER_BYTES).max_headers(limits::HTTP1_HEADER_FIELDS);
         let (sender, connection) =
             builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
         Ok(NewConnection { sender, connection })
@@ -192,6 +192,7 @@ impl Connector {
             .keep_alive_interval((pings == Pings::On).then_some(limits::CLIENT_PING_INTERVAL))
             .keep_alive_timeout(limits::CLIENT_PING_TIMEOUT)
             .keep_alive_while_idle(true)
+            .max_header_list_size(limits::HEADER_LIST_BYTES)
             .initial_stream_window_size(limits::CLIENT_STREAM_BYTES)
             .initial_connection_window_size(limits::CLIENT_CONNECTION_BYTES);
         let (sender, connection) =
