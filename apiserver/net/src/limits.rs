@@ -266,6 +266,18 @@ pub const CLIENT_PING_TIMEOUT: Duration = Duration::from_secs(10);
 pub const CLIENT_STREAM_BYTES: u32 = 1 << 20;
 pub const CLIENT_CONNECTION_BYTES: u32 = 16 << 20;
 
+/// The stream window towards an aggregated server or a webhook: what HTTP/1.1 buffers for a slow reader.
+pub(crate) const PROXIED_STREAM_BYTES: u32 = HTTP1_HEADER_BYTES as u32;
+
+/// Requests that share an outbound HTTP/2 connection: the least that RFC 9113 asks servers to allow.
+pub(crate) const SHARED_REQUESTS: usize = 100;
+
+/// How often a request is repeated because of `Retry-After`, as in client-go.
+pub(crate) const DELAYED_RETRIES: usize = 10;
+
+/// How often a request is repeated because a new HTTP/2 connection did not process it.
+pub(crate) const UNPROCESSED_RETRIES: usize = 3;
+
 /// The default timeout of an outbound request: kube-apiserver's maximum for webhooks.
 pub const FETCH_TIMEOUT: Duration = Duration::from_secs(30);
 

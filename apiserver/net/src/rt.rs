@@ -162,6 +162,11 @@ impl<S: AsyncRead + Unpin> hyper::rt::Read for HyperStream<S> {
                 }
                 Poll::Ready(Ok(()))
             }
+            // Many peers close without TLS's close_notify, which Go accepts. hyper notices if a message
+            // of a known length is cut short.
+            Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => {
+                Poll::Ready(Ok(()))
+            }
             Poll::Ready(Err(error)) => Poll::Ready(Err(error)),
             Poll::Pending => Poll::Pending,
         }

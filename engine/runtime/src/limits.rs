@@ -124,3 +124,6 @@ pub(crate) const PAUSE_US_MAX: u64 = 1000;
 /// kernel closes it after nine probes without a response.
 pub(crate) const TCP_KEEPALIVE_IDLE: Duration = Duration::from_secs(30);
 pub(crate) const TCP_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
+
+/// How long an attempt to connect runs before the host's next address is tried beside it, as in Go.
+pub(crate) const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);

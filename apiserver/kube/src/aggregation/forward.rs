@@ -5,7 +5,6 @@ use std::time::Duration;
 use http::StatusCode;
 use http::header::{HeaderMap, HeaderName, HeaderValue, LOCATION};
 use mainstay_machinery::request::path::percent_encode;
-use mainstay_net::client::Route;
 use mainstay_net::{BoxedBody, ConnectionInfo};
 
 use super::{Remote, resolve};
@@ -36,17 +35,17 @@ pub async fn serve(
     if !remote.is_available {
         return unavailable();
     }
-    let (reader, port) = (&*kube.reader, remote.port);
-    let address = resolve::address(reader, &remote.namespace, &remote.service, port).await;
-    let Ok(address) = address else { return unavailable() };
+    let Ok((authority, route)) = resolve::route(&*kube.reader, remote).await else {
+        return unavailable();
+    };
     let Ok(identity) = identity(user) else {
         let text = "the user's name or attributes cannot be sent in an HTTP header\n";
         return response::text(StatusCode::SERVICE_UNAVAILABLE, text);
     };
     let upstream = Upstream {
         scheme: "https",
-        authority: address.to_string(),
-        route: Route { address: Some(address), tls: remote.tls.clone() },
+        authority,
+        route,
         path: percent_encode(&call.info.path),
         query: call.head.uri.query().map(str::to_owned),
         identity: Some(identity),

@@ -1,27 +1,22 @@
-//! Resolves an `APIService`'s Service to a socket address.
+//! Finds the server of an `APIService`.
 
-use std::net::SocketAddr;
+use mainstay_net::client::Route;
 
-use mainstay_engine::runtime::net::look_up;
-
+use super::Remote;
 use crate::webhook::{Network, ServiceAddress};
 
-/// The address to connect to for a Service port.
+/// The server's host and port, and how to connect to it.
 ///
 /// # Errors
-/// The port cannot be resolved; the text is kube-apiserver's.
-pub(super) async fn address(
+/// The Service's port cannot be resolved; the text is kube-apiserver's.
+pub(super) async fn route(
     network: &dyn Network,
-    namespace: &str,
-    name: &str,
-    port: u16,
-) -> Result<SocketAddr, String> {
-    match network.resolve(namespace, name, port).await? {
-        ServiceAddress::Address(address) => Ok(address),
-        ServiceAddress::Host(authority) => {
-            let host = authority.rsplit_once(':').map_or("", |(host, _)| host);
-            let found = look_up(host, port).await.ok().and_then(|found| found.first().copied());
-            found.ok_or_else(|| format!("lookup {host}: no such host"))
-        }
-    }
+    remote: &Remote,
+) -> Result<(String, Route), String> {
+    let (authority, address) =
+        match network.resolve(&remote.namespace, &remote.service, remote.port).await? {
+            ServiceAddress::Address(address) => (address.to_string(), Some(address)),
+            ServiceAddress::Host(authority) => (authority, None),
+        };
+    Ok((authority, Route { address, tls: remote.tls.clone() }))
 }

@@ -180,7 +180,7 @@ impl Network for ObjectReader {
     ) -> LocalFuture<'_, Result<Response<Bytes>, String>> {
         Box::pin(async move {
             let Some(core) = self.core() else {
-                let response = choose(&self.http).fetch(request, &route, bounds).await;
+                let response = choose(&self.http).fetch_with_retries(request, &route, bounds).await;
                 return response.map_err(|error| error.failure.to_string());
             };
             let fetch = async move |reader: Rc<ObjectReader>| {
