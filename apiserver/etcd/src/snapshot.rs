@@ -63,7 +63,7 @@ pub(super) async fn serve(
             }
         }
     });
-    server.stream(caller, messages)
+    server.stream(caller, messages).await
 }
 
 async fn prepare(server: &EtcdServer, body: RequestBody) -> Result<(SnapshotSlot, File), Status> {
