@@ -39,7 +39,7 @@ impl ObjectReader {
         match reading.await.map_err(storage_error)?.0 {
             // Boxed, since it may call a webhook.
             Some(stored) if entry.custom.is_some() => {
-                Box::pin(self.in_version(entry, stored)).await.map(Some)
+                Box::pin(self.in_version(entry, stored, read)).await.map(Some)
             }
             found => Ok(found),
         }

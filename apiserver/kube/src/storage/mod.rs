@@ -173,19 +173,6 @@ pub trait Storage {
         self.get(key)
     }
 
-    /// Like [`get`](Storage::get), but may only count a record that has not changed after `revision`.
-    #[doc(hidden)]
-    fn get_newer<'a>(
-        &'a self,
-        key: &'a [u8],
-        _revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(async move {
-            let (found, revision) = self.get(key).await?;
-            Ok(Page { revision, items: Vec::from_iter(found), remaining: 0 })
-        })
-    }
-
     /// At most `limit` (0 for all) objects with keys from `start` on that begin with `prefix`, at
     /// `revision` (0 for the newest).
     fn range<'a>(

@@ -206,16 +206,6 @@ impl Storage for Remote {
         Box::pin(self.read_one(key, true))
     }
 
-    fn get_newer<'a>(
-        &'a self,
-        key: &'a [u8],
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        // etcd counts keys before it filters them.
-        let (key, min_mod_revision) = (Bytes::copy_from_slice(key), revision + 1);
-        Box::pin(self.read(RangeRequest { key, min_mod_revision, ..Default::default() }))
-    }
-
     fn range<'a>(
         &'a self,
         prefix: &'a [u8],
