@@ -502,3 +502,7 @@ pub(crate) const SIGNER_FETCH_INTERVAL_MS: u64 = 100;
 
 /// The latest pages of a cached resource that remember how many objects follow them.
 pub(crate) const CACHE_OPEN_LISTS: usize = 256;
+
+/// A creation whose admission took longer compares its namespace in its transaction. Far below the time
+/// for which a namespace stays after it was emptied.
+pub(crate) const QUICK_ADMISSION_MS: u64 = 100;

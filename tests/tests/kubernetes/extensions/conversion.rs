@@ -195,5 +195,5 @@ fn each_version_is_converted_once_for_all_watches_lists_and_cached_gets() {
     let patched =
         crate::support::patch(&mut client, &format!("{V2}/p0"), crate::support::MERGE, &json!({}));
     assert_eq!(patched.status, 200);
-    assert!(!webhook.asked().is_empty());
+    assert!(webhook.asked().len() > CHANGES);
 }

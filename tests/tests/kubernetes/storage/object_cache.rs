@@ -117,23 +117,14 @@ fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
     until("it is cached", || {
         client.get(&format!("{MAPS}?resourceVersion=0")).text().contains("undone")
     });
-    let signal = |name| {
-        assert!(
-            Command::new("kill")
-                .args([name, &server.process.id().to_string()])
-                .status()
-                .unwrap()
-                .success()
-        )
-    };
-    signal("-STOP");
+    server.process.signal("STOP");
     cluster.stop(0);
     std::fs::remove_dir_all(&data).unwrap();
     std::fs::rename(&copy, &data).unwrap();
     cluster.start_member(0);
     cluster.wait_healthy();
     (0..300).for_each(|_| drop(put(cluster.client(0), "/elsewhere", "")));
-    signal("-CONT");
+    server.process.signal("CONT");
     until("etcd is reached", || client.get(&path).status == 200);
     assert_eq!(client.get(&path).json()["data"]["state"], "restored");
     assert!(client.get(MAPS).text().contains("restored"));

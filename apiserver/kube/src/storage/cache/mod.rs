@@ -268,8 +268,13 @@ impl Storage for Cached {
         side_writes: Vec<SideWrite>,
     ) -> LocalFuture<'_, Result<Written, StorageError>> {
         Box::pin(async move {
-            let keys: Vec<Bytes> =
-                side_writes.iter().map(|side| &side.key).chain([&write.key]).cloned().collect();
+            let keys: Vec<Bytes> = side_writes
+                .iter()
+                .filter(|side| side.writes())
+                .map(|side| &side.key)
+                .chain([&write.key])
+                .cloned()
+                .collect();
             let known = self.store.revision(&write.key);
             let written = self.store.transact(write, side_writes).await?;
             if let Written::Done(revision) = written

@@ -167,7 +167,7 @@ impl Remote {
             for side in side_writes {
                 let TxnRequest { compare, success, .. } = transaction(&side.to_write(), 0);
                 request.compare.extend(compare);
-                request.success.extend(success);
+                request.success.extend(success.into_iter().filter(|_| side.writes()));
             }
             request
         };
