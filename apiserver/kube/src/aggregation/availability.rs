@@ -10,8 +10,9 @@ use mainstay_net::client::{Bounds, Failure};
 use mainstay_net::metrics::{Counter, REGISTRY};
 use mainstay_resources::kinds::apiregistration::api_service::LOCAL_MESSAGE;
 
+use super::Remote;
 use super::objects::Condition;
-use super::{Remote, resolve};
+use crate::remotes::request::route;
 use crate::server::Kube;
 use crate::services;
 use crate::services::port_name;
@@ -107,7 +108,7 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
 /// Requests the discovery document that every API server must serve.
 async fn probe(kube: &Kube, remote: &Remote) -> Result<(), String> {
     let reader = &*kube.reader;
-    let (address, route) = resolve::route(reader, remote).await?;
+    let (address, route) = route(reader, remote).await?;
     let url = format!("https://{address}/apis/{}/{}", remote.group, remote.version);
     let request = request(&url)?;
     let bounds = Bounds { timeout: TIMEOUT, ..Bounds::default() };

@@ -7,8 +7,9 @@ use mainstay_engine::runtime::blocking;
 use mainstay_json::Value;
 use mainstay_net::client::Bounds;
 
-use super::{Described, Remote, availability, resolve, swagger};
+use super::{Described, Remote, availability, swagger};
 use crate::discovery::{AGGREGATED_CONTENT_TYPE, Document};
+use crate::remotes::request::route;
 use crate::server::Kube;
 
 const JSON: &str = "application/json";
@@ -76,7 +77,7 @@ async fn get(
     accept: &'static str,
 ) -> Result<Value, String> {
     let reader = &*kube.reader;
-    let (address, route) = resolve::route(reader, remote).await?;
+    let (address, route) = route(reader, remote).await?;
     let mut request = availability::request(&format!("https://{address}{path}"))?;
     request.headers_mut().insert(ACCEPT, HeaderValue::from_static(accept));
     let bounds = Bounds { timeout: TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 0 };

@@ -31,7 +31,7 @@ use bytes::Bytes;
 use self::cache::Versions;
 use crate::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
 
-pub(crate) use self::codec::{Codec, Normalize, is_own_encoding};
+pub(crate) use self::codec::{Codec, Normalize};
 pub use self::error::storage_error;
 pub(crate) use self::error::{TOO_LARGE, Unreadable, corruption};
 pub use self::transaction::SideWrite;
