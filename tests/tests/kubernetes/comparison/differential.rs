@@ -64,6 +64,13 @@ fn users_paths_and_connections_are_treated_as_in_kube_apiserver() {
     compare("identity against kube-apiserver", &arguments);
 }
 
+#[test]
+fn deletions_leave_what_they_leave_under_kube_controller_manager() {
+    let seed = std::env::var("MAINSTAY_TEST_SEED").unwrap_or_else(|_| "1".to_owned());
+    let arguments = ["differential.controllers", "--seed", &seed, "--graphs=30"];
+    compare("controllers against kube-controller-manager", &arguments);
+}
+
 /// Runs a Python module that takes both servers as its last arguments.
 fn compare(what: &str, arguments: &[&str]) {
     let Some(folder) = std::env::var_os("MAINSTAY_TEST_KUBE_BIN") else {
