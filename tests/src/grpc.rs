@@ -241,15 +241,15 @@ impl Client {
         let sent = sender.send_request(self.request(path, &headers), false);
         let (response, mut sending) = sent.ok()?;
         sending.send_data(frame(request), false).ok()?;
-        let mut stream = Stream::new(response, sending);
-        stream.response().await.ok()?;
-        Some(stream)
+        let (parts, receiving) = response.await.ok()?.into_parts();
+        let (headers, buffer) = (parts.headers, BytesMut::new());
+        Some(Stream { sending, receiving, headers, buffer, kinds: PhantomData })
     }
 
     /// A bidirectional call.
     pub async fn stream<Q: Message, A: Message + Default>(&self, path: &str) -> Stream<Q, A> {
         let (response, sending) = self.begin(path).await;
-        Stream::new(response, sending)
+        Stream::of(path, response, sending).await
     }
 
     async fn begin(&self, path: &str) -> (ResponseFuture, SendStream<Bytes>) {
@@ -262,32 +262,19 @@ impl Client {
 /// An open call.
 pub struct Stream<Q, A> {
     sending: SendStream<Bytes>,
-    awaited: ResponseFuture,
-    response: Option<http::Response<RecvStream>>,
+    receiving: RecvStream,
+    headers: HeaderMap,
     buffer: BytesMut,
     kinds: PhantomData<(Q, A)>,
 }
 
 impl<Q: Message, A: Message + Default> Stream<Q, A> {
     async fn of(path: &str, response: ResponseFuture, sending: SendStream<Bytes>) -> Stream<Q, A> {
-        let mut stream = Stream::new(response, sending);
-        in_time(path, stream.response()).await.expect("a response");
-        stream
-    }
-
-    fn new(awaited: ResponseFuture, sending: SendStream<Bytes>) -> Stream<Q, A> {
-        Stream { sending, awaited, response: None, buffer: BytesMut::new(), kinds: PhantomData }
-    }
-
-    /// Waits for the headers, which come with the first message.
-    #[doc(hidden)]
-    pub async fn response(&mut self) -> Result<&mut http::Response<RecvStream>, h2::Error> {
-        let response = match self.response.take() {
-            Some(response) => response,
-            None => (&mut self.awaited).await?,
-        };
+        let response = in_time(path, response).await.expect("a response");
         assert_eq!(response.status(), StatusCode::OK);
-        Ok(self.response.insert(response))
+        let (parts, receiving) = response.into_parts();
+        let (headers, buffer) = (parts.headers, BytesMut::new());
+        Stream { sending, receiving, headers, buffer, kinds: PhantomData }
     }
 
     pub fn send(&mut self, request: &Q) {
@@ -310,15 +297,14 @@ impl<Q: Message, A: Message + Default> Stream<Q, A> {
             if let Some(message) = self.take_message() {
                 return Some(Some(message));
             }
-            let receiving = self.response().await.ok()?.body_mut();
-            match receiving.data().await {
+            match self.receiving.data().await {
                 None => return Some(None),
                 Some(Err(error)) => {
                     eprintln!("the stream broke: {error}");
                     return None;
                 }
                 Some(Ok(chunk)) => {
-                    receiving.flow_control().release_capacity(chunk.len()).ok()?;
+                    self.receiving.flow_control().release_capacity(chunk.len()).ok()?;
                     self.buffer.extend_from_slice(&chunk);
                 }
             }
@@ -342,9 +328,8 @@ impl<Q: Message, A: Message + Default> Stream<Q, A> {
     /// How the call ended.
     pub async fn end(mut self) -> Option<Failure> {
         while self.next().await.is_some() {}
-        let (head, mut receiving) = self.response.expect("it has ended").into_parts();
-        let trailers = receiving.trailers().await.expect("open").unwrap_or_default();
-        let headers = head.headers;
+        let trailers = self.receiving.trailers().await.expect("open").unwrap_or_default();
+        let headers = self.headers;
         Response { http_status: StatusCode::OK, headers, data: Bytes::new(), trailers }.failure()
     }
 }

@@ -127,7 +127,7 @@ pub(super) async fn observe(
             }
         }
     });
-    server.stream(&caller, messages).await
+    server.stream(&caller, messages)
 }
 
 async fn may_observe(

@@ -57,7 +57,7 @@ pub(super) async fn serve(
             }
         }
     });
-    server.stream(&caller, messages).await
+    server.stream(&caller, messages)
 }
 
 /// A range stream in progress.

@@ -99,32 +99,6 @@ impl dyn Client + '_ {
         Ok(matches!(self.write(write).await?, Written::Done(_)))
     }
 
-    /// Records a warning Event, if that is possible. Its name depends only on the object and the message, so
-    /// later rounds and other servers add no copies.
-    pub(crate) async fn warn(
-        &self,
-        component: &str,
-        reference: &Value,
-        reason: &str,
-        message: &str,
-    ) {
-        let text = |field: &str| reference[field].as_str().unwrap_or_default();
-        let hash = xxhash_rust::xxh3::xxh3_64(format!("{} {message}", text("uid")).as_bytes());
-        let name = format!("{}.{hash:016x}", text("name").replace(':', "-").trim_matches('-'));
-        let namespace = Some(text("namespace")).filter(|own| !own.is_empty()).unwrap_or("default");
-        let now = server_context().now;
-        let event = mainstay_json::json!({
-            "apiVersion": "v1", "kind": "Event",
-            "metadata": {"name": name.as_str(), "namespace": namespace},
-            "involvedObject": reference.clone(), "type": "Warning", "reason": reason, "message": message,
-            "source": {"component": component}, "reportingComponent": component,
-            "firstTimestamp": now.seconds(), "lastTimestamp": now.seconds(), "count": 1,
-        });
-        if let Err(error) = self.ensure("", "events", namespace, &name, event).await {
-            tracing::debug!(%error, "cannot record an Event of {component}");
-        }
-    }
-
     /// Creates an object of a built-in resource as the server, unless it exists.
     pub(crate) async fn ensure(
         &self,

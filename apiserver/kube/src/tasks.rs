@@ -225,16 +225,10 @@ impl Kube {
                         timer::sleep(STARTUP_POLL).await;
                     }
                     let registry = &kube.generic_registry;
-                    let dependencies = controllers::manager::Dependencies {
-                        client: registry.clone(),
-                        network: kube.reader.clone(),
-                        authorization: kube.authorization.clone(),
-                        allocator: registry.allocator.clone(),
-                        remotes: kube.options.aggregated.clone(),
-                        auditor: kube.options.audit.clone(),
-                    };
                     controllers::manager::run_all(
-                        dependencies,
+                        registry.clone(),
+                        &kube.authorization,
+                        &registry.allocator,
                         options,
                         kube.keys.get(),
                         &kube.shutdown,

@@ -11,7 +11,6 @@ pub mod build_info;
 pub mod client;
 mod compat;
 pub mod grpc;
-mod head_limit;
 pub mod held;
 pub mod http;
 mod http1;

@@ -174,9 +174,7 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     let first = match replies.next().await {
         Ok(Some(message)) => line(message, route.response).await,
         Ok(None) => return respond(StatusCode::OK, BoxedBody::empty()),
-        Err(status) => {
-            return respond(http_status(status.code), BoxedBody::full(error_line(&status)));
-        }
+        Err(status) => return refuse(&status),
     };
     let lines = stream::unfold(Some((Some(first), replies)), move |state| async move {
         let (first, mut replies) = state?;
@@ -188,7 +186,10 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
                 Some((Ok(line(message, route.response).await), Some((None, replies))))
             }
             Ok(None) => None,
-            Err(status) => Some((Ok(error_line(&status).into()), None)),
+            Err(status) => {
+                let text = format!("{}\n", json!({ "error": error_json(&status) }));
+                Some((Ok(text.into()), None))
+            }
         }
     });
     respond(StatusCode::OK, BoxedBody::stream(lines))
@@ -204,7 +205,7 @@ fn line_of(message: &[u8], shape: &Shape) -> Bytes {
         Ok(()) => text.push_str("}\n"),
         Err(error) => {
             let status = Status::new(Code::Internal, error.to_string());
-            text = error_line(&status);
+            text = format!("{}\n", json!({ "error": error_json(&status) }));
         }
     }
     text.into()
@@ -221,11 +222,6 @@ fn too_large(limit: usize) -> Status {
 
 fn error_json(status: &Status) -> mainstay_json::Value {
     json!({ "code": status.code as u8, "message": status.message })
-}
-
-/// An error in a stream.
-fn error_line(status: &Status) -> String {
-    format!("{}\n", json!({ "error": error_json(status) }))
 }
 
 /// An error response.

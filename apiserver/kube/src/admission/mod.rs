@@ -54,7 +54,6 @@ use crate::slices::Slices;
 use crate::webhook::Network;
 use crate::write_context::WriteContext;
 
-pub(crate) use self::namespace_lifecycle::ActiveNamespace;
 pub use self::settings::Settings;
 #[doc(hidden)]
 pub use crate::compat::admission::{
@@ -103,11 +102,7 @@ impl Admission {
         target: &Target,
         object: &mut Object,
         context: &WriteContext,
-    ) -> Result<Option<ActiveNamespace>, ApiError> {
-        let namespace = match self.settings.enabled.has(Plugin::NamespaceLifecycle) {
-            true => namespace_lifecycle::create(&*self.lister, target, object).await?,
-            false => None,
-        };
+    ) -> Result<(), ApiError> {
         let mut rounds = Rounds::default();
         self.plugins_for_create(target, object, context).await?;
         dynamic::change(self, target, object, None, context, &mut rounds).await?;
@@ -116,7 +111,7 @@ impl Admission {
             self.plugins_for_create(target, object, context).await?;
             dynamic::change(self, target, object, None, context, &mut rounds).await?;
         }
-        Ok(namespace)
+        Ok(())
     }
 
     /// Runs the built-in mutating plugins for a create.

@@ -12,6 +12,7 @@ mod forward;
 mod informer;
 mod objects;
 mod register;
+mod resolve;
 mod swagger;
 
 pub use controller::run as run_controller;

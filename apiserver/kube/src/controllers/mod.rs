@@ -5,7 +5,6 @@
 //! function that reconciles one.
 
 pub mod accounts;
-mod aggregated;
 pub mod aggregation;
 pub mod certificates;
 pub(crate) mod crd;
@@ -13,7 +12,6 @@ pub mod event;
 pub mod external_manager;
 pub mod finished;
 pub mod garbage;
-mod identity;
 pub mod leader_election;
 pub mod manager;
 pub mod names;
@@ -24,6 +22,7 @@ pub mod protection;
 pub mod queue;
 pub mod quotas;
 mod ranges;
+mod raw_metadata;
 pub mod tokens;
 pub mod write;
 

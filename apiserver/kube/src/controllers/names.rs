@@ -1,54 +1,51 @@
 //! Controller names, as in kube-controller-manager, and the `--controllers` selection.
 
-/// Declares the controllers, each with its name, the older one, and its service account.
+/// Declares the controllers, each with its name and the older one.
 macro_rules! controllers {
-    ($($(#[$doc:meta])* $variant:ident $name:literal $alias:literal $account:literal,)*) => {
+    ($($(#[$doc:meta])* $variant:ident $name:literal $alias:literal,)*) => {
         /// A controller of this server.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
         pub enum Controller { $($(#[$doc])* $variant,)* }
 
         const ALL: &[(Controller, &str, &str)] = &[$((Controller::$variant, $name, $alias),)*];
-
-        /// The service accounts in `kube-system`, in the order of the variants. Empty for the manager's own user.
-        pub(super) const ACCOUNTS: &[&str] = &[$($account,)*];
     };
 }
 
 controllers! {
     /// Empties namespaces that are being deleted.
-    Namespace "namespace-controller" "namespace" "namespace-controller",
+    Namespace "namespace-controller" "namespace",
     /// Deletes objects whose owners are gone.
-    GarbageCollector "garbage-collector-controller" "garbagecollector" "generic-garbage-collector",
+    GarbageCollector "garbage-collector-controller" "garbagecollector",
     /// Gives each namespace its service account `default`.
-    ServiceAccount "serviceaccount-controller" "serviceaccount" "service-account-controller",
+    ServiceAccount "serviceaccount-controller" "serviceaccount",
     /// Publishes the root CA in each namespace.
-    RootCertificate "root-ca-certificate-publisher-controller" "root-ca-cert-publisher" "root-ca-cert-publisher",
+    RootCertificate "root-ca-certificate-publisher-controller" "root-ca-cert-publisher",
     /// Fills service account token Secrets.
-    AccountToken "serviceaccount-token-controller" "serviceaccount-token" "",
+    AccountToken "serviceaccount-token-controller" "serviceaccount-token",
     /// Gathers the rules of roles into those that aggregate them.
-    RoleAggregation "clusterrole-aggregation-controller" "clusterrole-aggregation" "clusterrole-aggregation-controller",
+    RoleAggregation "clusterrole-aggregation-controller" "clusterrole-aggregation",
     /// Recalculates quota usage.
-    ResourceQuota "resourcequota-controller" "resourcequota" "resourcequota-controller",
+    ResourceQuota "resourcequota-controller" "resourcequota",
     /// Approves certificates for kubelets.
-    CertificateApproval "certificatesigningrequest-approving-controller" "csrapproving" "certificate-controller",
+    CertificateApproval "certificatesigningrequest-approving-controller" "csrapproving",
     /// Signs approved certificates.
-    CertificateSigning "certificatesigningrequest-signing-controller" "csrsigning" "certificate-controller",
+    CertificateSigning "certificatesigningrequest-signing-controller" "csrsigning",
     /// Deletes old requests for certificates.
-    CertificateCleaning "certificatesigningrequest-cleaner-controller" "csrcleaner" "certificate-controller",
+    CertificateCleaning "certificatesigningrequest-cleaner-controller" "csrcleaner",
     /// Deletes jobs some time after they have ended.
-    FinishedJob "ttl-after-finished-controller" "ttl-after-finished" "ttl-after-finished-controller",
+    FinishedJob "ttl-after-finished-controller" "ttl-after-finished",
     /// Keeps claims while pods use them.
-    ClaimProtection "persistentvolumeclaim-protection-controller" "pvc-protection" "pvc-protection-controller",
+    ClaimProtection "persistentvolumeclaim-protection-controller" "pvc-protection",
     /// Keeps volumes while claims are bound to them.
-    VolumeProtection "persistentvolume-protection-controller" "pv-protection" "pv-protection-controller",
+    VolumeProtection "persistentvolume-protection-controller" "pv-protection",
     /// Deletes bootstrap tokens that have expired.
-    BootstrapToken "token-cleaner-controller" "tokencleaner" "token-cleaner",
+    BootstrapToken "token-cleaner-controller" "tokencleaner",
     /// Type-checks ValidatingAdmissionPolicies.
-    PolicyStatus "validatingadmissionpolicy-status-controller" "validatingadmissionpolicy-status" "validatingadmissionpolicy-status-controller",
+    PolicyStatus "validatingadmissionpolicy-status-controller" "validatingadmissionpolicy-status",
     /// Deletes pods that wait for a node that does not exist.
-    PodGarbage "pod-garbage-collector-controller" "podgc" "pod-garbage-collector",
+    PodGarbage "pod-garbage-collector-controller" "podgc",
     /// Maintains the status and finalizer of ServiceCIDRs.
-    ServiceRange "service-cidr-controller" "service-cidr-controller" "service-cidrs-controller",
+    ServiceRange "service-cidr-controller" "service-cidr-controller",
 }
 
 /// Controllers that kube-controller-manager has and this server does not.

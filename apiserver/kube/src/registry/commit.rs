@@ -1,16 +1,13 @@
 //! The last step of every write: stores an object together with its allocations and quota usage.
 
 use bytes::Bytes;
-use mainstay_engine::runtime::timer;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
 use mainstay_net::usage::{self, Cost};
 
 use super::{GenericRegistry, size};
-use crate::admission::ActiveNamespace;
 use crate::admission::quota::{Charge, QuotaUpdate};
 use crate::catalog::Entry;
-use crate::limits::QUICK_ADMISSION_MS;
 use crate::lister::Read;
 use crate::storage::{Attempts, SideWrite, Stored, Write, Written, storage_error};
 use crate::write_context::{WriteContext, server_context};
@@ -23,8 +20,6 @@ pub(super) struct Commit<'a> {
     pub(super) old: Option<(&'a Object, i64)>,
     /// `None` for a deletion.
     pub(super) charge: Option<Charge<'a>>,
-    /// For a creation.
-    pub(super) namespace: Option<&'a ActiveNamespace>,
     /// The managed fields stay even if the object is too large with them, since an apply depends on them.
     pub(super) keeps_managers: bool,
 }
@@ -70,52 +65,16 @@ impl GenericRegistry {
             commit.old.map(|(old, _)| old),
             new.as_deref(),
         );
-        // In the embedded store, comparing the namespace makes its creations wait for each other at the
-        // coordinator. Where it was read a moment ago, it is read again after the write instead.
-        let compares_namespace = commit.namespace.is_some_and(|namespace| {
-            !self.storage.is_embedded()
-                || timer::monotonic_ms() > namespace.read_at_ms + QUICK_ADMISSION_MS
-        });
-        if allocates
-            || compares_namespace
-            || commit.charge.is_some_and(|charge| !charge.quotas.is_empty())
-        {
+        if allocates || commit.charge.is_some_and(|charge| !charge.quotas.is_empty()) {
             return Box::pin(self.commit_with_side_writes(commit, new, allocates)).await;
         }
         let write = self.write_of(commit, new.as_deref()).await?;
         let value = write.value.clone();
         let written = self.storage.write(write).await.map_err(storage_error)?;
-        // If the namespace is still active, whoever empties it will see the object.
-        if let Written::Done(revision) = written
-            && let Err(refusal) = self.namespace_again(commit, new.as_deref(), Read::Local).await
-            && refusal.code().is_client_error()
-        {
-            let undo = Write {
-                key: commit.key.clone(),
-                expected_revision: revision,
-                value: None,
-                ttl_seconds: 0,
-            };
-            self.storage.write(undo).await.map_err(storage_error)?;
-            return Err(refusal);
-        }
         Ok(commit.result(value, written))
     }
 
-    async fn namespace_again(
-        &self,
-        commit: &Commit<'_>,
-        new: Option<&Object>,
-        read: Read,
-    ) -> Result<Option<ActiveNamespace>, ApiError> {
-        let (Some(namespace), Some(charge), Some(new)) = (commit.namespace, commit.charge, new)
-        else {
-            return Ok(None);
-        };
-        namespace.again(self.reader.lister(), charge.target, new, read).await.map(Some)
-    }
-
-    /// Retries while only the allocations, the quotas or the namespace conflict.
+    /// Retries while only the allocations or the quotas conflict.
     async fn commit_with_side_writes(
         &self,
         commit: &Commit<'_>,
@@ -132,17 +91,10 @@ impl GenericRegistry {
         let mut read = Read::Local;
         loop {
             attempts.next(|| queue.clone().unwrap_or_default()).await?;
-            let again = match read {
-                Read::Local => None,
-                Read::Quorum => self.namespace_again(commit, new.as_deref(), read).await?,
-            };
             let mut side_writes = match commit.charge.zip(new.as_deref()) {
                 Some((charge, new)) => self.charge(charge, new, old, read).await?,
                 None => Vec::new(),
             };
-            if let Some(ActiveNamespace { stored, .. }) = again.as_ref().or(commit.namespace) {
-                side_writes.push(SideWrite::unchanged(stored.key.clone(), stored.revision));
-            }
             let mut allocated = new.as_deref().cloned();
             if allocates {
                 side_writes

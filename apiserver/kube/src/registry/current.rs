@@ -35,9 +35,7 @@ impl<'a> Current<'a> {
         target: &'a Target,
         dry_run: bool,
     ) -> Current<'a> {
-        // No transaction would notice that a cached conversion is outdated.
-        let read =
-            if dry_run || target.entry.conversion().is_some() { Read::Quorum } else { Read::Local };
+        let read = if dry_run { Read::Quorum } else { Read::Local };
         Current { registry, target, next: Next::Read(read), unconfirmed: None, must_stay: false }
     }
 

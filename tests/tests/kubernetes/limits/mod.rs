@@ -3,7 +3,6 @@
 mod background;
 mod generated;
 mod growth;
-mod heads;
 mod memory;
 mod slow_clients;
 mod stalls;

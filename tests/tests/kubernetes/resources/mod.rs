@@ -3,7 +3,6 @@
 mod allocations;
 mod concurrent_writes;
 mod controllers;
-mod deletions;
 mod heartbeats;
 mod nodes;
 mod options;
