@@ -125,7 +125,7 @@ fn one_backup_goes_encrypted_over_tls_and_age_reads_it() {
     }
 }
 
-/// Prints the figures of docs/object-storage.md. `MAINSTAY_TEST_DRILL_KEYS` sets the size.
+/// Prints how long the rebuild takes. `MAINSTAY_TEST_DRILL_KEYS` sets the size.
 #[test]
 fn a_cluster_that_loses_all_disks_comes_back_from_the_bucket_and_the_key() {
     let Some(s3) = S3::start("the drill").filter(|_| has_programs("the drill", &["kubectl"]))
