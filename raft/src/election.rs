@@ -220,6 +220,7 @@ impl Node {
         assert!(self.leader == 0 || self.leader == from, "one leader in a term (Election Safety)");
         self.ticks_since_leader = 0;
         self.elapsed = 0;
+        self.repairs.end_yielding();
         if self.role != Role::Follower || self.leader != from {
             self.become_follower(self.hard_state.term, from);
         }

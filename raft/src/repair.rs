@@ -6,7 +6,7 @@
 //!
 //! * It counts in elections: the member grants no vote to a shorter log.
 //! * It is not acknowledged: the reported durable index ends before it until it is repaired.
-//! * It is not sent, and nothing from it on is applied.
+//! * It is not sent, and nothing from it on is applied. A leader commits nothing from it on.
 //! * A follower requests it from the leader. A leader requests it from all peers, because it may be
 //!   the only member whose log is long enough to lead. A copy with the same index and term is the
 //!   same entry.
@@ -67,6 +67,11 @@ pub(crate) struct Repairs {
 impl Repairs {
     pub(crate) fn clear_responses(&mut self) {
         self.absent.clear();
+    }
+
+    /// Another member leads, which is what the delay was for.
+    pub(crate) fn end_yielding(&mut self) {
+        self.yield_until = 0;
     }
 
     pub(crate) fn forget_before(&mut self, index: u64) {
@@ -230,7 +235,13 @@ impl Node {
         }
     }
 
-    fn yield_leadership(&mut self) {
+    /// Steps down and lets the others campaign first, because this member's disk holds them up. Unlike a
+    /// transfer, it needs no follower with the whole log. No effect on a non-leader or a single node.
+    #[doc(hidden)]
+    pub fn yield_leadership(&mut self) {
+        if self.role != Role::Leader || self.alone {
+            return;
+        }
         let delay_ticks = YIELD_ELECTION_TIMEOUTS * u64::from(self.options.election_ticks);
         self.repairs.yield_until = self.now + delay_ticks;
         self.become_follower(self.hard_state.term, 0);

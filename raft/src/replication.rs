@@ -300,7 +300,9 @@ impl Node {
     /// ones do behind it (Raft paper, 5.4.2).
     pub(crate) fn advance_commit(&mut self) {
         assert_eq!(self.role, Role::Leader);
-        let index = self.quorum_index();
+        // Followers must not apply what the leader may not: its responses would name older revisions.
+        let before_damage = self.log.damaged.keys().next().map_or(u64::MAX, |index| index - 1);
+        let index = self.quorum_index().min(before_damage);
         let commit = self.hard_state.commit;
         if index <= commit || self.log.term_at(index) != Some(self.hard_state.term) {
             return;

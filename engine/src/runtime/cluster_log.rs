@@ -124,7 +124,11 @@ impl Observer {
         } else if *leader != 0 {
             Line::Info(format!("member {leader:x} is the leader in term {term}"))
         } else if last.leader == *id && last.term == *term && now.voters.contains(id) {
-            Line::Warning(format!("stepped down as leader in term {term}: no quorum responds"))
+            let is_own_fault = last.disk_wait_ms >= limits::SLOW_DISK_MS
+                || last.obstacle.is_some_and(|obstacle| obstacle != Obstacle::NoQuorum);
+            let reason =
+                if is_own_fault { "its disk holds the others up" } else { "no quorum responds" };
+            Line::Warning(format!("stepped down as leader in term {term}: {reason}"))
         } else {
             Line::Info(format!("lost the leader {:x} of term {}", last.leader, last.term))
         })

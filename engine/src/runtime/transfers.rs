@@ -146,7 +146,7 @@ fn report_unavailable(core: &Rc<CoreState>, snapshots: &SnapshotSet, to: u64) {
         tracing::warn!(
             "this member cannot give member {to:x} a snapshot, and transfers the leadership"
         );
-        core.drive(|replica, out| replica.hand_over(now_ms, out));
+        core.drive(|replica, out| replica.leave_leadership(now_ms, out));
     }
 }
 

@@ -1,7 +1,7 @@
 //! Regression tests.
 
 use bytes::Bytes;
-use mainstay_raft::{Body, Change, Options, PeerState, Role, Transition};
+use mainstay_raft::{Body, Change, Damage, EntryKind, Options, PeerState, Role, Transition};
 
 use crate::cluster::Cluster;
 
@@ -389,4 +389,42 @@ fn damage_to_an_applied_entry_that_the_leader_has_compacted_does_not_stop_a_foll
     }
     assert_eq!(cluster.node(2).ready().commit, 8, "it applies later entries");
     assert_eq!(cluster.node(1).peers()[&2].matched, 8, "it acknowledges later entries");
+}
+
+/// Otherwise its followers would apply more than it may, and its responses would name older revisions.
+#[test]
+fn a_leader_commits_nothing_after_its_own_damaged_entry() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    propose(&mut cluster, 1);
+    cluster.settle();
+    let node = cluster.node(1);
+    node.propose(Bytes::from_static(b"y")).expect("leads");
+    node.ready();
+    node.damaged(Damage { index: 2, term: 1, kind: EntryKind::Normal });
+    for from in [2, 3] {
+        let body = Body::AppendResponse { verified: 3, durable: 3 };
+        let response = mainstay_raft::Message { from, to: 1, term: 1, incarnation: 0, body };
+        node.step(from, response).expect("sensible");
+    }
+    assert_eq!(node.commit(), 2);
+    let repair = node.ready();
+    node.written(repair.write);
+    assert_eq!(node.commit(), 3);
+}
+
+#[test]
+fn a_leader_that_has_yielded_waits_only_until_another_leads() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    cluster.node(1).campaign();
+    cluster.settle();
+    cluster.node(1).yield_leadership();
+    cluster.node(1).campaign();
+    assert_eq!(cluster.node(1).role(), Role::Follower);
+    cluster.node(2).campaign();
+    cluster.settle();
+    cluster.node(2).transfer_leader(1).expect("leads");
+    cluster.settle();
+    assert_eq!(cluster.node(1).role(), Role::Leader);
 }

@@ -219,6 +219,11 @@ mod clusters {
     }
 
     #[test]
+    fn leader_whose_followers_wait_for_its_disk_steps_down() {
+        scripted(3, &[Drill::SlowLeader]);
+    }
+
+    #[test]
     fn majority_with_a_new_voter_elects_a_leader() {
         scripted(3, &[Drill::AddVoterAndLosePower]);
     }

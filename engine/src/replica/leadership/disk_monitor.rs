@@ -2,11 +2,13 @@
 //!
 //! | oldest pending write | reaction |
 //! |---|---|
-//! | one election timeout | it transfers leadership, if the followers are ahead of its disk |
+//! | one election timeout | it transfers leadership, if the followers are ahead of its disk or wait for it |
 //! | two election timeouts | the member reports that it is not ready |
 //! | three election timeouts | a leader whose transfer has failed steps down |
 
 use std::collections::VecDeque;
+
+use mainstay_raft::{Peer, PeerState};
 
 use crate::limits;
 use crate::replica::Member;
@@ -54,6 +56,16 @@ impl Member {
         self.cluster.disk.wait_ms()
     }
 
+    /// Whether the others are a quorum that is ahead of this leader's disk, or has all that it was sent.
+    fn followers_are_faster(&self) -> bool {
+        let node = self.sequencer.node();
+        let active = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
+        let peers = node.peers();
+        let is_idle = |peer: &Peer| peer.state == PeerState::Replicate && peer.in_flight == 0;
+        node.commit() > self.sequencer.tail().durable_index()
+            || node.is_quorum(|id| active.contains(&id) && peers.get(&id).is_some_and(is_idle))
+    }
+
     pub(crate) fn monitor_disk(&mut self, now_ms: u64, shared: &Shared) {
         self.cluster.disk.observe(now_ms, self.sequencer.pending_writes());
         let (wait_ms, election_ms) = (self.disk_wait_ms(), self.cluster.rules.election_ms);
@@ -61,14 +73,12 @@ impl Member {
         if !self.is_clustered() || !self.leads() {
             return;
         }
-        let is_overtaken = self.sequencer.node().commit() > self.sequencer.tail().durable_index();
+        let is_overtaken = wait_ms >= election_ms && self.followers_are_faster();
         if wait_ms >= 3 * election_ms && is_overtaken {
             // A transfer needs a follower with the whole log, which may be unreadable here.
-            self.sequencer.node_mut().give_up_leading();
-            self.cluster.raft_pending = true;
-            return;
+            return self.yield_leadership();
         }
-        let pause_ms = if wait_ms >= election_ms && is_overtaken {
+        let pause_ms = if is_overtaken {
             // A transfer that fails blocks proposals for one election timeout.
             2 * election_ms
         } else if shared.disk_is_full()

@@ -6,6 +6,12 @@ use crate::obstacle::Obstacle;
 use crate::replica::Member;
 use crate::shared::Shared;
 
+/// Election timeouts without progress after which a member reports an obstacle.
+const STUCK_TIMEOUTS: u64 = 3;
+/// And after which a leader that waits for the copy of a damaged entry steps down. A scrubber's snapshot
+/// usually covers the damage sooner.
+const UNREPAIRED_TIMEOUTS: u64 = 15;
+
 #[derive(Debug, Default)]
 pub(crate) struct ProgressMonitor {
     /// The highest index that a leader has called committed.
@@ -36,7 +42,9 @@ impl Member {
         if applied > monitor.applied || applied >= due || node.leader() == 0 {
             (monitor.applied, monitor.progress_ms) = (applied, clock_ms);
         }
-        let is_stuck = clock_ms - monitor.progress_ms >= 3 * self.cluster.rules.election_ms;
+        let stuck_timeouts =
+            (clock_ms - monitor.progress_ms) / self.cluster.rules.election_ms.max(1);
+        let is_stuck = stuck_timeouts >= STUCK_TIMEOUTS;
         shared.set_obstacle(is_stuck.then(|| match () {
             () if shared.disk_is_full() && (!leads || shared.disk_is_stalled()) => {
                 Obstacle::FullDisk
@@ -47,5 +55,9 @@ impl Member {
             () if leads => Obstacle::NoQuorum,
             () => Obstacle::Behind,
         }));
+        // The members that have a copy may be out of its reach, but not of its followers'.
+        if leads && stuck_timeouts >= UNREPAIRED_TIMEOUTS && node.damages().next().is_some() {
+            self.yield_leadership();
+        }
     }
 }

@@ -30,6 +30,15 @@ impl Member {
         has_begun
     }
 
+    /// Steps down without a transfer, if the other voters could elect one of themselves.
+    pub(super) fn yield_leadership(&mut self) {
+        let node = self.sequencer.node_mut();
+        if node.is_quorum(|id| id != node.id()) {
+            node.yield_leadership();
+            self.cluster.raft_pending = true;
+        }
+    }
+
     /// Whether a majority (on the leader) or the leader (on others) was recently active.
     fn can_reach_quorum(&self) -> bool {
         let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
@@ -63,6 +72,17 @@ impl Replica {
         if let Some(member) = &mut self.member {
             member.cluster.stopping.has_begun = true;
         }
+    }
+
+    /// Lets another member lead, because this one cannot read what a follower needs. If that stops all
+    /// commits, no follower may have the whole log that a transfer needs.
+    pub(crate) fn leave_leadership(&mut self, now_ms: u64, out: &mut Output) {
+        match &mut self.member {
+            Some(member) if self.shared.obstacle().is_some() => member.yield_leadership(),
+            Some(member) => _ = member.hand_over(),
+            None => {}
+        }
+        self.resume(now_ms, out);
     }
 
     /// Transfers leadership, if possible, because this member is stopping.

@@ -68,6 +68,8 @@ pub enum Drill {
     CutLearnerOff,
     /// A member loses its disk before its name is committed.
     LoseDiskEarly,
+    /// A leader with a slow disk has to read from it for one of its followers.
+    SlowLeader,
 }
 
 /// A planted bug that only a drill can show.
@@ -163,6 +165,7 @@ pub fn run_drills(
                     | Drill::FillFollower
                     | Drill::DamageLeader
                     | Drill::LaggingFollower
+                    | Drill::SlowLeader
             )
         }) {
             // These write keys themselves, and no client's compaction is to help them.

@@ -110,6 +110,23 @@ impl World {
         self.expect_caught_up(followers[0], index);
     }
 
+    /// The followers never get ahead of the leader's disk, since one of them is fed from it.
+    pub(super) fn rely_on_slow_leader(&mut self, leader: u64, id: u64) {
+        self.crash(id);
+        // What it lacks has to leave Raft's cache.
+        (0..60).for_each(|_| drop(self.put(leader, "large".to_owned(), 20_000)));
+        self.run_for(ELECTION_US);
+        let usual_us = std::mem::replace(&mut self.swarm.slow_write_us, 2_000_000);
+        self.member(leader).slow_disk = true;
+        self.start(id);
+        self.write_for(leader, 10 * ELECTION_US);
+        assert_ne!(self.leader(), Some(leader), "a leader with a slow disk stays");
+        self.commit_a_write();
+        self.member(leader).slow_disk = false;
+        self.run_for(3 * ELECTION_US);
+        self.swarm.slow_write_us = usual_us;
+    }
+
     /// The power fails as soon as a voter is added, and a bare majority starts that includes the new one.
     pub(super) fn add_voter_and_lose_power(&mut self, leader: u64, followers: &[u64]) {
         let id = self.new_member();

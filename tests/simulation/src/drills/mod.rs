@@ -41,6 +41,7 @@ fn suits(drill: Drill, voters: usize) -> bool {
         Drill::FillFollower
         | Drill::DamageLeader
         | Drill::AddVoterAndLosePower
+        | Drill::SlowLeader
         | Drill::LaggingFollower => voters == 3,
         Drill::Remove
         | Drill::ForceNewCluster
@@ -111,6 +112,7 @@ impl World {
             Drill::DamageLeader => self.damage_running_leader(leader, &followers),
             Drill::AddVoterAndLosePower => self.add_voter_and_lose_power(leader, &followers),
             Drill::LaggingFollower => self.use_lagging_follower(leader, followers[0]),
+            Drill::SlowLeader => self.rely_on_slow_leader(leader, followers[0]),
             Drill::CutLearnerOff => self.cut_learner_off(&voters),
             Drill::LoseDiskEarly => self.lose_disk_of_unnamed_member(leader),
         }

@@ -119,7 +119,11 @@ impl World {
         let number = self.operator.pending.0 + 1;
         self.operator.pending = (number, None);
         self.submit(member, 0, request, Requester::Drill { number });
-        self.within(REQUEST_US, |world| world.operator.pending.1.take())
+        let outcome = self.within(REQUEST_US, |world| world.operator.pending.1.take());
+        if !matches!(outcome, Some(Ok(_))) {
+            self.log(|| format!("{member} responds to a drill: {outcome:?}"));
+        }
+        outcome
     }
 
     /// Makes a running member propose an entry per step. They take no revisions, so the clients'

@@ -18,6 +18,13 @@ impl World {
         // A requested change of members has entered a log by then, or has failed.
         if self.swarm.fault_weights.change_members > 0 {
             self.run_for(15_000_000);
+            // One that waits for a faulty disk is decided when that heals, and must not outvote the majority.
+            for id in self.up() {
+                if self.has_pending_change(id) {
+                    self.heal_member(id);
+                    self.within(LIMIT_US, |world| (!world.has_pending_change(id)).then_some(()));
+                }
+            }
         }
         let Some(majority) = self.choose_majority() else { return };
         self.log(|| format!("only {majority:?} heal"));
@@ -53,6 +60,11 @@ impl World {
             }
         }
         self.members.values_mut().for_each(|member| member.stays_down = false);
+    }
+
+    fn has_pending_change(&self, id: u64) -> bool {
+        let mut pending = self.machine(id).into_iter().flat_map(|machine| machine.pending.values());
+        pending.any(|one| matches!(one.request, Request::ChangeMember(_)))
     }
 
     /// Few members whose data is intact, and who are a quorum of every membership that may be in force.
