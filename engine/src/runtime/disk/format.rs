@@ -63,25 +63,6 @@ impl FormatFile {
         fs::replace(&root.join(NAME), self.text().as_bytes())
     }
 
-    /// Durably changes the file. Nothing is written if it stays the same.
-    pub(super) fn update(
-        root: &Path,
-        salt: u64,
-        change: impl FnOnce(FormatFile) -> FormatFile,
-    ) -> io::Result<()> {
-        // The WAL, the snapshots and the upgrade change it from different threads.
-        static UPDATING: Mutex<()> = Mutex::new(());
-        let _updating = UPDATING.lock().unwrap_or_else(PoisonError::into_inner);
-        let path = root.join(NAME);
-        let found = FormatFile::parse(&path, &fs::read_to_string(&path)?);
-        let found = found.map_err(io::Error::other)?;
-        if found.salt != salt {
-            return Err(io::Error::other(format!("{} has been replaced", path.display())));
-        }
-        let changed = change(found);
-        if changed == found { Ok(()) } else { changed.write(root) }
-    }
-
     /// The last line is the checksum of the others.
     fn text(self) -> String {
         let FormatFile { salt, contents, is_dense } = self;
@@ -114,14 +95,16 @@ impl FormatFile {
     }
 }
 
-/// Whether a data directory has format 4. Clones share the answer, on any thread.
+/// The owner of a locked data directory's `FORMAT`. Clones share it, on any thread.
 #[derive(Debug, Clone)]
 pub(in crate::runtime) struct DirectoryFormat(Arc<Switch>);
 
 #[derive(Debug)]
 struct Switch {
     root: PathBuf,
-    salt: u64,
+    /// What is durable. Locked while it changes, which the WAL, the snapshots and the upgrade do from
+    /// different threads.
+    file: Mutex<FormatFile>,
     is_dense: AtomicBool,
 }
 
@@ -129,7 +112,7 @@ impl DirectoryFormat {
     /// `file` must be durable.
     pub(super) fn new(root: &Path, file: FormatFile) -> DirectoryFormat {
         let is_dense = AtomicBool::new(file.is_dense);
-        DirectoryFormat(Arc::new(Switch { root: root.to_owned(), salt: file.salt, is_dense }))
+        DirectoryFormat(Arc::new(Switch { root: root.to_owned(), file: file.into(), is_dense }))
     }
 
     /// Whether `FORMAT` durably says 4, so that what only that format allows may be written. It
@@ -143,17 +126,37 @@ impl DirectoryFormat {
         if self.is_dense() {
             return Ok(());
         }
-        let Switch { root, salt, is_dense } = &*self.0;
-        let mut was_renamed = false;
-        let raise = |file: FormatFile| {
-            was_renamed = file.is_dense;
-            FormatFile { is_dense: true, ..file }
-        };
-        FormatFile::update(root, *salt, raise)
+        self.update(|file| FormatFile { is_dense: true, ..file })
+            .map_err(DiskError::directory(&self.0.root, "raising its format"))
+    }
+
+    /// Durably allows the directory to hold `contents`, unless it may already. Blocks.
+    pub(super) fn raise(&self, contents: Contents) -> io::Result<()> {
+        self.update(|file| FormatFile { contents: file.contents.max(contents), ..file })
+    }
+
+    /// Durably changes the file, and writes it anew if it is damaged.
+    pub(super) fn update(&self, change: impl FnOnce(FormatFile) -> FormatFile) -> io::Result<()> {
+        let Switch { root, file, is_dense } = &*self.0;
+        let mut durable = file.lock().unwrap_or_else(PoisonError::into_inner);
+        let path = root.join(NAME);
+        let found = FormatFile::parse(&path, &String::from_utf8_lossy(&fs::read(&path)?)).ok();
+        match found {
+            Some(found) if found.salt != durable.salt => {
+                return Err(io::Error::other(format!("{} has been replaced", path.display())));
+            }
+            Some(_) => {}
+            None => tracing::warn!("{} is damaged, and is written again", path.display()),
+        }
+        let changed = change(found.unwrap_or(*durable));
+        if found != Some(changed) {
+            changed.write(root)?;
+        } else if changed != *durable {
             // An earlier attempt failed after its rename.
-            .and_then(|()| if was_renamed { fs::sync_directory(root) } else { Ok(()) })
-            .map_err(DiskError::directory(root, "raising its format"))?;
-        is_dense.store(true, Ordering::Release);
+            fs::sync_directory(root)?;
+        }
+        *durable = changed;
+        is_dense.fetch_or(changed.is_dense, Ordering::Release);
         Ok(())
     }
 }
@@ -179,6 +182,18 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn damage_to_the_file_of_an_open_directory_does_not_stop_a_change() {
+        let directory = TestDirectory::new();
+        let mut opened = DataDirectory::open(&directory.0).unwrap();
+        let salt = opened.salt();
+        opened.format().enable_dense().unwrap();
+        std::fs::write(directory.0.join(NAME), b"mainstay-format \xff").unwrap();
+        opened.begin_to_have_members().unwrap();
+        let expected = FormatFile { salt, contents: Contents::Members, is_dense: true };
+        assert_eq!(FormatFile::read(&directory.0), Ok(Some(expected)));
     }
 
     #[test]

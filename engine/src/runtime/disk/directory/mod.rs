@@ -77,7 +77,7 @@ impl DataDirectory {
     /// Opens the snapshot directory.
     pub fn snapshots(&self) -> Result<SnapshotFolder, DiskError> {
         let cluster_id = self.identity()?.map_or(0, |identity| identity.cluster_id);
-        SnapshotFolder::open(&self.path, self.salt, cluster_id)
+        SnapshotFolder::open(&self.path, self.format(), self.salt, cluster_id)
     }
 
     pub fn path(&self) -> &Path {
@@ -115,7 +115,7 @@ impl DataDirectory {
     pub fn begin_to_have_members(&mut self) -> Result<(), DiskError> {
         if !self.has_members() {
             let failed = DiskError::directory(&self.path, "raising its format");
-            raise_format(&self.path, self.salt, FORMAT_MEMBERS).map_err(failed)?;
+            self.format.raise(FORMAT_MEMBERS).map_err(failed)?;
             self.contents = FORMAT_MEMBERS;
         }
         Ok(())
@@ -207,12 +207,6 @@ fn read_or_create_format(path: &Path, wal: &Path) -> Result<FormatFile, DiskErro
     let file = FormatFile { salt, contents: Contents::Log, is_dense: false };
     file.write(path).map_err(failed)?;
     Ok(file)
-}
-
-/// Durably allows the directory to hold `contents`, unless it may already.
-pub(super) fn raise_format(path: &Path, salt: u64, contents: Contents) -> io::Result<()> {
-    let raise = |file: FormatFile| FormatFile { contents: file.contents.max(contents), ..file };
-    FormatFile::update(path, salt, raise)
 }
 
 /// Whether the directory may hold what a cluster member writes. False if `FORMAT` is unreadable.

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 
 use super::{DataDirectory, etcd};
 use crate::runtime::disk::error::DiskError;
-use crate::runtime::disk::format::{Contents, FormatFile};
+use crate::runtime::disk::format::{Contents, DirectoryFormat, FormatFile};
 use crate::runtime::disk::fs::{self, sync_directory};
 
 const EXTENSION: &str = "damaged";
@@ -42,13 +42,13 @@ impl DataDirectory {
             return Ok(self);
         }
         let failed = DiskError::directory(&root, "setting the damaged files aside");
-        rename_all(&root, self.salt()).map_err(failed)?;
+        rename_all(&root, &self.format()).map_err(failed)?;
         drop(self);
         DataDirectory::open(&root)
     }
 }
 
-fn rename_all(root: &Path, salt: u64) -> io::Result<()> {
+fn rename_all(root: &Path, format: &DirectoryFormat) -> io::Result<()> {
     for folder in folders(root) {
         for path in fs::list(&folder)? {
             if !is_set_aside(&path) && !etcd::is_guard(&path) && !fs::is_directory(&path) {
@@ -58,7 +58,7 @@ fn rename_all(root: &Path, salt: u64) -> io::Result<()> {
         sync_directory(&folder)?;
     }
     // Any other contents promise a WAL.
-    FormatFile::update(root, salt, |file| FormatFile { contents: Contents::Log, ..file })?;
+    format.update(|file| FormatFile { contents: Contents::Log, ..file })?;
     sync_directory(root)?;
     fs::remove_file(&marker(root))?;
     sync_directory(&root.join("member"))

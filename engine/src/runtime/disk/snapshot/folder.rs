@@ -5,11 +5,10 @@ use std::path::{Path, PathBuf};
 
 use super::draft::Draft;
 use super::file::SnapshotFile;
-use crate::runtime::disk::directory::{
-    FORMAT_MEMBERS, FORMAT_SNAPSHOTS, has_members, raise_format,
-};
+use crate::runtime::disk::directory::{FORMAT_MEMBERS, FORMAT_SNAPSHOTS, has_members};
 use crate::runtime::disk::error::DiskError;
 use crate::runtime::disk::file::supports_direct;
+use crate::runtime::disk::format::DirectoryFormat;
 use crate::runtime::disk::fs::{self, Access, sync_directory};
 use crate::snapshot::format::{HEADER_BYTES, file_name, parse_file_name};
 use crate::snapshot::{Header, Owner, SnapshotError};
@@ -25,13 +24,15 @@ pub struct SnapshotFolder {
     cluster_id: u64,
     /// Whether the file system supports direct I/O.
     direct: bool,
-    pub(super) is_read_only: bool,
+    /// `None` if it is only read.
+    format: Option<DirectoryFormat>,
 }
 
 impl SnapshotFolder {
     /// Creates the directory if necessary and removes temporary files.
     pub(in crate::runtime::disk) fn open(
         root: &Path,
+        format: DirectoryFormat,
         salt: u64,
         cluster_id: u64,
     ) -> Result<SnapshotFolder, DiskError> {
@@ -56,7 +57,7 @@ impl SnapshotFolder {
             salt,
             cluster_id,
             direct,
-            is_read_only: false,
+            format: Some(format),
         })
     }
 
@@ -72,7 +73,7 @@ impl SnapshotFolder {
             salt,
             cluster_id,
             direct: false,
-            is_read_only: true,
+            format: None,
         }
     }
 
@@ -80,7 +81,7 @@ impl SnapshotFolder {
     pub fn newest_first(&self) -> Result<Vec<u64>, DiskError> {
         let failed = DiskError::directory(&self.path, "listing its files");
         let mut indexes = match fs::list_numbered(&self.path, parse_file_name) {
-            Err(error) if self.is_read_only && error.kind() == std::io::ErrorKind::NotFound => {
+            Err(error) if self.is_read_only() && error.kind() == std::io::ErrorKind::NotFound => {
                 Vec::new()
             }
             listed => listed.map_err(failed)?,
@@ -98,7 +99,7 @@ impl SnapshotFolder {
     /// hold the whole state.
     pub fn draft(&self, header: &Header) -> io::Result<Draft> {
         let format = if header.cluster_id == 0 { FORMAT_SNAPSHOTS } else { FORMAT_MEMBERS };
-        raise_format(&self.root, self.salt, format)?;
+        self.format.as_ref().ok_or(io::ErrorKind::ReadOnlyFilesystem)?.raise(format)?;
         Draft::create(self.clone(), header)
     }
 
@@ -148,6 +149,10 @@ impl SnapshotFolder {
     /// The cluster id written into new snapshots; 0 if single-node.
     pub fn cluster_id(&self) -> u64 {
         self.cluster_id
+    }
+
+    pub(super) fn is_read_only(&self) -> bool {
+        self.format.is_none()
     }
 
     pub(super) fn direct(&self) -> bool {

@@ -39,7 +39,7 @@ impl Partial {
         };
         let Some(snapshot) = decode(&descriptor) else { return Ok(partial) };
         if let Ok(file) =
-            fs::open(&partial.bytes(), Access { write: !folder.is_read_only, ..Access::READ })
+            fs::open(&partial.bytes(), Access { write: !folder.is_read_only(), ..Access::READ })
         {
             partial.length = file.length()?;
             partial.file = Some(file.into());

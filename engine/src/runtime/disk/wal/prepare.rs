@@ -16,7 +16,7 @@ use std::time::Duration;
 use super::state::{Shared, State};
 use crate::log::segment::{SegmentBytes, file_name};
 use crate::runtime::disk::DirectoryFormat;
-use crate::runtime::disk::directory::{FORMAT_MEMBERS, raise_format};
+use crate::runtime::disk::directory::FORMAT_MEMBERS;
 use crate::runtime::disk::error::LogFailure;
 use crate::runtime::disk::file::{OpenMode, SegmentFile, create_zeroed, install, is_packed};
 use crate::runtime::disk::fs::{self, sync_directory};
@@ -171,16 +171,14 @@ impl Work {
             Command::IndexKeys { sequence } => self.history.write_keys(sequence),
             Command::Release(segment) => self.files.released.push_back(segment),
             Command::KeepOnlyHistory { before } => self.files.history_before = before,
-            Command::RaiseFormat => {
-                match raise_format(&self.root, self.history.salt, FORMAT_MEMBERS) {
-                    Ok(()) => shared.change(State::format_raised),
-                    Err(error) => {
-                        let path = self.root.join("FORMAT");
-                        let failure = LogFailure::new(&path, 0, "raising the format", &error);
-                        shared.change(|state| state.fail(failure));
-                    }
+            Command::RaiseFormat => match self.format.raise(FORMAT_MEMBERS) {
+                Ok(()) => shared.change(State::format_raised),
+                Err(error) => {
+                    let path = self.root.join("FORMAT");
+                    let failure = LogFailure::new(&path, 0, "raising the format", &error);
+                    shared.change(|state| state.fail(failure));
                 }
-            }
+            },
             Command::Stop => {}
         }
     }
