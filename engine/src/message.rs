@@ -169,7 +169,8 @@ pub struct Slice {
 pub struct Gather {
     pub job: u64,
     /// Defer every request that touches the gathered keys until the job's [`Message::Install`] or,
-    /// for `leases`, until their revocation is committed.
+    /// for `leases`, until their revocation is committed. Without it, the job changes nothing on
+    /// this shard, and shares `ranges` with other such jobs.
     pub hold: bool,
     /// Leases that the job may attach keys to.
     pub attaching: Vec<LeaseId>,

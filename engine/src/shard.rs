@@ -13,7 +13,7 @@ use std::sync::Arc;
 use bulk_deletion::BulkDeletion;
 pub use footprint::Footprint;
 use footprint::Held;
-use freeze::{Gate, Waiting};
+use freeze::{Access, Gate, Waiting};
 pub use restoring::Restoring;
 
 use crate::directories::DirectoryOwners;
@@ -107,14 +107,14 @@ impl Shard {
         if self.gate.is_open() {
             return self.evaluate_now(transaction, committed, take);
         }
-        let footprint = Footprint::of(&transaction);
-        if !self.gate.blocks(&footprint, &self.held()) {
+        let access = Access::exclusive(Footprint::of(&transaction));
+        if !self.gate.blocks(&access, &self.held()) {
             return self.evaluate_now(transaction, committed, take);
         }
         if self.gate.is_full() {
             return Outcome::Refused(StoreError::TooManyRequests);
         }
-        self.gate.defer(footprint, Waiting::Request { request, transaction });
+        self.gate.defer(access, Waiting::Request { request, transaction });
         Outcome::Deferred
     }
 
@@ -222,14 +222,25 @@ impl Shard {
     ///
     /// There is no deadlock as long as freezes reach all shards in the same order.
     pub fn freeze(&mut self, token: Token, ranges: Vec<KeyRange>, leases: Vec<LeaseId>) -> bool {
-        self.enter(token, Footprint { ranges, leases, ..Footprint::default() })
+        self.enter(token, Access::exclusive(Footprint { ranges, leases, ..Footprint::default() }))
+    }
+
+    /// Like [`freeze`](Self::freeze), for a transaction that changes nothing on this shard. Such freezes
+    /// do not wait for each other.
+    pub(crate) fn freeze_shared(
+        &mut self,
+        token: Token,
+        ranges: Vec<KeyRange>,
+        leases: Vec<LeaseId>,
+    ) -> bool {
+        self.enter(token, Access::shared(Footprint { ranges, leases, ..Footprint::default() }))
     }
 
     /// Freezes all keys attached to `leases` and blocks new attachments.
     pub fn freeze_leases(&mut self, token: Token, leases: &[LeaseId]) -> bool {
         let mut whole_leases = leases.to_vec();
         whole_leases.sort_unstable();
-        self.enter(token, Footprint { whole_leases, ..Footprint::default() })
+        self.enter(token, Access::exclusive(Footprint { whole_leases, ..Footprint::default() }))
     }
 
     /// The current lease attachments.
@@ -237,12 +248,12 @@ impl Shard {
         Held { mvcc: &self.mvcc, attachments: &self.attachments }
     }
 
-    fn enter(&mut self, token: Token, footprint: Footprint) -> bool {
-        if self.gate.blocks(&footprint, &self.held()) {
-            self.gate.defer(footprint, Waiting::Freeze(token));
+    fn enter(&mut self, token: Token, access: Access) -> bool {
+        if self.gate.blocks(&access, &self.held()) {
+            self.gate.defer(access, Waiting::Freeze(token));
             return false;
         }
-        self.gate.freeze(token, footprint);
+        self.gate.freeze(token, access);
         true
     }
 
@@ -257,7 +268,7 @@ impl Shard {
         let (mut resumed, mut index) = (Vec::new(), 0);
         loop {
             let held = Held { mvcc: &self.mvcc, attachments: &self.attachments };
-            let Some((footprint, waiting)) = self.gate.next_unblocked(&mut index, &held) else {
+            let Some((access, waiting)) = self.gate.next_unblocked(&mut index, &held) else {
                 return resumed;
             };
             match waiting {
@@ -266,7 +277,7 @@ impl Shard {
                     resumed.push(Resumed::Request { request, outcome });
                 }
                 Waiting::Freeze(token) => {
-                    self.gate.freeze(token, footprint);
+                    self.gate.freeze(token, access);
                     resumed.push(Resumed::Frozen(token));
                 }
             }

@@ -62,6 +62,18 @@ pub(super) fn visit_ranges(transaction: &Transaction, visit: &mut dyn FnMut(&Key
     }
 }
 
+/// Every set of keys that a transaction may change, both branches.
+pub(super) fn visit_written_ranges(transaction: &Transaction, visit: &mut dyn FnMut(&KeyRange)) {
+    for operation in transaction.success.iter().chain(&transaction.failure) {
+        match operation {
+            Operation::Range(_) | Operation::Past(_) => {}
+            Operation::Put(put) => visit(&KeyRange::Single(put.key.clone())),
+            Operation::DeleteRange(delete) => visit(&delete.range),
+            Operation::Transaction(nested) => visit_written_ranges(nested, visit),
+        }
+    }
+}
+
 /// Whether a transaction could change anything.
 pub(super) fn writes(transaction: &Transaction) -> bool {
     transaction.success.iter().chain(&transaction.failure).any(|operation| match operation {

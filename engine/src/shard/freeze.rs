@@ -13,11 +13,33 @@ pub(super) enum Waiting {
     Freeze(Token),
 }
 
+/// What a request or a freeze needs for itself.
+#[derive(Debug)]
+pub(super) struct Access {
+    footprint: Footprint,
+    /// It changes nothing on this shard, and so shares its keys with others that do not.
+    only_reads: bool,
+}
+
+impl Access {
+    pub(super) fn exclusive(footprint: Footprint) -> Access {
+        Access { footprint, only_reads: false }
+    }
+
+    pub(super) fn shared(footprint: Footprint) -> Access {
+        Access { footprint, only_reads: true }
+    }
+
+    fn conflicts(&self, other: &Access, held: &Held<'_>) -> bool {
+        !(self.only_reads && other.only_reads) && self.footprint.conflicts(&other.footprint, held)
+    }
+}
+
 /// A request never overtakes a conflicting freeze or a conflicting waiter.
 #[derive(Debug, Default)]
 pub(super) struct Gate {
-    frozen: Vec<(Token, Footprint)>,
-    waiting: VecDeque<(Footprint, Waiting)>,
+    frozen: Vec<(Token, Access)>,
+    waiting: VecDeque<(Access, Waiting)>,
 }
 
 impl Gate {
@@ -31,24 +53,24 @@ impl Gate {
         self.waiting.len() >= DEFERRED_REQUESTS
     }
 
-    pub(super) fn blocks(&self, footprint: &Footprint, held: &Held<'_>) -> bool {
-        self.is_blocked(footprint, self.waiting.len(), held)
+    pub(super) fn blocks(&self, access: &Access, held: &Held<'_>) -> bool {
+        self.is_blocked(access, self.waiting.len(), held)
     }
 
     /// Whether a freeze, or one of the first `earlier` waiters, conflicts.
-    fn is_blocked(&self, footprint: &Footprint, earlier: usize, held: &Held<'_>) -> bool {
+    fn is_blocked(&self, access: &Access, earlier: usize, held: &Held<'_>) -> bool {
         let frozen = self.frozen.iter().map(|(_, frozen)| frozen);
         let waiting = self.waiting.iter().take(earlier).map(|(waiting, _)| waiting);
-        frozen.chain(waiting).any(|other| other.conflicts(footprint, held))
+        frozen.chain(waiting).any(|other| other.conflicts(access, held))
     }
 
-    pub(super) fn defer(&mut self, footprint: Footprint, waiting: Waiting) {
-        self.waiting.push_back((footprint, waiting));
+    pub(super) fn defer(&mut self, access: Access, waiting: Waiting) {
+        self.waiting.push_back((access, waiting));
     }
 
-    pub(super) fn freeze(&mut self, token: Token, footprint: Footprint) {
+    pub(super) fn freeze(&mut self, token: Token, access: Access) {
         assert!(!self.is_frozen(token), "a token freezes once");
-        self.frozen.push((token, footprint));
+        self.frozen.push((token, access));
     }
 
     pub(super) fn is_frozen(&self, token: Token) -> bool {
@@ -66,9 +88,9 @@ impl Gate {
         &mut self,
         index: &mut usize,
         held: &Held<'_>,
-    ) -> Option<(Footprint, Waiting)> {
-        while let Some((footprint, _)) = self.waiting.get(*index) {
-            if !self.is_blocked(footprint, *index, held) {
+    ) -> Option<(Access, Waiting)> {
+        while let Some((access, _)) = self.waiting.get(*index) {
+            if !self.is_blocked(access, *index, held) {
                 return self.waiting.remove(*index);
             }
             *index += 1;

@@ -381,3 +381,16 @@ fn a_transaction_over_two_shards_equals_one_over_one() {
         }
     }
 }
+
+#[test]
+fn shared_freezes_wait_only_for_writers() {
+    let (mut shard, key) = (Shard::default(), || vec![KeyRange::Single("a".into())]);
+    let release = |shard: &mut Shard, token| shard.release(token, 1, &mut || unreachable!());
+    assert!(shard.freeze_shared(1, key(), Vec::new()) && shard.freeze_shared(2, key(), Vec::new()));
+    assert!(!shard.freeze(3, key(), Vec::new()));
+    assert!(!shard.freeze_shared(4, key(), Vec::new()), "a reader overtakes a waiting writer");
+    assert!(!shard.freeze_shared(5, key(), Vec::new()));
+    assert_eq!(release(&mut shard, 1), []);
+    assert_eq!(release(&mut shard, 2), [Resumed::Frozen(3)]);
+    assert_eq!(release(&mut shard, 3), [Resumed::Frozen(4), Resumed::Frozen(5)]);
+}

@@ -2,8 +2,8 @@
 //!
 //! The shards freeze the keys and send their newest versions, a slice at a time. The request is
 //! evaluated here, or on another thread if it is large, takes its revision, and is installed on all
-//! shards before its effect goes to the sequencer. Requests for the same keys queue at the shards.
-//! All shards receive jobs in the same order, so they cannot deadlock.
+//! shards before its effect goes to the sequencer. Requests for the same keys queue at the shards,
+//! unless both only read there. All shards receive jobs in the same order, so they cannot deadlock.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -198,23 +198,23 @@ impl Coordinator {
     fn transaction_gathers(&self, job: u64, transaction: &Transaction) -> Vec<(usize, Gather)> {
         let mut by_shard: BTreeMap<usize, Gather> = BTreeMap::new();
         let footprint = Footprint::of(transaction);
-        let mut add_to_shards = |range: &KeyRange, add: &dyn Fn(&mut Gather)| {
-            let shards = match range {
-                KeyRange::Single(key) => {
-                    let shard = self.placement.owner_of(key);
-                    shard..shard + 1
-                }
-                _ => self.placement.owners(),
-            };
-            for shard in shards {
-                let attaching = footprint.leases.clone();
-                let fresh = || Gather { job, hold: true, attaching, ..Gather::default() };
-                add(by_shard.entry(shard).or_insert_with(fresh));
+        let shards_of = |range: &KeyRange| match range {
+            KeyRange::Single(key) => {
+                let shard = self.placement.owner_of(key);
+                shard..shard + 1
             }
+            _ => self.placement.owners(),
         };
         for range in &footprint.ranges {
-            add_to_shards(range, &|gather| gather.ranges.push(range.clone()));
+            for shard in shards_of(range) {
+                let fresh =
+                    || Gather { job, attaching: footprint.leases.clone(), ..Gather::default() };
+                by_shard.entry(shard).or_insert_with(fresh).ranges.push(range.clone());
+            }
         }
+        owner::visit_written_ranges(transaction, &mut |range| {
+            by_shard.range_mut(shards_of(range)).for_each(|(_, gather)| gather.hold = true);
+        });
         if by_shard.is_empty() {
             // A job proceeds when its shards respond, so it needs one.
             by_shard.insert(0, Gather { job, hold: true, ..Gather::default() });

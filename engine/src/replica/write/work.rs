@@ -78,7 +78,12 @@ impl Replica {
     pub(crate) fn hold(&mut self, gather: &Gather) -> bool {
         let token = gather.job;
         if !gather.hold {
-            return true;
+            return gather.ranges.is_empty()
+                || self.shard.freeze_shared(
+                    token,
+                    gather.ranges.clone(),
+                    gather.attaching.clone(),
+                );
         }
         if gather.leases.is_empty() {
             return self.shard.freeze(token, gather.ranges.clone(), gather.attaching.clone());
