@@ -127,10 +127,7 @@ impl ReadWal {
         assert!((1..=limits::LOG_FRAMES_IN_FLIGHT).contains(&options.depth));
         let ReadWal { mut replayed, mut found } = self;
         let position = replayed.end.position;
-        if found.is_clustered && replayed.end.position > 0 {
-            directory.begin_to_have_members()?;
-        }
-        let wal = directory.wal();
+        let wal = &directory.wal().to_owned();
         let failed = DiskError::directory(wal, "preparing the log");
         let mut warnings: Vec<String> = replayed.cut.iter().map(cut_text).collect();
         // An unused segment may be missing after a clean shutdown.
@@ -156,6 +153,10 @@ impl ReadWal {
         let mode = choose_mode(wal, &replayed.end, &options, direct).map_err(&failed)?;
         let files = Files::open(wal, mode, options.segment_bytes).map_err(&failed)?;
         let mut segments = Segments::open(wal, mode, &replayed.end, &found.sequences)?;
+        // That format promises a WAL, whose first frame may not have been durable until now.
+        if found.is_clustered && position > 0 {
+            directory.begin_to_have_members()?;
+        }
         let current = match segments.live.last() {
             Some(last) => Arc::clone(last),
             None => segments.prepared.take().expect("the first one was just made"),
