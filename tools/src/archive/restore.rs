@@ -137,7 +137,8 @@ impl Target {
                     .inventory
                     .backups
                     .iter()
-                    .filter(|one| !copies.is_continued(one))
+                    // One of an earlier release has no history of its own if an archive goes on from it.
+                    .filter(|one| one.record.is_some() || !copies.is_continued(one))
                     .map(history_of),
             );
         }

@@ -12,7 +12,7 @@ use crate::failure::Failure;
 /// An archive with its ends and its backups. What lies between the ends has not been read.
 pub(crate) struct Span {
     pub(crate) archive: Archive,
-    /// That of its newest backup.
+    /// That of its newest entries. `None` if it continues no backup.
     pub(crate) history: Option<u64>,
     /// Oldest first.
     pub(crate) bases: Vec<(Location, Base)>,
@@ -36,11 +36,13 @@ impl Span {
         // Another history's archive may be encrypted to a key that is not at hand.
         let start = Reader::start_of(&archive).unwrap_or_default();
         let (end, end_error) = Reader::end_of(&archive);
-        let history = bases
+        let of_backup = bases
             .iter()
             .rev()
             .find_map(|(file, _)| inventory.named(file.name()))
             .map(super::histories::history_of);
+        let recorded = archive.history().map_err(Failure::at("reading", &archive.path))?;
+        let history = of_backup.map(|of_backup| recorded.unwrap_or(of_backup));
         Ok(Span { archive, history, bases, unreadable_bases, start, end, end_error })
     }
 

@@ -209,6 +209,14 @@ impl BackupLink {
 }
 
 impl PendingBase {
+    /// Blocks. Called before the backup appears, so that the archive never passes for an earlier history's.
+    pub(crate) fn record_history(&self, id: u64) {
+        if let Err(error) = self.archive.set_history(id) {
+            tracing::error!(%error, "the WAL archive {} cannot record its history", self.archive.path);
+            metrics::archive().failures.add(1);
+        }
+    }
+
     /// Blocks, and returns whether it succeeded. A failure is the archive's, and leaves the backup valid.
     pub(crate) fn record(self, backup: &Location) -> bool {
         let added = self.archive.add_base(backup, &self.base);

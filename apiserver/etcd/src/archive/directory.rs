@@ -1,7 +1,8 @@
 //! The files of an archive, and their retention.
 //!
 //! An archive is the folder `archive-CLUSTER-MEMBER-NUMBER` at the backup location. A segment is named
-//! `INDEX.wal` after the entry that precedes it, and a base file after its backup.
+//! `INDEX.wal` after the entry that precedes it, and a base file after its backup. The file `history`
+//! names the history that the archive ends in.
 //!
 //! A segment in a bucket, or one that is compressed or encrypted, is *sealed*: it is written once. Its
 //! name goes on with its end, `INDEX-INDEX-TERM-REVISION-CRC-TIME.wal2`, since the server may be unable
@@ -20,6 +21,7 @@ use crate::limits;
 const SEGMENT: &str = ".wal";
 const SEALED: &str = ".wal2";
 const BASE: &str = ".base";
+const HISTORY: &str = "history";
 
 /// One member's sequence of segments.
 #[derive(Debug, Clone)]
@@ -159,6 +161,21 @@ impl Archive {
     pub(super) fn add_base(&self, backup: &Location, base: &Base) -> io::Result<()> {
         let name = base_name(backup.name()).ok_or(io::ErrorKind::InvalidFilename)?;
         self.path.join(&name).plain().write("base.part", &base.encode())
+    }
+
+    /// The history that its newest entries belong to, unless an earlier release wrote it. Its backups do
+    /// not tell: it goes on through a forced new cluster, and other members delete its newer ones.
+    #[doc(hidden)]
+    pub fn history(&self) -> io::Result<Option<u64>> {
+        match self.path.join(HISTORY).plain().read(limits::DESCRIPTION_BYTES) {
+            Ok(text) => Ok(u64::from_str_radix(String::from_utf8_lossy(&text).trim(), 16).ok()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(super) fn set_history(&self, id: u64) -> io::Result<()> {
+        self.path.join(HISTORY).plain().write("history.part", format!("{id:016x}\n").as_bytes())
     }
 
     /// Whether no member has written to it for a long time.

@@ -136,6 +136,9 @@ impl Backups {
             let (file, draft) =
                 (own.location.join(&name), format!(".mainstay-{:016x}.part", ids.1));
             let upload = || write(contents, file.create(&draft)?, &shutdown);
+            if let Some((base, history)) = base.as_ref().zip(history) {
+                base.record_history(history.id);
+            }
             match &history {
                 Some(history) => inventory.add(history, (&name, revision), &draft, upload)?,
                 None => upload()?,

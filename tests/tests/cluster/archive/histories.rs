@@ -35,6 +35,31 @@ struct Model {
 }
 
 impl Model {
+    fn begin(random: Random, has_archive: bool, compresses: bool) -> Model {
+        let site = Site::new();
+        let flags = vec![
+            format!("--backup-dir={}", text(&site.backups)),
+            format!("--backup-archive={has_archive}"),
+            format!("--backup-compress={}", compresses),
+            "--backup-interval=1s".to_owned(),
+            "--backup-retention=1".to_owned(),
+        ];
+        let mut cluster =
+            Cluster::start(Options { members: 1, flags, ..Options::three(Kind::Mainstay) });
+        cluster.kill(0);
+        fs::remove_dir_all(&site.backups).unwrap();
+        let mut model = Model {
+            cluster,
+            site,
+            random,
+            has_archive,
+            histories: BTreeMap::new(),
+            current: String::new(),
+        };
+        model.take(Step::LoseDisk);
+        model
+    }
+
     fn wait_for_backups(&self, member: usize) {
         let written = || self.cluster.log(member).matches("backup of revision").count();
         let before = written();
@@ -191,36 +216,39 @@ fn the_last_good_copy_of_every_history_restores_after_each_step() {
     if !has_etcdctl("histories of backups") {
         return;
     }
-    let (site, seed) = (Site::new(), seed());
+    let seed = seed();
     eprintln!("MAINSTAY_TEST_SEED={seed} repeats this run");
     let (mut random, has_archive) = (Random::new(seed), seed % 3 > 0);
     let mut steps =
         vec![Step::Crash, Step::Join, Step::LoseDisk, Step::OlderDisk, Step::Restore, Step::Force];
     (0..3).for_each(|_| steps.push(steps[random.below(6)]));
-    let flags = vec![
-        format!("--backup-dir={}", text(&site.backups)),
-        format!("--backup-archive={has_archive}"),
-        format!("--backup-compress={}", seed % 2 > 0),
-        "--backup-interval=1s".to_owned(),
-        "--backup-retention=1".to_owned(),
-    ];
-    let mut cluster =
-        Cluster::start(Options { members: 1, flags, ..Options::three(Kind::Mainstay) });
-    cluster.kill(0);
-    fs::remove_dir_all(&site.backups).unwrap();
-    let mut model = Model {
-        cluster,
-        site,
-        random,
-        has_archive,
-        histories: BTreeMap::new(),
-        current: String::new(),
-    };
-    model.take(Step::LoseDisk);
+    let mut model = Model::begin(random, has_archive, seed % 2 > 0);
     while !steps.is_empty() {
         let step = steps.swap_remove(model.random.below(steps.len()));
         eprintln!("{step:?}");
         model.take(step);
         model.check();
     }
+}
+
+/// The archive goes on through a forced new cluster. When another member's backup supersedes this member's, the
+/// only backup that the archive still continues is the old history's.
+#[test]
+fn an_archive_never_passes_for_that_of_the_history_before_its_own() {
+    if !has_etcdctl("histories of backups") {
+        return;
+    }
+    let mut model = Model::begin(Random::new(1), true, false);
+    model.take(Step::Force);
+    let records = model.site.files("record");
+    let is_superseded = |base: &&std::path::PathBuf| {
+        let backup = text(base.file_stem().unwrap().as_ref());
+        records
+            .iter()
+            .any(|record| text(record).contains(backup) && text(record).contains(&model.current))
+    };
+    let bases = model.site.files("base");
+    assert!(bases.iter().any(|base| is_superseded(&base)), "{bases:?} {records:?}");
+    bases.iter().filter(is_superseded).for_each(|base| fs::remove_file(base).unwrap());
+    model.check();
 }
