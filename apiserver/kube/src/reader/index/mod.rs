@@ -187,11 +187,11 @@ impl Indexes {
                 let lookup = Lookup { values, scope, limit, revision, is_exact, reply };
                 self.submit(&reader, entry, key, lookup);
                 if let Ok(page) = response.await {
-                    return Ok(Some(page));
+                    return Ok(self.table.allowance.count(Some(page)));
                 }
             }
         }
-        Ok(None)
+        Ok(self.table.allowance.count(None))
     }
 
     /// Queues a lookup, or drops it if there are too many lookups or indexes.

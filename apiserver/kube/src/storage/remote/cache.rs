@@ -162,10 +162,11 @@ impl WatchCache {
             live
         });
         let of_resource = all.catching_up.iter().filter(|(prefix, _)| prefix == resource);
+        let allowance = live.allowance.clone();
         let mut existing =
             [live].into_iter().chain(of_resource.filter_map(|(_, other)| other.upgrade()));
         if let Some(subscription) =
-            existing.find_map(|shared| Subscription::new(shared, scope, from))
+            allowance.count(existing.find_map(|shared| Subscription::new(shared, scope, from)))
         {
             return Ok(subscription);
         }
