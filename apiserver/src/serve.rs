@@ -169,7 +169,7 @@ fn run(
         tracing::warn!("--{name} has no effect: {reason}");
     }
     warn_about_plaintext_listeners(flags);
-    if kubernetes.is_some() && !flags.etcd.access.default_listener.0 {
+    if kubernetes.is_some() && flags.etcd.access.given.listen_client_urls {
         warn_about_exposed_objects(flags);
     }
     let options = Options {
@@ -242,7 +242,6 @@ fn run(
         backups,
         tracer,
         corruption: corruption::Checks::new(flags.corruption.checks(&flags.feature_gates)),
-        etcd_bounds: flags.bounds.of_etcd(),
         kubernetes_bounds: flags.bounds.of_kubernetes(),
     };
     let banner = config.banner.clone();

@@ -206,11 +206,11 @@ def start_reference(stack, directory, kube_apiserver, flags=()):
     return server
 
 
-def start_mainstay(stack, directory, mainstay, flags=()):
+def start_mainstay(stack, directory, mainstay, flags=(), controllers="-*"):
     """Starts Mainstay. `stack` stops it."""
     server = Server("Mainstay", free_port(), secrets.token_hex(16))
     wait_until_ready(server, *spawn(stack, directory, "mainstay", [
         mainstay, "serve", *common_flags(directory, server), f"--data-dir={directory}/mainstay",
-        "--listen-client-urls=http://127.0.0.1:0", "--cores=1", "--controllers=-*", *flags,
+        "--listen-client-urls=http://127.0.0.1:0", "--cores=1", f"--controllers={controllers}", *flags,
     ]))
     return server

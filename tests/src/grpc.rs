@@ -241,15 +241,15 @@ impl Client {
         let sent = sender.send_request(self.request(path, &headers), false);
         let (response, mut sending) = sent.ok()?;
         sending.send_data(frame(request), false).ok()?;
-        let (parts, receiving) = response.await.ok()?.into_parts();
-        let (headers, buffer) = (parts.headers, BytesMut::new());
-        Some(Stream { sending, receiving, headers, buffer, kinds: PhantomData })
+        let mut stream = Stream::new(response, sending);
+        stream.response().await.ok()?;
+        Some(stream)
     }
 
     /// A bidirectional call.
     pub async fn stream<Q: Message, A: Message + Default>(&self, path: &str) -> Stream<Q, A> {
         let (response, sending) = self.begin(path).await;
-        Stream::of(path, response, sending).await
+        Stream::new(response, sending)
     }
 
     async fn begin(&self, path: &str) -> (ResponseFuture, SendStream<Bytes>) {
@@ -262,19 +262,32 @@ impl Client {
 /// An open call.
 pub struct Stream<Q, A> {
     sending: SendStream<Bytes>,
-    receiving: RecvStream,
-    headers: HeaderMap,
+    awaited: ResponseFuture,
+    response: Option<http::Response<RecvStream>>,
     buffer: BytesMut,
     kinds: PhantomData<(Q, A)>,
 }
 
 impl<Q: Message, A: Message + Default> Stream<Q, A> {
     async fn of(path: &str, response: ResponseFuture, sending: SendStream<Bytes>) -> Stream<Q, A> {
-        let response = in_time(path, response).await.expect("a response");
+        let mut stream = Stream::new(response, sending);
+        in_time(path, stream.response()).await.expect("a response");
+        stream
+    }
+
+    fn new(awaited: ResponseFuture, sending: SendStream<Bytes>) -> Stream<Q, A> {
+        Stream { sending, awaited, response: None, buffer: BytesMut::new(), kinds: PhantomData }
+    }
+
+    /// Waits for the headers, which come with the first message.
+    #[doc(hidden)]
+    pub async fn response(&mut self) -> Result<&mut http::Response<RecvStream>, h2::Error> {
+        let response = match self.response.take() {
+            Some(response) => response,
+            None => (&mut self.awaited).await?,
+        };
         assert_eq!(response.status(), StatusCode::OK);
-        let (parts, receiving) = response.into_parts();
-        let (headers, buffer) = (parts.headers, BytesMut::new());
-        Stream { sending, receiving, headers, buffer, kinds: PhantomData }
+        Ok(self.response.insert(response))
     }
 
     pub fn send(&mut self, request: &Q) {
@@ -297,14 +310,15 @@ impl<Q: Message, A: Message + Default> Stream<Q, A> {
             if let Some(message) = self.take_message() {
                 return Some(Some(message));
             }
-            match self.receiving.data().await {
+            let receiving = self.response().await.ok()?.body_mut();
+            match receiving.data().await {
                 None => return Some(None),
                 Some(Err(error)) => {
                     eprintln!("the stream broke: {error}");
                     return None;
                 }
                 Some(Ok(chunk)) => {
-                    self.receiving.flow_control().release_capacity(chunk.len()).ok()?;
+                    receiving.flow_control().release_capacity(chunk.len()).ok()?;
                     self.buffer.extend_from_slice(&chunk);
                 }
             }
@@ -328,8 +342,9 @@ impl<Q: Message, A: Message + Default> Stream<Q, A> {
     /// How the call ended.
     pub async fn end(mut self) -> Option<Failure> {
         while self.next().await.is_some() {}
-        let trailers = self.receiving.trailers().await.expect("open").unwrap_or_default();
-        let headers = self.headers;
+        let (head, mut receiving) = self.response.expect("it has ended").into_parts();
+        let trailers = receiving.trailers().await.expect("open").unwrap_or_default();
+        let headers = head.headers;
         Response { http_status: StatusCode::OK, headers, data: Bytes::new(), trailers }.failure()
     }
 }

@@ -127,7 +127,7 @@ pub(super) async fn observe(
             }
         }
     });
-    server.stream(&caller, messages)
+    server.stream(&caller, messages).await
 }
 
 async fn may_observe(

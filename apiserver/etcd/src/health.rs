@@ -55,7 +55,7 @@ pub(super) async fn watch(
         let response = watch_state.next().await?;
         Some((Ok(response), watch_state))
     });
-    server.stream(caller, messages)
+    server.stream(caller, messages).await
 }
 
 /// The state of a Watch call.

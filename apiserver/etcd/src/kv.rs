@@ -46,6 +46,12 @@ pub(super) async fn put(
     server.check_write(alarm::put_cost(&request)).await?;
     server.metrics.put_total.add(1);
     let bytes = request.key.len() + request.value.len();
+    // etcd checks the lease before the key here, and after it in a transaction.
+    if request.ignore_value && request.lease != 0 {
+        Box::pin(server.store.lease_time_to_live(request.lease, false))
+            .await
+            .map_err(from_store)?;
+    }
     let (revision, response) = single(&server, Operation::Put(convert::put(request))).await?;
     usage::add(Cost::WrittenBytes, bytes);
     let OperationResponse::Put { previous } = response else { return Err(mismatch()) };

@@ -9,7 +9,7 @@ use std::task::{Poll, Waker, ready};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::stream::{self, Stream, StreamExt};
+use futures_util::stream::{self, LocalBoxStream, Stream, StreamExt};
 use http::Response;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
@@ -18,6 +18,7 @@ use mainstay_net::wake_flag::WakeFlag;
 use mainstay_net::{BoxedBody, grpc};
 
 use super::errors::{self, EtcdError};
+use super::limits::STREAM_HEADERS_DELAY;
 use super::{Caller, EtcdServer};
 
 /// Election timeouts without a leader after which streams that require one end, as in etcd.
@@ -41,16 +42,28 @@ impl EtcdServer {
     }
 
     /// A streaming response that ends when there is no leader, if the caller requires one.
-    pub(super) fn stream<S>(&self, caller: &Caller, messages: S) -> Response<BoxedBody>
+    pub(super) async fn stream<S>(&self, caller: &Caller, messages: S) -> Response<BoxedBody>
     where
         S: Stream<Item = Result<Bytes, Status>> + 'static,
     {
         match &self.leaderless {
             Some(leaderless) if caller.requires_leader() => {
-                grpc::stream(until_leaderless(messages, leaderless.clone()))
+                respond(until_leaderless(messages, leaderless.clone()).boxed_local()).await
             }
-            _ => grpc::stream(messages),
+            _ => respond(messages.boxed_local()).await,
         }
+    }
+}
+
+/// Sends the headers with the first message, so that a refusal is a single frame. Proxies lose one that
+/// follows the headers.
+async fn respond(
+    mut messages: LocalBoxStream<'static, Result<Bytes, Status>>,
+) -> Response<BoxedBody> {
+    match timer::timeout(STREAM_HEADERS_DELAY, messages.next()).await {
+        Some(Some(Err(status))) => grpc::refuse(&status),
+        Some(None) => grpc::stream(stream::empty()),
+        first => grpc::stream(stream::iter(first.flatten()).chain(messages)),
     }
 }
 

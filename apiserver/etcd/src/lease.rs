@@ -84,9 +84,9 @@ pub(super) async fn leases(
 
 /// Serves a stream of keep-alives in order. Each is authorized, and as in etcd a refusal ends the
 /// stream.
-pub(super) fn keep_alive(
+pub(super) async fn keep_alive(
     server: Rc<EtcdServer>,
-    caller: &Rc<Caller>,
+    caller: Rc<Caller>,
     body: RequestBody,
     call: CallGuard,
 ) -> Response<BoxedBody> {
@@ -109,7 +109,7 @@ pub(super) fn keep_alive(
             }
         }
     });
-    server.stream(caller, messages)
+    server.stream(&caller, messages).await
 }
 
 struct KeepAlive {

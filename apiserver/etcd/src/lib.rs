@@ -311,8 +311,8 @@ impl EtcdServer {
             return ready_response(grpc::refuse(&status));
         }
         match method {
-            Method::Watch => ready_response(watch::serve(self, caller, body, call)),
-            Method::LeaseKeepAlive => ready_response(lease::keep_alive(self, &caller, body, call)),
+            Method::Watch => Box::pin(watch::serve(self, caller, body, call)),
+            Method::LeaseKeepAlive => Box::pin(lease::keep_alive(self, caller, body, call)),
             Method::RangeStream => Box::pin(range_stream::serve(self, caller, body, call)),
             Method::Observe => Box::pin(election::observe(self, caller, body, call)),
             Method::HealthWatch => {

@@ -113,11 +113,13 @@ pub(super) const USAGE_PREFIXES: usize = 1_000;
 /// How long a health check waits for the store.
 pub(super) const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// How long a stream's headers wait for its first message. A client may wait for them before it sends.
+pub(super) const STREAM_HEADERS_DELAY: Duration = Duration::from_secs(5);
+
 /// Concurrent snapshot streams across all cores. Each pins the versions overwritten since it began.
 pub(super) const SNAPSHOTS: usize = 4;
 
-/// A snapshot whose client reads nothing for this long is aborted to free its slot. The slowest
-/// possible client reads 2 KiB/s.
+/// A snapshot whose client reads nothing for this long is aborted if all slots are taken.
 pub(super) const SNAPSHOT_STALL: Duration = Duration::from_secs(30);
 
 /// How often snapshots are checked for stalls.

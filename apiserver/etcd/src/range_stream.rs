@@ -57,7 +57,7 @@ pub(super) async fn serve(
             }
         }
     });
-    server.stream(&caller, messages)
+    server.stream(&caller, messages).await
 }
 
 /// A range stream in progress.

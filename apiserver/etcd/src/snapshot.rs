@@ -63,7 +63,7 @@ pub(super) async fn serve(
             }
         }
     });
-    server.stream(caller, messages)
+    server.stream(caller, messages).await
 }
 
 async fn prepare(server: &EtcdServer, body: RequestBody) -> Result<(SnapshotSlot, File), Status> {
@@ -113,8 +113,8 @@ impl Pending {
     }
 }
 
-/// Frees the slot and file of a client that stopped reading, or whose old versions fill the memory.
-/// Its stream is blocked on flow control and cannot notice by itself.
+/// Frees the slot and file of a client that stopped reading while no slot is free, or whose old versions
+/// fill the memory. Its stream is blocked on flow control and cannot notice by itself.
 async fn supervise(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
     let (mut last_messages, mut since) = (0, timer::monotonic_ms());
     let used_before = memory::used_bytes();
@@ -124,7 +124,8 @@ async fn supervise(pending: Weak<RefCell<Pending>>, shutdown: Shutdown) {
         if messages != last_messages {
             (last_messages, since) = (messages, now);
         }
-        let reason = if now.saturating_sub(since) >= limits::SNAPSHOT_STALL.as_millis() as u64 {
+        let is_stalled = now.saturating_sub(since) >= limits::SNAPSHOT_STALL.as_millis() as u64;
+        let reason = if is_stalled && SENDING.get().load(Ordering::SeqCst) >= limits::SNAPSHOTS {
             stalled()
         } else if has_filled_memory(used_before) {
             let text = "etcdserver: the snapshot was given up: the versions that were overwritten during its \

@@ -75,15 +75,14 @@ impl std::fmt::Debug for Credentials {
 /// Reads the `user` field of an entry in `users`.
 pub fn credentials(user: &Value, read_file: ReadFile<'_>) -> Result<Credentials, String> {
     let text = |value: &Value, name: &str| value[name].as_str().unwrap_or("").to_owned();
-    let token = match text(user, "token") {
-        token if !token.is_empty() => token,
-        _ => {
-            let bytes = match text(user, "tokenFile").as_str() {
-                "" => Vec::new(),
-                path => read_file(path)?,
-            };
+    let (inline, path) = (text(user, "token"), text(user, "tokenFile"));
+    // As in client-go, the file counts if it has a token.
+    let token = match (!path.is_empty()).then(|| read_file(&path)) {
+        Some(Ok(bytes)) if !bytes.trim_ascii().is_empty() => {
             String::from_utf8_lossy(&bytes).trim().to_owned()
         }
+        Some(Err(reason)) if inline.is_empty() => return Err(reason),
+        _ => inline,
     };
     let password = format!("{}:{}", text(user, "username"), text(user, "password"));
     let authorization = if !token.is_empty() {

@@ -4,8 +4,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD as BASE64;
 use serde_json::Value;
 
-/// The maximum token size, far above what fits in a request header.
-const TOKEN_BYTES: usize = 64 * 1024;
+/// The maximum token size: what fits in the head of a request.
+const TOKEN_BYTES: usize = 256 * 1024;
 
 /// A token whose signature has not been verified.
 #[derive(Debug)]

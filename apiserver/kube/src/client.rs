@@ -1,6 +1,10 @@
 //! How controllers, and whatever else the server does by itself, write to the cluster.
 
+use std::rc::Rc;
+
 use bytes::Bytes;
+use http::Method;
+use mainstay_gate::User;
 use mainstay_json::Value;
 use mainstay_machinery::clock::Now;
 use mainstay_machinery::object::{Object, into_object};
@@ -10,9 +14,25 @@ use mainstay_machinery::status::ApiError;
 use crate::catalog::{Catalog, Target};
 use crate::lister::{Lister, Records};
 use crate::storage::{Attempts, LocalFuture, Stored, Write, Written};
-use crate::write_context::{Deletion, WriteContext, server_context};
+use crate::write_context::{Deletion, Warnings, WriteContext, server_context};
 
 pub(crate) type Reply<'a, T = ()> = LocalFuture<'a, Result<T, ApiError>>;
+
+/// The request that a controller outside the server would have sent for a write.
+pub(crate) struct OwnRequest<'a> {
+    pub(crate) user: &'a Rc<User>,
+    pub(crate) method: Method,
+    pub(crate) path: &'a str,
+    pub(crate) body: Value,
+    /// The warnings and audit annotations that the write adds to.
+    pub(crate) notes: &'a Warnings,
+}
+
+/// Where the writes of controllers are audited.
+pub(crate) trait AuditLog {
+    /// Runs `write` between the audit events of `request`.
+    fn record<'a>(&'a self, request: OwnRequest<'a>, write: Reply<'a>) -> Reply<'a>;
+}
 
 /// The verbs, with the admission and validation that a request gets.
 #[allow(private_interfaces, reason = "public only because released functions take it")]
@@ -97,6 +117,32 @@ impl dyn Client + '_ {
             ttl_seconds: 0,
         };
         Ok(matches!(self.write(write).await?, Written::Done(_)))
+    }
+
+    /// Records a warning Event, if that is possible. Its name depends only on the object and the message, so
+    /// later rounds and other servers add no copies.
+    pub(crate) async fn warn(
+        &self,
+        component: &str,
+        reference: &Value,
+        reason: &str,
+        message: &str,
+    ) {
+        let text = |field: &str| reference[field].as_str().unwrap_or_default();
+        let hash = xxhash_rust::xxh3::xxh3_64(format!("{} {message}", text("uid")).as_bytes());
+        let name = format!("{}.{hash:016x}", text("name").replace(':', "-").trim_matches('-'));
+        let namespace = Some(text("namespace")).filter(|own| !own.is_empty()).unwrap_or("default");
+        let now = server_context().now;
+        let event = mainstay_json::json!({
+            "apiVersion": "v1", "kind": "Event",
+            "metadata": {"name": name.as_str(), "namespace": namespace},
+            "involvedObject": reference.clone(), "type": "Warning", "reason": reason, "message": message,
+            "source": {"component": component}, "reportingComponent": component,
+            "firstTimestamp": now.seconds(), "lastTimestamp": now.seconds(), "count": 1,
+        });
+        if let Err(error) = self.ensure("", "events", namespace, &name, event).await {
+            tracing::debug!(%error, "cannot record an Event of {component}");
+        }
     }
 
     /// Creates an object of a built-in resource as the server, unless it exists.

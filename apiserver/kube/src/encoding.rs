@@ -11,7 +11,7 @@ use mainstay_machinery::feature;
 use mainstay_machinery::gates::Gates;
 use mainstay_machinery::object::{Object, into_object};
 use mainstay_machinery::request::negotiation::{CBOR, Encoding, body_types};
-use mainstay_machinery::schema::{GroupVersionKind, Schema, TypeId};
+use mainstay_machinery::schema::{FieldKind, GroupVersionKind, Schema, TypeId};
 use mainstay_machinery::status::ApiError;
 use mainstay_machinery::{codec, value};
 use mainstay_resources::kinds;
@@ -150,6 +150,13 @@ pub fn encode_value(document: &Value, encoding: Encoding, pretty: bool) -> Bytes
         (Encoding::Json, _) if pretty && codec::yaml_text::can_indent(document) => {
             serde_json::to_writer_pretty(&mut out, document)
                 .expect("a tree of JSON with text keys can be written");
+        }
+        // In upstream's order, because clients compare the text of a Status.
+        (Encoding::Json, _) if document["kind"] == "Status" && document["apiVersion"] == "v1" => {
+            let (kind, mut text) =
+                (protobuf_type(document).map_or(FieldKind::Any, FieldKind::Struct), String::new());
+            codec::json_text::write(Schema::builtin(), &kind, document, &mut text);
+            out = text.into_bytes();
         }
         (Encoding::Json, Value::Object(object)) => value::write_json(object, &mut out),
         (Encoding::Json, _) => document.write(&mut out),

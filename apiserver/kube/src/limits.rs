@@ -502,3 +502,15 @@ pub(crate) const SIGNER_FETCH_INTERVAL_MS: u64 = 100;
 
 /// The latest pages of a cached resource that remember how many objects follow them.
 pub(crate) const CACHE_OPEN_LISTS: usize = 256;
+
+/// The pages in which controllers list a resource of an aggregated server: half a million objects. A server
+/// that ignores the limit or sends whole objects still fits a large page.
+pub(crate) const AGGREGATED_PAGE_OBJECTS: usize = 500;
+pub(crate) const AGGREGATED_PAGES: usize = 1000;
+pub(crate) const AGGREGATED_PAGE_BYTES: usize = 32 << 20;
+
+/// How long a controller's worker waits for an aggregated server.
+pub(crate) const AGGREGATED_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a kube-controller-manager may be absent: longer than its failover, upgrade or machine's restart.
+pub(crate) const MANAGER_ABSENCE_MS: u64 = 15 * 60_000;

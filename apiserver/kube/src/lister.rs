@@ -193,7 +193,11 @@ impl dyn Lister + '_ {
     }
 
     /// Like [`object`](Lister::object). A large one is decoded on another thread, and is not cached.
-    async fn any_object(&self, entry: &Entry, stored: &Stored) -> Result<Rc<Object>, ApiError> {
+    pub(crate) async fn any_object(
+        &self,
+        entry: &Entry,
+        stored: &Stored,
+    ) -> Result<Rc<Object>, ApiError> {
         match is_wide(&stored.value) {
             true => self.decode_elsewhere(entry, stored).await.map(Rc::new),
             false => self.object(entry, stored),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use futures_util::future::{join, select};
 use mainstay_engine::runtime::{spawn_local, timer};
 
+use crate::audit::OwnRequests;
 use crate::limits::{AUDIT_FLUSH_TIMEOUT, STARTUP_POLL, STARTUP_WAIT};
 use crate::server::{Kube, startup};
 use crate::storage::encryption;
@@ -225,10 +226,18 @@ impl Kube {
                         timer::sleep(STARTUP_POLL).await;
                     }
                     let registry = &kube.generic_registry;
+                    let dependencies = controllers::manager::Dependencies {
+                        client: registry.clone(),
+                        network: kube.reader.clone(),
+                        authorization: kube.authorization.clone(),
+                        allocator: registry.allocator.clone(),
+                        remotes: kube.options.aggregated.clone(),
+                        audit_log: kube.options.audit.clone().map(|auditor| {
+                            Rc::new(OwnRequests { auditor, reader: kube.reader.clone() }) as _
+                        }),
+                    };
                     controllers::manager::run_all(
-                        registry.clone(),
-                        &kube.authorization,
-                        &registry.allocator,
+                        dependencies,
                         options,
                         kube.keys.get(),
                         &kube.shutdown,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use mainstay_net::client::system_authorities;
 use ureq::Agent;
 use ureq::tls::{Certificate, ClientCert, PemItem, PrivateKey, RootCerts, TlsConfig, parse_pem};
 
@@ -18,9 +19,9 @@ fn certificates(pem: &[u8]) -> Vec<Certificate<'static>> {
 /// A client that trusts `authorities`, or else the system's, and follows no redirect. `identity` is a
 /// certificate and its key. All are PEM.
 pub fn new(authorities: Option<&[u8]>, identity: Option<(&[u8], &[u8])>) -> Result<Agent, String> {
-    let of_system = || std::fs::read(mainstay_net::client::system_bundle()?).ok();
-    let roots =
-        authorities.map_or_else(|| certificates(&of_system().unwrap_or_default()), certificates);
+    let of_system =
+        || system_authorities().iter().map(|root| Certificate::from_der(root)).collect();
+    let roots = authorities.map_or_else(of_system, certificates);
     if roots.is_empty() && authorities.is_some() {
         return Err("the CA bundle has no PEM certificate".to_owned());
     }

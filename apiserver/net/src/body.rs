@@ -136,6 +136,16 @@ impl BoxedBody {
         }
     }
 
+    /// A copy of a buffered or empty body.
+    pub(super) fn try_clone(&self) -> Option<BoxedBody> {
+        match &self.inner {
+            Inner::Whole { data, trailers } => {
+                Some(BoxedBody::of(Inner::Whole { data: data.clone(), trailers: *trailers }))
+            }
+            _ => self.is_end_stream().then(BoxedBody::empty),
+        }
+    }
+
     /// Takes the data and trailers of a buffered body.
     pub(super) fn take_whole(&mut self) -> Option<(Bytes, Option<&'static HeaderMap>)> {
         let Inner::Whole { data, trailers } = &mut self.inner else { return None };

@@ -28,3 +28,9 @@ impl crate::http2::client::Call {
         self.take_response()
     }
 }
+
+impl crate::http2::Connection {
+    #[doc(hidden)]
+    #[deprecated(note = "buffered and streamed responses wait alike")]
+    pub fn keep(&mut self, _: crate::http2::StreamKey) {}
+}

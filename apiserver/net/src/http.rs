@@ -18,7 +18,7 @@ use std::task::Poll;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::select;
-use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite};
+use futures_util::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use http::{Request, Response, StatusCode};
 use hyper::body::Incoming;
 use hyper::service::service_fn;
@@ -29,9 +29,10 @@ use mainstay_runtime::watchdog::{self, Activity};
 use rustls::pki_types::CertificateDer;
 
 use super::body::{BoxedBody, GoAway, RequestBody};
+use super::head_limit::HeadLimit;
 use super::http2::PREFACE;
 use super::http2::driver::{self, DriveError, World};
-use super::raw::Takeover;
+use super::raw::{RawStream, Takeover};
 use super::request_line::RequestLines;
 use super::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use super::usage::Payer;
@@ -233,7 +234,13 @@ impl Server {
             Poll::Ready(Some(Err(ConnectionError::SlowHead)))
         });
         match ended.await {
-            Some(Err(error)) => return Err(error),
+            Some(Err(error)) => {
+                let stream = connection.into_parts().io;
+                if let Some(limit) = stream.exceeded() {
+                    self.refuse_head(stream.into_raw(Bytes::new()), limit).await;
+                }
+                return Err(error);
+            }
             Some(Ok(())) => {}
             None => {
                 Pin::new(&mut connection).graceful_shutdown();
@@ -252,12 +259,22 @@ impl Server {
         Ok(())
     }
 
+    async fn refuse_head(&self, mut stream: RawStream, limit: HeadLimit) {
+        let sending = async {
+            stream.write_all(limit.http1_response().as_bytes()).await?;
+            stream.close().await
+        };
+        let _sent_or_gone = timer::timeout(limits::REFUSAL_TIMEOUT, sending).await;
+        driver::linger(&mut stream, Box::pin(timer::sleep(limits::LINGER)), &self.buffer).await;
+    }
+
     fn http1(&self) -> hyper::server::conn::http1::Builder {
         let mut builder = hyper::server::conn::http1::Builder::new();
         builder
             .timer(self.timer.clone())
             .header_read_timeout(limits::IDLE_TIMEOUT)
             .max_buf_size(limits::HTTP1_HEADER_BYTES)
+            .max_headers(limits::HTTP1_HEADER_FIELDS)
             // As in Go, a client's EOF ends its streamed response. A watch can be silent for days,
             // so no failed write would detect the disconnect.
             .half_close(false);

@@ -11,6 +11,7 @@ pub mod build_info;
 pub mod client;
 mod compat;
 pub mod grpc;
+mod head_limit;
 pub mod held;
 pub mod http;
 mod http1;

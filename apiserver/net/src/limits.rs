@@ -32,8 +32,15 @@ pub const STREAMS_ALWAYS: usize = 100;
 /// MiB; impersonation and tokens need a few KiB.
 pub const HEADER_LIST_BYTES: u32 = 256 << 10;
 
-/// The maximum size of an HTTP/1.1 request line and headers; Go's default is 1 MiB.
+/// The maximum size of an HTTP/1.1 request line and headers; Go's default is 1 MiB. hyper buffers as
+/// much of a response for each slow reader.
 pub const HTTP1_HEADER_BYTES: usize = 256 << 10;
+
+/// The header fields of an HTTP/1.1 message: about as many groups as fit into [`HEADER_LIST_BYTES`].
+pub(crate) const HTTP1_HEADER_FIELDS: usize = 4096;
+
+/// The longest path with its query that the `http` crate can represent.
+pub(crate) const TARGET_BYTES: usize = u16::MAX as usize - 1;
 
 /// How long an HTTP/1.1 connection may idle between requests, including the next request's head.
 /// kube-apiserver also uses 90 s.
@@ -42,12 +49,14 @@ pub const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 /// The time for a client's first bytes, because a silent connection occupies a slot.
 pub const FIRST_BYTES_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The time for the head of the first HTTP/1.1 request once it has begun (slowloris).
-pub const FIRST_HEAD_TIMEOUT: Duration = Duration::from_secs(10);
+/// The time for the head of the first HTTP/1.1 request once it has begun (slowloris), as in
+/// kube-apiserver.
+pub const FIRST_HEAD_TIMEOUT: Duration = Duration::from_secs(32);
 
 /// A request body that is read whole must deliver [`BODY_PACE_BYTES`] in each such interval
-/// (R.U.D.Y.). Message streams may pause indefinitely.
-pub const BODY_PACE: Duration = Duration::from_secs(15);
+/// (R.U.D.Y.). kube-apiserver allows as long for a whole request. Message streams may pause
+/// indefinitely.
+pub const BODY_PACE: Duration = Duration::from_secs(60);
 
 /// Far below the rate of the slowest usable network.
 pub const BODY_PACE_BYTES: usize = 1 << 10;
@@ -60,21 +69,21 @@ pub const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 pub const WRITE_RETRY: Duration = Duration::from_millis(20);
 pub const WRITE_RETRY_MAX: Duration = Duration::from_secs(1);
 
-/// Checks allowed for a header block or the connection's first frames: 10 to 15 s.
-pub const HEADER_CHECKS: u32 = 2;
+/// Checks allowed for a header block or the connection's first frames: 30 to 35 s.
+pub const HEADER_CHECKS: u32 = 6;
 
-/// Checks allowed for a single frame of at most 16 KiB: 20 to 25 s.
-pub const FRAME_CHECKS: u32 = 4;
+/// Checks allowed for a single frame of at most 16 KiB: as long as [`BODY_PACE`].
+pub const FRAME_CHECKS: u32 = 12;
 
-/// Checks during which a client may read nothing of a response: 30 to 35 s. The stream is then
-/// reset, or the connection closed if the client reads nothing at all.
+/// Checks after which a socket that takes nothing is closed, however little waits for it, if the
+/// connection has ended or the budget needs its memory: 30 to 35 s.
 pub const STALLED_CHECKS: u32 = 6;
 
 /// Reading less of a response than this between two checks counts as no progress.
 pub const PROGRESS_BYTES: usize = 16 << 10;
 
-/// So does reading less than this fraction of the largest backlog: a response must drain within
-/// about 64 checks, or five minutes.
+/// So does reading less than this fraction of the largest backlog: while memory is short, a response
+/// must drain within about 64 checks, or five minutes.
 pub const PROGRESS_SHARE: usize = 64;
 
 /// Checks between renewals of the [`CONTROL_FRAMES`] and [`RESETS`] allowances: 30 s.
@@ -122,8 +131,8 @@ pub const FILE_CHECK_INTERVAL_MS: u64 = 1000;
 pub const FILE_TIME_GRAIN: Duration = Duration::from_secs(2);
 
 /// The default of `--grpc-keepalive-interval`: an idle HTTP/2 connection is pinged after this long,
-/// as in kube-apiserver.
-pub const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(30);
+/// as in etcd. A busy client acknowledges no ping, so dead ones are left to TCP keepalive.
+pub const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(2 * 3600);
 
 /// The connection is closed if the ping is unacknowledged for this long, as in grpc-go.
 pub const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -198,7 +207,7 @@ pub const PENDING_BYTES: usize = 8 << 20;
 /// The same limit for a client that reads: several lists of a large store at once.
 pub const PENDING_BYTES_MOVING: usize = 256 << 20;
 
-/// Response bytes that may wait indefinitely while the memory budget allows.
+/// Response bytes that a connection may still buffer when its user is being refused.
 pub const PENDING_BYTES_FREE: usize = 1 << 20;
 
 /// The request or response size that is allowed even when the budget is exhausted, so that
@@ -256,6 +265,18 @@ pub const CLIENT_PING_TIMEOUT: Duration = Duration::from_secs(10);
 /// The stream and connection receive windows of outbound HTTP/2 connections.
 pub const CLIENT_STREAM_BYTES: u32 = 1 << 20;
 pub const CLIENT_CONNECTION_BYTES: u32 = 16 << 20;
+
+/// The stream window towards an aggregated server or a webhook: what HTTP/1.1 buffers for a slow reader.
+pub(crate) const PROXIED_STREAM_BYTES: u32 = HTTP1_HEADER_BYTES as u32;
+
+/// Requests that share an outbound HTTP/2 connection: the least that RFC 9113 asks servers to allow.
+pub(crate) const SHARED_REQUESTS: usize = 100;
+
+/// How often a request is repeated because of `Retry-After`, as in client-go.
+pub(crate) const DELAYED_RETRIES: usize = 10;
+
+/// How often a request is repeated because a new HTTP/2 connection did not process it.
+pub(crate) const UNPROCESSED_RETRIES: usize = 3;
 
 /// The default timeout of an outbound request: kube-apiserver's maximum for webhooks.
 pub const FETCH_TIMEOUT: Duration = Duration::from_secs(30);

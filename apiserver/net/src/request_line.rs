@@ -6,6 +6,8 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 
+use crate::head_limit::{HeadLimit, HeadSize};
+
 /// Whether the byte needs encoding.
 fn is_raw(byte: u8) -> bool {
     matches!(byte, b'"' | b'<' | b'>' | b'^' | b'`')
@@ -35,11 +37,29 @@ pub(super) struct RequestLines {
     between_bodies: Rc<Cell<bool>>,
     /// The last chunk ended within a request line.
     inside: bool,
+    /// The head that is being received.
+    head: Option<HeadSize>,
+    /// The limit that it exceeds.
+    pub(super) exceeded: Option<HeadLimit>,
 }
 
 impl RequestLines {
     pub(super) fn new(between_bodies: Rc<Cell<bool>>) -> RequestLines {
-        RequestLines { between_bodies, inside: false }
+        RequestLines { between_bodies, ..RequestLines::default() }
+    }
+
+    /// Measures a rewritten chunk. Returns the bytes of a head that is still incomplete.
+    pub(super) fn measure(&mut self, chunk: &[u8]) -> usize {
+        if self.head.is_none() && self.between_bodies.get() && begins_request(chunk) {
+            self.head = Some(HeadSize::default());
+        }
+        let Some(head) = &mut self.head else { return 0 };
+        match head.add(chunk) {
+            Ok(false) => return head.bytes,
+            Ok(true) => self.head = None,
+            Err(limit) => self.exceeded = Some(limit),
+        }
+        0
     }
 
     /// The chunk with its request line encoded; `None` if it needs no change.

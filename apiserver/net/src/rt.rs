@@ -14,6 +14,7 @@ use bytes::{Buf, Bytes};
 use futures_util::io::{AsyncRead, AsyncWrite};
 use mainstay_runtime::{spawn_local, timer};
 
+use super::head_limit::HeadLimit;
 use super::held::{self, Charge, Held, Pressure};
 use super::limits;
 use super::raw::{Duplex, Prefixed, RawStream};
@@ -38,6 +39,8 @@ pub(super) struct HyperStream<S> {
     held: Held,
     /// The large ones.
     charges: Vec<Charge>,
+    /// The incomplete head of a request.
+    head: Held,
     lines: RequestLines,
 }
 
@@ -50,6 +53,7 @@ impl<S> HyperStream<S> {
         mut lines: RequestLines,
     ) -> HyperStream<S> {
         let prefix = lines.rewrite(&prefix).unwrap_or(prefix);
+        lines.measure(&prefix);
         let mut held = Held::connection();
         held.set(limits::CONNECTION_BYTES);
         HyperStream {
@@ -60,6 +64,7 @@ impl<S> HyperStream<S> {
             stalled: None,
             held,
             charges: Vec::new(),
+            head: Held::received(),
             lines,
         }
     }
@@ -82,7 +87,7 @@ impl<S> HyperStream<S> {
         new_bytes
     }
 
-    /// Waits while a write of `buffers` is blocked. Resolves when the connection has to end.
+    /// Waits while a write of `buffers` is blocked. Resolves when the budget needs their memory.
     fn poll_blocked(
         &mut self,
         context: &mut Context<'_>,
@@ -99,12 +104,14 @@ impl<S> HyperStream<S> {
             let (check, checks) = self.stalled.get_or_insert_with(|| (sleep(), 0));
             std::task::ready!(check.as_mut().poll(context));
             (*check, *checks) = (sleep(), *checks + 1);
-            if *checks >= limits::STALLED_CHECKS {
-                return Poll::Ready(stopped());
-            }
             let bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
-            is_wasteful = bytes > limits::HELD_BYTES_ALWAYS;
+            is_wasteful = bytes > limits::HELD_BYTES_ALWAYS || *checks >= limits::STALLED_CHECKS;
         }
+    }
+
+    /// The limit for which reading failed, if any.
+    pub(super) fn exceeded(&self) -> Option<HeadLimit> {
+        self.lines.exceeded
     }
 
     /// Returns the stream after an upgrade; `read` is input that hyper buffered but did not
@@ -141,13 +148,23 @@ impl<S: AsyncRead + Unpin> hyper::rt::Read for HyperStream<S> {
         let length = buffer.len().min(into.remaining());
         match Pin::new(&mut this.stream).poll_read(context, &mut buffer[..length]) {
             Poll::Ready(Ok(read)) => {
-                if let Some(mut rewritten) = this.lines.rewrite(&buffer[..read]) {
+                let rewritten = this.lines.rewrite(&buffer[..read]);
+                this.head.set(this.lines.measure(rewritten.as_deref().unwrap_or(&buffer[..read])));
+                if let Some(limit) = this.lines.exceeded {
+                    return Poll::Ready(Err(io::Error::other(limit)));
+                }
+                if let Some(mut rewritten) = rewritten {
                     let first = rewritten.split_to(rewritten.len().min(into.remaining()));
                     into.put_slice(&first);
                     this.prefix = rewritten;
                 } else {
                     into.put_slice(&buffer[..read]);
                 }
+                Poll::Ready(Ok(()))
+            }
+            // Many peers close without TLS's close_notify, which Go accepts. hyper notices if a message
+            // of a known length is cut short.
+            Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => {
                 Poll::Ready(Ok(()))
             }
             Poll::Ready(Err(error)) => Poll::Ready(Err(error)),

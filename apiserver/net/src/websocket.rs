@@ -16,7 +16,7 @@ use http::header::{self, HeaderName};
 use http::{HeaderMap, HeaderValue, Method, Response, StatusCode};
 use mainstay_runtime::timer;
 
-use crate::held::Held;
+use crate::held::{Held, charged, refuses_input};
 use crate::raw::RawStream;
 use crate::{BoxedBody, limits};
 
@@ -33,6 +33,7 @@ const CONTROL_BYTES: usize = 125;
 const NORMAL_CLOSURE: u16 = 1000;
 const PROTOCOL_ERROR: u16 = 1002;
 const TOO_LARGE: u16 = 1009;
+const TRY_AGAIN_LATER: u16 = 1013;
 
 /// The type of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -221,8 +222,10 @@ impl Reader {
                 let filled = message.len();
                 message.resize(end.min(filled + limits::READ_BYTES), 0);
                 held.set(message.len());
-                if held.total() > limits::RECEIVED_BYTES_PER_CORE {
-                    return Ok(Err(TOO_LARGE));
+                if held.total() > limits::RECEIVED_BYTES_PER_CORE
+                    || message.len() > limits::READ_BYTES && refuses_input()
+                {
+                    return Ok(Err(TRY_AGAIN_LATER));
                 }
                 self.input.read_exact(&mut message[filled..]).await?;
             }
@@ -234,7 +237,7 @@ impl Reader {
                 CLOSE => return Ok(Err(NORMAL_CLOSURE)),
                 PING => self.writer.send_frame(PONG, &message.split_off(start)).await?,
                 PONG => message.truncate(start),
-                _ if is_final => return Ok(Ok(message.into())),
+                _ if is_final => return Ok(Ok(charged(message.into()))),
                 _ => has_begun = true,
             }
         }

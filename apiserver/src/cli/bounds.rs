@@ -6,6 +6,7 @@ use clap::Args;
 use mainstay_duration as duration;
 use mainstay_net::{Bounds, held, limits};
 
+use super::client_access::GivenFlags;
 use crate::limits::MEMORY_BUDGET_BYTES_MIN;
 
 /// Configurable client limits.
@@ -27,11 +28,12 @@ pub struct BoundFlags {
     #[arg(long, value_name = "BYTES", default_value_t = mainstay_engine::limits::REQUEST_BYTES,
           value_parser = parse_request_bytes)]
     pub max_request_bytes: usize,
-    /// Minimum interval between pings from an etcd client; 0 for no limit
+    /// Minimum interval between pings from an etcd client; 0 for no limit. On a TLS listener that also
+    /// serves HTTP, the keepalive flags apply only if they are given
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = duration::parse)]
     pub grpc_keepalive_min_time: Duration,
     /// Idle time after which an etcd client is pinged; 0 disables pings
-    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = duration::parse)]
+    #[arg(long, value_name = "DURATION", default_value = "2h", value_parser = duration::parse)]
     pub grpc_keepalive_interval: Duration,
     /// Time to wait for a ping response before closing the connection
     #[arg(long, value_name = "DURATION", default_value = "20s", value_parser = duration::parse)]
@@ -66,9 +68,26 @@ impl BoundFlags {
         }
     }
 
-    /// Limits for the Kubernetes API, which does not limit pings.
+    /// Limits for a TLS listener of the etcd API that also serves HTTP, where etcd has no keepalive policy.
+    pub(crate) fn of_shared_etcd(&self, given: GivenFlags) -> Bounds {
+        let (mut bounds, policy) = (self.of_kubernetes(), self.of_etcd());
+        if given.keepalive_min_time {
+            bounds.ping_interval = policy.ping_interval;
+        }
+        if given.keepalive_pings {
+            bounds.keep_alive_interval = policy.keep_alive_interval;
+            bounds.keep_alive_timeout = policy.keep_alive_timeout;
+        }
+        bounds
+    }
+
+    /// Limits for the Kubernetes API, which neither sends nor limits pings.
     pub fn of_kubernetes(&self) -> Bounds {
-        Bounds { streams_per_connection: self.max_concurrent_streams, ..Bounds::default() }
+        Bounds {
+            streams_per_connection: self.max_concurrent_streams,
+            keep_alive_interval: Duration::ZERO,
+            ..Bounds::default()
+        }
     }
 
     /// The process-wide budget for client buffers.

@@ -24,7 +24,7 @@ pub struct ClientAccessFlags {
     #[arg(long, value_name = "WHEN", value_enum, default_value = "never")]
     pub(crate) require_etcd_certificate: RequireCertificate,
     #[command(flatten)]
-    pub(crate) default_listener: DefaultListener,
+    pub(crate) given: GivenFlags,
 }
 
 /// When the default listener requires a client certificate.
@@ -36,26 +36,39 @@ pub(crate) enum RequireCertificate {
     Always,
 }
 
-/// Whether `--listen-client-urls` was left out. Not a flag itself.
+/// Which flags the operator gave, where that means more than their default value. Not a flag itself.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct DefaultListener(pub(crate) bool);
+pub(crate) struct GivenFlags {
+    pub(crate) listen_client_urls: bool,
+    pub(super) keepalive_min_time: bool,
+    /// The interval or the timeout of the server's pings.
+    pub(super) keepalive_pings: bool,
+}
 
-impl FromArgMatches for DefaultListener {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<DefaultListener, clap::Error> {
-        let source = matches.value_source("listen_client_urls");
-        Ok(DefaultListener(!matches!(
-            source,
-            Some(ValueSource::CommandLine | ValueSource::EnvVariable)
-        )))
+impl FromArgMatches for GivenFlags {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<GivenFlags, clap::Error> {
+        let is_given = |name| {
+            matches.try_contains_id(name).is_ok()
+                && matches!(
+                    matches.value_source(name),
+                    Some(ValueSource::CommandLine | ValueSource::EnvVariable)
+                )
+        };
+        Ok(GivenFlags {
+            listen_client_urls: is_given("listen_client_urls"),
+            keepalive_min_time: is_given("grpc_keepalive_min_time"),
+            keepalive_pings: is_given("grpc_keepalive_interval")
+                || is_given("grpc_keepalive_timeout"),
+        })
     }
 
     fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = DefaultListener::from_arg_matches(matches)?;
+        *self = GivenFlags::from_arg_matches(matches)?;
         Ok(())
     }
 }
 
-impl Args for DefaultListener {
+impl Args for GivenFlags {
     fn augment_args(command: Command) -> Command {
         command
     }

@@ -20,7 +20,7 @@ pub(super) fn apply(flags: &mut StoreConfig) -> Option<PathBuf> {
     let (access, directory) = (&mut flags.etcd.access, directory(&flags.data_dir));
     match access.require_etcd_certificate {
         RequireCertificate::Never => return None,
-        _ if !access.default_listener.0 => return None,
+        _ if access.given.listen_client_urls => return None,
         RequireCertificate::IfNew
             if !directory.exists() && flags.data_dir.join("admin.kubeconfig").exists() =>
         {
@@ -34,7 +34,7 @@ pub(super) fn apply(flags: &mut StoreConfig) -> Option<PathBuf> {
         RequireCertificate::IfNew | RequireCertificate::Always => {}
     }
     // The certificate decides, and not the user who owns the socket.
-    access.default_listener.0 = false;
+    access.given.listen_client_urls = true;
     flags.etcd.listen_client_urls.iter_mut().for_each(|url| url.tls = true);
     let tls = &mut flags.tls;
     tls.cert_file.get_or_insert_with(|| directory.join("server.crt"));

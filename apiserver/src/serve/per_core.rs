@@ -38,7 +38,6 @@ pub(super) struct CoreConfig {
     /// Of the etcd API.
     pub(super) tracer: Option<Arc<Tracer>>,
     pub(super) corruption: corruption::Checks,
-    pub(super) etcd_bounds: Bounds,
     pub(super) kubernetes_bounds: Bounds,
     pub(super) options: EtcdServerOptions,
     /// The server is a `TestServer`.
@@ -76,8 +75,13 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
             etcd.require_for_readiness(condition.clone());
         }
         let tracer = config.tracer.clone();
+        let flags = &config.plan.flags;
+        let bounds = match port.tls.is_some() && port.serves != Serves::Grpc {
+            true => flags.bounds.of_shared_etcd(flags.etcd.access.given),
+            false => flags.bounds.of_etcd(),
+        };
         let serve = listener::serve(
-            Server::new(core.shutdown.clone(), config.etcd_bounds),
+            Server::new(core.shutdown.clone(), bounds),
             listener,
             port.gate,
             port.tls.map(Acceptor::new),

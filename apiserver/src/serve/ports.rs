@@ -154,7 +154,8 @@ pub(super) fn etcd(flags: &StoreConfig, pki: Option<&Pki>) -> Result<Vec<EtcdPor
 
 fn access_policy(flags: &StoreConfig, url: &ListenUrl) -> AccessPolicy {
     let given = &flags.etcd.access;
-    let is_default = given.default_listener.0 && flags.etcd.listen_client_urls.contains(url);
+    let is_default =
+        !flags.etcd.access.given.listen_client_urls && flags.etcd.listen_client_urls.contains(url);
     let advertised =
         flags.etcd.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
     let mut policy = AccessPolicy::default();

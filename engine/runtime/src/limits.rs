@@ -119,3 +119,11 @@ pub(crate) const SLICE_US_MAX: u64 = 5000;
 
 /// How long it then waits for a busy core to become idle: enough to pass a write from its socket to the log.
 pub(crate) const PAUSE_US_MAX: u64 = 1000;
+
+/// A silent TCP connection is probed after this long, and then at this interval, as in etcd. The
+/// kernel closes it after nine probes without a response.
+pub(crate) const TCP_KEEPALIVE_IDLE: Duration = Duration::from_secs(30);
+pub(crate) const TCP_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
+
+/// How long an attempt to connect runs before the host's next address is tried beside it, as in Go.
+pub(crate) const NEXT_ADDRESS_DELAY: Duration = Duration::from_millis(300);

@@ -76,4 +76,33 @@ def patch(random, _setup):
     return Request("PATCH", f"{CONFIG_MAPS}/mine?dryRun=All", text, {"Content-Type": f"application/{kind}-patch+json"}, token=True, is_audited=True)
 
 
-GENERATORS = [path] * 6 + [headers, certificate, signing_request, token, token, patch]
+def large_head(random, setup):
+    count = random.choice([101, 300, 900])
+    if random.random() < 0.5:
+        return Request(*WHO_AM_I, token=setup.users.token({**setup.claims(), "groups": [f"{number:070}" for number in range(count)]}), about=count)
+    return Request(*WHO_AM_I, {"Impersonate-User": "joe", **{f"Impersonate-Extra-{number}": "a" for number in range(count)}}, token=True)
+
+
+def precondition(random, _setup):
+    named = random.sample([("uid", "another"), ("uid", ""), ("resourceVersion", "1"), ("resourceVersion", "")], random.randrange(3))
+    if random.random() < 0.5:
+        query = "".join(f"&{name}={value}" for name, value in named)
+        return Request("DELETE", f"{CONFIG_MAPS}/mine?dryRun=All{query}", random.choice(["", "", '{"dryRun":["All"]}']), token=True)
+    collection = random.choice([CONFIG_MAPS, "/api/v1/namespaces/default/limitranges", "/apis/coordination.k8s.io/v1/namespaces/default/leases"])
+    return Request("PUT", f"{collection}/absent?dryRun=All", json.dumps({"metadata": {"name": "absent", **dict(named)}}), token=True)
+
+
+def typed_patch(random, _setup):
+    body = random.choice([{"kind": "Secret"}, {"kind": "Nothing"}, {"apiVersion": "apps/v1"}, {"kind": None}, {"kind": 1}])
+    return Request("PATCH", f"{CONFIG_MAPS}/mine?dryRun=All", json.dumps(body), {"Content-Type": "application/strategic-merge-patch+json"}, token=True)
+
+
+GENERATORS = [path] * 6 + [headers, certificate, signing_request, token, token, patch, large_head, precondition, typed_patch]
+
+
+def generate(random, setup, number):
+    request = GENERATORS[number % len(GENERATORS)](random, setup)
+    # HTTP/2 has no Connection header, and curl sends no head above 64 KiB with it.
+    if "Connection" not in request.headers and len(str(request.token)) < 60_000:
+        request.transport = random.choice(["http1", "http1", "http2", "websocket" if request.method == "GET" else "http1"])
+    return request

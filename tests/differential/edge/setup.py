@@ -1,7 +1,9 @@
 """Starts both servers with every kind of authentication, and sends requests to them."""
 
+import base64
 import http.client
 import json
+import os
 import secrets
 import ssl
 import time
@@ -9,6 +11,7 @@ from dataclasses import dataclass, field
 
 from .. import servers
 from ..combinations.audit import AuditLog
+from . import transports
 from .backend import API, GROUP, Backend
 from .pki import DAY_S, Key, named
 
@@ -28,6 +31,7 @@ class Request:
     token: str | bool = field(default=False, repr=False)
     certificate: str | None = None
     is_audited: bool = False
+    transport: str = "http1"
     # What the credentials were made of.
     about: object = None
 
@@ -49,7 +53,20 @@ class Setup:
         self.backend.keys = [self.users.jwk()]
         self.client_authorities = self.leaf.save(self.users.authority() + self.expired.authority(lifetime_s=-60) + self.removed.authority())
         front_authority = self.leaf.save(self.front.authority())
+        self.token_file, self.client_certificate = self.leaf.save("first"), self.leaf.save(self.front.issue(named("first"), self.leaf))
+        self.backend.trust(front_authority)
+        # The webhooks' kubeconfig names no CA, so the servers have to find it here.
+        os.environ["SSL_CERT_DIR"] = os.path.join(directory, "system")
+        os.mkdir(os.environ["SSL_CERT_DIR"])
+        os.link(front_authority, os.path.join(os.environ["SSL_CERT_DIR"], "front.pem"))
+        kubeconfig = self.leaf.save(json.dumps({
+            "apiVersion": "v1", "kind": "Config", "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+            "clusters": [{"name": "a", "cluster": {"server": f"{self.backend.url}/review"}}],
+            "users": [{"name": "a", "user": {"token": "unused", "tokenFile": self.token_file, "client-certificate": self.client_certificate, "client-key": self.leaf.path}}],
+        }))
         flags = [
+            f"--authentication-token-webhook-config-file={kubeconfig}", "--authentication-token-webhook-version=v1",
+            f"--authorization-webhook-config-file={kubeconfig}", "--authorization-webhook-version=v1", "--authorization-mode=Webhook",
             f"--client-ca-file={self.client_authorities}", f"--requestheader-client-ca-file={front_authority}",
             f"--proxy-client-cert-file={self.proxy}", f"--proxy-client-key-file={self.leaf.path}", "--requestheader-allowed-names=proxy",
             "--requestheader-username-headers=X-Login,X-Remote-User", "--requestheader-group-headers=X-Teams,X-Remote-Group",
@@ -85,6 +102,11 @@ class Setup:
             ("/apis/apiregistration.k8s.io/v1/apiservices", f"v1.{GROUP}", {"spec": {
                 "group": GROUP, "version": "v1", "insecureSkipTLSVerify": True, "groupPriorityMinimum": 1, "versionPriority": 1, "service": service,
             }}),
+            ("/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", "scripted", {"webhooks": [{
+                "name": "scripted.example.com", "sideEffects": "None", "admissionReviewVersions": ["v1"], "timeoutSeconds": 30,
+                "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["secrets"], "operations": ["CREATE"]}],
+                "clientConfig": {"url": f"{self.backend.url}/review", "caBundle": base64.b64encode(self.front.authority().encode()).decode()},
+            }]}),
         ]:
             until(f"{server.name} creates {name}", lambda: server.call("POST", path, {"metadata": {"name": name}, **fields}).code == 201)
         until(f"{server.name} forwards requests", lambda: self.observe(server, Request("GET", CART, token=self.tenant))["code"] == 200)
@@ -97,33 +119,33 @@ class Setup:
             context.load_cert_chain(certificate, self.leaf.path)
         return http.client.HTTPSConnection("127.0.0.1", server.port, context=context, timeout=servers.REQUEST_TIMEOUT_S)
 
-    def observe(self, server, request, kept=None):
-        """The status, and as far as they apply: the user, what the back end received, and what was authorized and audited."""
-        connection, audit_id = kept or self.connect(server, request.certificate), secrets.token_hex(8)
+    def send(self, server, request, audit_id="none", **options):
         headers = {"Content-Type": "application/json", "Audit-ID": audit_id, **request.headers}
         if request.token:
             headers["Authorization"] = f"Bearer {server.token if request.token is True else request.token}"
+        return getattr(transports, request.transport)(self, server, request, headers, **options)
+
+    def observe(self, server, request, **options):
+        """The status, and as far as they apply: the user, what the back end received, and what was authorized and audited."""
+        audit_id = secrets.token_hex(8)
         try:
-            connection.request(request.method, request.path, request.body.encode() or None, headers)
-            response = connection.getresponse()
-            is_watch = response.chunked and response.status == 200 and request.is_audited and request.method == "GET"
-            body = b"" if is_watch else response.read()
+            with self.send(server, request, audit_id, **options) as (code, headers, stream):
+                is_watch = "Content-Length" not in headers and code in (101, 200) and request.is_audited and request.method == "GET"
+                body = b"" if is_watch else stream.read()
         except (ssl.SSLError, ConnectionError):
-            if kept or not request.certificate:
+            # Go ends a handshake whose certificate it cannot parse, and resets a malformed HTTP/2 request.
+            if options or not (request.certificate or request.transport == "http2"):
                 raise
-            # Go ends a handshake whose certificate it cannot parse.
-            return {"code": 401}
-        finally:
-            if not kept:
-                connection.close()
-        seen = {"code": response.status}
+            return {"code": 401 if request.certificate else 400}
+        seen = {"code": code}
         if b'"userInfo"' in body:
             seen["user"] = json.loads(body)["status"]["userInfo"]
         if body.startswith(b'{"received"'):
             seen.update(json.loads(body))
-        if request.is_audited and response.getheader("Audit-ID"):
+        # kube-apiserver's WebSocket handshake omits that header.
+        if request.is_audited and ("Audit-ID" in headers or code == 101):
             first, *_, last = self.logs[server].events(audit_id)
             seen.update(verb=first["verb"], object=first.get("objectRef"), decision=last["annotations"].get("authorization.k8s.io/decision"))
-            if request.body and response.status == 200:
+            if request.body and code == 200:
                 seen["audited"] = last.get("requestObject")
         return seen

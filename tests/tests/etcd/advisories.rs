@@ -37,6 +37,8 @@ fn renewing_a_lease_requires_write_permission_for_its_keys() {
             let mut stream: Stream<_, lease::LeaseKeepAliveResponse> =
                 client.stream("/etcdserverpb.Lease/LeaseKeepAlive").await;
             stream.send(&lease::LeaseKeepAliveRequest { id });
+            let headers = stream.response().await.unwrap().headers();
+            assert!(headers.contains_key("grpc-status"), "the refusal is one frame");
             assert_eq!(stream.next().await, None, "{expected}");
             assert_eq!(stream.end().await.unwrap().message, expected);
         }

@@ -79,6 +79,10 @@ fn requests_are_validated_in_etcds_words() {
                 failure(3, "etcdserver: key not found"),
             ),
             (
+                PutRequest { key: key(), ignore_value: true, lease: 4, ..PutRequest::default() },
+                failure(5, "etcdserver: requested lease not found"),
+            ),
+            (
                 PutRequest { lease: 4, ..good.clone() },
                 failure(5, "etcdserver: requested lease not found"),
             ),

@@ -18,3 +18,20 @@ fn everything_the_package_offers() {
     let (host, port) = server.etcd.rsplit_once(':').expect("an address");
     assert_eq!(python::run(&python, "etcd3_check.py", &[host, port]), 7);
 }
+
+#[test]
+fn patroni_fails_over() {
+    if std::env::var_os("MAINSTAY_TEST_SLOW_CLIENTS").is_none() {
+        return mainstay_tests::skip(
+            "Patroni in the long run",
+            "MAINSTAY_TEST_SLOW_CLIENTS is not set",
+        );
+    }
+    let python = match python::interpreter("patroni", "patroni, psycopg2") {
+        Ok(python) => python,
+        Err(reason) => return mainstay_tests::skip("the Python package patroni", &reason),
+    };
+    let directory = Directory::new();
+    let server = Mainstay::store(directory.path(), &["--cores=2"]);
+    assert_eq!(python::run(&python, "patroni_check.py", &[&server.etcd]), 4);
+}

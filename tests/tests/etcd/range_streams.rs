@@ -135,9 +135,13 @@ fn unread_snapshot_releases_its_slot() {
             tokio::time::sleep(Duration::from_millis(500)).await;
         }
         assert!(begun.elapsed() > Duration::from_secs(25), "they have their time");
-        // The streams time out in the order they were opened, so check the first.
-        let (_client, stream) = stalled.remove(0);
-        let end = stream.end().await.expect("it was given up");
+        let mut failures = Vec::new();
+        for (_client, stream) in stalled {
+            failures.extend(stream.end().await);
+        }
+        // One makes room for the next download, and at most one more while that takes the last slot.
+        assert!((1..=2).contains(&failures.len()), "the others go on: {failures:?}");
+        let end = &failures[0];
         assert_eq!(end.code, 4, "{end:?}");
         assert!(end.message.contains("nothing was taken for 30 s"), "{end:?}");
     });

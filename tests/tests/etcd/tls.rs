@@ -3,8 +3,10 @@
 use std::path::Path;
 use std::process::Command;
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::etcdctl::{self, Etcdctl};
 use mainstay_tests::process::{Directory, Mainstay, binary};
+use mainstay_tests::raw;
 
 fn flags(directory: &Path, client: Option<&str>) -> Vec<String> {
     let file = |name: &str| directory.join("pki").join(name).display().to_string();
@@ -70,5 +72,29 @@ fn invalid_certificates_fail_at_startup() {
         let printed = String::from_utf8_lossy(&output.stderr);
         assert!(!output.status.success(), "{flags:?}");
         assert!(printed.contains(expected), "{flags:?}: {printed}");
+    }
+}
+
+#[test]
+fn pings_are_limited_only_where_etcd_limits_them_or_the_operator_asks() {
+    for (flag, is_limited) in [
+        ("--log-level=info", false),
+        ("--grpc-keepalive-min-time=5s", true),
+        ("--listen-client-http-urls=https://127.0.0.1:0", true),
+    ] {
+        let directory = Directory::new();
+        let listen = "--listen-client-urls=https://127.0.0.1:0";
+        let server = Mainstay::store(directory.path(), &["--cores=1", listen, flag]);
+        let mut client = ApiServer::at(&server.etcd, directory.path()).connect();
+        client
+            .send([&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &raw::settings(&[])].concat())
+            .unwrap();
+        client.send(raw::frame(raw::kind::PING, 0, 0, &[0; 8]).repeat(10)).unwrap();
+        let kinds = std::iter::from_fn(|| {
+            let head = client.receive(9).ok()?;
+            client.receive(head[2].into()).ok().map(|_| head[3])
+        });
+        let acknowledged = kinds.filter(|kind| *kind == raw::kind::PING).take(10).count();
+        assert_eq!(acknowledged, if is_limited { 3 } else { 10 }, "{flag}");
     }
 }

@@ -18,6 +18,8 @@ const MIB: usize = 1 << 20;
 /// Allowance for allocator and buffer overhead beyond the accounted memory.
 const SLACK: usize = 64 * MIB;
 const TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a busy client reads nothing.
+const PAUSE: Duration = Duration::from_secs(55);
 
 /// Floods use whole cores. They run one at a time, so that one test's bystander is not slowed by
 /// another test.
@@ -180,9 +182,9 @@ fn excess_connections_get_an_error() {
 }
 
 #[test]
-fn slow_clients_are_cut_off_in_time() {
+fn unfinished_requests_time_out_and_unread_responses_wait() {
     let directory = Directory::new();
-    let server = start(&directory, &["--log-level=debug"]);
+    let server = start(&directory, &[]);
     put(&server, "large", MIB);
     let address = server.etcd.as_str();
     let bystander = Bystander::start(address);
@@ -206,7 +208,7 @@ fn slow_clients_are_cut_off_in_time() {
     std::thread::scope(|scope| {
         scope.spawn(|| {
             let (lasted, _) = drip(Raw::plain(address), b'G');
-            assert!(seconds(9, 20).contains(&lasted), "HTTP/1.1 head: {lasted:?}");
+            assert!(seconds(31, 45).contains(&lasted), "HTTP/1.1 head: {lasted:?}");
         });
         scope.spawn(|| {
             let mut raw = Raw::plain(address);
@@ -221,16 +223,16 @@ fn slow_clients_are_cut_off_in_time() {
             let (lasted, output) = drip(raw, b' ');
             let output = String::from_utf8_lossy(&output).into_owned();
             assert!(output.contains("comes too slowly"), "{output}");
-            assert!(seconds(14, 120).contains(&lasted), "HTTP/1.1 body: {lasted:?}");
+            assert!(seconds(59, 120).contains(&lasted), "HTTP/1.1 body: {lasted:?}");
         });
         scope.spawn(|| {
             // An unterminated header block on an otherwise live connection.
             let mut raw = Raw::connect(address, &[]);
             let begun = Instant::now();
             raw.send(&raw::frame(kind::HEADERS, 0, 1, &raw::call_block(RANGE))).expect("sent");
-            let goaway = raw.find(TIMEOUT, |frame| frame.kind == kind::GOAWAY).expect("told");
+            let goaway = raw.find(3 * TIMEOUT, |frame| frame.kind == kind::GOAWAY).expect("told");
             assert_eq!(goaway.code(), raw::ENHANCE_YOUR_CALM);
-            assert!(seconds(9, 20).contains(&begun.elapsed()), "{:?}", begun.elapsed());
+            assert!(seconds(29, 50).contains(&begun.elapsed()), "{:?}", begun.elapsed());
         });
         scope.spawn(|| {
             // A call whose message never completes.
@@ -239,28 +241,36 @@ fn slow_clients_are_cut_off_in_time() {
             let head = raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(PUT));
             raw.send(&head).expect("sent");
             raw.send(&raw::frame(kind::DATA, 0, 1, &[0, 0, 0, 1, 0])).expect("sent");
-            let reset = raw.find(Duration::from_secs(40), |frame| frame.kind == kind::RST_STREAM);
+            let reset = raw.find(Duration::from_secs(90), |frame| frame.kind == kind::RST_STREAM);
             assert!(reset.is_some_and(|frame| frame.stream == 1));
-            assert!(seconds(14, 35).contains(&begun.elapsed()), "{:?}", begun.elapsed());
+            assert!(seconds(59, 80).contains(&begun.elapsed()), "{:?}", begun.elapsed());
         });
         scope.spawn(|| {
-            // A client with large windows that never reads its socket.
+            // A client with large windows that does not read its socket for a while.
             let mut raw = Raw::connect(address, &[(raw::INITIAL_WINDOW, 0x7fff_ffff)]);
             raw.send(&raw::window_update(0, 0x7000_0000)).expect("sent");
             let range = RangeRequest { key: "large".into(), ..Default::default() };
-            for at in 0..64 {
+            for at in 0..8 {
                 raw.send(&raw::call(2 * at + 1, RANGE, &range)).expect("sent");
             }
-            let begun = Instant::now();
-            // Reading would let the server go on, so its log has to tell when it gives up.
-            while !server.stderr().contains("the client stopped reading") {
-                assert!(begun.elapsed() < Duration::from_secs(60), "the connection stays open");
-                std::thread::sleep(Duration::from_millis(100));
+            std::thread::sleep(PAUSE);
+            let mut received = 0;
+            while received < 8 * MIB {
+                let frame = raw.next(TIMEOUT).expect("in time").expect("open");
+                assert_ne!(frame.kind, kind::RST_STREAM);
+                received += frame.payload.len();
             }
-            // The data buffered by the kernel arrives, and then the connection ends.
-            let received = raw.rest(TIMEOUT).expect("an end").len();
-            assert!(received < 64 * MIB, "{received}");
-            assert!(seconds(29, 60).contains(&begun.elapsed()), "{:?}", begun.elapsed());
+        });
+        scope.spawn(|| {
+            let mut raw = Raw::plain(address);
+            let ranges = [r#"{"request_range":{"key":"bGFyZ2U="}}"#; 7].join(",");
+            let body = format!(r#"{{"success":[{ranges}]}}"#);
+            let head = "POST /v3/kv/txn HTTP/1.1\r\nhost: x\r\nconnection: close";
+            let request = format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+            raw.send(request.as_bytes()).expect("sent");
+            std::thread::sleep(PAUSE);
+            let response = raw.rest(TIMEOUT).expect("an end");
+            assert!(response.len() > 9 * MIB && response.ends_with(b"}"), "{}", response.len());
         });
     });
     bystander.assert_fine("beside them");
@@ -281,19 +291,14 @@ fn unread_responses_are_bounded() {
     for at in 0..200 {
         raw.send(&raw::call(2 * at + 1, RANGE, &range)).expect("sent");
     }
-    let begun = Instant::now();
-    let (mut refused, mut dropped) = (0, 0);
-    while dropped < 7 {
-        let frame = raw.next(Duration::from_secs(60)).expect("in time").expect("open");
+    // Fewer than ten responses are buffered.
+    let mut refused = 0;
+    while refused < 190 {
+        let frame = raw.next(TIMEOUT).expect("in time").expect("open");
         match frame.kind {
-            kind::PING if frame.flags == 0 => {
-                let pong = raw::frame(kind::PING, flag::ACK, 0, &frame.payload);
-                raw.send(&pong).expect("open");
-            }
-            kind::RST_STREAM if frame.code() == raw::REFUSED_STREAM => refused += 1,
             kind::RST_STREAM => {
-                assert_eq!(frame.code(), raw::ENHANCE_YOUR_CALM);
-                dropped += 1;
+                assert_eq!(frame.code(), raw::REFUSED_STREAM);
+                refused += 1;
             }
             // A trailers-only "etcdserver: too many requests" response.
             kind::HEADERS if frame.flags & flag::END_STREAM != 0 => refused += 1,
@@ -302,10 +307,6 @@ fn unread_responses_are_bounded() {
         let grown = server.memory_bytes().saturating_sub(before);
         assert!(grown < SLACK, "{grown} bytes more");
     }
-    // Fewer than ten responses are buffered, and only until the timeout.
-    assert!(refused >= 190, "{refused} refused");
-    let lasted = begun.elapsed();
-    assert!((Duration::from_secs(25)..Duration::from_secs(60)).contains(&lasted), "{lasted:?}");
     bystander.assert_fine("beside them");
     assert!(server.stop().success());
 }
@@ -340,6 +341,17 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
         assert!(grown < budget + SLACK, "{grown} bytes more with {number} connections");
     }
     bystander.assert_fine("beside them");
+    let is_shed = |frame: &raw::Frame| {
+        frame.kind == kind::RST_STREAM && frame.code() == raw::ENHANCE_YOUR_CALM
+    };
+    let has_lost_one = |raw: &mut Raw| {
+        std::iter::from_fn(|| raw.next(Duration::from_millis(10)).ok()?)
+            .any(|frame| is_shed(&frame))
+    };
+    let begun = Instant::now();
+    while !connections.iter_mut().step_by(2).any(has_lost_one) {
+        assert!(begun.elapsed() < TIMEOUT, "unread responses are reset when memory is short");
+    }
     // New clients are served once the others are gone.
     drop(connections);
     let begun = Instant::now();

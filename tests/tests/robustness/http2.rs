@@ -429,7 +429,7 @@ fn unread_responses_are_refused_beyond_the_limit() {
 }
 
 #[test]
-fn unread_response_times_out() {
+fn unread_responses_outlast_all_timers() {
     run(async {
         let mut server = serve(short_sleep, |request: Request<RequestBody>| async move {
             match request.uri().path() {
@@ -442,21 +442,13 @@ fn unread_response_times_out() {
         let mut client = server.client(1).await;
         let (watch, _) = client.send_request(request("GET", "/watch"), true).expect("sent");
         let (whole, _) = client.send_request(request("GET", "/"), true).expect("sent");
-        let mut whole = whole.await.expect("a response").into_body();
-        let error = loop {
-            match whole.data().await.expect("no end") {
-                Ok(data) => assert_eq!(data.len(), 1),
-                Err(error) => break error,
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        for response in [watch, whole] {
+            let mut body = response.await.expect("a response").into_body();
+            for _ in 0..5 {
+                let data = body.data().await.expect("no end").expect("data");
+                body.flow_control().release_capacity(data.len()).expect("received");
             }
-        };
-        assert_eq!(error.reason(), Some(h2::Reason::ENHANCE_YOUR_CALM));
-        // A streaming body buffers nothing, so it is not reset.
-        let mut watch = watch.await.expect("a response").into_body();
-        let mut received = 0;
-        while received < 5 {
-            let data = watch.data().await.expect("no end").expect("data");
-            received += data.len();
-            watch.flow_control().release_capacity(data.len()).expect("received");
         }
     });
 }

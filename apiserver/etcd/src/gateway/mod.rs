@@ -174,7 +174,9 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
     let first = match replies.next().await {
         Ok(Some(message)) => line(message, route.response).await,
         Ok(None) => return respond(StatusCode::OK, BoxedBody::empty()),
-        Err(status) => return refuse(&status),
+        Err(status) => {
+            return respond(http_status(status.code), BoxedBody::full(error_line(&status)));
+        }
     };
     let lines = stream::unfold(Some((Some(first), replies)), move |state| async move {
         let (first, mut replies) = state?;
@@ -186,10 +188,7 @@ async fn streamed(route: Route, mut replies: Replies) -> Response<BoxedBody> {
                 Some((Ok(line(message, route.response).await), Some((None, replies))))
             }
             Ok(None) => None,
-            Err(status) => {
-                let text = format!("{}\n", json!({ "error": error_json(&status) }));
-                Some((Ok(text.into()), None))
-            }
+            Err(status) => Some((Ok(error_line(&status).into()), None)),
         }
     });
     respond(StatusCode::OK, BoxedBody::stream(lines))
@@ -205,7 +204,7 @@ fn line_of(message: &[u8], shape: &Shape) -> Bytes {
         Ok(()) => text.push_str("}\n"),
         Err(error) => {
             let status = Status::new(Code::Internal, error.to_string());
-            text = format!("{}\n", json!({ "error": error_json(&status) }));
+            text = error_line(&status);
         }
     }
     text.into()
@@ -222,6 +221,11 @@ fn too_large(limit: usize) -> Status {
 
 fn error_json(status: &Status) -> mainstay_json::Value {
     json!({ "code": status.code as u8, "message": status.message })
+}
+
+/// An error in a stream.
+fn error_line(status: &Status) -> String {
+    format!("{}\n", json!({ "error": error_json(status) }))
 }
 
 /// An error response.

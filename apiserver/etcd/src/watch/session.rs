@@ -33,7 +33,7 @@ use crate::{Caller, EtcdServer, convert, errors, limits};
 const RECHECKS_PER_TURN: usize = 512;
 
 /// Serves a Watch call until the client ends it.
-pub(crate) fn serve(
+pub(crate) async fn serve(
     server: Rc<EtcdServer>,
     caller: Rc<Caller>,
     body: RequestBody,
@@ -61,7 +61,7 @@ pub(crate) fn serve(
             }
         }
     });
-    server.stream(&caller, messages).map(|body| body.with_outlet(Some(outlet)))
+    server.stream(&caller, messages).await.map(|body| body.with_outlet(Some(outlet)))
 }
 
 struct Session {

@@ -54,6 +54,7 @@ use crate::slices::Slices;
 use crate::webhook::Network;
 use crate::write_context::WriteContext;
 
+pub(crate) use self::namespace_lifecycle::ActiveNamespace;
 pub use self::settings::Settings;
 #[doc(hidden)]
 pub use crate::compat::admission::{
@@ -102,7 +103,11 @@ impl Admission {
         target: &Target,
         object: &mut Object,
         context: &WriteContext,
-    ) -> Result<(), ApiError> {
+    ) -> Result<Option<ActiveNamespace>, ApiError> {
+        let namespace = match self.settings.enabled.has(Plugin::NamespaceLifecycle) {
+            true => namespace_lifecycle::create(&*self.lister, target, object).await?,
+            false => None,
+        };
         let mut rounds = Rounds::default();
         self.plugins_for_create(target, object, context).await?;
         dynamic::change(self, target, object, None, context, &mut rounds).await?;
@@ -111,7 +116,7 @@ impl Admission {
             self.plugins_for_create(target, object, context).await?;
             dynamic::change(self, target, object, None, context, &mut rounds).await?;
         }
-        Ok(())
+        Ok(namespace)
     }
 
     /// Runs the built-in mutating plugins for a create.

@@ -1,33 +1,71 @@
 //! The NamespaceLifecycle plugin: rejects creates in a missing or terminating namespace, and the
 //! deletion of system namespaces.
 
+use std::rc::Rc;
+
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::{ApiError, Named};
 
 use crate::catalog::Target;
-use crate::lister::Lister;
+use crate::lister::{Lister, Read};
+use crate::storage::Stored;
 
 /// Namespaces that cannot be deleted.
 const IMMORTAL: [&str; 3] = ["default", "kube-system", "kube-public"];
 
 const NAMESPACES: Named<'_> = Named { group: "", kind: "namespaces" };
 
+/// The namespace that admitted a creation. It must still be active when the object is stored.
+pub(crate) struct ActiveNamespace {
+    pub(crate) stored: Stored,
+    object: Rc<Object>,
+}
+
+impl ActiveNamespace {
+    /// The namespace as the quorum has it, or the refusal of `object` if it has been deleted meanwhile.
+    pub(crate) async fn again(
+        &self,
+        lister: &dyn Lister,
+        target: &Target,
+        object: &Object,
+    ) -> Result<ActiveNamespace, ApiError> {
+        let current = find_active(lister, target, object, Read::Quorum).await?;
+        current
+            .filter(|current| object::uid(&current.object) == object::uid(&self.object))
+            .ok_or_else(|| terminating(target, object, object::namespace(object)))
+    }
+}
+
+/// `None` for an object without a namespace.
 pub(super) async fn create(
     lister: &dyn Lister,
     target: &Target,
     object: &Object,
-) -> Result<(), ApiError> {
-    if !target.entry.resource.namespaced {
-        return Ok(());
+) -> Result<Option<ActiveNamespace>, ApiError> {
+    match find_active(lister, target, object, Read::Local).await {
+        // It may have just been created, or created again, through another server.
+        Err(error) if error.code().is_client_error() => {
+            Box::pin(find_active(lister, target, object, Read::Quorum)).await
+        }
+        found => found,
     }
-    let namespace = object::namespace(object);
-    let Some(entry) = lister.catalog().entry("", "v1", "namespaces") else { return Ok(()) };
-    // One that looks terminating here may have been deleted and created again.
-    match lister.find_if(entry, "", namespace, is_active).await? {
-        None => Err(ApiError::not_found(NAMESPACES, namespace)),
-        Some(found) if is_active(&found) => Ok(()),
-        Some(_) => Err(terminating(target, object, namespace)),
+}
+
+async fn find_active(
+    lister: &dyn Lister,
+    target: &Target,
+    object: &Object,
+    read: Read,
+) -> Result<Option<ActiveNamespace>, ApiError> {
+    let entry = lister.catalog().entry("", "v1", "namespaces");
+    let Some(entry) = entry.filter(|_| target.entry.resource.namespaced) else { return Ok(None) };
+    let name = object::namespace(object);
+    let stored = lister.record(entry, entry.key("", name).as_bytes(), read).await?;
+    let stored = stored.ok_or_else(|| ApiError::not_found(NAMESPACES, name))?;
+    match lister.any_object(entry, &stored).await? {
+        found if is_active(&found) => Ok(Some(ActiveNamespace { stored, object: found })),
+        _ => Err(terminating(target, object, name)),
     }
 }
 

@@ -1,7 +1,8 @@
 //! Dispatches a request to the enabled built-in plugins, in the mutating and the validating phase.
 //!
 //! JobValidation depends on the `WorkloadWithJob` feature gate, which is off, and AlwaysAdmit does
-//! nothing. NamespaceAutoProvision runs before these plugins, and webhooks, policies and quota after them.
+//! nothing. NamespaceAutoProvision and NamespaceLifecycle run before these plugins, and
+//! webhooks, policies and quota after them.
 
 use mainstay_machinery::object::Object;
 use mainstay_machinery::status::ApiError;
@@ -10,8 +11,8 @@ use super::attempt::WriteRequest;
 use super::optional::{event_rate, image_policy, node_selector, owners, simple};
 use super::plugins::Plugin;
 use super::{
-    certificates, classes, limit_ranger, namespace_lifecycle, node_restriction, nodes, optional,
-    pod_groups, pod_security, pods, priority, resize, runtime_class, service_account, volumes,
+    certificates, classes, limit_ranger, node_restriction, nodes, optional, pod_groups,
+    pod_security, pods, priority, resize, runtime_class, service_account, volumes,
 };
 
 /// Runs the mutating phase.
@@ -21,9 +22,6 @@ pub(super) async fn change(attempt: WriteRequest<'_>, object: &mut Object) -> Re
     let (is_new, is_new_pod) = (old.is_none(), old.is_none() && is_pod);
     for plugin in settings.enabled.in_order() {
         match plugin {
-            Plugin::NamespaceLifecycle if is_new => {
-                namespace_lifecycle::create(lister, target, object).await?;
-            }
             Plugin::LimitRanger if limit_ranger::is_sized(attempt) => {
                 limit_ranger::set_pod_defaults(lister, target, object).await?;
             }

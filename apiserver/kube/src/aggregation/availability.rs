@@ -6,12 +6,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::Request;
 use mainstay_machinery::object;
-use mainstay_net::client::{Bounds, Failure, Route};
+use mainstay_net::client::{Bounds, Failure};
 use mainstay_net::metrics::{Counter, REGISTRY};
 use mainstay_resources::kinds::apiregistration::api_service::LOCAL_MESSAGE;
 
+use super::Remote;
 use super::objects::Condition;
-use super::{Remote, resolve};
+use crate::remotes::request::route;
 use crate::server::Kube;
 use crate::services;
 use crate::services::port_name;
@@ -106,11 +107,10 @@ async fn find_problem(kube: &Kube, remote: &Remote) -> Option<Condition> {
 
 /// Requests the discovery document that every API server must serve.
 async fn probe(kube: &Kube, remote: &Remote) -> Result<(), String> {
-    let (reader, port) = (&*kube.reader, remote.port);
-    let address = resolve::address(reader, &remote.namespace, &remote.service, port).await?;
+    let reader = &*kube.reader;
+    let (address, route) = route(reader, remote).await?;
     let url = format!("https://{address}/apis/{}/{}", remote.group, remote.version);
     let request = request(&url)?;
-    let route = Route { address: Some(address), tls: remote.tls.clone() };
     let bounds = Bounds { timeout: TIMEOUT, ..Bounds::default() };
     let response = reader.http.cluster.fetch(request, &route, bounds).await.map_err(|error| {
         let more = match error.failure {

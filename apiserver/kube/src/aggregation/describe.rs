@@ -5,10 +5,11 @@ use std::time::Duration;
 use http::header::{ACCEPT, HeaderValue};
 use mainstay_engine::runtime::blocking;
 use mainstay_json::Value;
-use mainstay_net::client::{Bounds, Route};
+use mainstay_net::client::Bounds;
 
-use super::{Described, Remote, availability, resolve, swagger};
+use super::{Described, Remote, availability, swagger};
 use crate::discovery::{AGGREGATED_CONTENT_TYPE, Document};
+use crate::remotes::request::route;
 use crate::server::Kube;
 
 const JSON: &str = "application/json";
@@ -75,11 +76,10 @@ async fn get(
     path: &str,
     accept: &'static str,
 ) -> Result<Value, String> {
-    let (reader, port) = (&*kube.reader, remote.port);
-    let address = resolve::address(reader, &remote.namespace, &remote.service, port).await?;
+    let reader = &*kube.reader;
+    let (address, route) = route(reader, remote).await?;
     let mut request = availability::request(&format!("https://{address}{path}"))?;
     request.headers_mut().insert(ACCEPT, HeaderValue::from_static(accept));
-    let route = Route { address: Some(address), tls: remote.tls.clone() };
     let bounds = Bounds { timeout: TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 0 };
     let response = reader.http.cluster.fetch(request, &route, bounds).await;
     let response = response.map_err(|error| error.to_string())?;

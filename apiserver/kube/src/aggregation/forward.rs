@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use http::StatusCode;
-use http::header::{HeaderMap, HeaderName, HeaderValue, LOCATION};
+use http::header::LOCATION;
 use mainstay_machinery::request::path::percent_encode;
-use mainstay_net::client::Route;
 use mainstay_net::{BoxedBody, ConnectionInfo};
 
-use super::{Remote, resolve};
+use super::Remote;
 use crate::authn::User;
 use crate::proxy::Upstream;
+use crate::remotes::request::{identity, route};
 use crate::request_context::RequestContext;
 use crate::response::HttpResponse;
 use crate::server::Kube;
@@ -36,17 +36,17 @@ pub async fn serve(
     if !remote.is_available {
         return unavailable();
     }
-    let (reader, port) = (&*kube.reader, remote.port);
-    let address = resolve::address(reader, &remote.namespace, &remote.service, port).await;
-    let Ok(address) = address else { return unavailable() };
+    let Ok((authority, route)) = route(&*kube.reader, remote).await else {
+        return unavailable();
+    };
     let Ok(identity) = identity(user) else {
         let text = "the user's name or attributes cannot be sent in an HTTP header\n";
         return response::text(StatusCode::SERVICE_UNAVAILABLE, text);
     };
     let upstream = Upstream {
         scheme: "https",
-        authority: address.to_string(),
-        route: Route { address: Some(address), tls: remote.tls.clone() },
+        authority,
+        route,
         path: percent_encode(&call.info.path),
         query: call.head.uri.query().map(str::to_owned),
         identity: Some(identity),
@@ -71,43 +71,10 @@ fn is_redirect(response: &HttpResponse) -> bool {
     response.status().is_redirection() && response.headers().contains_key(LOCATION)
 }
 
-/// The request headers that identify the user to a server that trusts the proxy client certificate.
-/// A part of them would be another identity.
-fn identity(user: &User) -> Result<HeaderMap, http::Error> {
-    let mut headers = HeaderMap::new();
-    let mut add = |name: &str, text: &str| -> Result<bool, http::Error> {
-        Ok(headers.try_append(HeaderName::try_from(name)?, HeaderValue::try_from(text)?)?)
-    };
-    add("x-remote-user", &user.name)?;
-    if !user.uid.is_empty() {
-        add("x-remote-uid", &user.uid)?;
-    }
-    for group in &user.groups {
-        add("x-remote-group", group)?;
-    }
-    for (key, values) in &user.extra {
-        let name = format!("x-remote-extra-{}", escape(key));
-        for value in values {
-            add(&name, value)?;
-        }
-    }
-    Ok(headers)
-}
-
-/// Percent-encodes the bytes that are invalid in a header name.
-fn escape(key: &str) -> String {
-    let mut escaped = String::new();
-    for byte in key.bytes() {
-        match byte.is_ascii_alphanumeric() || b"!#$&'*+-.^_`|~".contains(&byte) {
-            true => escaped.push(byte.into()),
-            false => escaped += &format!("%{byte:02X}"),
-        }
-    }
-    escaped
-}
-
 #[cfg(test)]
 mod tests {
+    use http::HeaderValue;
+
     use super::*;
 
     #[test]

@@ -124,7 +124,7 @@ pub(super) fn remote(service: &Object, own: &TlsOptions) -> Option<Remote> {
             unverified: unverified.is_some_and(|value| value == true),
             certificate: own.certificate.clone(),
             key: own.key.clone(),
-            http2: false,
+            http2: true,
         }),
         namespace,
         service: name,

@@ -12,7 +12,6 @@ mod forward;
 mod informer;
 mod objects;
 mod register;
-mod resolve;
 mod swagger;
 
 pub use controller::run as run_controller;

@@ -2,20 +2,13 @@
 
 use std::net::IpAddr;
 
-use mainstay_engine::runtime::timer;
 use mainstay_json::{Value, json};
-use mainstay_machinery::clock::Now;
-use mainstay_machinery::object::{self, Object, into_object};
-use mainstay_machinery::status::ApiError;
+use mainstay_machinery::object::{self, Object};
 use mainstay_resources::address_range::family_of;
-use xxhash_rust::xxh3::xxh3_64;
 
 use super::PortRange;
 use super::addresses::{self, ServiceName};
-use crate::authn::User;
-use crate::catalog::Target;
 use crate::client::Client;
-use crate::write_context::WriteContext;
 
 /// A Service as an Event refers to it.
 #[derive(Debug, Clone)]
@@ -96,51 +89,10 @@ impl Finding<'_> {
         let (reference, reason, message) = self.describe();
         let text = |field: &str| reference[field].as_str().unwrap_or_default();
         tracing::warn!(reason, namespace = text("namespace"), name = text("name"), "{message}");
-        match record(client, &reference, reason, &message).await {
-            Err(error) if error.status().reason != "AlreadyExists" => {
-                tracing::debug!(%error, "cannot record an Event of the allocation repair");
-            }
-            _ => {}
-        }
+        let component = match reason.starts_with("Port") {
+            true => "portallocator-repair-controller",
+            false => "ipallocator-repair-controller",
+        };
+        client.warn(component, &reference, reason, &message).await;
     }
-}
-
-/// The Event's name depends only on the finding, so later rounds and other servers add no copies.
-async fn record(
-    client: &dyn Client,
-    reference: &Value,
-    reason: &str,
-    message: &str,
-) -> Result<(), ApiError> {
-    let text = |field: &str| reference[field].as_str().unwrap_or_default();
-    let component = match reason.starts_with("Port") {
-        true => "portallocator-repair-controller",
-        false => "ipallocator-repair-controller",
-    };
-    let hash = xxh3_64(format!("{} {message}", text("uid")).as_bytes());
-    let name = format!("{}.{hash:016x}", text("name").replace(':', "-").trim_matches('-'));
-    let namespace = Some(text("namespace")).filter(|own| !own.is_empty()).unwrap_or("default");
-    let now = Now::new(timer::wall_clock());
-    let event = json!({
-        "apiVersion": "v1", "kind": "Event",
-        "metadata": {"name": name.as_str(), "namespace": namespace},
-        "involvedObject": reference.clone(), "type": "Warning", "reason": reason, "message": message,
-        "source": {"component": component}, "reportingComponent": component,
-        "firstTimestamp": now.seconds(), "lastTimestamp": now.seconds(), "count": 1,
-    });
-    let entry = client.catalog().entry("", "v1", "events").ok_or_else(ApiError::no_such_path)?;
-    let target = Target {
-        entry: entry.clone(),
-        namespace: namespace.into(),
-        name: name.as_str().into(),
-        subresource: "".into(),
-    };
-    let context = WriteContext {
-        options: Default::default(),
-        field_manager: "kube-apiserver".to_owned(),
-        now,
-        warnings: Default::default(),
-        user: User::server().into(),
-    };
-    client.create(&target, into_object(event), &context).await
 }

@@ -5,6 +5,7 @@ mod capture;
 pub mod context;
 pub mod event;
 pub mod log;
+mod own_requests;
 pub mod policy;
 pub mod waiting;
 pub mod webhook;
@@ -19,6 +20,7 @@ use mainstay_net::metrics::{Encoder, MetricType};
 
 use self::event::{Annotations, Event};
 use self::log::Log;
+pub(crate) use self::own_requests::OwnRequests;
 use self::policy::{Policy, Stage};
 use self::webhook::Webhook;
 use self::written::Mode;

@@ -53,7 +53,7 @@ impl Provider {
 
     fn new(authenticator: &Arc<Authenticator>, client: &Client, keys: &Arc<KeySets>) -> Provider {
         let authorities = authenticator.authorities.as_ref().map(|pem| pem.as_bytes().to_vec());
-        let tls = TlsOptions { authorities, ..TlsOptions::default() };
+        let tls = TlsOptions { authorities, http2: true, ..TlsOptions::default() };
         Provider {
             authenticator: authenticator.clone(),
             issuer_hash: None,
@@ -200,7 +200,11 @@ impl Provider {
             request = request.header(AUTHORIZATION, format!("Bearer {token}"));
         }
         let request = request.body(Bytes::new()).map_err(|error| error.to_string())?;
-        let bounds = Bounds { timeout: FETCH_TIMEOUT, answer_bytes: DOCUMENT_BYTES, redirects: 5 };
+        let bounds = Bounds {
+            timeout: FETCH_TIMEOUT,
+            answer_bytes: DOCUMENT_BYTES,
+            redirects: crate::limits::WEBHOOK_REDIRECTS,
+        };
         let response = self.client.fetch(request, &self.route, bounds).await;
         let response = response.map_err(|error| error.to_string())?;
         match response.status().is_success() {

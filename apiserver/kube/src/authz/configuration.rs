@@ -9,7 +9,6 @@ use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_gate::abac::Policies;
 use mainstay_gate::configuration::authorization;
 use mainstay_gate::configuration::authorization::Kind;
-use mainstay_gate::kubeconfig;
 
 use super::authorizers::{Authorizer, Verdict};
 use super::webhook::Webhook;
@@ -79,8 +78,5 @@ pub fn reviewer(path: &Path, timeout: Duration) -> Result<Reviewer, String> {
     };
     let at = |reason: String| format!("{path}: {reason}", path = path.display());
     let (document, _) = config_file::parse_leniently(&read(path)?, Shape::Any).map_err(at)?;
-    let directory = path.parent().unwrap_or(Path::new(""));
-    let beside = |name: &str| read(&directory.join(name));
-    let endpoint = kubeconfig::read(&document, &beside).map_err(at)?;
-    Reviewer::new(endpoint, timeout).map_err(at)
+    Reviewer::of_kubeconfig(path, document, timeout).map_err(at)
 }

@@ -7,6 +7,7 @@ pub(crate) mod kinds;
 pub(crate) mod mirror;
 pub(crate) mod reset;
 pub(crate) mod scale;
+mod stored;
 mod target;
 
 use std::cell::{Cell, RefCell};

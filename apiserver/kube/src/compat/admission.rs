@@ -32,7 +32,7 @@ pub async fn create(
     if registry.generic().admission.provisions_namespaces() {
         Box::pin(registry.generic().provision_namespace(target, context)).await?;
     }
-    registry.generic().admission.mutate_create(target, object, context).await
+    registry.generic().admission.mutate_create(target, object, context).await.map(drop)
 }
 
 pub async fn update(

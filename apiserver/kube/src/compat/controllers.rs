@@ -50,15 +50,15 @@ impl Lead {
 
 pub async fn run(registry: &Rc<Registry>, options: &ControllerOptions, shutdown: &Shutdown) {
     let generic = registry.generic();
-    manager::run_all(
-        generic.clone(),
-        registry.authorization(),
-        &generic.allocator,
-        options,
-        None,
-        shutdown,
-    )
-    .await
+    let dependencies = manager::Dependencies {
+        client: generic.clone(),
+        network: generic.reader.clone(),
+        authorization: registry.authorization().clone(),
+        allocator: generic.allocator.clone(),
+        remotes: Default::default(),
+        audit_log: None,
+    };
+    manager::run_all(dependencies, options, None, shutdown).await
 }
 
 pub async fn run_informers(

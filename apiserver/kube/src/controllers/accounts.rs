@@ -56,7 +56,7 @@ async fn target_in_active_namespace(
 }
 
 pub(super) async fn make_account(manager: &Manager, namespace: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::ServiceAccount);
     if let Some(target) =
         target_in_active_namespace(client, "serviceaccounts", namespace, ACCOUNT).await?
         && client.find(&target).await?.is_none()
@@ -75,7 +75,7 @@ pub(super) async fn publish_certificate(
     if manager.options.root_certificate.is_empty() {
         return Ok(Next::Done);
     }
-    let client = &*manager.client;
+    let client = manager.client(Controller::RootCertificate);
     let Some(target) =
         target_in_active_namespace(client, "configmaps", namespace, CERTIFICATE).await?
     else {

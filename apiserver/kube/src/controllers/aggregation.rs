@@ -27,7 +27,7 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
 }
 
 pub(super) async fn work(manager: &Manager) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::RoleAggregation);
     let all = write::target(client, GROUP, "clusterroles", "")?;
     let roles = client.lister().read_all(&all.entry).await?;
     for (name, role) in client.lister().slices().offload(move || outdated(&roles)).await {

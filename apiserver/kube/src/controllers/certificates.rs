@@ -93,7 +93,7 @@ async fn add_condition(
 
 /// Approves an authorized kubelet's client certificate request.
 pub(super) async fn approve(manager: &Manager, name: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::CertificateApproval);
     let Some((target, request)) = find(client, name).await? else { return Ok(Next::Done) };
     let is_settled =
         has_certificate(&request) || is(&request, "Approved") || is(&request, "Denied");
@@ -194,7 +194,7 @@ fn client_refusal(usages: &[&str]) -> Option<String> {
 
 /// Signs approved requests for the built-in signers.
 pub(super) async fn sign(manager: &Manager, name: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::CertificateSigning);
     let Some(signer) = &manager.options.signer else { return Ok(Next::Done) };
     let Some((target, mut request)) = find(client, name).await? else { return Ok(Next::Done) };
     let signer_name = object::text_at(&request, &["spec", "signerName"]).to_owned();
@@ -242,7 +242,8 @@ fn life_seconds(request: &Object) -> u64 {
 
 /// Deletes a request an hour after it is finished, or after a day pending.
 pub(super) async fn clean(manager: &Manager, name: &str) -> Result<Next, ApiError> {
-    let Some((target, request)) = find(&*manager.client, name).await? else {
+    let client = manager.client(Controller::CertificateCleaning);
+    let Some((target, request)) = find(client, name).await? else {
         return Ok(Next::Done);
     };
     let left = end_of(&request).unwrap_or(i64::MAX).saturating_sub(write::now().unix_seconds());
@@ -251,7 +252,7 @@ pub(super) async fn clean(manager: &Manager, name: &str) -> Result<Next, ApiErro
     }
     let options =
         DeleteOptions { uid: Some(object::uid(&request).to_owned()), ..DeleteOptions::default() };
-    write::delete(&*manager.client, &target, &options).await?;
+    write::delete(client, &target, &options).await?;
     Ok(Next::Done)
 }
 

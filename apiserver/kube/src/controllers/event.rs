@@ -4,18 +4,15 @@ use std::sync::LazyLock;
 
 use bytes::Bytes;
 use mainstay_json::Value;
+use mainstay_json::parser::glance_at_text;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::schema::Schema;
 use mainstay_machinery::value;
 use memchr::memmem::{Finder, FinderRev};
 use serde::Deserialize;
 
-use super::raw_metadata;
 use crate::encoding;
-use crate::storage::keys::ROOT;
-
-/// How far into the stored bytes their metadata can begin: `kind` and `apiVersion` stand before it.
-const METADATA_WITHIN_BYTES: usize = 512;
+use crate::storage::keys::{self, ROOT};
 
 /// An object that was listed, created, updated or deleted.
 pub struct WatchEvent<'a> {
@@ -46,7 +43,7 @@ impl<'a> WatchEvent<'a> {
 
     /// The namespace of an object that has one.
     pub fn namespace(&self) -> &'a str {
-        self.about.split_once('/').map_or("", |(namespace, _)| namespace)
+        keys::parse(self.key).map_or("", |key| key.namespace)
     }
 
     /// Whether this is an update that certainly leaves the owners alone, of an object that is not
@@ -87,7 +84,7 @@ impl<'a> WatchEvent<'a> {
 
     /// Whether the new object may be terminating.
     pub fn may_be_terminating(&self) -> bool {
-        self.new.is_some_and(|bytes| metadata_may_have(bytes, &["deletionTimestamp"]))
+        self.new.is_some_and(|bytes| may_have(bytes, "deletionTimestamp"))
     }
 }
 
@@ -95,16 +92,6 @@ impl<'a> WatchEvent<'a> {
 pub fn may_have(bytes: &[u8], field: &str) -> bool {
     bytes.starts_with(value::PROTOBUF_PREFIX)
         || memchr::memmem::find(bytes, field.as_bytes()).is_some()
-}
-
-/// Whether the metadata may have one of these fields, which are sorted.
-pub(super) fn metadata_may_have(bytes: &[u8], fields: &[&str]) -> bool {
-    let mut is_found = false;
-    let visited = raw_metadata::visit(bytes, |name, _| {
-        is_found = fields.iter().any(|field| field.as_bytes() == name);
-        !is_found && fields.last().is_some_and(|last| name.first() <= last.as_bytes().first())
-    });
-    is_found || (visited.is_none() && fields.iter().any(|field| may_have(bytes, field)))
 }
 
 fn decode(key: &str, bytes: &[u8]) -> Option<Object> {
@@ -138,39 +125,10 @@ pub struct OwnerReference {
 impl Metadata {
     /// Reads the metadata of a stored value, without decoding the rest if possible.
     pub fn read(key: &str, bytes: &[u8]) -> Option<Metadata> {
-        const FIELD: &[u8] = b"\"metadata\":";
-        if let Some(metadata) = Metadata::of_own_encoding(bytes) {
-            return Some(metadata);
+        match glance_at_text(bytes, ["metadata"]).map(serde_json::from_slice) {
+            Some(Ok(metadata)) => Some(metadata),
+            _ => Metadata::of(&decode(key, bytes)?),
         }
-        let head = &bytes[..bytes.len().min(METADATA_WITHIN_BYTES)];
-        if bytes.starts_with(b"{\"kind\":")
-            && let Some(start) = head.windows(FIELD.len()).position(|window| window == FIELD)
-        {
-            let rest = &bytes[start + FIELD.len()..];
-            let mut values = serde_json::Deserializer::from_slice(rest).into_iter::<Metadata>();
-            if let Some(Ok(metadata)) = values.next() {
-                return Some(metadata);
-            }
-        }
-        Metadata::of(&decode(key, bytes)?)
-    }
-
-    fn of_own_encoding(bytes: &[u8]) -> Option<Metadata> {
-        fn parse<'a, T: Deserialize<'a>>(json: &'a [u8], field: &mut T) -> bool {
-            serde_json::from_slice(json).map(|value| *field = value).is_ok()
-        }
-        let (mut metadata, mut is_valid) = (Metadata::default(), true);
-        raw_metadata::visit(bytes, |name, json| {
-            is_valid = match name {
-                b"deletionTimestamp" => parse(json, &mut metadata.deletion_timestamp),
-                b"finalizers" => parse(json, &mut metadata.finalizers),
-                b"ownerReferences" => parse(json, &mut metadata.owner_references),
-                b"uid" => parse(json, &mut metadata.uid),
-                _ => true,
-            };
-            is_valid
-        })?;
-        is_valid.then_some(metadata)
     }
 
     pub fn of(object: &Object) -> Option<Metadata> {
@@ -224,7 +182,7 @@ mod tests {
             ("labels", decoy.clone()),
             (
                 "managedFields",
-                json!([{"fieldsV1": {"f:ownerReferences": {}}, "manager": "],\"name\":\""}]),
+                json!([{"fieldsV1": {"f:ownerReferences": [], "name": "x"}, "manager": "],\"name\":\""}]),
             ),
             ("ownerReferences", json!([{"name": "o", "uid": "o"}])),
         ];
@@ -241,20 +199,8 @@ mod tests {
                 mainstay_machinery::object::metadata_mut(&mut pod).insert(*name, member.clone());
             }
             let (bytes, expected) = (value::encode(&pod), Metadata::of(&pod).unwrap());
-            let read = Metadata::of_own_encoding(&bytes).unwrap();
+            let read = Metadata::read("/registry/pods/a/p", &bytes).unwrap();
             assert_eq!(format!("{read:?}"), format!("{expected:?}"));
-            assert_eq!(metadata_may_have(&bytes, &["deletionTimestamp"]), read.is_terminating());
-            assert_eq!(metadata_may_have(&bytes, &["ownerReferences"]), !read.owners().is_empty());
-        }
-    }
-
-    #[test]
-    fn other_encodings_and_malformed_values_are_searched_whole() {
-        for metadata in [r#""name":"p","uid":"u""#, r#""annotations":{"a":["#] {
-            let pod = format!(
-                "{{\"kind\":\"Pod\",\"metadata\":{{{metadata},\"deletionTimestamp\":\"t\"}}}}\n"
-            );
-            assert!(metadata_may_have(pod.as_bytes(), &["deletionTimestamp"]), "{pod}");
         }
     }
 
@@ -262,6 +208,9 @@ mod tests {
     fn keys_are_taken_apart() {
         let event = WatchEvent::read(b"/registry/pods/a/p", None, None).expect("an object's key");
         assert_eq!((event.resource, event.about, event.namespace()), ("pods", "a/p", "a"));
+        for key in ["/registry/services/specs/a/s", "/registry/b.example.com/things/a/t"] {
+            assert_eq!(WatchEvent::read(key.as_bytes(), None, None).unwrap().namespace(), "a");
+        }
         assert!(WatchEvent::read(b"compact_rev_key", None, None).is_none());
     }
 

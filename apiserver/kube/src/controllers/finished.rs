@@ -20,7 +20,7 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
 }
 
 pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::FinishedJob);
     let target = write::target(client, "batch", "jobs", about)?;
     let Some((job, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let Some(end) = end_of(&job).filter(|_| !object::is_being_deleted(&job)) else {

@@ -112,7 +112,7 @@ impl Observed {
 }
 
 /// How long a lease is held after a renewal: 0 without a holder, and an hour at most.
-pub(super) fn held_for_ms(lease: &Object) -> u64 {
+fn held_for_ms(lease: &Object) -> u64 {
     match object::text_at(lease, &["spec", "holderIdentity"]) {
         "" => 0,
         _ => {

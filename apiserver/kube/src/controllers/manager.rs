@@ -17,8 +17,10 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::readiness::Condition;
 
 use super::event::WatchEvent;
+use super::external_manager::Presence;
 use super::garbage::graph::Graph;
-use super::names::Controller;
+use super::identity::{self, Identified};
+use super::names::{ACCOUNTS, Controller};
 use super::queue::{Queue, Task};
 use super::{
     ControllerOptions, accounts, aggregation, certificates, external_manager, finished, garbage,
@@ -26,18 +28,22 @@ use super::{
 };
 use crate::allocator::Allocator;
 use crate::authz::Authorization;
-use crate::client::Client;
+use crate::client::{AuditLog, Client};
 use crate::limits::{CONTROLLER_TASKS, CONTROLLER_WORKERS};
+use crate::remotes::Table;
 use crate::storage::informer::Informer;
 use crate::storage::keys::ROOT;
 use crate::storage::{StorageError, informer, storage_error};
+use crate::webhook::Network;
 
 #[doc(hidden)]
 pub use crate::compat::controllers::{ControllerManager, run};
 
 /// The pause before relisting after a failure.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
-/// The longest sleep. Nothing depends on it.
+/// The earliest relisting after the queue has dropped tasks, which lets the others make room.
+const RESYNC_AFTER_MS: u64 = 5000;
+/// The longest sleep, and so the precision of the wait for an absent kube-controller-manager.
 const SLEEP_MAX_MS: u64 = 60_000;
 /// The pause between reads of the watch while writes are frequent, so that they are handled in batches.
 const BATCH_INTERVAL_MS: u64 = 5;
@@ -57,7 +63,14 @@ pub enum Next {
 
 /// What all controllers share.
 pub(crate) struct Manager {
-    pub(super) client: Rc<dyn Client>,
+    /// Writes as the server.
+    server: Rc<dyn Client>,
+    /// By controller.
+    clients: Vec<Identified>,
+    pub(super) remotes: Arc<Table>,
+    pub(super) polled: garbage::Polled,
+    /// The graph has all changes up to this revision.
+    pub(super) revision: Cell<i64>,
     pub(super) authorization: Rc<Authorization>,
     pub(super) allocator: Rc<Allocator>,
     pub(super) options: ControllerOptions,
@@ -69,22 +82,39 @@ pub(crate) struct Manager {
     pub(super) empty_since_ms: RefCell<BTreeMap<String, u64>>,
     /// All quotas, as `namespace/name`.
     pub(super) quotas: RefCell<BTreeSet<String>>,
-    /// Until when an external kube-controller-manager holds its lease.
-    pub(super) elsewhere_until_ms: Cell<u64>,
+    presence: RefCell<Presence>,
+}
+
+/// The parts of the server that controllers use.
+pub(crate) struct Dependencies {
+    pub(crate) client: Rc<dyn Client>,
+    pub(crate) network: Rc<dyn Network>,
+    pub(crate) authorization: Rc<Authorization>,
+    pub(crate) allocator: Rc<Allocator>,
+    pub(crate) remotes: Arc<Table>,
+    pub(crate) audit_log: Option<Rc<dyn AuditLog>>,
 }
 
 /// Runs controllers until shutdown.
 pub(crate) async fn run_all(
-    client: Rc<dyn Client>,
-    authorization: &Rc<Authorization>,
-    allocator: &Rc<Allocator>,
+    Dependencies { client, network, authorization, allocator, remotes, audit_log }: Dependencies,
     options: &ControllerOptions,
     keys: Option<&Arc<Condition>>,
     shutdown: &Shutdown,
 ) {
+    let identified = |account: &&str| Identified {
+        inner: client.clone(),
+        network: network.clone(),
+        audit_log: audit_log.clone(),
+        user: identity::user(account).into(),
+    };
     while !shutdown.is_requested() {
         let manager = Rc::new(Manager {
-            client: client.clone(),
+            server: client.clone(),
+            clients: ACCOUNTS.iter().map(identified).collect(),
+            remotes: remotes.clone(),
+            polled: Default::default(),
+            revision: Cell::new(0),
             authorization: authorization.clone(),
             allocator: allocator.clone(),
             options: options.clone(),
@@ -93,7 +123,7 @@ pub(crate) async fn run_all(
             graph: RefCell::default(),
             empty_since_ms: RefCell::default(),
             quotas: RefCell::default(),
-            elsewhere_until_ms: Cell::new(0),
+            presence: RefCell::default(),
         });
         if let Err(error) = manager.list_and_watch(shutdown).await {
             tracing::warn!(%error, "controllers are relisting after an error");
@@ -133,19 +163,28 @@ enum Event {
 }
 
 impl Manager {
+    /// The only way for a controller to write.
+    pub(super) fn client(&self, controller: Controller) -> &dyn Client {
+        self.identified(controller)
+    }
+
+    pub(super) fn identified(&self, controller: Controller) -> &Identified {
+        &self.clients[controller as usize]
+    }
+
     /// Adds tasks that are due now.
     pub(super) fn add(&self, tasks: impl IntoIterator<Item = Task>) {
         self.add_after(tasks, 0);
     }
 
-    fn add_after(&self, tasks: impl IntoIterator<Item = Task>, after_ms: u64) {
+    pub(super) fn add_after(&self, tasks: impl IntoIterator<Item = Task>, after_ms: u64) {
         enqueue(&mut self.queue.borrow_mut(), tasks, after_ms);
     }
 
     /// Lists everything, then watches. Returns at shutdown, or when a queue overflow requires a
     /// resync.
     async fn list_and_watch(self: &Rc<Manager>, shutdown: &Shutdown) -> Result<(), ApiError> {
-        let mut informer = self.client.lister().informer(ROOT).skipping(&SKIPPED);
+        let mut informer = self.server.lister().informer(ROOT).skipping(&SKIPPED);
         // No task runs before the ownership graph is complete.
         while informer.synced_revision().is_none() {
             self.notice_all(informer.try_next().await.map_err(storage_error)?);
@@ -163,11 +202,19 @@ impl Manager {
             })
         };
         let mut working = FuturesUnordered::new();
-        let (mut lost, mut batching) = (false, Batching::default());
+        let (mut resync_ms, mut record_ms, mut batching) = (None, 0, Batching::default());
         loop {
             let now_ms = timer::monotonic_ms();
-            let resume_ms = self.elsewhere_until_ms.get();
-            while working.len() < CONTROLLER_WORKERS && now_ms >= resume_ms {
+            self.presence.borrow_mut().report();
+            let (is_paused, unrecorded) =
+                (self.presence.borrow().is_paused(), self.presence.borrow().due(now_ms));
+            if let Some(state) = unrecorded.filter(|_| now_ms >= record_ms) {
+                if let Err(error) = Box::pin(external_manager::record(&*self.server, state)).await {
+                    tracing::warn!(%error, "cannot record the state of the built-in controllers");
+                }
+                record_ms = timer::monotonic_ms() + RETRY_AFTER.as_millis() as u64;
+            }
+            while working.len() < CONTROLLER_WORKERS && !is_paused {
                 let Some(task) = self.queue.borrow_mut().take(now_ms) else { break };
                 working.extend(begin(task));
             }
@@ -175,13 +222,20 @@ impl Manager {
                 let Some(task) = self.queue.borrow_mut().unpaused().take(now_ms) else { break };
                 working.extend(begin(task));
             }
-            lost |= self.queue.borrow_mut().take_overflow();
-            if lost && working.is_empty() && self.queue.borrow().is_empty() {
+            if self.queue.borrow_mut().take_overflow() {
+                resync_ms.get_or_insert(now_ms + RESYNC_AFTER_MS);
+            }
+            // Some tasks repeat for ever, so the queue need not become empty.
+            let resync_ms = resync_ms.filter(|_| working.is_empty() && !is_paused);
+            if resync_ms.is_some_and(|resync_ms| now_ms >= resync_ms) {
                 return Ok(());
             }
-            let paused_ms = self.queue.borrow().next_due_ms().map(|due_ms| due_ms.max(resume_ms));
+            let paused_ms = self.queue.borrow().next_due_ms().filter(|_| !is_paused);
             let unpaused_ms = self.queue.borrow_mut().unpaused().next_due_ms();
-            let due_ms = paused_ms.into_iter().chain(unpaused_ms).min();
+            let due_ms = [paused_ms, unpaused_ms, resync_ms, unrecorded.map(|_| record_ms)]
+                .into_iter()
+                .flatten()
+                .min();
             let due_ms = due_ms.filter(|_| working.len() < CONTROLLER_WORKERS).unwrap_or(u64::MAX);
             let sleep = Duration::from_millis(due_ms.saturating_sub(now_ms).min(SLEEP_MAX_MS));
             let next = next_event(&mut informer, batching.pause(now_ms), &mut working, shutdown);
@@ -205,27 +259,30 @@ impl Manager {
         match event {
             informer::Event::Listing | informer::Event::Synced => {}
             informer::Event::Listed(items) => {
-                let events = items
-                    .iter()
-                    .filter_map(|one| WatchEvent::read(&one.key, Some(&one.value), None));
-                events.for_each(|event| self.notice(&event));
+                for one in &items {
+                    self.notice(WatchEvent::read(&one.key, Some(&one.value), None), one.revision);
+                }
             }
             informer::Event::Changed(changes) => {
-                let events = changes.iter().filter_map(|one| {
-                    WatchEvent::read(&one.key, one.value.as_ref(), one.previous.as_ref())
-                });
-                events.for_each(|event| self.notice(&event));
+                for one in &changes {
+                    self.notice(
+                        WatchEvent::read(&one.key, one.value.as_ref(), one.previous.as_ref()),
+                        one.revision,
+                    );
+                }
             }
         }
     }
 
     /// Queues the tasks that each controller derives from an event.
-    fn notice(&self, event: &WatchEvent<'_>) {
-        if event.resource == "leases" {
-            external_manager::notice(self, event);
-            if event.keeps_ownership() {
-                return;
-            }
+    fn notice(&self, event: Option<WatchEvent<'_>>, revision: i64) {
+        self.revision.set(revision.max(self.revision.get()));
+        let Some(event) = &event else { return };
+        if event.about.starts_with("kube-system/") {
+            self.presence.borrow_mut().notice(event, revision, timer::monotonic_ms());
+        }
+        if event.resource == "leases" && event.keeps_ownership() {
+            return;
         }
         let runs = |controller| self.options.selected.has(controller);
         if runs(Controller::GarbageCollector) {
@@ -293,7 +350,7 @@ impl Manager {
             Err(error) => {
                 let text = format!("{:?} of {}, will retry: {error}", task.controller, task.about);
                 if task.controller == Controller::CertificateSigning
-                    && now_ms < self.elsewhere_until_ms.get()
+                    && self.presence.borrow().is_paused()
                 {
                     queue.unpaused().add(task.clone(), now_ms + SIGNING_HEAD_START_MS);
                 }

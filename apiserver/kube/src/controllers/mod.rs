@@ -5,6 +5,7 @@
 //! function that reconciles one.
 
 pub mod accounts;
+mod aggregated;
 pub mod aggregation;
 pub mod certificates;
 pub(crate) mod crd;
@@ -12,6 +13,7 @@ pub mod event;
 pub mod external_manager;
 pub mod finished;
 pub mod garbage;
+mod identity;
 pub mod leader_election;
 pub mod manager;
 pub mod names;
@@ -22,7 +24,6 @@ pub mod protection;
 pub mod queue;
 pub mod quotas;
 mod ranges;
-mod raw_metadata;
 pub mod tokens;
 pub mod write;
 

@@ -1,51 +1,54 @@
 //! Controller names, as in kube-controller-manager, and the `--controllers` selection.
 
-/// Declares the controllers, each with its name and the older one.
+/// Declares the controllers, each with its name, the older one, and its service account.
 macro_rules! controllers {
-    ($($(#[$doc:meta])* $variant:ident $name:literal $alias:literal,)*) => {
+    ($($(#[$doc:meta])* $variant:ident $name:literal $alias:literal $account:literal,)*) => {
         /// A controller of this server.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
         pub enum Controller { $($(#[$doc])* $variant,)* }
 
         const ALL: &[(Controller, &str, &str)] = &[$((Controller::$variant, $name, $alias),)*];
+
+        /// The service accounts in `kube-system`, in the order of the variants. Empty for the manager's own user.
+        pub(super) const ACCOUNTS: &[&str] = &[$($account,)*];
     };
 }
 
 controllers! {
     /// Empties namespaces that are being deleted.
-    Namespace "namespace-controller" "namespace",
+    Namespace "namespace-controller" "namespace" "namespace-controller",
     /// Deletes objects whose owners are gone.
-    GarbageCollector "garbage-collector-controller" "garbagecollector",
+    GarbageCollector "garbage-collector-controller" "garbagecollector" "generic-garbage-collector",
     /// Gives each namespace its service account `default`.
-    ServiceAccount "serviceaccount-controller" "serviceaccount",
+    ServiceAccount "serviceaccount-controller" "serviceaccount" "service-account-controller",
     /// Publishes the root CA in each namespace.
-    RootCertificate "root-ca-certificate-publisher-controller" "root-ca-cert-publisher",
+    RootCertificate "root-ca-certificate-publisher-controller" "root-ca-cert-publisher" "root-ca-cert-publisher",
     /// Fills service account token Secrets.
-    AccountToken "serviceaccount-token-controller" "serviceaccount-token",
+    AccountToken "serviceaccount-token-controller" "serviceaccount-token" "",
     /// Gathers the rules of roles into those that aggregate them.
-    RoleAggregation "clusterrole-aggregation-controller" "clusterrole-aggregation",
+    RoleAggregation "clusterrole-aggregation-controller" "clusterrole-aggregation" "clusterrole-aggregation-controller",
     /// Recalculates quota usage.
-    ResourceQuota "resourcequota-controller" "resourcequota",
+    ResourceQuota "resourcequota-controller" "resourcequota" "resourcequota-controller",
     /// Approves certificates for kubelets.
-    CertificateApproval "certificatesigningrequest-approving-controller" "csrapproving",
+    CertificateApproval "certificatesigningrequest-approving-controller" "csrapproving" "certificate-controller",
     /// Signs approved certificates.
-    CertificateSigning "certificatesigningrequest-signing-controller" "csrsigning",
+    CertificateSigning "certificatesigningrequest-signing-controller" "csrsigning" "certificate-controller",
     /// Deletes old requests for certificates.
-    CertificateCleaning "certificatesigningrequest-cleaner-controller" "csrcleaner",
+    CertificateCleaning "certificatesigningrequest-cleaner-controller" "csrcleaner" "certificate-controller",
     /// Deletes jobs some time after they have ended.
-    FinishedJob "ttl-after-finished-controller" "ttl-after-finished",
+    FinishedJob "ttl-after-finished-controller" "ttl-after-finished" "ttl-after-finished-controller",
     /// Keeps claims while pods use them.
-    ClaimProtection "persistentvolumeclaim-protection-controller" "pvc-protection",
+    ClaimProtection "persistentvolumeclaim-protection-controller" "pvc-protection" "pvc-protection-controller",
     /// Keeps volumes while claims are bound to them.
-    VolumeProtection "persistentvolume-protection-controller" "pv-protection",
+    VolumeProtection "persistentvolume-protection-controller" "pv-protection" "pv-protection-controller",
     /// Deletes bootstrap tokens that have expired.
-    BootstrapToken "token-cleaner-controller" "tokencleaner",
+    BootstrapToken "token-cleaner-controller" "tokencleaner" "token-cleaner",
     /// Type-checks ValidatingAdmissionPolicies.
-    PolicyStatus "validatingadmissionpolicy-status-controller" "validatingadmissionpolicy-status",
+    PolicyStatus "validatingadmissionpolicy-status-controller" "validatingadmissionpolicy-status" "validatingadmissionpolicy-status-controller",
     /// Deletes pods that wait for a node that does not exist.
-    PodGarbage "pod-garbage-collector-controller" "podgc",
+    PodGarbage "pod-garbage-collector-controller" "podgc" "pod-garbage-collector",
     /// Maintains the status and finalizer of ServiceCIDRs.
-    ServiceRange "service-cidr-controller" "service-cidr-controller",
+    ServiceRange "service-cidr-controller" "service-cidr-controller" "service-cidrs-controller",
 }
 
 /// Controllers that kube-controller-manager has and this server does not.

@@ -20,7 +20,7 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
 }
 
 pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::PodGarbage);
     let target = write::target(client, "", "pods", about)?;
     let Some((pod, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let Some(end) = parse_time(object::meta_text(&pod, "deletionTimestamp")) else {

@@ -20,7 +20,7 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
 }
 
 pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::PolicyStatus);
     let mut target = write::target(client, GROUP, PLURAL, about)?;
     let Some((mut policy, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let generation = object::integer_at(&policy, &["metadata", "generation"]);

@@ -57,24 +57,26 @@ fn claims_of(pod: &Object) -> Vec<String> {
 }
 
 pub(super) async fn release_claim(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let target = write::target(&*manager.client, "", "persistentvolumeclaims", about)?;
-    let Some(claim) = held(&*manager.client, &target, CLAIM).await? else { return Ok(Next::Done) };
-    if is_used(&*manager.client, &target).await? {
+    let client = manager.client(Controller::ClaimProtection);
+    let target = write::target(client, "", "persistentvolumeclaims", about)?;
+    let Some(claim) = held(client, &target, CLAIM).await? else { return Ok(Next::Done) };
+    if is_used(client, &target).await? {
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
-    release(&*manager.client, &target, claim, CLAIM).await
+    release(client, &target, claim, CLAIM).await
 }
 
 pub(super) async fn release_volume(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let target = write::target(&*manager.client, "", "persistentvolumes", about)?;
-    let Some(volume) = held(&*manager.client, &target, VOLUME).await? else {
+    let client = manager.client(Controller::VolumeProtection);
+    let target = write::target(client, "", "persistentvolumes", about)?;
+    let Some(volume) = held(client, &target, VOLUME).await? else {
         return Ok(Next::Done);
     };
     if object::text_at(&volume, &["status", "phase"]) == "Bound" {
         // A phase change will queue it again.
         return Ok(Next::Done);
     }
-    release(&*manager.client, &target, volume, VOLUME).await
+    release(client, &target, volume, VOLUME).await
 }
 
 /// The object, if it is being deleted and this finalizer holds it.

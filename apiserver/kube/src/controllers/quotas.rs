@@ -17,11 +17,9 @@ pub(super) const DELAY_MS: u64 = 500;
 pub(super) fn notice(manager: &Manager, event: &WatchEvent<'_>) -> Vec<Task> {
     let mut quotas = manager.quotas.borrow_mut();
     let task = |about: &str| Task::new(Controller::ResourceQuota, about);
-    if event.resource == "resourcequotas" {
-        if event.is_gone() {
-            quotas.remove(event.about);
-            return Vec::new();
-        }
+    if event.resource == "resourcequotas" && event.is_gone() {
+        quotas.remove(event.about);
+    } else if event.resource == "resourcequotas" {
         quotas.insert(event.about.to_owned());
         let spec_of = |quota: Option<Object>| quota.and_then(|quota| quota.get("spec").cloned());
         // A new status is the result of a count, or of a write that was counted.
@@ -29,7 +27,10 @@ pub(super) fn notice(manager: &Manager, event: &WatchEvent<'_>) -> Vec<Task> {
             event.old.is_none() || spec_of(event.new_object()) != spec_of(event.old_object());
         return if is_new { vec![task(event.about)] } else { Vec::new() };
     }
-    if quotas.is_empty() || !(event.is_gone() || has_ended(event)) {
+    // A change of its type or ports frees node ports and load balancers.
+    let changes_service =
+        || event.old.is_some() && event.key.starts_with("/registry/services/specs/");
+    if quotas.is_empty() || !(event.is_gone() || changes_service() || has_ended(event)) {
         return Vec::new();
     }
     let directory = format!("{}/", event.namespace());
@@ -50,6 +51,7 @@ fn has_ended(event: &WatchEvent<'_>) -> bool {
 }
 
 pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let target = write::target(&*manager.client, "", "resourcequotas", about)?;
-    quota::recount(&*manager.client, &target).await.map(|_| Next::Done)
+    let client = manager.client(Controller::ResourceQuota);
+    let target = write::target(client, "", "resourcequotas", about)?;
+    quota::recount(client, &target).await.map(|_| Next::Done)
 }

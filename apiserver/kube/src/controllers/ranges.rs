@@ -32,7 +32,7 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
 }
 
 pub(super) async fn work(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::ServiceRange);
     let target = write::target(client, GROUP, PLURAL, about)?;
     let Some((mut range, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let mut finalizers = object::finalizers(&range);

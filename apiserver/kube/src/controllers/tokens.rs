@@ -51,7 +51,7 @@ async fn delete(client: &dyn Client, target: &Target, secret: &Object) -> Result
 
 /// Deletes a bootstrap token when it has expired.
 pub(super) async fn expire(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::BootstrapToken);
     let target = write::target(client, "", "secrets", about)?;
     let Some((secret, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let end = BASE64.decode(object::text_at(&secret, &["data", "expiration"])).unwrap_or_default();
@@ -68,7 +68,7 @@ pub(super) async fn expire(manager: &Manager, about: &str) -> Result<Next, ApiEr
 
 /// Fills in the Secret of an account, or deletes it when there is no such account.
 pub(super) async fn fill(manager: &Manager, about: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::AccountToken);
     let target = write::target(client, "", "secrets", about)?;
     if target.name.is_empty() {
         return queue_namespace(manager, &target).await;
@@ -124,7 +124,11 @@ fn token(manager: &Manager, target: &Target, account: &Object) -> Result<String,
 /// Queues all service account token Secrets of a namespace.
 async fn queue_namespace(manager: &Manager, target: &Target) -> Result<Next, ApiError> {
     let directory = target.entry.directory(&target.namespace);
-    let page = manager.client.records().range(&directory, b"", 0, Read::Quorum).await?;
+    let page = manager
+        .client(Controller::AccountToken)
+        .records()
+        .range(&directory, b"", 0, Read::Quorum)
+        .await?;
     let concerned = page.items.iter().filter(|stored| may_have(&stored.value, ACCOUNT_TYPE));
     let task = |key: &str| {
         let name = key.strip_prefix(&directory)?;

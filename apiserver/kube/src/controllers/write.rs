@@ -1,7 +1,5 @@
 //! Reads and writes for controllers. They pass admission like any client's.
 
-use std::rc::Rc;
-
 use http::StatusCode;
 use mainstay_engine::runtime::timer;
 use mainstay_json::Value;
@@ -11,9 +9,8 @@ use mainstay_machinery::request::options::{DeleteOptions, WriteOptions};
 use mainstay_machinery::status::ApiError;
 
 use crate::authn::User;
-use crate::catalog::{Entry, Target};
+use crate::catalog::Target;
 use crate::client::Client;
-use crate::storage::keys::ROOT;
 use crate::write_context::{Deletion, Warnings, WriteContext};
 
 /// The field manager, named as in clusters with a kube-controller-manager.
@@ -52,25 +49,7 @@ pub fn target(
 
 /// The target of a storage key, or `None` if no served resource owns it.
 pub fn target_of_key(client: &dyn Client, key: &str) -> Option<Target> {
-    let path = key.strip_prefix(ROOT)?;
-    let rest = |entry: &Rc<Entry>| -> Option<String> {
-        let row = &entry.resource;
-        let is_stored = row.stored && (entry.custom.is_some() || row.gvk() == row.stored_as);
-        let rest = path.strip_prefix(row.storage_prefix.as_str()).filter(|_| is_stored)?;
-        rest.strip_prefix('/').map(str::to_owned)
-    };
-    let all = client.catalog().all();
-    let (entry, rest) = all.iter().find_map(|entry| Some((entry, rest(entry)?)))?;
-    let (namespace, name) = match entry.resource.namespaced {
-        true => rest.split_once('/')?,
-        false => ("", rest.as_str()),
-    };
-    Some(Target {
-        entry: entry.clone(),
-        namespace: namespace.into(),
-        name: name.into(),
-        subresource: "".into(),
-    })
+    client.catalog().target_of_key(key)
 }
 
 /// Creates an object, unless it is there.

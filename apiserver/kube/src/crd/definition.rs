@@ -118,6 +118,9 @@ pub fn marked_for_deletion(definition: &Object, now: Now) -> Object {
     marked
 }
 
+/// The condition of a CRD whose objects include some of an earlier CRD of its name.
+pub(crate) const INHERITED: &str = "InheritedObjects";
+
 /// The served versions of an established CRD, the preferred one first.
 pub fn rows(definition: &Object) -> Vec<Row> {
     rows_where(definition, "served")
@@ -156,6 +159,7 @@ fn shared(definition: &Object) -> Shared {
         versions: object::list_at(definition, &["spec", "versions"]).iter().map(compiled).collect(),
         list_kind: accepted("listKind").to_owned(),
         preserves_unknown_fields: preserves == Some(&Value::Bool(true)),
+        inherits_objects: is_true(definition, INHERITED),
         revision: (object::uid(definition).to_owned(), generation),
     }
 }

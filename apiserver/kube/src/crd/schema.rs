@@ -61,6 +61,8 @@ pub(super) struct Shared {
     pub(super) list_kind: String,
     /// `spec.preserveUnknownFields`, which only a CRD created through `v1beta1` can have.
     pub(super) preserves_unknown_fields: bool,
+    /// An earlier CRD of its name has left objects.
+    pub(super) inherits_objects: bool,
     /// The CRD's UID and generation.
     pub(super) revision: (String, i64),
 }
@@ -188,7 +190,7 @@ impl CustomSchema {
 
     /// Whether objects may have been stored under an earlier schema.
     pub(super) fn has_changed(&self) -> bool {
-        self.definition.revision.1 > 1
+        self.definition.revision.1 > 1 || self.definition.inherits_objects
     }
 }
 

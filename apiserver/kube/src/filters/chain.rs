@@ -157,9 +157,14 @@ where
         // A write that continues after the deadline keeps its seats.
         Some(limit) => timer::timeout(limit, responding).await.ok_or_else(deadline_passed)?,
     };
-    // A list holds its seats until its body has been sent.
+    // A list holds its seats while its body is sent. Its reader may pause, but must not keep them for ever.
     let held = call.turn.take();
-    response.map(|response| response.map(|body| body.with_guard(held)))
+    response.map(|response| match (held, limit) {
+        (Some(held), Some(limit)) if response.body().whole_bytes().is_none() => {
+            response.map(|body| body.with_guard(deadline::hold_at_most(limit, held)))
+        }
+        (held, _) => response.map(|body| body.with_guard(held)),
+    })
 }
 
 /// Runs authentication, audit, impersonation, flow control and authorization, then the handler.

@@ -1,12 +1,27 @@
 //! Request deadlines: the client's `timeout`, capped by the server's limit.
 
+use std::cell::Cell;
+use std::rc::Rc;
 use std::time::Duration;
 
+use futures_channel::oneshot;
 use mainstay_duration::Error;
+use mainstay_engine::runtime::{spawn_local, timer};
 use mainstay_machinery::status::{ApiError, quoted};
 
 use crate::fairness::is_long_running;
 use crate::request_context::RequestContext;
+
+/// A guard that drops `held` when it is dropped itself, or after `limit`.
+pub(super) fn hold_at_most<T: 'static>(limit: Duration, held: T) -> impl Sized {
+    let (held, (sender, dropped)) = (Rc::new(Cell::new(Some(held))), oneshot::channel::<()>());
+    let weak = Rc::downgrade(&held);
+    spawn_local(async move {
+        timer::timeout(limit, dropped).await;
+        drop(weak.upgrade().map(|held| held.take()));
+    });
+    (held, sender)
+}
 
 /// The request's timeout, at most `longest`. Long-running requests have none.
 pub fn of(call: &RequestContext, longest: Duration) -> Result<Option<Duration>, ApiError> {

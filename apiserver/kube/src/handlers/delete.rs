@@ -101,10 +101,11 @@ impl ResourceRequest<'_> {
     async fn read_delete_options(&self, body: &Bytes) -> Result<Options, ApiError> {
         if body.is_empty() {
             let query = &self.call.query;
+            let options = DeleteOptions::from_query(query)?;
             return Ok(Options {
-                options: DeleteOptions::from_query(query)?,
+                has_preconditions: options.uid.is_some() || options.resource_version.is_some(),
+                options,
                 orphan_dependents: query.boolean("orphanDependents"),
-                has_preconditions: false,
                 ignores_read_errors: query.boolean(unsafe_delete::OPTION) == Some(true),
             });
         }

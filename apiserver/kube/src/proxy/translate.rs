@@ -29,8 +29,8 @@ use crate::response::HttpResponse;
 const CHANNEL_PROTOCOL: &str = "v5.channel.k8s.io";
 const TUNNEL_PROTOCOL: &str = "SPDY/3.1+portforward.k8s.io";
 
-/// The largest message from a client. kubectl sends at most 32 KiB.
-const MESSAGE_BYTES: usize = 4 << 20;
+/// The largest message from a client, as in kube-apiserver. The Python client sends a file as one.
+const MESSAGE_BYTES: usize = 32 << 20;
 /// The largest `Status` that is kept of a command.
 const STATUS_BYTES: usize = 64 << 10;
 /// Pings keep a quiet session from reaching the kubelet's idle timeout, as in kube-apiserver.
@@ -189,7 +189,10 @@ impl Session<'_> {
             let mut inputs = self.streams().filter(|stream| matches!(stream.1, STDIN | RESIZE));
             if let Some((stream, ..)) = inputs.find(|stream| stream.1 == channel) {
                 // A command may exit without reading its input, and its output must still arrive.
-                let _reported_by_the_reader = self.send(&spdy::data(stream, data, is_last)).await;
+                for piece in data.chunks(limits::PASSED_BYTES).chain(is_last.then_some(data)) {
+                    let _reported_by_the_reader =
+                        self.send(&spdy::data(stream, piece, is_last)).await;
+                }
             }
         }
     }

@@ -39,7 +39,7 @@ impl ObjectReader {
         match reading.await.map_err(storage_error)?.0 {
             // Boxed, since it may call a webhook.
             Some(stored) if entry.custom.is_some() => {
-                Box::pin(self.in_version(entry, stored)).await.map(Some)
+                Box::pin(self.in_version(entry, stored, read)).await.map(Some)
             }
             found => Ok(found),
         }
@@ -180,7 +180,7 @@ impl Network for ObjectReader {
     ) -> LocalFuture<'_, Result<Response<Bytes>, String>> {
         Box::pin(async move {
             let Some(core) = self.core() else {
-                let response = choose(&self.http).fetch(request, &route, bounds).await;
+                let response = choose(&self.http).fetch_with_retries(request, &route, bounds).await;
                 return response.map_err(|error| error.failure.to_string());
             };
             let fetch = async move |reader: Rc<ObjectReader>| {

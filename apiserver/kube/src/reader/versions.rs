@@ -12,12 +12,24 @@ use crate::catalog::Entry;
 use crate::crd::conversion::Conversion;
 use crate::encoding;
 use crate::limits::{CONVERSION_BYTES, DEFAULTS_BYTES, REMOTE_JSON_BYTES};
+use crate::lister::Read;
 use crate::storage::Stored;
 
 impl ObjectReader {
     /// Converts stored values to the version of `entry`. Does nothing without a webhook.
     pub(crate) async fn bring_to_version(
         &self,
+        entry: &Entry,
+        values: Vec<&mut Bytes>,
+    ) -> Result<(), ApiError> {
+        self.bring_to_version_for(Read::Local, entry, values).await
+    }
+
+    /// A webhook can be upgraded without a change of the definition, so a quorum read uses no earlier
+    /// result, and replaces it.
+    async fn bring_to_version_for(
+        &self,
+        read: Read,
         entry: &Entry,
         mut values: Vec<&mut Bytes>,
     ) -> Result<(), ApiError> {
@@ -34,10 +46,16 @@ impl ObjectReader {
         let uid = |value: &[u8]| {
             Bytes::copy_from_slice(glance_at_text(value, ["metadata", "uid"]).unwrap_or(value))
         };
-        let values = values.map(|value| (uid(value), value)).collect();
+        let mut values: Vec<_> = values.map(|value| (uid(value), value)).collect();
         let convert =
             async |values: &mut [Bytes]| self.convert_values(conversion, entry, values).await;
-        Box::pin(versions.convert(versions.recipe(entry.identity()), values, convert)).await
+        let recipe = versions.recipe(entry.identity());
+        match read {
+            Read::Local => Box::pin(versions.convert(recipe, values, convert)).await,
+            Read::Quorum => {
+                Box::pin(versions.convert_and_cache(recipe, &mut values, &convert)).await
+            }
+        }
     }
 
     async fn convert_values(
@@ -73,11 +91,12 @@ impl ObjectReader {
         &self,
         entry: &Entry,
         mut stored: Stored,
+        read: Read,
     ) -> Result<Stored, ApiError> {
         // An update moves a custom object to the storage version even if it changes nothing else.
         stored.stale |= entry.custom.is_some() && is_in_other_version(entry, &stored.value);
         if entry.conversion().is_some() {
-            self.bring_to_version(entry, vec![&mut stored.value]).await?;
+            self.bring_to_version_for(read, entry, vec![&mut stored.value]).await?;
         }
         Ok(stored)
     }

@@ -6,6 +6,7 @@ use mainstay_machinery::status::ApiError;
 use mainstay_net::usage::{self, Cost};
 
 use super::{GenericRegistry, size};
+use crate::admission::ActiveNamespace;
 use crate::admission::quota::{Charge, QuotaUpdate};
 use crate::catalog::Entry;
 use crate::lister::Read;
@@ -20,6 +21,8 @@ pub(super) struct Commit<'a> {
     pub(super) old: Option<(&'a Object, i64)>,
     /// `None` for a deletion.
     pub(super) charge: Option<Charge<'a>>,
+    /// For a creation.
+    pub(super) namespace: Option<&'a ActiveNamespace>,
     /// The managed fields stay even if the object is too large with them, since an apply depends on them.
     pub(super) keeps_managers: bool,
 }
@@ -65,7 +68,10 @@ impl GenericRegistry {
             commit.old.map(|(old, _)| old),
             new.as_deref(),
         );
-        if allocates || commit.charge.is_some_and(|charge| !charge.quotas.is_empty()) {
+        if allocates
+            || commit.namespace.is_some()
+            || commit.charge.is_some_and(|charge| !charge.quotas.is_empty())
+        {
             return Box::pin(self.commit_with_side_writes(commit, new, allocates)).await;
         }
         let write = self.write_of(commit, new.as_deref()).await?;
@@ -74,7 +80,19 @@ impl GenericRegistry {
         Ok(commit.result(value, written))
     }
 
-    /// Retries while only the allocations or the quotas conflict.
+    async fn namespace_again(
+        &self,
+        commit: &Commit<'_>,
+        new: Option<&Object>,
+    ) -> Result<Option<ActiveNamespace>, ApiError> {
+        let (Some(namespace), Some(charge), Some(new)) = (commit.namespace, commit.charge, new)
+        else {
+            return Ok(None);
+        };
+        namespace.again(self.reader.lister(), charge.target, new).await.map(Some)
+    }
+
+    /// Retries while only the allocations, the quotas or the namespace conflict.
     async fn commit_with_side_writes(
         &self,
         commit: &Commit<'_>,
@@ -91,10 +109,17 @@ impl GenericRegistry {
         let mut read = Read::Local;
         loop {
             attempts.next(|| queue.clone().unwrap_or_default()).await?;
+            let again = match read {
+                Read::Local => None,
+                Read::Quorum => self.namespace_again(commit, new.as_deref()).await?,
+            };
             let mut side_writes = match commit.charge.zip(new.as_deref()) {
                 Some((charge, new)) => self.charge(charge, new, old, read).await?,
                 None => Vec::new(),
             };
+            if let Some(ActiveNamespace { stored, .. }) = again.as_ref().or(commit.namespace) {
+                side_writes.push(SideWrite::unchanged(stored.key.clone(), stored.revision));
+            }
             let mut allocated = new.as_deref().cloned();
             if allocates {
                 side_writes

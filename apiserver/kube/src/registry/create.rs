@@ -10,6 +10,7 @@ use mainstay_machinery::{metadata, names, object, value};
 use super::GenericRegistry;
 use super::commit::{Commit, Committed};
 use super::update::Saved;
+use crate::admission::ActiveNamespace;
 use crate::admission::quota::Charge;
 use crate::catalog::Target;
 use crate::limits::GENERATE_NAME_TRIES;
@@ -53,12 +54,14 @@ impl GenericRegistry {
         if self.admission.provisions_namespaces() {
             Box::pin(self.provision_namespace(target, context)).await?;
         }
-        self.admission.mutate_create(target, &mut object, context).await?;
+        let namespace = self.admission.mutate_create(target, &mut object, context).await?;
+        // Events expire by themselves, and may be in another etcd than their namespace.
+        let namespace = namespace.as_ref().filter(|_| !target.entry.kind.storage.expires);
         check_namespace(target, &mut object)?;
         self.check_tree(target, &object)?;
         // Only a generated name is retried, which needs a copy of the object.
         if object::meta_text(&object, "generateName").is_empty() {
-            return self.create_named(target, object, context).await;
+            return self.create_named(target, namespace, object, context).await;
         }
         let mut tries = GENERATE_NAME_TRIES;
         loop {
@@ -70,7 +73,7 @@ impl GenericRegistry {
                 object::metadata_mut(&mut attempt).insert("name", name.into());
             }
             tries -= 1;
-            match self.create_named(target, attempt, context).await {
+            match self.create_named(target, namespace, attempt, context).await {
                 Err(error) if error.status().reason != "AlreadyExists" => return Err(error),
                 Err(_) if retry && tries > 0 => {}
                 Err(error) => return Err(error.without_a_free_name()),
@@ -99,6 +102,7 @@ impl GenericRegistry {
     async fn create_named(
         &self,
         target: &Target,
+        namespace: Option<&ActiveNamespace>,
         mut object: Object,
         context: &WriteContext,
     ) -> Result<Saved, ApiError> {
@@ -142,8 +146,9 @@ impl GenericRegistry {
         if !context.options.dry_run {
             refuse_version(version.as_ref())?;
         }
-        let stored =
-            self.insert(Charge { target, quotas: &quotas, context }, &name, &mut object).await?;
+        let stored = self
+            .insert(Charge { target, quotas: &quotas, context }, namespace, &name, &mut object)
+            .await?;
         if let Some(stored) = &stored {
             value::set_revision(&mut object, stored.revision);
             // A Lease has the same rules on create and on update.
@@ -158,6 +163,7 @@ impl GenericRegistry {
     async fn insert(
         &self,
         charge: Charge<'_>,
+        namespace: Option<&ActiveNamespace>,
         name: &str,
         object: &mut Object,
     ) -> Result<Option<Stored>, ApiError> {
@@ -178,6 +184,7 @@ impl GenericRegistry {
             entry,
             key: Bytes::from(key),
             old: None,
+            namespace,
             charge: Some(charge),
             keeps_managers,
         };

@@ -35,7 +35,9 @@ impl<'a> Current<'a> {
         target: &'a Target,
         dry_run: bool,
     ) -> Current<'a> {
-        let read = if dry_run { Read::Quorum } else { Read::Local };
+        // No transaction would notice that a cached conversion is outdated.
+        let read =
+            if dry_run || target.entry.conversion().is_some() { Read::Quorum } else { Read::Local };
         Current { registry, target, next: Next::Read(read), unconfirmed: None, must_stay: false }
     }
 

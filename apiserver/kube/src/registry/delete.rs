@@ -135,6 +135,7 @@ impl GenericRegistry {
             key: stored.key.clone(),
             old,
             charge: None,
+            namespace: None,
             keeps_managers: true,
         };
         let Committed::Done(deleted) = self.commit(commit, None).await? else { return Ok(None) };

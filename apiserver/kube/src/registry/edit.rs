@@ -4,6 +4,7 @@ use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::apply::Versions;
+use mainstay_machinery::request::options::parse_version;
 use mainstay_machinery::status::{ApiError, FieldError};
 
 use super::GenericRegistry;
@@ -197,13 +198,14 @@ impl GenericRegistry {
     ) -> Result<Saved, ApiError> {
         match edit {
             _ if !target.subresource.is_empty() => Err(target.not_found()),
-            Edit::Replace(object)
-                if target.entry.kind.update.creates
-                    && matches!(object::meta_text(object, "resourceVersion"), "" | "0")
-                    && object::uid(object).is_empty() =>
-            {
+            Edit::Replace(object) if target.entry.kind.update.creates => {
+                check_uid(target, object, &Object::new(), context)?;
                 self.admission.authorize_create(target, context).await?;
-                self.create(target, object.clone(), context).await
+                let mut new = object.clone();
+                if parse_version(object::meta_text(object, "resourceVersion")).is_some() {
+                    object::metadata_mut(&mut new).remove("resourceVersion");
+                }
+                self.create(target, new, context).await
             }
             Edit::Apply(applied) => {
                 let mut new = self.applied(target, &Versions::default(), None, applied, context)?;

@@ -4,7 +4,7 @@ use http::StatusCode;
 use mainstay_json::Value;
 use mainstay_json::node::Node;
 use mainstay_machinery::codec::json_text;
-use mainstay_machinery::object::{Object, into_object};
+use mainstay_machinery::object::{Object, copy_field, into_object};
 use mainstay_machinery::patch::json::{JsonPatchError, UNPROCESSABLE_MESSAGE};
 use mainstay_machinery::patch::strategic::StrategicError;
 use mainstay_machinery::patch::{go_value, json, merge, repeated_keys, strategic};
@@ -79,7 +79,15 @@ impl GenericRegistry {
         context: &WriteContext,
     ) -> Result<Object, ApiError> {
         let (schema, type_id) = (target.entry.schema(), target.entry.resource.type_id);
-        let tree = apply_patch(schema, type_id, patch.kind, &patch.value, old)?;
+        let mut tree = apply_patch(schema, type_id, patch.kind, &patch.value, old)?;
+        if let (PatchKind::Strategic, Value::Object(tree)) = (patch.kind, &mut tree) {
+            // The result has the type of the URL, whatever the patch names.
+            for name in ["apiVersion", "kind"] {
+                if patch.value[name].is_string() {
+                    copy_field(old, tree, name);
+                }
+            }
+        }
         // The results of `copy` share their memory until they are decoded.
         if let (PatchKind::Json, Value::Object(tree)) = (patch.kind, &tree) {
             self.check_tree(target, tree)?;

@@ -98,7 +98,10 @@ impl Storage for Member {
     fn transact(&self, write: Write, side_writes: Vec<SideWrite>) -> Stores<'_, Written> {
         let revision_of =
             |key| done(self.cluster.get(key)).unwrap().0.map_or(0, |one| one.revision);
-        if side_writes.iter().any(|side| revision_of(&side.key) != side.expected_revision) {
+        if side_writes
+            .iter()
+            .any(|side| revision_of(&side.key) != side.to_write().expected_revision)
+        {
             let found = done(self.quorum().get(&write.key)).unwrap().0;
             return Box::pin(async { Ok(Written::Lost(found)) });
         }

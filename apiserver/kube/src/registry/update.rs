@@ -88,6 +88,7 @@ impl GenericRegistry {
             key: Bytes::from(target.key()),
             old: Some((old, stored.revision)),
             charge: Some(charge),
+            namespace: None,
             keeps_managers: verb == "apply",
         };
         let Committed::Done(stored) =

@@ -76,8 +76,10 @@ impl Heartbeat {
         if let Some(stored) = registry.store_fast_update(&target.entry, &self.0).await? {
             return Ok(stored);
         }
-        // The concurrent write may have been a deletion.
-        Box::pin(registry.reader.load(target)).await?;
+        // The concurrent write may have been a deletion, which is a conflict only where a PUT can create.
+        if !(target.entry.kind.update.creates && target.subresource.is_empty()) {
+            Box::pin(registry.reader.load(target)).await?;
+        }
         Err(ApiError::modified(target.resource(), &target.name))
     }
 }

@@ -1,6 +1,7 @@
 //! The aggregated API servers that requests are routed to. `aggregation` maintains their table.
 
 pub(crate) mod priorities;
+pub(crate) mod request;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

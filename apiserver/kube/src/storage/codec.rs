@@ -44,7 +44,7 @@ struct Parts {
 
 /// Whether a value is whole and was encoded by a Mainstay server, which sorts the members of the
 /// metadata. kube-apiserver begins them with the name, and an API response with the resourceVersion.
-pub(crate) fn is_own_encoding(value: &[u8]) -> bool {
+fn is_own_encoding(value: &[u8]) -> bool {
     let Some(rest) = value.strip_prefix(b"{\"kind\":\"") else { return false };
     let metadata = memchr::memchr(b'{', rest).map_or(&[][..], |brace| &rest[brace..]);
     (metadata.starts_with(b"{\"creationTimestamp\":\"")

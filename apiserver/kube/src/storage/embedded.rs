@@ -217,7 +217,7 @@ fn with_sides(write: Write, lease: i64, side_writes: &[SideWrite]) -> Transactio
     for side in side_writes {
         let Transaction { compares, success, .. } = transaction(side.to_write(), 0);
         request.compares.extend(compares);
-        request.success.extend(success);
+        request.success.extend(success.into_iter().filter(|_| side.writes()));
     }
     request
 }

@@ -32,6 +32,26 @@ pub fn namespace_of<'a>(storage_prefix: &str, key: &'a str) -> Option<&'a str> {
     rest.split_once('/').map(|(namespace, _)| namespace)
 }
 
+/// The parts of an object's key.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct ObjectKey<'a> {
+    pub(crate) storage_prefix: &'a str,
+    /// Empty at cluster scope.
+    pub(crate) namespace: &'a str,
+    pub(crate) name: &'a str,
+}
+
+/// The inverse of [`object`].
+pub(crate) fn parse(key: &str) -> Option<ObjectKey<'_>> {
+    let (directory, rest) = key.split_at(resource_prefix_len(ROOT, key.as_bytes()));
+    let (namespace, name) = rest.split_once('/').unwrap_or(("", rest));
+    Some(ObjectKey {
+        storage_prefix: directory.strip_prefix(ROOT)?.strip_suffix('/')?,
+        namespace,
+        name,
+    })
+}
+
 /// The length of the resource's directory in a key or prefix, or of the whole input if it is shorter.
 /// Custom resources and Services have a directory of two levels.
 pub(crate) fn resource_prefix_len(root: &str, key: &[u8]) -> usize {

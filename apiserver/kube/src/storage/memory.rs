@@ -19,6 +19,15 @@ struct State {
     revision: i64,
     compacted: i64,
     keys: BTreeMap<Bytes, Versions>,
+    is_embedded: bool,
+}
+
+#[cfg(test)]
+impl Memory {
+    /// One that stands for the embedded store. The default stands for an external etcd.
+    pub(crate) fn embedded() -> Memory {
+        Memory(RefCell::new(State { is_embedded: true, ..State::default() }))
+    }
 }
 
 impl State {
@@ -35,6 +44,10 @@ fn ready<'a, T: 'a>(value: T) -> LocalFuture<'a, T> {
 }
 
 impl Storage for Memory {
+    fn is_embedded(&self) -> bool {
+        self.0.borrow().is_embedded
+    }
+
     fn get<'a>(
         &'a self,
         key: &'a [u8],

@@ -31,7 +31,7 @@ use bytes::Bytes;
 use self::cache::Versions;
 use crate::limits::{LIST_CHUNK_RECORDS, LIST_COPIED_BYTES};
 
-pub(crate) use self::codec::{Codec, Normalize, is_own_encoding};
+pub(crate) use self::codec::{Codec, Normalize};
 pub use self::error::storage_error;
 pub(crate) use self::error::{TOO_LARGE, Unreadable, corruption};
 pub use self::transaction::SideWrite;
@@ -171,19 +171,6 @@ pub trait Storage {
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         self.get(key)
-    }
-
-    /// Like [`get`](Storage::get), but may only count a record that has not changed after `revision`.
-    #[doc(hidden)]
-    fn get_newer<'a>(
-        &'a self,
-        key: &'a [u8],
-        _revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        Box::pin(async move {
-            let (found, revision) = self.get(key).await?;
-            Ok(Page { revision, items: Vec::from_iter(found), remaining: 0 })
-        })
     }
 
     /// At most `limit` (0 for all) objects with keys from `start` on that begin with `prefix`, at

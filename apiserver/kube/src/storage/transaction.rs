@@ -8,7 +8,7 @@ use super::{Storage, StorageError, Write, Written};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SideWrite {
     pub key: Bytes,
-    /// 0 if the key must not exist.
+    /// 0 if the key must not exist. Negated if the key is only compared, and not written.
     pub expected_revision: i64,
     /// `None` deletes the key.
     pub value: Option<Bytes>,
@@ -17,9 +17,18 @@ pub struct SideWrite {
 }
 
 impl SideWrite {
+    /// The condition that a record has not changed.
+    pub(crate) fn unchanged(key: Bytes, revision: i64) -> SideWrite {
+        SideWrite { key, expected_revision: -revision, value: None, previous: None }
+    }
+
+    pub(super) fn writes(&self) -> bool {
+        self.expected_revision >= 0
+    }
+
     pub(crate) fn to_write(&self) -> Write {
         let (key, value) = (self.key.clone(), self.value.clone());
-        Write { key, expected_revision: self.expected_revision, value, ttl_seconds: 0 }
+        Write { key, expected_revision: self.expected_revision.abs(), value, ttl_seconds: 0 }
     }
 }
 
@@ -30,6 +39,13 @@ pub(super) async fn one_by_one<S: Storage + ?Sized>(
     write: Write,
     side_writes: Vec<SideWrite>,
 ) -> Result<Written, StorageError> {
+    let (side_writes, conditions): (Vec<_>, Vec<_>) =
+        side_writes.into_iter().partition(SideWrite::writes);
+    for Write { key, expected_revision, .. } in conditions.iter().map(SideWrite::to_write) {
+        if storage.get(&key).await?.0.is_none_or(|found| found.revision != expected_revision) {
+            return Ok(Written::Lost(storage.get(&write.key).await?.0));
+        }
+    }
     let (count, mut undo) = (side_writes.len(), Vec::new());
     for side in side_writes {
         let Written::Done(revision) = storage.write(side.to_write()).await? else { break };

@@ -209,13 +209,6 @@ impl<T: Transform> Storage for Transformed<Rc<dyn Storage>, T> {
         Box::pin(self.read(key, true))
     }
 
-    fn get_newer<'a>(&'a self, key: &'a [u8], revision: i64) -> Outcome<'a, Page> {
-        Box::pin(async move {
-            let page = self.inner.get_newer(&self.transform.inner_key(key), revision).await?;
-            Ok(open_page(self.transform.clone(), page, usize::MAX).await?.0)
-        })
-    }
-
     fn range<'a>(
         &'a self,
         prefix: &'a [u8],

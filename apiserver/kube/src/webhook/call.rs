@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::Request;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
+use http::{HeaderValue, Request};
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Client, Route};
 
@@ -16,6 +16,24 @@ use crate::slices::is_large_body;
 use crate::storage::time_left;
 
 const AGENT: &str = concat!("mainstay/", env!("CARGO_PKG_VERSION"));
+
+/// The request of any kind of webhook. `authorization` is empty for none.
+pub(super) fn request(
+    url: &str,
+    authorization: &str,
+    body: Bytes,
+) -> Result<Request<Bytes>, String> {
+    let mut request = Request::post(url)
+        .header(CONTENT_TYPE, "application/json")
+        .header(ACCEPT, "application/json, */*")
+        .header(USER_AGENT, AGENT);
+    if !authorization.is_empty() {
+        let mut value = HeaderValue::from_str(authorization).map_err(|error| error.to_string())?;
+        value.set_sensitive(true);
+        request = request.header(AUTHORIZATION, value);
+    }
+    request.body(body).map_err(|error| error.to_string())
+}
 
 impl Callee {
     /// Sends a review and returns the response. With `sends_timeout`, the query tells the webhook
@@ -53,16 +71,7 @@ impl Callee {
             }
         };
         let body = Bytes::from(review.to_string());
-        let mut request = Request::post(&url);
-        if !self.authorization.is_empty() {
-            request = request.header(AUTHORIZATION, &self.authorization);
-        }
-        let request = request
-            .header(CONTENT_TYPE, "application/json")
-            .header(ACCEPT, "application/json, */*")
-            .header(USER_AGENT, AGENT)
-            .body(body)
-            .map_err(|error| failed(&error.to_string()))?;
+        let request = request(&url, &self.authorization, body).map_err(|reason| failed(&reason))?;
         let route = Route { address, tls: self.tls.clone() };
         let bounds =
             Bounds { timeout, answer_bytes: WEBHOOK_RESPONSE_BYTES, redirects: WEBHOOK_REDIRECTS };

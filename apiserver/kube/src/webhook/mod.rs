@@ -2,6 +2,7 @@
 //! conversion, and [`Reviewer`] for authentication, authorization and audit.
 
 mod call;
+mod credentials;
 mod decision_cache;
 mod network;
 mod response;
@@ -11,12 +12,12 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use mainstay_gate::kubeconfig::Credentials;
 use mainstay_json::Value;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
 use mainstay_net::client::TlsOptions;
 
+pub(crate) use self::credentials::ReloadedConfig;
 pub(crate) use self::decision_cache::DecisionCache;
 pub(crate) use self::network::Network;
 pub use self::network::ServiceAddress;
@@ -64,6 +65,8 @@ impl Callee {
             }
             None => {
                 let url = object::text(config, "url");
+                // As in kube-apiserver: elsewhere, separate connections spread the calls over the back ends.
+                tls.http2 = is_loopback(url);
                 let start = url.find("://").map_or(0, |at| at + 3);
                 let end = url[start..].find('/').map_or(url.len(), |at| start + at);
                 CalleeLocation::Url { host: url[..end].to_owned(), path: clean_path(&url[end..]) }
@@ -73,8 +76,9 @@ impl Callee {
     }
 
     /// The same webhook, called with these credentials.
-    pub(crate) fn with(&self, credentials: &Credentials) -> Callee {
-        let Credentials { certificate, key, authorization } = credentials.clone();
+    pub(crate) fn with(&self, credentials: &ReloadedConfig) -> Callee {
+        let credentials::ClientConfig { tls, authorization, .. } = credentials.current();
+        let (certificate, key) = (tls.certificate.clone(), tls.key.clone());
         let tls = Arc::new(TlsOptions { certificate, key, ..(*self.tls).clone() });
         Callee { location: self.location.clone(), tls, authorization }
     }
@@ -102,6 +106,13 @@ impl Callee {
             }
         }
     }
+}
+
+fn is_loopback(url: &str) -> bool {
+    let url: http::Uri = url.parse().unwrap_or_default();
+    let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
+    host.eq_ignore_ascii_case("localhost")
+        || host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback())
 }
 
 /// Normalizes a path as kube-apiserver does: no empty segments and no trailing slash.

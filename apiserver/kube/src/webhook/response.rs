@@ -7,14 +7,36 @@ use mainstay_json::Value;
 use mainstay_json::node::Node;
 use mainstay_machinery::codec;
 use mainstay_machinery::codec::yaml::Document;
+use mainstay_net::client::retry_after;
 
 /// Bytes of an invalid response that are quoted in an error.
 const EXCERPT_BYTES: usize = 2048;
 
+pub(super) fn is_success(status: StatusCode) -> bool {
+    (200..=206).contains(&status.as_u16())
+}
+
+/// Whether kube-apiserver repeats a token or access review after this error response.
+pub(super) fn is_transient(response: &Response<Bytes>) -> bool {
+    let status: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+    if status["kind"] != "Status" || status["status"] != "Failure" {
+        return matches!(response.status().as_u16(), 429 | 500..=502 | 504..)
+            || retry_after(response).is_some_and(|delay| !delay.is_zero());
+    }
+    let details = &status["details"];
+    match (status["reason"].as_str().unwrap_or(""), status["code"].as_u64()) {
+        ("InternalError" | "Timeout" | "TooManyRequests", _)
+        | ("", Some(500 | 504))
+        | (_, Some(429)) => true,
+        ("ServerTimeout", _) => details.is_object(),
+        _ => details["retryAfterSeconds"].as_u64() > Some(0),
+    }
+}
+
 /// The object in a response, or the error for its status code.
 pub(super) fn read(response: &Response<Bytes>) -> Result<Value, String> {
     let status = response.status();
-    if !(200..=206).contains(&status.as_u16()) {
+    if !is_success(status) {
         return Err(error_text(response));
     }
     let body = response.body();

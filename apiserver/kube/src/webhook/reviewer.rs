@@ -1,16 +1,18 @@
 //! The client for TokenReview and SubjectAccessReview webhooks.
 
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::header::{AUTHORIZATION, CONTENT_TYPE};
-use http::{HeaderValue, Request, StatusCode};
 use mainstay_engine::runtime::timer;
-use mainstay_gate::kubeconfig::Endpoint;
+use mainstay_gate::kubeconfig::{self, Endpoint};
 use mainstay_json::Value;
-use mainstay_net::client::{Bounds, Client, Failure, Route, TlsOptions};
+use mainstay_net::client::{Bounds, Client, Failure, Route};
+
+use super::{ReloadedConfig, call, response};
+use crate::limits::WEBHOOK_REDIRECTS;
 
 /// The attempts and the initial backoff, as in kube-apiserver.
 const TRIES: usize = 5;
@@ -24,9 +26,7 @@ const EXCERPT_BYTES: usize = 200;
 /// A review webhook.
 #[derive(Debug, Clone)]
 pub struct Reviewer {
-    url: String,
-    route: Route,
-    authorization: Option<HeaderValue>,
+    config: Arc<ReloadedConfig>,
     timeout: Duration,
     first_delay: Duration,
     /// The last call failed. Only transitions are logged.
@@ -42,32 +42,23 @@ pub(crate) struct ReviewError {
 
 impl Reviewer {
     pub fn new(endpoint: Endpoint, timeout: Duration) -> Result<Reviewer, String> {
-        let tls = TlsOptions {
-            authorities: endpoint.authorities,
-            certificate: endpoint.certificate,
-            key: endpoint.key,
-            server_name: endpoint.server_name,
-            unverified: endpoint.unverified,
-            http2: false,
-        };
-        let authorization = match endpoint.authorization.as_str() {
-            "" => None,
-            text => {
-                let value = HeaderValue::from_str(text);
-                let mut value = value.map_err(|_| "its token can't be sent in a header")?;
-                value.set_sensitive(true);
-                Some(value)
-            }
-        };
-        let route = Route { address: None, tls: Arc::new(tls) };
-        Ok(Reviewer {
-            url: endpoint.url,
-            route,
-            authorization,
-            timeout,
-            first_delay: FIRST_DELAY,
-            is_failing: Arc::default(),
-        })
+        let config = ReloadedConfig::new(Path::new(""), Box::new(move |_| Ok(endpoint.clone())))?;
+        Ok(Reviewer::with_config(config, timeout))
+    }
+
+    /// The server of the current context in the kubeconfig that was read from `path`.
+    pub(crate) fn of_kubeconfig(
+        path: &Path,
+        document: Value,
+        timeout: Duration,
+    ) -> Result<Reviewer, String> {
+        let config =
+            ReloadedConfig::new(path, Box::new(move |files| kubeconfig::read(&document, files)))?;
+        Ok(Reviewer::with_config(config, timeout))
+    }
+
+    fn with_config(config: Arc<ReloadedConfig>, timeout: Duration) -> Reviewer {
+        Reviewer { config, timeout, first_delay: FIRST_DELAY, is_failing: Arc::default() }
     }
 
     /// Sets the initial backoff.
@@ -88,7 +79,7 @@ impl Reviewer {
                 tracing::error!("a webhook does not respond: {reason}");
             }
             Ok(_) if was_failing => {
-                tracing::info!("{} responds again", self.url);
+                tracing::info!("{} responds again", self.config.current().url);
             }
             _ => {}
         }
@@ -118,7 +109,7 @@ impl Reviewer {
     async fn try_once(&self, client: &Client, body: &Bytes) -> Result<Value, ReviewError> {
         let response = self.post(client, body).await?;
         serde_json::from_slice(&response).map_err(|error| ReviewError {
-            reason: format!("{} returned no JSON: {error}", self.url),
+            reason: format!("{} returned no JSON: {error}", self.config.current().url),
             is_timeout: false,
             is_transient: false,
         })
@@ -132,30 +123,32 @@ impl Reviewer {
     async fn post(&self, client: &Client, body: &Bytes) -> Result<Bytes, ReviewError> {
         let permanent =
             |reason: String| ReviewError { reason, is_timeout: false, is_transient: false };
-        let mut request = Request::post(self.url.as_str()).header(CONTENT_TYPE, "application/json");
-        if let Some(authorization) = &self.authorization {
-            request = request.header(AUTHORIZATION, authorization);
-        }
-        let request = request.body(body.clone()).map_err(|error| permanent(error.to_string()))?;
-        let bounds = Bounds { timeout: self.timeout, answer_bytes: RESPONSE_BYTES, redirects: 0 };
-        let response = client.fetch(request, &self.route, bounds).await;
+        let config = self.config.current();
+        let request =
+            call::request(&config.url, &config.authorization, body.clone()).map_err(permanent)?;
+        let bounds = Bounds {
+            timeout: self.timeout,
+            answer_bytes: RESPONSE_BYTES,
+            redirects: WEBHOOK_REDIRECTS,
+        };
+        let route = Route { address: None, tls: config.tls };
+        let response = client.fetch_with_retries(request, &route, bounds).await;
         let response = response.map_err(|error| ReviewError {
             is_timeout: matches!(error.failure, Failure::Deadline),
             is_transient: matches!(error.failure, Failure::Closed | Failure::Broken(_)),
             reason: error.to_string(),
         })?;
         let code = response.status();
-        if !code.is_success() {
+        if !response::is_success(code) {
             let body = &response.body()[..response.body().len().min(EXCERPT_BYTES)];
             return Err(ReviewError {
-                reason: format!("{} returned {code}: {}", self.url, String::from_utf8_lossy(body)),
-                is_timeout: false,
-                is_transient: matches!(
-                    code,
-                    StatusCode::INTERNAL_SERVER_ERROR
-                        | StatusCode::GATEWAY_TIMEOUT
-                        | StatusCode::TOO_MANY_REQUESTS
+                reason: format!(
+                    "{} returned {code}: {}",
+                    config.url,
+                    String::from_utf8_lossy(body)
                 ),
+                is_timeout: code == http::StatusCode::GATEWAY_TIMEOUT,
+                is_transient: response::is_transient(&response),
             });
         }
         Ok(response.into_body())

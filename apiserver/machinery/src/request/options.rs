@@ -294,10 +294,12 @@ impl DeleteOptions {
         let mut errors = Vec::new();
         let propagation = query.get(PROPAGATION);
         let orphan = query.boolean("orphanDependents");
+        let precondition =
+            |name| query.get(name).filter(|text| !text.is_empty()).map(str::to_owned);
         let options = DeleteOptions {
             grace_period_seconds: query.integer("gracePeriodSeconds")?,
-            uid: None,
-            resource_version: None,
+            uid: precondition("uid"),
+            resource_version: precondition("resourceVersion"),
             propagation: read_propagation(propagation, orphan, &mut errors),
             dry_run: read_dry_run(query.all("dryRun"), &mut errors),
         };

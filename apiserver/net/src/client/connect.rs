@@ -15,6 +15,7 @@ use mainstay_runtime::{spawn_local, timer};
 use rustls::pki_types::ServerName;
 
 use super::proxy::{self, FROM_ENVIRONMENT, Proxy};
+use super::sender::Sender;
 use super::tls::{Configurations, TlsOptions};
 use super::tunnel::{Dialer, Tunnel};
 use super::{Connection, Failure, Route};
@@ -22,6 +23,10 @@ use crate::raw::RawStream;
 use crate::request_line::RequestLines;
 use crate::rt::{CoreTimer, HyperStream, ReadBuffer, read_buffer};
 use crate::{BoxedBody, limits};
+
+/// The names of the versions in ALPN.
+const HTTP1: &[u8] = b"http/1.1";
+const HTTP2: &[u8] = b"h2";
 
 /// The pool key: requests with equal destinations can share a connection.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -154,17 +159,49 @@ impl Connector {
         self.tunnel.as_ref().map(|dialer| dialer.tunnel.clone())
     }
 
-    pub(super) async fn connect(
+    /// Opens a connection with the version that the server chooses, and spawns the task that drives it.
+    pub(super) async fn connect(&self, to: &Destination) -> Result<Sender, Failure> {
+        let offers_http2 = to.tls.as_ref().is_some_and(|options| options.http2);
+        let (stream, is_http2) =
+            self.open(to, if offers_http2 { &[HTTP2, HTTP1] } else { &[HTTP1] }).await?;
+        if is_http2 {
+            let mut builder = self.http2(Pings::On);
+            builder.initial_stream_window_size(limits::PROXIED_STREAM_BYTES);
+            return Ok(Sender::Http2(self.drive_http2(builder, stream).await?, Default::default()));
+        }
+        let NewConnection { sender, connection } = self.handshake_http1(stream).await?;
+        spawn_local(async move {
+            // The error reaches the caller through the response or its body.
+            let _reported = connection.await;
+        });
+        Ok(Sender::Http1(sender))
+    }
+
+    /// Opens a connection that can be upgraded.
+    pub(super) async fn connect_http1(&self, to: &Destination) -> Result<NewConnection, Failure> {
+        self.handshake_http1(self.open(to, &[HTTP1]).await?.0).await
+    }
+
+    /// A stream through any proxy, and whether the server chose HTTP/2 from `protocols`.
+    async fn open(
         &self,
-        destination: &Destination,
-    ) -> Result<NewConnection, Failure> {
-        let stream = match destination.proxy()? {
-            None => self.dial(destination, Writes::Direct).await?,
-            Some(proxy) => Box::pin(self.through(proxy, destination)).await?,
+        to: &Destination,
+        protocols: &[&[u8]],
+    ) -> Result<(RawStream, bool), Failure> {
+        let stream = match to.proxy()? {
+            None => self.dial(to, Writes::Direct).await?,
+            Some(proxy) => Box::pin(self.through(proxy, to)).await?,
         };
-        let stream = self.for_hyper(self.secure(stream, destination).await?);
+        match &to.tls {
+            None => Ok((stream, false)),
+            Some(options) => self.negotiate(stream, options, &to.host, protocols).await,
+        }
+    }
+
+    async fn handshake_http1(&self, stream: RawStream) -> Result<NewConnection, Failure> {
+        let stream = self.for_hyper(stream);
         let mut builder = http1::Builder::new();
-        builder.max_buf_size(limits::HTTP1_HEADER_BYTES);
+        builder.max_buf_size(limits::HTTP1_HEADER_BYTES).max_headers(limits::HTTP1_HEADER_FIELDS);
         let (sender, connection) =
             builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
         Ok(NewConnection { sender, connection })
@@ -185,15 +222,28 @@ impl Connector {
         stream: RawStream,
         pings: Pings,
     ) -> Result<http2::SendRequest<BoxedBody>, Failure> {
-        let stream = self.for_hyper(stream);
+        self.drive_http2(self.http2(pings), stream).await
+    }
+
+    fn http2(&self, pings: Pings) -> http2::Builder<OnThisCore> {
         let mut builder = http2::Builder::new(OnThisCore);
         builder
             .timer(self.timer.clone())
             .keep_alive_interval((pings == Pings::On).then_some(limits::CLIENT_PING_INTERVAL))
             .keep_alive_timeout(limits::CLIENT_PING_TIMEOUT)
             .keep_alive_while_idle(true)
+            .max_header_list_size(limits::HEADER_LIST_BYTES)
             .initial_stream_window_size(limits::CLIENT_STREAM_BYTES)
             .initial_connection_window_size(limits::CLIENT_CONNECTION_BYTES);
+        builder
+    }
+
+    async fn drive_http2(
+        &self,
+        builder: http2::Builder<OnThisCore>,
+        stream: RawStream,
+    ) -> Result<http2::SendRequest<BoxedBody>, Failure> {
+        let stream = self.for_hyper(stream);
         let (sender, connection) =
             builder.handshake(stream).await.map_err(|error| Failure::of_hyper(&error))?;
         spawn_local(async move {
@@ -250,13 +300,30 @@ impl Connector {
         options: &Arc<TlsOptions>,
         host: &str,
     ) -> Result<RawStream, Failure> {
-        let config = self.configurations.borrow_mut().get(options)?;
+        let protocol = if options.http2 { HTTP2 } else { HTTP1 };
+        Ok(self.negotiate(stream, options, host, &[protocol]).await?.0)
+    }
+
+    async fn negotiate(
+        &self,
+        stream: RawStream,
+        options: &Arc<TlsOptions>,
+        host: &str,
+        protocols: &[&[u8]],
+    ) -> Result<(RawStream, bool), Failure> {
+        let mut config = self.configurations.borrow_mut().get(options)?;
+        Arc::make_mut(&mut config).alpn_protocols =
+            protocols.iter().map(|name| name.to_vec()).collect();
         let name = options.server_name.as_deref().unwrap_or(host);
         let name = ServerName::try_from(name.to_owned())
             .map_err(|_| Failure::Tls(format!("\"{name}\" is no name that a server can have")))?;
         let handshake = TlsConnector::from(config).connect(name, stream);
         match timer::timeout(limits::TLS_HANDSHAKE_TIMEOUT, handshake).await {
-            Some(stream) => Ok(Box::new(stream.map_err(|error| Failure::of_handshake(&error))?)),
+            Some(Ok(stream)) => {
+                let is_http2 = stream.get_ref().1.alpn_protocol() == Some(HTTP2);
+                Ok((Box::new(stream), is_http2))
+            }
+            Some(Err(error)) => Err(Failure::of_handshake(&error)),
             None => Err(Failure::Tls("net/http: TLS handshake timeout".to_owned())),
         }
     }
@@ -264,7 +331,7 @@ impl Connector {
 
 /// Runs hyper's background tasks on this core.
 #[derive(Clone, Copy)]
-struct OnThisCore;
+pub(super) struct OnThisCore;
 
 impl<F: Future + 'static> hyper::rt::Executor<F> for OnThisCore {
     fn execute(&self, future: F) {
@@ -285,16 +352,7 @@ pub(super) async fn dial(destination: &Destination) -> Result<Stream, Failure> {
         Some(address) => vec![*address],
         None => look_up(host, *port).await.map_err(|_| Failure::NoSuchHost(host.clone()))?,
     };
-    let mut failure = None;
-    for address in addresses {
-        let connected =
-            Stream::connect(&address.ip().to_string(), address.port(), limits::DIAL_TIMEOUT).await;
-        match connected {
-            Ok(stream) => return Ok(stream),
-            Err(error) => {
-                failure.get_or_insert_with(|| Failure::of_dial(address, &error));
-            }
-        }
-    }
-    Err(failure.unwrap_or_else(|| Failure::NoSuchHost(host.clone())))
+    let first = *addresses.first().ok_or_else(|| Failure::NoSuchHost(host.clone()))?;
+    let connected = Stream::connect_any(&addresses, limits::DIAL_TIMEOUT).await;
+    connected.map_err(|error| Failure::of_dial(first, &error))
 }

@@ -86,7 +86,7 @@ impl TlsFiles {
         TlsFiles { paths, state: RefCell::new(state) }
     }
 
-    /// The current options, at most a second old. While a file is unreadable, for example during
+    /// The current options, at most a second old. While the files are unusable, for example during
     /// replacement, the previous options stay in use.
     pub fn options(&self) -> Arc<TlsOptions> {
         let now_ms = timer::monotonic_ms();
@@ -96,6 +96,7 @@ impl TlsFiles {
             let stamps = self.paths.stamps();
             if stamps != state.stamps
                 && let Ok(options) = self.paths.read()
+                && options.check().is_ok()
             {
                 state.stamps = stamps;
                 state.options = Arc::new(options);

@@ -1,6 +1,6 @@
 //! The HTTP client for webhooks, aggregated API servers, kubelets and identity providers.
 //!
-//! Each core has one [`Client`]. It speaks HTTP/1.1, pools idle connections, and words its errors
+//! Each core has one [`Client`]. It speaks HTTP/1.1 and HTTP/2, pools connections, and words its errors
 //! as Go's client does, because kube-apiserver shows them to users.
 //!
 //! [`Client::fetch`] buffers the response, [`Client::send`] streams both bodies, and
@@ -15,6 +15,7 @@ mod pool;
 mod proxy;
 mod redirect;
 mod response_body;
+mod sender;
 #[cfg(test)]
 mod tests;
 pub(crate) mod tls;
@@ -34,14 +35,14 @@ use connect::{Connector, Destination, NewConnection};
 pub use error::{ClientError, Failure};
 pub use files::{TlsFiles, TlsPaths};
 use futures_util::future::{Either, select};
-use http::{HeaderValue, Method, Request, Response, StatusCode, header};
-use hyper::client::conn::http1::SendRequest;
+use http::{HeaderValue, Request, Response, StatusCode, header};
 use mainstay_runtime::{spawn_local, timer};
-use pool::Pool;
+use pool::{Lease, Pool, Sharing};
 pub use response_body::ResponseBody;
+use sender::{SendError, Sender};
 pub use tls::TlsOptions;
 #[doc(hidden)]
-pub use tls::system_bundle;
+pub use tls::system_authorities;
 #[doc(hidden)]
 pub use tunnel::Tunnel;
 
@@ -141,6 +142,34 @@ impl Client {
         }
     }
 
+    /// Like [`fetch`](Client::fetch), but waits and repeats the request while a server error or a 429
+    /// has `Retry-After`, as client-go does. The timeout covers all attempts.
+    #[doc(hidden)]
+    pub async fn fetch_with_retries(
+        &self,
+        request: Request<Bytes>,
+        route: &Route,
+        bounds: Bounds,
+    ) -> Result<Response<Bytes>, ClientError> {
+        let to_error = ClientError::about(request.method(), request.uri());
+        let fetching = Box::pin(async {
+            let mut retries = 0..limits::DELAYED_RETRIES;
+            loop {
+                let response = self.fetch_all(request.clone(), route, bounds).await?;
+                let status = response.status();
+                let is_busy = status == StatusCode::TOO_MANY_REQUESTS || status.as_u16() >= 500;
+                let Some(delay) =
+                    retry_after(&response).filter(|_| is_busy && retries.next().is_some())
+                else {
+                    return Ok(response);
+                };
+                drop(response);
+                timer::sleep(delay.min(bounds.timeout)).await;
+            }
+        });
+        timer::timeout(bounds.timeout, fetching).await.ok_or_else(|| to_error(Failure::Deadline))?
+    }
+
     async fn fetch_all(
         &self,
         mut request: Request<Bytes>,
@@ -154,7 +183,7 @@ impl Client {
             let (head, body) = request.into_parts();
             let mut sent = Request::from_parts(head.clone(), BoxedBody::full(body.clone()));
             let span = Span::http_client(&head.method, &head.uri, sent.headers_mut());
-            let result = self.round_trip(sent, &route).await;
+            let result = self.round_trip(sent, &route, Sharing::Shared).await;
             let status = result.as_ref().map(Response::status);
             match (&span, status) {
                 (Some(span), Ok(status)) => span.set_http_status(status),
@@ -196,7 +225,7 @@ impl Client {
         timeout: Duration,
     ) -> Result<Response<ResponseBody>, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
-        let response = Box::pin(self.round_trip(request, route));
+        let response = Box::pin(self.round_trip(request, route, Sharing::Exclusive));
         timer::timeout(timeout, response).await.ok_or_else(|| to_error(Failure::Deadline))?
     }
 
@@ -204,49 +233,39 @@ impl Client {
         &self,
         request: Request<BoxedBody>,
         route: &Route,
+        sharing: Sharing,
     ) -> Result<Response<ResponseBody>, ClientError> {
         let to_error = ClientError::about(request.method(), request.uri());
-        self.exchange(request, route).await.map_err(to_error)
+        self.exchange(request, route, sharing).await.map_err(to_error)
     }
 
     async fn exchange(
         &self,
         request: Request<BoxedBody>,
         route: &Route,
+        sharing: Sharing,
     ) -> Result<Response<ResponseBody>, Failure> {
         let destination = Destination::of(request.uri(), route)?;
         let mut request = set_target(request, &destination)?;
-        while let Some(mut sender) = self.0.pool.take(&destination).await {
-            let again = clone_if_idempotent(&request);
-            match sender.try_send_request(request).await {
-                Ok(response) => return Ok(self.received(response, destination, sender)),
-                // The server may close an idle connection at any time. Retry a request that was not
-                // sent or is idempotent.
-                Err(mut error) => match error.take_message().or(again) {
-                    Some(unsent) => request = unsent,
-                    None => return Err(Failure::of_hyper(&error.into_error())),
-                },
+        let mut retries = 0..limits::UNPROCESSED_RETRIES;
+        loop {
+            let (may_retry, sender) = match self.0.pool.take(&destination).await {
+                // The server may close an idle connection at any time.
+                Some(sender) => (true, sender),
+                None => {
+                    let sender = Box::pin(self.0.connector.connect(&destination)).await?;
+                    (matches!(sender, Sender::Http2(..)) && retries.next().is_some(), sender)
+                }
+            };
+            let mut lease = Lease::new(&self.0.pool, destination.clone(), sender, sharing);
+            match lease.sender.send(request).await {
+                Ok(response) => {
+                    return Ok(response.map(|body| ResponseBody::new(body, Some(lease))));
+                }
+                Err(SendError { again: Some(again), .. }) if may_retry => request = *again,
+                Err(error) => return Err(error.failure),
             }
         }
-        let NewConnection { mut sender, connection } =
-            self.0.connector.connect(&destination).await?;
-        spawn_local(async move {
-            // The error reaches the caller through the response or its body.
-            let _reported = connection.await;
-        });
-        let response = sender.send_request(request).await;
-        let response = response.map_err(|error| Failure::of_hyper(&error))?;
-        Ok(self.received(response, destination, sender))
-    }
-
-    fn received(
-        &self,
-        response: Response<hyper::body::Incoming>,
-        destination: Destination,
-        sender: SendRequest<BoxedBody>,
-    ) -> Response<ResponseBody> {
-        let lease = pool::Lease::new(self.0.pool.clone(), destination, sender);
-        response.map(|body| ResponseBody::new(body, Some(lease)))
     }
 
     /// Sends a `Connection: Upgrade` request on a dedicated connection. `timeout` covers the
@@ -270,7 +289,7 @@ impl Client {
         let destination = Destination::of(request.uri(), route)?;
         let request = set_target(request, &destination)?;
         let NewConnection { mut sender, mut connection } =
-            self.0.connector.connect(&destination).await?;
+            self.0.connector.connect_http1(&destination).await?;
         let responded = pin!(sender.send_request(request));
         let running = poll_fn(|context| connection.poll_without_shutdown(context));
         let (response, has_ended) = match select(responded, running).await {
@@ -325,17 +344,11 @@ fn set_target(
     Ok(request)
 }
 
-/// Copies a request that is safe to send twice: as in Go, a GET, HEAD or OPTIONS without a body.
-fn clone_if_idempotent(request: &Request<BoxedBody>) -> Option<Request<BoxedBody>> {
-    let reads = [Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method());
-    if !reads || !http_body::Body::is_end_stream(request.body()) {
-        return None;
-    }
-    let mut again = Request::new(BoxedBody::empty());
-    *again.method_mut() = request.method().clone();
-    *again.uri_mut() = request.uri().clone();
-    *again.headers_mut() = request.headers().clone();
-    Some(again)
+/// The delay that a response asks for. As in client-go, a date counts as none.
+#[doc(hidden)]
+pub fn retry_after(response: &Response<Bytes>) -> Option<Duration> {
+    let seconds: i64 = response.headers().get(header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
+    Some(Duration::from_secs(seconds.try_into().unwrap_or(0)))
 }
 
 /// The future that drives a connection and finally returns its stream.

@@ -1,16 +1,14 @@
-//! The pool of idle client connections.
+//! The pool of client connections that can take a request.
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::{Rc, Weak};
 
-use hyper::client::conn::http1::SendRequest;
 use mainstay_runtime::{spawn_local, timer};
 
 use super::connect::Destination;
-use crate::{BoxedBody, limits};
-
-type Sender = SendRequest<BoxedBody>;
+use super::sender::Sender;
+use crate::limits;
 
 struct Idle {
     sender: Sender,
@@ -30,15 +28,18 @@ impl Pool {
         loop {
             let mut sender = self.newest(destination)?.sender;
             // Its task may not have processed the end of the last response yet.
-            let ready = timer::timeout(limits::POOLED_READY_TIMEOUT, sender.ready()).await;
-            if matches!(ready, Some(Ok(()))) {
+            let ready = timer::timeout(limits::POOLED_READY_TIMEOUT, sender.is_ready()).await;
+            if ready == Some(true) {
                 return Some(sender);
             }
         }
     }
 
     fn newest(&self, destination: &Destination) -> Option<Idle> {
-        self.idle.borrow_mut().get_mut(destination)?.pop()
+        let mut all = self.idle.borrow_mut();
+        let idle = all.get_mut(destination)?;
+        let position = idle.iter().rposition(|one| one.sender.has_room())?;
+        Some(idle.remove(position))
     }
 
     fn put(self: &Rc<Self>, destination: Destination, sender: Sender) {
@@ -81,20 +82,39 @@ async fn sweep(pool: Weak<Pool>) {
     }
 }
 
+/// Whether other requests may use an HTTP/2 connection at the same time.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sharing {
+    Shared,
+    /// For a streamed response, which could use up the connection's window while its reader pauses.
+    Exclusive,
+}
+
 /// A pooled connection that is in use.
 pub(super) struct Lease {
-    pool: Rc<Pool>,
-    destination: Destination,
-    sender: Sender,
+    pub(super) sender: Sender,
+    /// `None` if the connection has stayed in the pool.
+    return_to: Option<(Rc<Pool>, Destination)>,
 }
 
 impl Lease {
-    pub(super) fn new(pool: Rc<Pool>, destination: Destination, sender: Sender) -> Lease {
-        Lease { pool, destination, sender }
+    pub(super) fn new(
+        pool: &Rc<Pool>,
+        destination: Destination,
+        sender: Sender,
+        sharing: Sharing,
+    ) -> Lease {
+        let Some(shared) = sender.share().filter(|_| sharing == Sharing::Shared) else {
+            return Lease { sender, return_to: Some((pool.clone(), destination)) };
+        };
+        pool.put(destination, shared);
+        Lease { sender, return_to: None }
     }
 
     /// Returns the connection to the pool after its response was read completely.
     pub(super) fn release(self) {
-        self.pool.put(self.destination, self.sender);
+        if let Some((pool, destination)) = self.return_to {
+            pool.put(destination, self.sender);
+        }
     }
 }

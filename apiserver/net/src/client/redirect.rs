@@ -41,18 +41,19 @@ pub(super) fn next(
 fn resolve(base: &Uri, location: &str) -> Option<Uri> {
     let scheme = base.scheme_str()?;
     let authority = base.authority()?;
-    let absolute = if location.contains("://") {
-        location.to_owned()
-    } else if let Some(other) = location.strip_prefix("//") {
-        format!("{scheme}://{other}")
-    } else if location.starts_with('/') {
-        format!("{scheme}://{authority}{location}")
-    } else if location.starts_with('?') {
-        format!("{scheme}://{authority}{}{location}", base.path())
-    } else {
-        let folder = base.path().rsplit_once('/').map_or("", |(folder, _)| folder);
-        format!("{scheme}://{authority}{folder}/{location}")
-    };
+    let absolute =
+        if location.split_once("://").is_some_and(|(scheme, _)| !scheme.contains(['/', '?'])) {
+            location.to_owned()
+        } else if let Some(other) = location.strip_prefix("//") {
+            format!("{scheme}://{other}")
+        } else if location.starts_with('/') {
+            format!("{scheme}://{authority}{location}")
+        } else if location.starts_with('?') {
+            format!("{scheme}://{authority}{}{location}", base.path())
+        } else {
+            let folder = base.path().rsplit_once('/').map_or("", |(folder, _)| folder);
+            format!("{scheme}://{authority}{folder}/{location}")
+        };
     absolute.split('#').next()?.parse().ok()
 }
 
@@ -67,6 +68,7 @@ mod tests {
             ("http://x.test/y", "http://x.test/y"),
             ("//x.test/y", "https://x.test/y"),
             ("/y?z#part", "https://a.test:8/y?z"),
+            ("/y?from=https://z", "https://a.test:8/y?from=https://z"),
             ("y", "https://a.test:8/b/y"),
             ("?y", "https://a.test:8/b/c?y"),
         ] {

@@ -5,14 +5,18 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::thread;
 
+use futures_rustls::TlsAcceptor;
 use futures_util::io::{AsyncReadExt, AsyncWriteExt};
+use mainstay_runtime::net::Listener;
 use mainstay_runtime::run_standalone;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
+use socket2::{Domain, Socket, Type};
 
 use super::*;
+use crate::rt::{HyperStream, read_buffer};
 
 /// The mock's response to a request, by connection and request number; `None` closes the
 /// connection.
@@ -303,5 +307,63 @@ fn certificates_are_checked_as_go_checks_them() {
                 .await
                 .expect("no check");
         }
+    });
+}
+
+/// Serves only HTTP/2, and responds with the connection's number, the authority and the target.
+async fn serve_http2(listener: Listener) {
+    let mut config = made(&["a.test"], None, 100).config;
+    Arc::make_mut(&mut config).alpn_protocols = vec![b"h2".to_vec()];
+    for number in 0..10 {
+        let accepting =
+            TlsAcceptor::from(config.clone()).accept(listener.accept().await.expect("a client"));
+        spawn_local(async move {
+            let Ok(stream) = accepting.await else { return };
+            let mut server = hyper::server::conn::http2::Builder::new(connect::OnThisCore);
+            server.max_concurrent_streams(1000);
+            let respond = move |request: Request<hyper::body::Incoming>| async move {
+                if number == 0 && request.uri().path() == "/refused" {
+                    return Err(h2::Error::from(h2::Reason::REFUSED_STREAM));
+                }
+                Ok(Response::new(BoxedBody::full(format!("{number} {}", request.uri()))))
+            };
+            let stream = HyperStream::new(
+                stream,
+                Bytes::new(),
+                read_buffer(),
+                Default::default(),
+                Default::default(),
+            );
+            let _closed =
+                server.serve_connection(stream, hyper::service::service_fn(respond)).await;
+        });
+    }
+}
+
+#[test]
+fn requests_share_an_http2_connection_and_leave_one_that_refuses_them() {
+    run(async move |client: Client| {
+        // Bound but not listening, which keeps the port for the listener.
+        let reservation = Socket::new(Domain::IPV4, Type::STREAM, None).expect("a socket");
+        reservation.set_reuse_address(true).expect("an option");
+        reservation.bind(&SocketAddr::from(([127, 0, 0, 1], 0)).into()).expect("a free port");
+        let address = reservation.local_addr().expect("bound").as_socket();
+        spawn_local(serve_http2(Listener::tcp(address.expect("TCP")).expect("a listener")));
+        let tls = Arc::new(TlsOptions { unverified: true, http2: true, ..Default::default() });
+        let route = Route { address, tls };
+        let post = async |url: &str| {
+            let request = Request::post(url).body(Bytes::from("review")).expect("a good URL");
+            client.fetch(request, &route, Bounds::default()).await.expect("a response").into_body()
+        };
+        assert_eq!(post("https://a.test:1/b?c").await, "0 https://a.test:1/b?c");
+        assert_eq!(post("https://a.test:1/refused").await, "1 https://a.test:1/refused");
+        let burst = (0..=limits::SHARED_REQUESTS).map(|_| post("https://a.test:1/"));
+        let responses = futures_util::future::join_all(burst).await;
+        let shared = responses.iter().filter(|body| body.starts_with(b"1 ")).count();
+        assert_eq!(shared, limits::SHARED_REQUESTS);
+        let request = get("https://a.test:1/watch").map(BoxedBody::full);
+        let streamed =
+            client.send(request, &route, limits::FETCH_TIMEOUT).await.expect("a response");
+        assert!(streamed.into_body().collect(100).await.expect("a body").ends_with(b"/watch"));
     });
 }

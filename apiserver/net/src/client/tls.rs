@@ -1,6 +1,8 @@
 //! Builds and caches rustls client configurations from PEM data.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
+use std::ffi::OsStr;
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use rustls::client::WebPkiServerVerifier;
@@ -28,8 +30,17 @@ pub struct TlsOptions {
     pub server_name: Option<String>,
     /// Skip certificate verification. Only for settings where Kubernetes allows it.
     pub unverified: bool,
-    /// Negotiate HTTP/2, for gRPC.
+    /// Offer HTTP/2. For gRPC, nothing else is offered.
     pub http2: bool,
+}
+
+impl TlsOptions {
+    /// Checks that the certificates can be parsed, and that the key belongs to the client's.
+    #[doc(hidden)]
+    pub fn check(&self) -> Result<(), String> {
+        let unverified = self.unverified || self.authorities.is_none();
+        configuration(&TlsOptions { unverified, ..self.clone() }).map(drop)
+    }
 }
 
 /// A cache of client configurations.
@@ -72,7 +83,7 @@ pub(super) fn configuration(options: &TlsOptions) -> Result<ClientConfig, String
         let verifier = ServerVerifier { webpki, trust, allowed: AllowedNames::default() };
         builder.with_custom_certificate_verifier(Arc::new(verifier))
     };
-    let mut config = if options.certificate.is_empty() {
+    let config = if options.certificate.is_empty() {
         builder.with_no_client_auth()
     } else {
         let chain = certificates("the client certificate", &options.certificate)
@@ -83,8 +94,6 @@ pub(super) fn configuration(options: &TlsOptions) -> Result<ClientConfig, String
             .map_err(|error| format!("tls: the client certificate can't be used: {error}"))?;
         builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(own)))
     };
-    let protocol = if options.http2 { &b"h2"[..] } else { b"http/1.1" };
-    config.alpn_protocols = vec![protocol.to_vec()];
     Ok(config)
 }
 
@@ -97,24 +106,43 @@ const SYSTEM_BUNDLES: [&str; 5] = [
     "/etc/ssl/cert.pem",
 ];
 
-pub fn system_bundle() -> Option<std::path::PathBuf> {
+/// The directories of further CAs, unless `SSL_CERT_DIR` names others.
+const SYSTEM_DIRECTORIES: &str = "/etc/ssl/certs:/etc/pki/tls/certs";
+
+pub(crate) fn system_bundle() -> Option<PathBuf> {
     let named = std::env::var_os("SSL_CERT_FILE").map(Into::into);
-    let mut paths = named.into_iter().chain(SYSTEM_BUNDLES.map(std::path::PathBuf::from));
+    let mut paths = named.into_iter().chain(SYSTEM_BUNDLES.map(PathBuf::from));
     paths.find(|path| std::fs::File::open(path).is_ok())
 }
 
-/// Read once: the bundle is at most a megabyte and changes only with system packages.
+/// The distinct certificates in a bundle and in the files of a list of directories.
+fn read_roots(bundle: Option<PathBuf>, directories: &OsStr) -> BTreeSet<Vec<u8>> {
+    let entries =
+        std::env::split_paths(directories).flat_map(std::fs::read_dir).flatten().flatten();
+    let files =
+        bundle.into_iter().chain(entries.map(|entry| entry.path()).filter(|path| path.is_file()));
+    let mut roots = BTreeSet::new();
+    for pem in files.flat_map(std::fs::read) {
+        roots.extend(CertificateDer::pem_slice_iter(&pem).flatten().map(|root| root.to_vec()));
+    }
+    roots
+}
+
+/// The CAs that the system trusts, in DER. Read once: they change only with system packages.
+pub fn system_authorities() -> &'static BTreeSet<Vec<u8>> {
+    static ROOTS: OnceLock<BTreeSet<Vec<u8>>> = OnceLock::new();
+    ROOTS.get_or_init(|| {
+        let named = std::env::var_os("SSL_CERT_DIR").filter(|list| !list.is_empty());
+        read_roots(system_bundle(), named.as_deref().unwrap_or(SYSTEM_DIRECTORIES.as_ref()))
+    })
+}
+
 fn system_roots() -> Result<Vec<CertificateDer<'static>>, String> {
-    // Leaked, so that configurations share the certificates instead of copying them.
-    static ROOTS: OnceLock<Vec<&'static [u8]>> = OnceLock::new();
-    let roots = ROOTS.get_or_init(|| {
-        let pem = system_bundle().and_then(|path| std::fs::read(path).ok()).unwrap_or_default();
-        CertificateDer::pem_slice_iter(&pem).flatten().map(|root| &*root.to_vec().leak()).collect()
-    });
+    let roots = system_authorities();
     match roots.is_empty() {
         true => Err("tls: failed to verify certificate: x509: certificate signed by unknown \
                      authority (no CA bundle is given, and the system has none)"
             .to_owned()),
-        false => Ok(roots.iter().map(|root| CertificateDer::from(*root)).collect()),
+        false => Ok(roots.iter().map(|root| CertificateDer::from(&root[..])).collect()),
     }
 }

@@ -4,7 +4,8 @@ use http::header::{self, HeaderMap, HeaderValue};
 use http::uri::PathAndQuery;
 use http::{Method, Request, StatusCode, Uri, Version};
 
-use super::hpack::Field;
+use super::hpack::{Field, Name};
+use crate::head_limit::HeadLimit;
 use crate::limits;
 
 /// The result of validating a header block.
@@ -14,6 +15,8 @@ pub(super) enum Outcome {
     Request(Request<()>, Option<u64>),
     /// Respond with this status only.
     Refuse(StatusCode),
+    /// Respond with the name of this limit.
+    TooLarge(HeadLimit),
     /// A malformed request, which is a stream error.
     Malformed,
 }
@@ -32,6 +35,7 @@ pub(super) struct Collector {
     headers: HeaderMap,
     list_bytes: usize,
     malformed: bool,
+    has_long_target: bool,
 }
 
 impl Collector {
@@ -41,6 +45,9 @@ impl Collector {
 
     pub(super) fn take(&mut self, field: Field, bytes: usize) {
         self.list_bytes += bytes;
+        if bytes > limits::TARGET_BYTES && matches!(field, Field::Malformed(Name::Path)) {
+            self.has_long_target = true;
+        }
         if !self.malformed && !self.is_too_large() {
             self.malformed = self.add(field).is_err();
         }
@@ -76,8 +83,12 @@ impl Collector {
 
     /// Builds the request.
     pub(super) fn request(mut self) -> Outcome {
-        if self.is_too_large() {
-            return Outcome::Refuse(StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE);
+        if self.has_long_target || self.is_too_large() {
+            let limit = if self.has_long_target { HeadLimit::Target } else { HeadLimit::Bytes };
+            return match self.method == Some(Method::HEAD) {
+                true => Outcome::Refuse(limit.status()),
+                false => Outcome::TooLarge(limit),
+            };
         }
         // `:protocol` is allowed only if the server enables extended CONNECT.
         let (Some(method), false, false) = (self.method, self.malformed, self.protocol) else {

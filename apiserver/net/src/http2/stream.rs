@@ -111,8 +111,6 @@ impl Position {
 /// The send progress of a blocked response between periodic checks.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
-    /// The whole response is buffered here, as opposed to streamed from a source.
-    pub(super) whole: bool,
     /// Bytes sent since the last check.
     pub(super) sent: usize,
     /// The largest backlog at any check.
@@ -128,7 +126,7 @@ impl Progress {
         self.most = self.most.max(pending);
         let enough = limits::PROGRESS_BYTES.max(self.most / limits::PROGRESS_SHARE);
         if pending == 0 {
-            *self = Progress { whole: self.whole, ..Progress::default() };
+            *self = Progress::default();
         } else if sent >= enough {
             self.stalled = 0;
         } else {

@@ -151,7 +151,9 @@ function showState(problem) {
 function render(summary) {
   const builds = (scrapes.at(-1).metrics.get("mainstay_build_info") ?? [])
     .map((build) => `${label(build, "version")}, commit ${label(build, "commit")}`);
-  show("identity", [...builds, `${bytes(current("process_resident_memory_bytes") ?? 0)} of memory`].join(", "));
+  const controllers = [...sums(scrapes.at(-1), "mainstay_controllers_state", "state")]
+    .filter(([, holds]) => holds).map(([state]) => `built-in controllers ${state}`);
+  show("identity", [...builds, ...controllers, `${bytes(current("process_resident_memory_bytes") ?? 0)} of memory`].join(", "));
   showRates();
   showHistogram("kubernetes-latency", "apiserver_request_duration_seconds");
   showHistogram("etcd-latency", "grpc_server_handling_seconds");

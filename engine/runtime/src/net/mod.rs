@@ -31,17 +31,18 @@ use balancer::{Balancer, Counted, Share};
 #[doc(hidden)]
 pub use descriptors::DescriptorClass;
 use futures_util::io::{AsyncRead, AsyncWrite};
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
 #[doc(hidden)]
 pub use ports::ReservedPorts;
 pub use ports::check_free;
 use readiness::{Direction, Watched};
 pub use resolver::{look_up, look_up_name};
-use socket2::{Domain, Protocol, Socket, Type};
+use socket2::{Domain, Protocol, Socket, TcpKeepalive, Type};
 #[doc(hidden)]
 pub use spare::{SpareListener, Unclaimed};
 pub use unix::{UnixSocket, check_free as check_path_free};
 
-use super::{scheduler, timer};
+use super::{limits, scheduler, timer};
 
 /// Length of the accept queue.
 const BACKLOG: i32 = 1024;
@@ -132,6 +133,8 @@ impl Stream {
         if !is_unix {
             // Nagle's algorithm would delay small responses.
             socket.set_tcp_nodelay(true)?;
+            let probes = TcpKeepalive::new().with_time(limits::TCP_KEEPALIVE_IDLE);
+            socket.set_tcp_keepalive(&probes.with_interval(limits::TCP_KEEPALIVE_INTERVAL))?;
         }
         let socket = Watched::connection(socket, is_unix)?;
         Ok(Stream { socket, batching: Batching::default(), _counted: None })
@@ -153,17 +156,35 @@ impl Stream {
         Ok(stream)
     }
 
-    /// Connects to a host, trying its addresses in turn with `timeout` for each.
+    /// Connects to a host, with `timeout` for each of its addresses.
     pub async fn connect(host: &str, port: u16, timeout: Duration) -> io::Result<Stream> {
+        Stream::connect_any(&look_up(host, port).await?, timeout).await
+    }
+
+    /// Connects to the address that accepts first. The next one is tried when an attempt fails or is
+    /// slow, as in RFC 8305. The error is that of the first address.
+    #[doc(hidden)]
+    pub async fn connect_any(addresses: &[SocketAddr], timeout: Duration) -> io::Result<Stream> {
+        let attempt = |address| async move {
+            let timed_out = || Err(io::Error::new(io::ErrorKind::TimedOut, "connection timed out"));
+            (
+                address,
+                timer::timeout(timeout, Stream::connect_to(address))
+                    .await
+                    .unwrap_or_else(timed_out),
+            )
+        };
         let mut failure = io::Error::new(io::ErrorKind::NotFound, "the name has no address");
-        for address in look_up(host, port).await? {
-            failure = match timer::timeout(timeout, Stream::connect_to(address)).await {
-                Some(Ok(stream)) => return Ok(stream),
-                Some(Err(error)) => error,
-                None => io::Error::new(io::ErrorKind::TimedOut, "connection timed out"),
-            };
+        let (mut untried, mut attempts) = (addresses.iter().copied(), FuturesUnordered::new());
+        loop {
+            attempts.extend(untried.next().map(attempt));
+            match timer::timeout(limits::NEXT_ADDRESS_DELAY, attempts.next()).await {
+                Some(Some((_, Ok(stream)))) => return Ok(stream),
+                Some(Some((address, Err(error)))) if address == addresses[0] => failure = error,
+                Some(None) => return Err(failure),
+                Some(Some(_)) | None => {}
+            }
         }
-        Err(failure)
     }
 
     /// Connects to a Unix socket. Fails instead of waiting if its accept queue is full.

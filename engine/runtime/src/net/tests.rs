@@ -499,3 +499,24 @@ fn a_polling_core_makes_no_system_call_under_steady_load() {
     };
     crate::scheduler::on_core(crate::io_backend::current(), Polling::WithThread, test);
 }
+
+#[test]
+fn the_kernel_looks_for_dead_peers() {
+    on_each_backend(|| async {
+        assert!(pair().await.0.socket.socket().keepalive().unwrap());
+    });
+}
+
+#[test]
+fn a_silent_address_does_not_hold_up_the_next() {
+    on_each_backend(|| async {
+        let listeners = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+        let addresses = listeners.each_ref().map(|listener| listener.local_addr().unwrap());
+        // The kernel ignores attempts to connect while the accept queue is full.
+        socket2::SockRef::from(&listeners[0]).listen(0).unwrap();
+        let _queued = TcpStream::connect(addresses[0]).unwrap();
+        timer::sleep(SETTLE_TIME).await;
+        let connected = timer::timeout(TIMEOUT / 2, Stream::connect_any(&addresses, TIMEOUT)).await;
+        assert_eq!(connected.unwrap().unwrap().peer_address(), Some(addresses[1]));
+    });
+}

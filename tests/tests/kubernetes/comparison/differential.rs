@@ -54,10 +54,21 @@ fn versions_webhooks_policies_and_audit_combine_as_in_kube_apiserver() {
 }
 
 #[test]
-fn users_and_paths_are_decided_as_in_kube_apiserver() {
+fn users_paths_and_connections_are_treated_as_in_kube_apiserver() {
     let seed = std::env::var("MAINSTAY_TEST_SEED").unwrap_or_else(|_| "1".to_owned());
-    let arguments = ["differential.edge", "--seed", &seed, "--requests=600"];
+    let mut arguments = vec!["differential.edge", "--seed", &seed];
+    match std::env::var_os("MAINSTAY_TEST_SLOW_CLIENTS") {
+        Some(_) => arguments.push("--timers"),
+        None => arguments.extend(["--requests=600", "--scripts=90"]),
+    }
     compare("identity against kube-apiserver", &arguments);
+}
+
+#[test]
+fn deletions_leave_what_they_leave_under_kube_controller_manager() {
+    let seed = std::env::var("MAINSTAY_TEST_SEED").unwrap_or_else(|_| "1".to_owned());
+    let arguments = ["differential.controllers", "--seed", &seed, "--graphs=30"];
+    compare("controllers against kube-controller-manager", &arguments);
 }
 
 /// Runs a Python module that takes both servers as its last arguments.

@@ -125,7 +125,12 @@ fn a_webhook_converts_custom_objects() {
     // Without the webhook the stored version still works.
     drop(webhook);
     assert_eq!(api.get(&format!("{V1}/a")).status, 200);
-    assert_eq!(api.get(&format!("{V2}/a")).status, 200, "this version was converted before");
+    assert_eq!(
+        api.get(&format!("{V2}/a?resourceVersion=0")).status,
+        200,
+        "it was converted before"
+    );
+    assert_eq!(api.get(&format!("{V2}/a")).status, 500, "a consistent get asks the webhook");
     assert_eq!(api.merge(&format!("{V1}/a"), &json!({"spec": {"address": "k:5"}})).status, 200);
     let lost = api.get(&format!("{V2}/a"));
     assert!(
@@ -135,7 +140,7 @@ fn a_webhook_converts_custom_objects() {
 }
 
 #[test]
-fn each_version_is_converted_once_for_all_watches_lists_and_gets() {
+fn each_version_is_converted_once_for_all_watches_lists_and_cached_gets() {
     const WATCHERS: usize = 100;
     const CHANGES: usize = 20;
     let directory = Directory::new();
@@ -175,7 +180,7 @@ fn each_version_is_converted_once_for_all_watches_lists_and_gets() {
                 assert_eq!(patched.status, 200);
             }
         }
-        let converted = client.get(&format!("{V2}/{name}")).json();
+        let converted = client.get(&format!("{V2}/{name}?resourceVersion=0")).json();
         assert_eq!(converted["spec"]["port"], change.to_string());
     }
     for mut watch in watches {
@@ -185,4 +190,10 @@ fn each_version_is_converted_once_for_all_watches_lists_and_gets() {
     }
     assert_eq!(names(&client.get(V2).json()).len(), CHANGES / 2);
     assert_eq!(webhook.asked().len(), CHANGES);
+
+    // The webhook may have been upgraded, so a write starts from a new conversion.
+    let patched =
+        crate::support::patch(&mut client, &format!("{V2}/p0"), crate::support::MERGE, &json!({}));
+    assert_eq!(patched.status, 200);
+    assert!(webhook.asked().len() > CHANGES);
 }

@@ -3,6 +3,7 @@
 mod background;
 mod generated;
 mod growth;
+mod heads;
 mod memory;
 mod slow_clients;
 mod stalls;

@@ -92,3 +92,23 @@ fn the_user_who_holds_most_is_refused_and_others_are_served() {
         "{log}"
     );
 }
+
+#[test]
+fn a_paused_list_gives_up_its_seats_and_goes_on() {
+    const PATH: &str = "/api/v1/namespaces/kube-public/secrets";
+    let server = crate::support::Server::start(&["--cores=1", "--authorization-mode=AlwaysAllow"]);
+    let mut client = server.api.connect();
+    for _ in 0..40 {
+        client.create(PATH, &serde_json::json!({"metadata": {"generateName": "a"}, "data": {"a": "A".repeat(600_000)}}));
+    }
+    let mut paused = server.api.connect_as("reader", &[]);
+    paused.begin("GET", &format!("{PATH}?timeout=5s"), "", 0).unwrap();
+    for expected in [1, 0] {
+        crate::support::until("the list begins, and then gives up its seats", || {
+            let name = "apiserver_flowcontrol_current_executing_requests";
+            crate::support::metric(&mut client, name, "global-default").iter().sum::<usize>()
+                == expected
+        });
+    }
+    assert_eq!(paused.answer().unwrap().json()["items"].as_array().unwrap().len(), 40);
+}

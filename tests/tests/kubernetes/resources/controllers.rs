@@ -215,20 +215,3 @@ fn lease_is_collected_with_its_node() {
     assert_eq!(client.ask("DELETE", "/api/v1/nodes/n", "", None).status, 200);
     until("both leases are gone", || client.get(leases).json()["items"] == json!([]));
 }
-
-#[test]
-fn controllers_resume_after_a_dead_manager_whose_clock_was_ahead() {
-    let server = Server::start(&[]);
-    let mut client = server.api.connect();
-    let account =
-        |namespace: &str| format!("/api/v1/namespaces/{namespace}/serviceaccounts/default");
-    until("the controllers run", || client.get(&account("default")).status == 200);
-    let spec = json!({"holderIdentity": "dead", "leaseDurationSeconds": 1, "renewTime": "2999-01-01T00:00:00.000000Z"});
-    client.create(
-        "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases",
-        &json!({"metadata": {"name": "kube-controller-manager"}, "spec": spec}),
-    );
-    until("the controllers pause", || server.process.stderr().contains("controllers paused"));
-    client.create("/api/v1/namespaces", &json!({"metadata": {"name": "later"}}));
-    until("the controllers resume", || client.get(&account("later")).status == 200);
-}

@@ -3,6 +3,7 @@
 mod allocations;
 mod concurrent_writes;
 mod controllers;
+mod deletions;
 mod heartbeats;
 mod nodes;
 mod options;

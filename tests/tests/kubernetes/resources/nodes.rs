@@ -5,6 +5,7 @@ use std::io::{Read, Write};
 use std::net::{IpAddr, TcpListener, TcpStream, UdpSocket};
 use std::time::Duration;
 
+use mainstay_tests::api::ApiServer;
 use mainstay_tests::kubectl::{self, Kubectl};
 use mainstay_tests::kubelet::Kubelet;
 use mainstay_tests::process::{Directory, Mainstay};
@@ -133,6 +134,26 @@ fn websocket_clients_reach_a_kubelet_that_speaks_only_spdy() {
     let requests = world.kubelet.asked();
     let is_translated = |head: &String| head.contains("SPDY/3.1") && !head.contains("kubectl");
     assert!(requests.len() == 2 && requests.iter().all(is_translated), "{requests:?}");
+}
+
+#[test]
+fn a_file_may_be_sent_to_a_command_as_one_message() {
+    // More than fits into a SPDY frame.
+    const BYTES: usize = 17 << 20;
+    let Some(world) = start("WebSocket to SPDY translation") else { return };
+    let version = json!({"status": {"nodeInfo": {"kubeletVersion": "v1.34.0"}}}).to_string();
+    world.kubectl.ok(&["patch", "node", "one", "--subresource=status", "--patch", &version]);
+    let mut client = ApiServer::of(&world.server, world.directory.path()).connect();
+    let request = "GET /api/v1/namespaces/default/pods/web/exec?container=server&command=cat&stdin=1&stdout=1 \
+        HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
+        Sec-WebSocket-Key: a\r\nSec-WebSocket-Protocol: v5.channel.k8s.io\r\n\r\n";
+    client.send(request).unwrap();
+    assert_eq!(client.receive(12).unwrap(), b"HTTP/1.1 101");
+    // The length, a mask of zeros, and the channel of standard input.
+    client.send([&[0x82, 0xff][..], &(BYTES as u64 + 1).to_be_bytes(), &[0; 5]].concat()).unwrap();
+    client.send(vec![b'a'; BYTES]).unwrap();
+    let echoed = client.receive(BYTES).unwrap();
+    assert!(echoed[BYTES - 100..].contains(&b'A'));
 }
 
 #[test]

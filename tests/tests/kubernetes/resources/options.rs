@@ -56,3 +56,50 @@ fn a_pod_group_gets_its_finalizer_only_with_the_feature_gate() {
         assert_eq!(created["metadata"]["finalizers"].is_array(), is_on);
     }
 }
+
+#[test]
+fn a_deletion_checks_the_preconditions_in_its_query() {
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let created = client.create(MAPS, &json!({"metadata": {"name": "a"}}));
+    let mut delete = |query: &str| client.ask("DELETE", &format!("{MAPS}/a?{query}"), "", None);
+    assert_eq!([delete("uid=another").status, delete("resourceVersion=1").status], [409, 409]);
+    let uid = created["metadata"]["uid"].as_str().unwrap();
+    let start = r#"{"kind":"Status","apiVersion":"v1","metadata":{},"status":"Success""#;
+    assert_eq!(
+        delete(&format!("uid={uid}&resourceVersion=")).text().trim_end(),
+        format!(r#"{start},"details":{{"name":"a","kind":"configmaps","uid":"{uid}"}}}}"#)
+    );
+}
+
+#[test]
+fn a_put_of_a_deleted_lease_conflicts_only_by_its_uid() {
+    const LEASE: &str = "/apis/coordination.k8s.io/v1/namespaces/default/leases/a";
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let mut lease = json!({"metadata": {"name": "a"}});
+    for second in 0..4 {
+        lease["spec"]["renewTime"] = format!("2020-01-01T00:00:0{second}.000000Z").into();
+        lease = client.put(LEASE, &lease).json();
+    }
+    assert_eq!(client.ask("DELETE", LEASE, "", None).status, 200);
+    lease["spec"]["renewTime"] = "2020-01-01T00:00:09.000000Z".into();
+    assert_eq!(client.put(LEASE, &lease).status, 409);
+    lease["metadata"]["uid"] = Value::Null;
+    assert_eq!(client.put(LEASE, &lease).status, 201);
+}
+
+#[test]
+fn a_strategic_patch_of_a_scale_may_name_the_parent_kind() {
+    const PATH: &str = "/api/v1/namespaces/default/replicationcontrollers";
+    let server = Server::start(&["--cores=1"]);
+    let mut client = server.api.connect();
+    let pod = json!({"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}});
+    client.create(PATH, &json!({"metadata": {"name": "a"}, "spec": {"template": pod}}));
+    let body =
+        json!({"apiVersion": "v1", "kind": "ReplicationController", "spec": {"replicas": 3}});
+    let lines = "Content-Type: application/strategic-merge-patch+json\r\n";
+    let scale =
+        client.ask("PATCH", &format!("{PATH}/a/scale"), lines, Some(body.to_string())).json();
+    assert_eq!((&scale["kind"], &scale["spec"]["replicas"]), (&json!("Scale"), &json!(3)));
+}

@@ -40,7 +40,7 @@ fn names(list: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn consistent_reads_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
+fn consistent_lists_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
     const OBJECTS: usize = 110;
     const BYTES: usize = 10_000;
     let directory = Directory::new();
@@ -70,7 +70,6 @@ fn consistent_reads_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
         let [listed, least] = [&list["metadata"]["resourceVersion"], &revision]
             .map(|version| version.as_str().unwrap().parse::<i64>().unwrap());
         assert!(listed >= least && names(&list).contains(&name.as_str()));
-        assert_eq!(client.get(&format!("{MAPS}/m7")).json()["data"], map("m7")["data"]);
         assert_eq!(names(&client.get(&format!("{MAPS}?labelSelector=is%3Dm7")).json()), ["m7"]);
         let first = client.get(&format!("{MAPS}?limit=60")).json();
         let token = first["metadata"]["continue"].as_str().unwrap();
@@ -101,6 +100,34 @@ fn consistent_reads_of_an_external_etcd_fetch_no_objects_and_have_their_cost() {
         });
         seats > requests
     });
+}
+
+#[test]
+fn a_get_notices_a_restored_etcd_that_has_passed_its_former_revision() {
+    let mut cluster = Cluster::start(Options { members: 1, ..Options::three(Kind::Mainstay) });
+    let server = on_external(cluster.client(0));
+    let (mut client, path) = (server.api.connect(), format!("{MAPS}/a"));
+    let map = |state: &str| json!({"metadata": {"name": "a"}, "data": {"state": state}});
+    client.create(MAPS, &map("restored"));
+    let (data, copy) = (cluster.data(0).to_owned(), cluster.data(0).with_extension("copy"));
+    cluster.stop(0);
+    assert!(Command::new("cp").arg("-a").args([&data, &copy]).status().unwrap().success());
+    cluster.start_member(0);
+    until("it is changed", || client.put(&path, &map("undone")).status == 200);
+    until("it is cached", || {
+        client.get(&format!("{MAPS}?resourceVersion=0")).text().contains("undone")
+    });
+    server.process.signal("STOP");
+    cluster.stop(0);
+    std::fs::remove_dir_all(&data).unwrap();
+    std::fs::rename(&copy, &data).unwrap();
+    cluster.start_member(0);
+    cluster.wait_healthy();
+    (0..300).for_each(|_| drop(put(cluster.client(0), "/elsewhere", "")));
+    server.process.signal("CONT");
+    until("etcd is reached", || client.get(&path).status == 200);
+    assert_eq!(client.get(&path).json()["data"]["state"], "restored");
+    assert!(client.get(MAPS).text().contains("restored"));
 }
 
 #[test]

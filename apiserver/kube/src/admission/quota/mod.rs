@@ -249,14 +249,13 @@ async fn count(
     let hard = hard_of(quota);
     let zero = Quantity::parse("0").expect("zero is a quantity");
     let mut used: Amounts = hard.keys().map(|name| (name.clone(), zero.clone())).collect();
-    for entry in lister.catalog().all() {
+    for entry in lister.catalog().stored() {
         let row = &entry.resource;
-        let is_counted = row.namespaced && row.stored && row.gvk() == row.stored_as;
         let possible = usage(row, &Object::new());
         let core = ["pods", "services", "persistentvolumeclaims"];
         let is_wide =
             (row.group.is_empty() && core.contains(&row.plural.as_str())) || is_resource_claim(row);
-        if !is_counted || !(is_wide || possible.keys().any(|name| hard.contains_key(name))) {
+        if !row.namespaced || !(is_wide || possible.keys().any(|name| hard.contains_key(name))) {
             continue;
         }
         let target = Target {

@@ -3,15 +3,16 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 
-use mainstay_gate::kubeconfig::{self, Credentials};
 use mainstay_machinery::object::{self, Object};
 
 use crate::config_file::{self, Shape};
+use crate::webhook::ReloadedConfig;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct WebhookCredentials {
-    by_host: BTreeMap<String, Credentials>,
+    by_host: BTreeMap<String, Arc<ReloadedConfig>>,
     /// The user of the current context, for hosts that no name matches.
     fallback: Option<String>,
 }
@@ -33,11 +34,10 @@ impl WebhookCredentials {
         };
         let (file, _) = config_file::parse_leniently(&read(path)?, Shape::Map(&Shape::Any))
             .map_err(|reason| format!("{}: {reason}", path.display()))?;
-        let beside = |name: &str| read(&path.with_file_name("").join(name));
         let mut by_host = BTreeMap::new();
         for user in file["users"].as_array().into_iter().flatten() {
             let name = user["name"].as_str().unwrap_or("").to_owned();
-            by_host.insert(name, kubeconfig::credentials(&user["user"], &beside)?);
+            by_host.insert(name, ReloadedConfig::of_user(path, user["user"].clone())?);
         }
         let mut contexts = file["contexts"].as_array().into_iter().flatten();
         let current = contexts.find(|context| context["name"] == file["current-context"]);
@@ -47,7 +47,7 @@ impl WebhookCredentials {
 
     /// The most specific credentials for `HOST:PORT`: its own name, then wildcards such as
     /// `*.ns.svc:8443`, then the same without the port if that is 443, then `*`.
-    pub(super) fn of(&self, authority: &str) -> Option<&Credentials> {
+    pub(super) fn of(&self, authority: &str) -> Option<&Arc<ReloadedConfig>> {
         let lookup = |name: &str| {
             let mut suffixes = name.match_indices('.').map(|(dot, _)| &name[dot..]);
             let exact = self.by_host.get(name);
@@ -67,7 +67,9 @@ mod tests {
     #[test]
     fn the_most_specific_name_wins() {
         let names = ["a.n.svc:8443", "a.n.svc", "*.n.svc", "*.svc:443", "*"];
-        let user = |name: &str| Credentials { authorization: name.into(), ..Default::default() };
+        let user = |name: &str| {
+            ReloadedConfig::of_user(Path::new(""), mainstay_json::json!({"token": name})).unwrap()
+        };
         let by_host = names.map(|name| (name.to_owned(), user(name))).into();
         let credentials = WebhookCredentials { by_host, fallback: None };
         for (authority, expected) in [
@@ -76,7 +78,8 @@ mod tests {
             ("b.n.svc:8443", "*"),
             ("example.com:443", "*"),
         ] {
-            assert_eq!(credentials.of(authority).unwrap().authorization, expected, "{authority}");
+            let found = credentials.of(authority).unwrap().current();
+            assert_eq!(found.authorization, format!("Bearer {expected}"), "{authority}");
         }
     }
 }

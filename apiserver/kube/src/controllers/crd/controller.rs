@@ -16,8 +16,8 @@ use mainstay_machinery::status::ApiError;
 use super::writer::{Writer, has_finalizer};
 use crate::catalog::Entry;
 use crate::client::Client;
-use crate::crd::conditions::NonStructural;
-use crate::crd::definition::is_true;
+use crate::crd::conditions::{self, NonStructural};
+use crate::crd::definition::{INHERITED, is_true};
 use crate::crd::{approval, names};
 
 /// Tracks all CRDs and reconciles those with pending work.
@@ -119,6 +119,14 @@ impl<'a> CrdController<'a> {
         }
         if object::map(outline, "status") == Some(&status) {
             return Ok(());
+        }
+        if !is_true(outline, "Established") && self.writer.has_objects(outline).await? {
+            let message = "objects of an earlier definition of this name are still stored";
+            conditions::set(
+                &mut status,
+                conditions::condition(INHERITED, true, "Found", message),
+                &now.seconds(),
+            );
         }
         self.writer.save_status(outline, &status, now).await?;
         // Later CRDs of this pass must see the accepted names before the watch delivers them.

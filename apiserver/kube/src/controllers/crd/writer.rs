@@ -57,6 +57,12 @@ impl Writer<'_> {
         }
     }
 
+    pub(super) async fn has_objects(&self, outline: &Object) -> Result<bool, ApiError> {
+        let (plural, group) = object::name(outline).split_once('.').unwrap_or_default();
+        let directory = crate::storage::keys::directory(&format!("{group}/{plural}"), "");
+        Ok(!self.client.records().range(&directory, b"", 1, Read::Quorum).await?.items.is_empty())
+    }
+
     fn target(&self, name: &str, subresource: &str) -> Target {
         Target {
             entry: self.entry.clone(),

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use mainstay_machinery::metadata::{FOREGROUND_FINALIZER, ORPHAN_FINALIZER};
 
 use super::super::event::{Metadata, OwnerReference};
+use crate::storage::keys;
 
 /// A check that a change makes necessary.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -30,6 +31,8 @@ struct Owner {
     dependents: BTreeMap<Rc<str>, bool>,
     /// How many of them block it.
     blockers: usize,
+    /// Its key, if its deletion was seen. Once its kind is gone too, nothing else tells.
+    deleted_key: Option<Box<str>>,
 }
 
 /// All owners and dependents.
@@ -70,6 +73,7 @@ impl Graph {
                 namespace: namespace.to_owned(),
                 dependents: BTreeMap::new(),
                 blockers: 0,
+                deleted_key: None,
             });
             let blocks = reference.block_owner_deletion == Some(true);
             let before = owner.dependents.insert(key.clone(), blocks);
@@ -100,6 +104,11 @@ impl Graph {
 
     fn put_leaving(&mut self, key: &Rc<str>, metadata: &Metadata, checks: &mut Vec<Check>) {
         let uid = metadata.uid.as_deref().unwrap_or("");
+        if !metadata.has_finalizer(FOREGROUND_FINALIZER) {
+            // Another deletion may add the finalizer again.
+            self.waiting.remove(uid);
+            self.waiting_keys.remove(key);
+        }
         if metadata.has_finalizer(ORPHAN_FINALIZER) {
             checks.push(Check::Leaving(key.to_string()));
         } else if metadata.has_finalizer(FOREGROUND_FINALIZER)
@@ -113,6 +122,12 @@ impl Graph {
 
     /// An object is gone.
     pub fn remove(&mut self, key: &str, uid: &str) -> Vec<Check> {
+        self.owners.get_mut(uid).into_iter().for_each(|owner| owner.deleted_key = Some(key.into()));
+        self.forget(key, uid)
+    }
+
+    /// An object is no longer listed. It may still exist, in a server that is no longer registered.
+    pub(super) fn forget(&mut self, key: &str, uid: &str) -> Vec<Check> {
         let mut checks = Vec::new();
         for owner in self.dependents.remove(key).unwrap_or_default() {
             self.unlink(&owner, key, &mut checks);
@@ -140,8 +155,22 @@ impl Graph {
     }
 
     /// Whether any dependent blocks the owner's deletion.
-    pub(super) fn is_blocked(&self, uid: &str) -> bool {
+    fn is_blocked(&self, uid: &str) -> bool {
         self.owners.get(uid).is_some_and(|owner| owner.blockers > 0)
+    }
+
+    /// Whether a dependent in `namespace` refers to a custom object whose deletion was seen.
+    pub(super) fn is_deleted(&self, reference: &OwnerReference, namespace: &str) -> bool {
+        let key = self
+            .owners
+            .get(reference.uid.as_str())
+            .and_then(|owner| keys::parse(owner.deleted_key.as_ref()?));
+        let group = reference.api_version.split('/').next();
+        key.is_some_and(|key| {
+            key.name == reference.name
+                && ["", namespace].contains(&key.namespace)
+                && key.storage_prefix.split('/').next() == group
+        })
     }
 
     /// Interns a UID.
@@ -160,6 +189,11 @@ impl Graph {
         owner.map_or_else(Vec::new, |owner| {
             owner.dependents.keys().map(|key| key.to_string()).collect()
         })
+    }
+
+    /// The keys of the owners that wait for their dependents.
+    pub(super) fn waiting(&self) -> impl Iterator<Item = &str> {
+        self.waiting_keys.iter().map(|key| &**key)
     }
 
     /// Whether one of these objects waits for dependents of its own.

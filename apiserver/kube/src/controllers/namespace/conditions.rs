@@ -23,7 +23,10 @@ impl Remaining {
     }
 
     /// The conditions by type: whether something is wrong, the reason and the message.
-    fn conditions(&self) -> [(&'static str, bool, &'static str, String); 5] {
+    fn conditions(
+        &self,
+        undiscovered: &[String],
+    ) -> [(&'static str, bool, &'static str, String); 5] {
         let counts = |counts: &BTreeMap<String, usize>, between: &str| {
             let texts: Vec<String> = counts
                 .iter()
@@ -35,11 +38,22 @@ impl Remaining {
         let mut errors = self.errors.clone();
         errors.sort();
         [
-            good(
-                "NamespaceDeletionDiscoveryFailure",
-                "ResourcesDiscovered",
-                "All resources successfully discovered",
-            ),
+            match undiscovered.len() {
+                0 => good(
+                    "NamespaceDeletionDiscoveryFailure",
+                    "ResourcesDiscovered",
+                    "All resources successfully discovered",
+                ),
+                count => (
+                    "NamespaceDeletionDiscoveryFailure",
+                    true,
+                    "DiscoveryFailed",
+                    format!(
+                        "Discovery failed for some groups, {count} failing: {}",
+                        undiscovered.join(", ")
+                    ),
+                ),
+            },
             good(
                 "NamespaceDeletionGroupVersionParsingFailure",
                 "ParsedGroupVersions",
@@ -95,10 +109,20 @@ impl Remaining {
 
     /// Sets a namespace's conditions and returns whether they changed.
     pub fn update_conditions(&self, namespace: &mut Object, now: &str) -> bool {
+        self.set_conditions(&[], namespace, now)
+    }
+
+    /// The same, given the group versions whose resources are unknown.
+    pub(super) fn set_conditions(
+        &self,
+        undiscovered: &[String],
+        namespace: &mut Object,
+        now: &str,
+    ) -> bool {
         let status = object::map_mut(namespace, "status");
         let before = object::list(status, "conditions").to_vec();
         let mut conditions = before.clone();
-        for (kind, is_wrong, reason, message) in self.conditions() {
+        for (kind, is_wrong, reason, message) in self.conditions(undiscovered) {
             let word = if is_wrong { "True" } else { "False" };
             let known = conditions.iter_mut().find(|one| one["type"] == kind);
             let since = match &known {

@@ -3,7 +3,9 @@
 pub mod conditions;
 
 use std::rc::Rc;
+use std::sync::Arc;
 
+use http::Method;
 use mainstay_engine::runtime::timer;
 use mainstay_machinery::object;
 use mainstay_machinery::object::Object;
@@ -12,21 +14,23 @@ use mainstay_machinery::status::ApiError;
 
 use self::conditions::Remaining;
 use super::event::{Metadata, WatchEvent};
+use super::identity::{Identified, delete_body};
 use super::manager::{Manager, Next};
 use super::names::Controller;
 use super::queue::Task;
-use super::write;
+use super::{aggregated, write};
 use crate::authn::User;
 use crate::catalog::{Entry, Target};
 use crate::client::Client;
 use crate::lister::Read;
+use crate::remotes::Remote;
 use crate::write_context::{Deletion, Warnings};
 
 const FINALIZER: &str = "kubernetes";
 /// The recheck interval of a namespace that is not yet empty.
 const RETRY_MS: u64 = 1000;
-/// How long a namespace must stay empty: longer than a write that was admitted just before the
-/// deletion can take.
+/// How long a namespace must stay empty, for creations that other servers admitted just before the
+/// deletion.
 const EMPTY_FOR_MS: u64 = 2000;
 /// Remaining objects of one kind whose finalizers are counted.
 const SAMPLED_OBJECTS: usize = 500;
@@ -38,17 +42,27 @@ pub(super) fn notice(event: &WatchEvent<'_>) -> Option<Task> {
 
 /// Deletes a namespace's contents, then, when there were none for a while, its finalizer.
 pub(super) async fn work(manager: &Manager, name: &str) -> Result<Next, ApiError> {
-    let client = &*manager.client;
+    let client = manager.client(Controller::Namespace);
     let target = write::target(client, "", "namespaces", name)?;
     let Some((namespace, _)) = client.find(&target).await? else { return Ok(Next::Done) };
     let finalizers = object::list_at(&namespace, &["spec", "finalizers"]);
     if !object::is_being_deleted(&namespace) || !finalizers.iter().any(|one| one == FINALIZER) {
         return Ok(Next::Done);
     }
-    let remaining = empty(client, name).await;
-    update_conditions(client, &target, &namespace, &remaining).await?;
+    let remotes = manager.remotes.remotes();
+    let remaining = empty(manager.identified(Controller::Namespace), &remotes, name).await;
+    let undiscovered =
+        remotes.iter().filter(|remote| !remote.is_available || remote.described.is_none());
+    let undiscovered: Vec<_> =
+        undiscovered.map(|remote| format!("{}/{}", remote.group, remote.version)).collect();
+    let mut new = namespace.clone();
+    if remaining.set_conditions(&undiscovered, &mut new, &write::now().seconds()) {
+        object::metadata_mut(&mut new).remove("resourceVersion");
+        write::update(client, &Target { subresource: "status".into(), ..target.clone() }, new)
+            .await?;
+    }
     let (uid, now_ms) = (object::uid(&namespace), timer::monotonic_ms());
-    if !remaining.is_nothing() {
+    if !remaining.is_nothing() || !undiscovered.is_empty() {
         manager.empty_since_ms.borrow_mut().remove(uid);
         return Ok(Next::Again { after_ms: RETRY_MS });
     }
@@ -56,34 +70,79 @@ pub(super) async fn work(manager: &Manager, name: &str) -> Result<Next, ApiError
     if let left_ms @ 1.. = (since_ms + EMPTY_FOR_MS).saturating_sub(now_ms) {
         return Ok(Next::Again { after_ms: left_ms.min(RETRY_MS) });
     }
-    finalize(client, &target).await?;
+    finalize(client, &target, uid).await?;
     manager.empty_since_ms.borrow_mut().remove(uid);
     Ok(Next::Done)
 }
 
 /// Deletes a namespace's contents and returns what remains. A failure of one kind does not stop the
 /// others, but the pods must be gone first, so that none outlives its network policies (CVE-2024-7598).
-async fn empty(client: &dyn Client, name: &str) -> Remaining {
+async fn empty(client: &Identified, remotes: &[Arc<Remote>], name: &str) -> Remaining {
     let mut remaining = Remaining::default();
     let is_pods =
         |entry: &Entry| entry.resource.group.is_empty() && entry.resource.plural == "pods";
-    let mut entries = client.catalog().all();
+    let mut entries = client.inner.catalog().stored();
     entries.sort_by_key(|entry| !is_pods(entry));
-    for entry in &entries {
-        let row = &entry.resource;
-        // Of a custom resource the stored version may be one that is not served.
-        let is_known = row.gvk() == row.stored_as || entry.custom.is_some();
-        if !row.namespaced || !row.stored || !is_known {
-            continue;
-        }
+    for entry in entries.iter().filter(|entry| entry.resource.namespaced) {
         if let Err(error) = empty_of(client, entry, name, &mut remaining).await {
             remaining.errors.push(error.to_string());
         }
         if is_pods(entry) && !remaining.is_nothing() {
-            break;
+            return remaining;
+        }
+    }
+    for resource in aggregated::resources_with(remotes, &["delete"]) {
+        if resource.is_namespaced
+            && resource.remote.is_available
+            && let Err(error) = empty_of_aggregated(client, &resource, name, &mut remaining).await
+        {
+            remaining.errors.push(error.to_string());
         }
     }
     remaining
+}
+
+fn in_background() -> DeleteOptions {
+    DeleteOptions { propagation: Some(Propagation::Background), ..DeleteOptions::default() }
+}
+
+async fn empty_of_aggregated(
+    client: &Identified,
+    resource: &aggregated::Resource,
+    namespace: &str,
+    remaining: &mut Remaining,
+) -> Result<(), ApiError> {
+    let delete = async |name: &str| {
+        resource
+            .write(
+                client,
+                Method::DELETE,
+                &resource.path(namespace, name),
+                delete_body(&in_background()),
+            )
+            .await
+    };
+    if resource.has("deletecollection") {
+        delete("").await?;
+    }
+    let mut names = Vec::new();
+    let mut count = |object: &Object| {
+        *remaining
+            .objects
+            .entry(format!("{}.{}", resource.plural, resource.remote.group))
+            .or_default() += 1;
+        for finalizer in object::finalizers(object) {
+            *remaining.finalizers.entry(finalizer).or_default() += 1;
+        }
+        names.push(object::name(object).to_owned());
+    };
+    if resource.has("list") {
+        resource.list(client, namespace, &mut count).await?;
+    }
+    for name in names.iter().filter(|_| !resource.has("deletecollection")) {
+        delete(name).await?;
+    }
+    Ok(())
 }
 
 async fn empty_of(
@@ -103,11 +162,9 @@ async fn empty_of(
         name: "".into(),
         subresource: "".into(),
     };
-    let options =
-        DeleteOptions { propagation: Some(Propagation::Background), ..DeleteOptions::default() };
     let (user, notes) = (User::server(), Warnings::default());
     let deletion = Deletion { user: &user, notes: &notes, of_collection: true };
-    client.delete_as(&target, &options, write::now(), Some(deletion)).await?;
+    client.delete_as(&target, &in_background(), write::now(), Some(deletion)).await?;
     let page = range(SAMPLED_OBJECTS).await?;
     let count = page.items.len() + page.remaining;
     if count == 0 {
@@ -125,25 +182,10 @@ async fn empty_of(
     Ok(())
 }
 
-/// Writes into the status what is left, when that has changed.
-async fn update_conditions(
-    client: &dyn Client,
-    target: &Target,
-    namespace: &Object,
-    remaining: &Remaining,
-) -> Result<(), ApiError> {
-    let mut new = namespace.clone();
-    if !remaining.update_conditions(&mut new, &write::now().seconds()) {
-        return Ok(());
-    }
-    object::metadata_mut(&mut new).remove("resourceVersion");
-    let status = Target { subresource: "status".into(), ..target.clone() };
-    write::update(client, &status, new).await
-}
-
 /// Removes the finalizer `kubernetes`, as any client can by way of `finalize`.
-async fn finalize(client: &dyn Client, target: &Target) -> Result<(), ApiError> {
-    let Some((mut namespace, _)) = client.find(target).await? else { return Ok(()) };
+async fn finalize(client: &dyn Client, target: &Target, uid: &str) -> Result<(), ApiError> {
+    let found = client.find(target).await?.filter(|(found, _)| object::uid(found) == uid);
+    let Some((mut namespace, _)) = found else { return Ok(()) };
     let spec = object::map_mut(&mut namespace, "spec");
     let mut finalizers = object::list(spec, "finalizers").to_vec();
     finalizers.retain(|finalizer| finalizer != FINALIZER);

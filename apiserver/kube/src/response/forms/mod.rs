@@ -166,7 +166,12 @@ impl Forms {
 impl ObjectReader {
     /// An object's protobuf message, or `None` if the object must be decoded first.
     pub(crate) fn message(&self, entry: &Entry, stored: &Stored) -> Option<Bytes> {
-        Forms::new(self, entry, Form::Message).transcoded(self, entry, Version::of(stored))
+        // A restored etcd may have another value of the same length at the same revision.
+        let forms = match self.storage.is_embedded() {
+            true => Forms::new(self, entry, Form::Message),
+            false => Forms::uncached(Form::Message),
+        };
+        forms.transcoded(self, entry, Version::of(stored))
     }
 
     /// Like [`message`](Self::message), for the response to a write.

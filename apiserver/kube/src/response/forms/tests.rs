@@ -82,13 +82,24 @@ fn json_items_are_those_of_trees_at_any_time() {
 
 #[test]
 fn message_is_made_once_for_lists_gets_and_writes() {
-    let world = World::new();
+    let world = World::on(std::rc::Rc::new(crate::storage::memory::Memory::embedded()));
     let (reader, (target, stored)) = (&*world.0.reader, world.stored_map("m"));
     let entry = &target.entry;
     let written = reader.message_of_write(entry, Version::of(&stored)).unwrap();
     let listed = Forms::new(reader, entry, Form::Message).get(reader, entry, &stored).unwrap();
     let read = reader.message(entry, &stored).unwrap();
     assert_eq!([listed.as_ptr(), read.as_ptr()], [written.as_ptr(); 2]);
+}
+
+/// A restored etcd may have another value of the same length at the same revision.
+#[test]
+fn get_from_an_external_store_uses_no_cached_message() {
+    let world = World::new();
+    let (reader, (target, stored)) = (&*world.0.reader, world.stored_map("m"));
+    let cached = reader.message_of_write(&target.entry, Version::of(&stored)).unwrap();
+    let value = String::from_utf8_lossy(&stored.value).replace(r#""name":"m""#, r#""name":"n""#);
+    let restored = Stored { value: value.into(), ..stored };
+    assert_ne!(reader.message(&target.entry, &restored).unwrap(), cached);
 }
 
 /// Events are served by two groups, whose messages differ.

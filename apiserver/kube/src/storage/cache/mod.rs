@@ -2,7 +2,7 @@
 //!
 //! Which objects exist at which revision is in the embedded store's memory. For an external etcd,
 //! [`Cached`] holds that: a resource is listed and watched from its first list or local read on. A
-//! consistent read checks etcd's revision, and is then served from here.
+//! consistent list checks etcd's revision, and is then served from here.
 //!
 //! Where the stored bytes of a version are not the served ones, [`Versions`] holds those.
 
@@ -121,10 +121,14 @@ impl Cached {
     /// ends all caches.
     fn has_gone_back(&self, known: i64, current: i64) -> bool {
         if current < known {
-            let all: Vec<_> = self.resources.lock().values().cloned().collect();
-            all.iter().for_each(|resource| resource.end());
+            self.end_all();
         }
         current < known
+    }
+
+    fn end_all(&self) {
+        let all: Vec<_> = self.resources.lock().values().cloned().collect();
+        all.iter().for_each(|resource| resource.end());
     }
 
     /// A linearizable range, if the cache can serve it.
@@ -166,17 +170,31 @@ impl Storage for Cached {
         &'a self,
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
-        let cached = self.resources.of(key).and_then(|one| one.read_now(|all| all.get(key))?);
-        let Some(cached) = self.resources.allowance.count(cached) else {
+        let read = |all: &mut Objects| (all.get(key), all.revision());
+        let Some((cached, cached_at)) = self.resources.of(key).and_then(|one| one.read_now(read))
+        else {
             return self.store.get(key);
         };
+        // A restored etcd reuses revisions, so only the value itself shows that the cache is right.
         Box::pin(async move {
             let known = self.store.revision(key);
-            let mut page = self.store.get_newer(key, cached.revision).await?;
-            if self.has_gone_back(known.max(cached.revision), page.revision) {
-                return self.store.get(key).await;
+            let (found, revision) = self.store.get(key).await?;
+            let is_cached = |found: &Stored| {
+                cached
+                    .as_ref()
+                    .is_some_and(|own| own.revision == found.revision && own.value == found.value)
+            };
+            if !self.has_gone_back(known.max(cached_at), revision)
+                && found
+                    .as_ref()
+                    .is_some_and(|found| found.revision <= cached_at && !is_cached(found))
+            {
+                tracing::warn!(
+                    "etcd has another history than before, as after a restore from a backup; restart this server so that its watches follow"
+                );
+                self.end_all();
             }
-            Ok((page.items.pop().or((page.remaining > 0).then_some(cached)), page.revision))
+            Ok((found, revision))
         })
     }
 
@@ -250,8 +268,13 @@ impl Storage for Cached {
         side_writes: Vec<SideWrite>,
     ) -> LocalFuture<'_, Result<Written, StorageError>> {
         Box::pin(async move {
-            let keys: Vec<Bytes> =
-                side_writes.iter().map(|side| &side.key).chain([&write.key]).cloned().collect();
+            let keys: Vec<Bytes> = side_writes
+                .iter()
+                .filter(|side| side.writes())
+                .map(|side| &side.key)
+                .chain([&write.key])
+                .cloned()
+                .collect();
             let known = self.store.revision(&write.key);
             let written = self.store.transact(write, side_writes).await?;
             if let Written::Done(revision) = written

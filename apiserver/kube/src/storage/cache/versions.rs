@@ -96,7 +96,7 @@ impl Versions {
 
     /// Returns the cache's copy, which another core may have made first.
     pub(crate) fn put(&self, recipe: Recipe, version: Version<'_>, served: &[u8]) -> Bytes {
-        self.get(recipe, version).unwrap_or_else(|| {
+        self.get(recipe, version).filter(|cached| cached == served).unwrap_or_else(|| {
             let served = Arc::<[u8]>::from(served);
             self.forms.rename(version.key, recipe.newest, recipe.previous);
             self.forms.put(recipe.newest, version, served.clone());
@@ -155,7 +155,8 @@ impl Versions {
         self.convert_and_cache(recipe, &mut left, &convert).await
     }
 
-    async fn convert_and_cache<E>(
+    /// Like [`convert`](Self::convert), whatever is cached.
+    pub(crate) async fn convert_and_cache<E>(
         &self,
         recipe: Recipe,
         values: &mut [(Bytes, &mut Bytes)],

@@ -167,7 +167,7 @@ impl Remote {
             for side in side_writes {
                 let TxnRequest { compare, success, .. } = transaction(&side.to_write(), 0);
                 request.compare.extend(compare);
-                request.success.extend(success);
+                request.success.extend(success.into_iter().filter(|_| side.writes()));
             }
             request
         };
@@ -204,16 +204,6 @@ impl Storage for Remote {
         key: &'a [u8],
     ) -> LocalFuture<'a, Result<(Option<Stored>, i64), StorageError>> {
         Box::pin(self.read_one(key, true))
-    }
-
-    fn get_newer<'a>(
-        &'a self,
-        key: &'a [u8],
-        revision: i64,
-    ) -> LocalFuture<'a, Result<Page, StorageError>> {
-        // etcd counts keys before it filters them.
-        let (key, min_mod_revision) = (Bytes::copy_from_slice(key), revision + 1);
-        Box::pin(self.read(RangeRequest { key, min_mod_revision, ..Default::default() }))
     }
 
     fn range<'a>(

@@ -29,8 +29,8 @@ impl Connection {
             || !self.floods.is_fresh()
     }
 
-    /// Called every [`limits::CHECK_INTERVAL`]. Resets streams whose responses the client does not
-    /// read, and returns them.
+    /// Called every [`limits::CHECK_INTERVAL`]. If the budget needs their memory, resets the streams
+    /// whose responses the client does not read, and returns them.
     ///
     /// # Errors
     /// The client is too slow and the connection must close.
@@ -45,6 +45,10 @@ impl Connection {
     }
 
     fn check_headers(&mut self) -> Result<(), Fault> {
+        if self.is_output_full() {
+            // The rest of the frame may have arrived, but nothing is read until the client reads.
+            return Ok(());
+        }
         if let Some(block) = &mut self.block {
             block.checks += 1;
             if block.checks > limits::HEADER_CHECKS {
@@ -73,27 +77,21 @@ impl Connection {
         let mut stalled = Vec::new();
         for (key, stream) in self.streams.all() {
             stream.progress.check(stream.pending_bytes());
-            // A streamed response such as a watch buffers little, and may stall while the budget
-            // allows.
-            let most = if over { 0 } else { limits::STALLED_CHECKS };
-            if stream.progress.stalled > most && (over || stream.progress.whole) {
+            if over && stream.progress.stalled > 0 {
                 stalled.push((stream.pending_bytes(), key));
             }
         }
         // Reset the largest first; a small remainder may wait indefinitely.
         stalled.sort_unstable_by_key(|(bytes, key)| (std::cmp::Reverse(*bytes), key.id));
-        let floor = if over { limits::HELD_BYTES_ALWAYS } else { limits::PENDING_BYTES_FREE };
         let mut dropped = Vec::new();
         for (_, key) in stalled {
-            if self.pending <= floor {
+            if self.pending <= limits::HELD_BYTES_ALWAYS {
                 break;
             }
             frame::write_reset(self.output.tail(), key.id, ErrorCode::ENHANCE_YOUR_CALM);
             self.close(key, Closed::ResetByUs);
             dropped.push(key);
-            if over {
-                held::note_shed();
-            }
+            held::note_shed();
         }
         dropped
     }

@@ -7,6 +7,7 @@ use http::StatusCode;
 
 use super::receive::Received;
 use super::{Closed, Connection, Draining, ErrorCode, Event, Fault, StreamKey};
+use crate::head_limit::HeadLimit;
 use crate::http2::frame;
 use crate::http2::frame::{Head, flag};
 use crate::http2::hpack::DecodeError;
@@ -107,6 +108,7 @@ impl Connection {
                 self.refuse(block.stream, ErrorCode::PROTOCOL_ERROR).map(|()| None)
             }
             Outcome::Refuse(status) => self.respond_with_status(block, status).map(|()| None),
+            Outcome::TooLarge(limit) => self.respond_with_limit(block, limit).map(|()| None),
             Outcome::Request(_, Some(1..)) if block.end_stream => {
                 self.refuse(block.stream, ErrorCode::PROTOCOL_ERROR).map(|()| None)
             }
@@ -143,6 +145,16 @@ impl Connection {
             return self.floods.control_frame();
         }
         self.refuse(block.stream, ErrorCode::NO_ERROR)
+    }
+
+    #[cold]
+    fn respond_with_limit(&mut self, block: &Block, limit: HeadLimit) -> Result<(), Fault> {
+        let (mut head, ()) = http::Response::new(()).into_parts();
+        head.status = limit.status();
+        let key = self.open(block, None);
+        self.respond(key, &head, super::Extra { content_length: None, date: None }, false);
+        self.send_whole(key, format!("{limit}\n").into(), None);
+        self.floods.control_frame()
     }
 
     fn trailers(&mut self, key: StreamKey, block: &Block, fields: Collector) -> Received {

@@ -66,13 +66,6 @@ impl Connection {
         (self.client.max_frame_size as usize).min(FRAME_BYTES)
     }
 
-    /// Marks the stream's response as fully buffered here.
-    pub fn keep(&mut self, key: StreamKey) {
-        if let Some(stream) = self.streams.get(key) {
-            stream.progress.whole = true;
-        }
-    }
-
     /// Sends the whole body and trailers of a response.
     pub fn send_whole(&mut self, key: StreamKey, data: Bytes, trailers: Option<&HeaderMap>) {
         let end = trailers.is_none();
@@ -84,7 +77,6 @@ impl Connection {
             }
             return self.sent_all(key);
         }
-        self.keep(key);
         self.send_data(key, data, end);
         if let Some(trailers) = trailers {
             self.send_trailers(key, trailers.clone());

@@ -30,7 +30,7 @@ use crate::body::{BoxedBody, RequestBody};
 use crate::outlet::Handed;
 use crate::ready::Ready;
 use crate::rt::ReadBuffer;
-use crate::{Bounds, limits, ready};
+use crate::{Bounds, held, limits, ready};
 
 /// The driver's dependencies other than the socket.
 pub struct World {
@@ -398,7 +398,14 @@ where
         self.stalled =
             if mem::take(&mut self.has_written) || !blocked { 0 } else { self.stalled + 1 };
         if self.stalled > limits::STALLED_CHECKS {
-            return Err(DriveError::Stalled);
+            let is_sent = self.connection.is_finished() && self.connection.output().is_empty();
+            if is_sent || self.fault.is_some() {
+                return Err(DriveError::Stalled);
+            }
+            if held::pressure() == held::Pressure::Over {
+                held::note_shed();
+                return Err(DriveError::Stalled);
+            }
         }
         if self.fault.is_some() {
             return Ok(());

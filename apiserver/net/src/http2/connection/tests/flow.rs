@@ -201,42 +201,27 @@ fn more_than_the_window_is_an_error() {
 }
 
 #[test]
-fn unread_responses_are_reset() {
-    const RESPONSE: usize = 2 << 20;
-    let mut connection = connected();
-    receive(&mut connection, &setting(4, 0));
-    for id in [1, 3, 5] {
-        receive(&mut connection, &get(id));
-        let key = respond_ok(&mut connection, id, false);
-        if id != 3 {
-            connection.keep(key);
-        }
-        connection.send_data(key, bytes(RESPONSE), true);
-    }
-    sent(&mut connection);
-    let mut dropped = Vec::new();
-    for check in 1..=limits::STALLED_CHECKS + 1 {
-        assert!(dropped.is_empty(), "at check {check}");
-        // Stream 5 reads enough in each interval; the others read nothing.
-        let taken = RESPONSE as u32 / 60;
-        let windows = [window_update(5, taken), window_update(0, taken)].concat();
-        receive(&mut connection, &windows);
-        connection.send_pending();
-        sent(&mut connection);
-        dropped = connection.check().expect("no fault");
-    }
-    assert_eq!(dropped.iter().map(|key| key.id).collect::<Vec<_>>(), [1]);
-    assert_eq!(sent(&mut connection), ["RST_STREAM 1 ENHANCE_YOUR_CALM"]);
-    assert!(connection.needs_checks());
-
-    // A small response may wait indefinitely.
+fn unread_responses_wait_while_there_is_memory() {
     let mut connection = connected();
     receive(&mut connection, &setting(4, 0));
     receive(&mut connection, &get(1));
     let key = respond_ok(&mut connection, 1, false);
-    connection.keep(key);
-    connection.send_data(key, bytes(limits::PENDING_BYTES_FREE), true);
+    connection.send_whole(key, bytes(4 << 20), None);
     for _ in 0..10 * limits::STALLED_CHECKS {
+        assert!(connection.check().expect("no fault").is_empty());
+    }
+}
+
+#[test]
+fn half_a_frame_may_wait_while_the_server_does_not_read() {
+    let mut connection = connected();
+    receive(&mut connection, &[setting(4, 1 << 30), window_update(0, 1 << 30), get(1)].concat());
+    receive(&mut connection, &get(3)[..5]);
+    let key = respond_ok(&mut connection, 1, false);
+    connection.send_whole(key, bytes(4 << 20), None);
+    connection.send_pending();
+    assert!(connection.is_output_full());
+    for _ in 0..10 * limits::FRAME_CHECKS {
         assert!(connection.check().expect("no fault").is_empty());
     }
 }

@@ -93,7 +93,7 @@ fn messages() {
                 ]
                 .concat(),
             ),
-            &["HEADERS 1 flags 5, 5 bytes"],
+            &["HEADERS 1 flags 4, 5 bytes", "DATA 1 flags 1, 51 bytes"],
         ),
     ]);
 }

@@ -1,0 +1,59 @@
+//! Where a request to an aggregated server goes, and how it names its user.
+
+use http::{HeaderMap, HeaderName, HeaderValue};
+use mainstay_gate::User;
+use mainstay_net::client::Route;
+
+use super::Remote;
+use crate::webhook::{Network, ServiceAddress};
+
+/// The server's host and port, and how to connect to it.
+///
+/// # Errors
+/// The Service's port cannot be resolved; the text is kube-apiserver's.
+pub(crate) async fn route(
+    network: &dyn Network,
+    remote: &Remote,
+) -> Result<(String, Route), String> {
+    let (authority, address) =
+        match network.resolve(&remote.namespace, &remote.service, remote.port).await? {
+            ServiceAddress::Address(address) => (address.to_string(), Some(address)),
+            ServiceAddress::Host(authority) => (authority, None),
+        };
+    Ok((authority, Route { address, tls: remote.tls.clone() }))
+}
+
+/// The request headers that identify the user to a server that trusts the proxy client certificate.
+/// A part of them would be another identity.
+pub(crate) fn identity(user: &User) -> Result<HeaderMap, http::Error> {
+    let mut headers = HeaderMap::new();
+    let mut add = |name: &str, text: &str| -> Result<bool, http::Error> {
+        Ok(headers.try_append(HeaderName::try_from(name)?, HeaderValue::try_from(text)?)?)
+    };
+    add("x-remote-user", &user.name)?;
+    if !user.uid.is_empty() {
+        add("x-remote-uid", &user.uid)?;
+    }
+    for group in &user.groups {
+        add("x-remote-group", group)?;
+    }
+    for (key, values) in &user.extra {
+        let name = format!("x-remote-extra-{}", escape(key));
+        for value in values {
+            add(&name, value)?;
+        }
+    }
+    Ok(headers)
+}
+
+/// Percent-encodes the bytes that are invalid in a header name.
+fn escape(key: &str) -> String {
+    let mut escaped = String::new();
+    for byte in key.bytes() {
+        match byte.is_ascii_alphanumeric() || b"!#$&'*+-.^_`|~".contains(&byte) {
+            true => escaped.push(byte.into()),
+            false => escaped += &format!("%{byte:02X}"),
+        }
+    }
+    escaped
+}
