@@ -18,6 +18,7 @@ kind: Policy
 omitManagedFields: true
 rules:
 - {level: None, users: [system:apiserver]}
+- {level: None, userGroups: ['system:serviceaccounts:kube-system']}
 - {level: Metadata, resources: [{group: '', resources: [secrets]}]}
 - {level: RequestResponse, resources: [{group: '', resources: [configmaps]}]}
 - {level: RequestResponse, resources: [{group: coordination.k8s.io, resources: [leases]}]}
@@ -144,6 +145,8 @@ fn sending(webhook: &Webhook, flags: &[&str]) -> (Directory, Mainstay) {
         format!("--audit-policy-file={}", file("policy.yaml", policy)),
         format!("--audit-webhook-config-file={}", file("webhook.json", &kubeconfig.to_string())),
         "--audit-webhook-initial-backoff=100ms".to_owned(),
+        // Their ConfigMaps would be in the batches too.
+        "--controllers=-*".to_owned(),
     ];
     let flags: Vec<&str> = own.iter().map(String::as_str).chain(flags.iter().copied()).collect();
     let server = Mainstay::serve(&directory.path().join("data"), &flags);

@@ -38,7 +38,11 @@ fn authorizers_and_impersonations_are_counted() {
         ],
     });
     std::fs::write(&file, configuration.to_string()).unwrap();
-    let server = TestServer::open(&[&format!("--authorization-config={}", file.display())]);
+    // Admission asks the authorizers about the writes of controllers.
+    let server = TestServer::open(&[
+        &format!("--authorization-config={}", file.display()),
+        "--controllers=-*",
+    ]);
 
     let as_alice = server.admin().clone().saying("Impersonate-User", "alice");
     assert_eq!(server.get(&as_alice, "/apis").code, 200);
