@@ -30,6 +30,8 @@ pub(crate) struct Receiving {
     durable: u64,
     /// The last part is queued.
     complete: bool,
+    /// The write that has the last part. That part is empty if every byte was here before a restart.
+    last_write: u64,
     /// The owner is installing it.
     installing: bool,
 }
@@ -37,7 +39,7 @@ pub(crate) struct Receiving {
 impl Receiving {
     pub(crate) fn resumed((snapshot, received): (Snapshot, u64)) -> Receiving {
         let (queued, durable) = (received, received);
-        Receiving { snapshot, queued, durable, complete: false, installing: false }
+        Receiving { snapshot, queued, durable, complete: false, last_write: 0, installing: false }
     }
 }
 
@@ -188,6 +190,7 @@ impl Node {
                 if part.offset == receiving.queued && !receiving.complete {
                     receiving.queued += part.data.len() as u64;
                     receiving.complete = part.done;
+                    receiving.last_write = self.writes.newest + 1;
                     self.out.snapshot_parts.push(part);
                 } else {
                     self.send_snapshot_response();
@@ -219,14 +222,14 @@ impl Node {
         }
     }
 
-    /// Records that a completed write made `bytes` of the incoming snapshot durable.
-    pub(crate) fn snapshot_bytes_written(&mut self, bytes: u64) {
+    /// Records that the write of this number made `bytes` of the incoming snapshot durable.
+    pub(crate) fn snapshot_bytes_written(&mut self, number: u64, bytes: u64) {
         let Some(receiving) = &mut self.receiving else { return };
         let was_complete = receiving.complete && receiving.durable == receiving.queued;
         let advanced = bytes > receiving.durable;
         receiving.durable = receiving.durable.max(bytes);
         let complete = receiving.complete && receiving.durable == receiving.queued;
-        if complete && !receiving.installing {
+        if complete && number >= receiving.last_write && !receiving.installing {
             receiving.installing = true;
             let snapshot = receiving.snapshot.clone();
             let keeps_tail = self.log.term_at(snapshot.index) == Some(snapshot.term);

@@ -106,7 +106,7 @@ impl Node {
             for index in write.repaired {
                 self.repaired(index);
             }
-            self.snapshot_bytes_written(write.snapshot_bytes);
+            self.snapshot_bytes_written(write.number, write.snapshot_bytes);
         }
         self.writes.done = self.writes.done.max(number);
         self.release_withheld();

@@ -343,6 +343,27 @@ fn a_snapshot_that_was_received_before_a_restart_is_installed() {
     assert_eq!(cluster.node(3).commit(), 9);
 }
 
+/// The owner would otherwise store that part after the installation has removed the others.
+#[test]
+fn an_installation_waits_for_the_write_of_an_empty_last_part() {
+    let mut cluster = Cluster::new(&[1, 2, 3], &[], plain());
+    let membership = mainstay_raft::Membership::of_voters(&[1, 2, 3]);
+    let snapshot = mainstay_raft::Snapshot { index: 9, term: 1, fingerprint: 1, membership };
+    let node = cluster.node(3);
+    let [first, last] = [false, true].map(|done| {
+        let (snapshot, data) = (snapshot.clone(), Bytes::from_static(b"everything"));
+        let body =
+            Body::SnapshotPart(mainstay_raft::SnapshotPart { snapshot, offset: 0, data, done });
+        let message = mainstay_raft::Message { from: 1, to: 3, term: 1, incarnation: 0, body };
+        node.step(1, message).expect("valid");
+        node.ready().write
+    });
+    node.written(first);
+    assert!(node.ready().install.is_none());
+    node.written(last);
+    assert!(node.ready().install.is_some());
+}
+
 /// A held member is not ticked, and only its signs of life leave it.
 #[test]
 fn signs_of_life_keep_the_leader_and_confirm_nothing() {
