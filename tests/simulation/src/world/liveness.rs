@@ -5,6 +5,7 @@
 
 use bytes::Bytes;
 use mainstay_engine::StoreError;
+use mainstay_engine::cluster::MemberChange;
 use mainstay_engine::message::Request;
 use mainstay_raft::{Membership, Node};
 
@@ -18,13 +19,6 @@ impl World {
         // A requested change of members has entered a log by then, or has failed.
         if self.swarm.fault_weights.change_members > 0 {
             self.run_for(15_000_000);
-            // One that waits for a faulty disk is decided when that heals, and must not outvote the majority.
-            for id in self.up() {
-                if self.has_pending_change(id) {
-                    self.heal_member(id);
-                    self.within(LIMIT_US, |world| (!world.has_pending_change(id)).then_some(()));
-                }
-            }
         }
         let Some(majority) = self.choose_majority() else { return };
         self.log(|| format!("only {majority:?} heal"));
@@ -62,15 +56,31 @@ impl World {
         self.members.values_mut().for_each(|member| member.stays_down = false);
     }
 
-    fn has_pending_change(&self, id: u64) -> bool {
-        let mut pending = self.machine(id).into_iter().flat_map(|machine| machine.pending.values());
-        pending.any(|one| matches!(one.request, Request::ChangeMember(_)))
+    /// Adds the outcomes of the changes that wait for a faulty disk, and so are in no log yet.
+    fn with_pending_changes(&self, mut all: Vec<Membership>) -> Vec<Membership> {
+        let machines = self.up().into_iter().filter_map(|id| self.machine(id));
+        for pending in machines.flat_map(|machine| machine.pending.values()) {
+            let (id, votes) = match pending.request {
+                Request::ChangeMember(MemberChange::Add { id, is_learner, .. }) => {
+                    (id, !is_learner)
+                }
+                Request::ChangeMember(MemberChange::Promote { id }) => (id, true),
+                Request::ChangeMember(MemberChange::Remove { id }) => (id, false),
+                _ => continue,
+            };
+            for one in all.clone() {
+                let others = one.voters.into_iter().filter(|voter| *voter != id);
+                all.push(Membership::of_voters(&Vec::from_iter(others.chain(votes.then_some(id)))));
+            }
+        }
+        all
     }
 
     /// Few members whose data is intact, and who are a quorum of every membership that may be in force.
     fn choose_majority(&mut self) -> Option<Vec<u64>> {
         let initial = Vec::from_iter(self.members.keys().copied().take(self.swarm.members));
-        let memberships = self.truth.possible_memberships(Membership::of_voters(&initial));
+        let logged = self.truth.possible_memberships(Membership::of_voters(&initial));
+        let memberships = self.with_pending_changes(logged);
         let suffice = |ids: &[u64]| {
             memberships.iter().all(|one| {
                 one.voters.iter().filter(|id| ids.contains(id)).count() > one.voters.len() / 2
