@@ -61,7 +61,7 @@ fn writes_go_on_while_the_bucket_is_absent_refuses_or_hangs() {
     logs("SignatureDoesNotMatch");
     s3.set_secret(SECRET);
     logs("NoSuchBucket");
-    assert!(metric(&server.etcd, "failures_total") > 0);
+    wait_for("the archive fails too", || metric(&server.etcd, "failures_total") > 0);
     s3.curl("-X PUT", "later").unwrap();
     let written = || server.stderr().matches("backup of revision").count();
     wait_until_archived(&server.etcd, put(&server.etcd, "key", "first"));
