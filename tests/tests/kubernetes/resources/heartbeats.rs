@@ -88,8 +88,9 @@ fn revoked_permission_applies_to_open_connections() {
     renew_until(403);
 }
 
+/// A PUT may create a Lease, so kube-apiserver reports the UID of a deleted one as a conflict.
 #[test]
-fn heartbeat_racing_a_deletion_gets_not_found() {
+fn heartbeat_racing_a_deletion_gets_a_conflict_and_creates_nothing() {
     let directory = Directory::new();
     let server = Mainstay::serve(directory.path(), &["--bind-address=127.0.0.1"]);
     let api = ApiServer::of(&server, directory.path());
@@ -104,7 +105,8 @@ fn heartbeat_racing_a_deletion_gets_not_found() {
             std::thread::sleep(Duration::from_micros(10 * round));
             node.put(LEASE, &renewed(&lease, 4))
         });
-        assert!(matches!(response.status, 200 | 404), "{}", response.text());
+        assert!(matches!(response.status, 200 | 409), "{}", response.text());
+        assert_eq!(admin.get(LEASE).status, 404);
     }
 }
 
