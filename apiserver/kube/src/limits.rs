@@ -438,10 +438,14 @@ pub(crate) const REMOTE_PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// The first pause before a progress request that a list waits for is repeated. It doubles.
 pub(crate) const REMOTE_PROGRESS_RETRY: Duration = Duration::from_millis(5);
 
-/// The largest page of an informer's list of an external etcd: kube-apiserver's number, and the bytes that it
-/// is expected to have.
+/// The largest page of an informer's list of an external etcd, which is kube-apiserver's number, and the most
+/// bytes of any list's page.
 pub(crate) const REMOTE_PAGE_RECORDS: usize = 10_000;
 pub(crate) const REMOTE_PAGE_BYTES: usize = 16 << 20;
+
+/// By how much the keys of a page are reduced when etcd announces more bytes than that. Two steps lead from a
+/// list's chunk to a page of the largest objects.
+pub(crate) const REMOTE_PAGE_DIVISOR: i64 = 8;
 
 /// How often each member of an external etcd is probed, and how long a probe may take.
 pub(crate) const REMOTE_PROBE_INTERVAL: Duration = Duration::from_secs(1);

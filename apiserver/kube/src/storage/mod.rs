@@ -195,7 +195,7 @@ pub trait Storage {
     }
 
     /// [`range`](Storage::range) or [`range_recent`](Storage::range_recent), for a reader that goes on while
-    /// records remain. The page ends early if values must be copied, as to decrypt them. Also returns
+    /// records remain. The page ends early if values must be copied, as to receive or decrypt them. Also returns
     /// the bytes of those copies.
     #[doc(hidden)]
     fn range_part<'a>(

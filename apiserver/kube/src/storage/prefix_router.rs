@@ -65,6 +65,16 @@ impl Storage for PrefixRouter {
         self.of(prefix).range_recent(prefix, start, limit, revision)
     }
 
+    fn range_part<'a>(
+        &'a self,
+        keys @ [prefix, _]: [&'a [u8]; 2],
+        limit: usize,
+        revision: i64,
+        is_recent: bool,
+    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
+        self.of(prefix).range_part(keys, limit, revision, is_recent)
+    }
+
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
         self.of(&write.key).write(write)
     }

@@ -153,11 +153,15 @@ impl<T: Transform> Transformed<Rc<dyn Storage>, T> {
     ) -> Result<(Page, usize), StorageError> {
         let transform = self.transform.within(prefix);
         let [prefix, start] = [prefix, start.max(prefix)].map(|key| transform.inner_key(key));
-        let page = match is_recent {
-            true => self.inner.range_recent(&prefix, &start, limit, revision).await?,
-            false => self.inner.range(&prefix, &start, limit, revision).await?,
+        let (page, received_bytes) = match is_recent {
+            _ if most_bytes < usize::MAX => {
+                self.inner.range_part([&prefix, &start], limit, revision, is_recent).await?
+            }
+            true => (self.inner.range_recent(&prefix, &start, limit, revision).await?, 0),
+            false => (self.inner.range(&prefix, &start, limit, revision).await?, 0),
         };
-        open_page(transform, page, most_bytes).await
+        let (page, copied_bytes) = open_page(transform, page, most_bytes).await?;
+        Ok((page, copied_bytes.max(received_bytes)))
     }
 
     async fn commit(

@@ -137,10 +137,23 @@ impl Calls {
         request: &impl Message,
         timeout: Duration,
     ) -> Result<A, Status> {
+        self.unary_up_to(path, request, timeout, usize::MAX).await
+    }
+
+    /// Like [`unary`](Calls::unary). A response of more than `response_bytes` is refused by its announced
+    /// length, with `ResourceExhausted`.
+    #[doc(hidden)]
+    pub async fn unary_up_to<A: Message + Default>(
+        &self,
+        path: &'static str,
+        request: &impl Message,
+        timeout: Duration,
+        response_bytes: usize,
+    ) -> Result<A, Status> {
         let body = BoxedBody::full(grpc::encode(request));
         let span = Span::grpc_client(path);
         let call = Box::pin(async {
-            let mut replies = self.start(path, body, span.as_ref()).await?;
+            let mut replies = self.start(path, body, span.as_ref(), response_bytes).await?;
             let response = replies.next().await?;
             let response = response.ok_or_else(|| unreadable("there is no response message"))?;
             A::decode(response).map_err(|error| unreadable(&error.to_string()))
@@ -159,7 +172,7 @@ impl Calls {
     /// # Errors
     /// As for [`unary`](Calls::unary), without a timeout.
     pub async fn stream(&self, path: &'static str, body: BoxedBody) -> Result<Replies, Status> {
-        self.start(path, body, None).await
+        self.start(path, body, None, usize::MAX).await
     }
 
     async fn start(
@@ -167,6 +180,7 @@ impl Calls {
         path: &'static str,
         body: BoxedBody,
         span: Option<&Span>,
+        message_bytes: usize,
     ) -> Result<Replies, Status> {
         let (server, mut sender) =
             self.connected().await.map_err(|failure| unreachable(&failure))?;
@@ -180,7 +194,10 @@ impl Calls {
             self.fail_over(server);
             Status::new(Code::Unknown, format!("the connection broke: {error}"))
         })?;
-        Ok(Replies::new(response.map(|body| BoxedBody::new(body.map_err(Into::into)))))
+        Ok(Replies::with_limit(
+            response.map(|body| BoxedBody::new(body.map_err(Into::into))),
+            message_bytes,
+        ))
     }
 
     /// Returns the connection, reconnecting if there is none or it is closed.

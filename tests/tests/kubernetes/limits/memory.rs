@@ -185,3 +185,26 @@ fn the_copy_of_an_external_etcd_stays_within_the_budget() {
     server.wait_for_log("reading /registry/configmaps/ from etcd instead of memory");
     assert_eq!(client.get(&format!("{MAPS}?limit=1")).json()["metadata"]["remainingItemCount"], 99);
 }
+
+#[test]
+fn a_list_of_an_external_etcd_may_be_larger_than_the_budget() {
+    const BUDGET_KIB: usize = 128 << 10;
+    let (store_directory, directory) = (Directory::new(), Directory::new());
+    let store = Mainstay::store(store_directory.path(), &[]);
+    let budget = format!("--max-memory-bytes={}", BUDGET_KIB << 10);
+    let flags = ["--cores=1", &budget, "--controllers=-*"];
+    let server = Mainstay::apiserver(directory.path(), &format!("http://{}", store.etcd), &flags);
+    let mut client = ApiServer::of(&server, directory.path()).connect();
+    for number in 0..160 {
+        assert_eq!(client.post(MAPS, &config_map(&format!("m{number}"), 1_000_000)).status, 201);
+    }
+    for query in ["", "?resourceVersion=0"] {
+        let list = client.get(&format!("{MAPS}{query}"));
+        assert_eq!(list.status, 200, "{}", list.text());
+        assert_eq!(list.text().matches(r#""name":"m"#).count(), 160);
+    }
+    let status = std::fs::read_to_string(format!("/proc/{}/status", server.pid())).unwrap();
+    let anonymous = status.lines().find_map(|line| line.strip_prefix("RssAnon:")).unwrap();
+    let kib: usize = anonymous.trim().trim_end_matches(" kB").parse().unwrap();
+    assert!(kib < BUDGET_KIB, "{kib} KiB");
+}

@@ -131,6 +131,26 @@ impl Cached {
         all.iter().for_each(|resource| resource.end());
     }
 
+    /// Any range, if the cache can serve it.
+    async fn cached_range(
+        &self,
+        [prefix, start]: [&[u8]; 2],
+        limit: usize,
+        revision: i64,
+        is_recent: bool,
+    ) -> Result<Option<Page>, StorageError> {
+        let range = |objects: &mut Objects| objects.range(prefix, start, limit, 0);
+        let page = match revision {
+            0 if is_recent => match self.start_for(prefix).await {
+                Some(resource) => resource.read(prefix, range).await.flatten(),
+                None => None,
+            },
+            0 => self.current_range(prefix, start, limit).await?,
+            _ => self.past_range(prefix, start, limit, revision),
+        };
+        Ok(self.resources.allowance.count(page))
+    }
+
     /// A linearizable range, if the cache can serve it.
     async fn current_range(
         &self,
@@ -224,11 +244,7 @@ impl Storage for Cached {
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>> {
         Box::pin(async move {
-            let page = match revision {
-                0 => self.current_range(prefix, start, limit).await?,
-                _ => self.past_range(prefix, start, limit, revision),
-            };
-            match self.resources.allowance.count(page) {
+            match self.cached_range([prefix, start], limit, revision, false).await? {
                 Some(page) => Ok(page),
                 None => self.store.range(prefix, start, limit, revision).await,
             }
@@ -243,17 +259,24 @@ impl Storage for Cached {
         revision: i64,
     ) -> LocalFuture<'a, Result<Page, StorageError>> {
         Box::pin(async move {
-            let range = |objects: &mut Objects| objects.range(prefix, start, limit, 0);
-            let page = match revision {
-                0 => match self.start_for(prefix).await {
-                    Some(resource) => resource.read(prefix, range).await.flatten(),
-                    None => None,
-                },
-                _ => self.past_range(prefix, start, limit, revision),
-            };
-            match self.resources.allowance.count(page) {
+            match self.cached_range([prefix, start], limit, revision, true).await? {
                 Some(page) => Ok(page),
                 None => self.store.range_recent(prefix, start, limit, revision).await,
+            }
+        })
+    }
+
+    fn range_part<'a>(
+        &'a self,
+        keys: [&'a [u8]; 2],
+        limit: usize,
+        revision: i64,
+        is_recent: bool,
+    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
+        Box::pin(async move {
+            match self.cached_range(keys, limit, revision, is_recent).await? {
+                Some(page) => Ok((page, 0)),
+                None => self.store.range_part(keys, limit, revision, is_recent).await,
             }
         })
     }

@@ -128,10 +128,12 @@ impl Endpoints {
         path: &'static str,
         request: &impl Message,
         needs_leader: bool,
+        response_bytes: usize,
     ) -> Result<R, Status> {
         let (index, member) = self.pick();
         let calls = if needs_leader { &member.with_leader } else { &member.local };
-        self.while_healthy(index, calls.unary(path, request, REMOTE_TIMEOUT)).await
+        self.while_healthy(index, calls.unary_up_to(path, request, REMOTE_TIMEOUT, response_bytes))
+            .await
     }
 }
 

@@ -31,7 +31,9 @@ use super::{
     Written, keys,
 };
 use crate::backoff::Backoff;
-use crate::limits::{REMOTE_BACKOFF, REMOTE_PROBE_TIMEOUT, REMOTE_RETRY_MS};
+use crate::limits::{
+    REMOTE_BACKOFF, REMOTE_PAGE_BYTES, REMOTE_PAGE_DIVISOR, REMOTE_PROBE_TIMEOUT, REMOTE_RETRY_MS,
+};
 
 pub use self::cache::SharedWatches;
 
@@ -73,11 +75,12 @@ impl Remote {
         request: &impl prost::Message,
         needs_leader: bool,
         may_retry: fn(&Status) -> bool,
+        response_bytes: usize,
     ) -> Result<R, Status> {
         let deadline_ms = timer::monotonic_ms() + REMOTE_RETRY_MS;
         let mut backoff = Backoff::new(REMOTE_BACKOFF);
         loop {
-            match self.endpoints.call(path, request, needs_leader).await {
+            match self.endpoints.call(path, request, needs_leader, response_bytes).await {
                 Err(status) if may_retry(&status) && timer::monotonic_ms() < deadline_ms => {
                     timer::sleep(backoff.next_pause()).await;
                 }
@@ -87,18 +90,47 @@ impl Remote {
     }
 
     async fn read(&self, request: RangeRequest) -> Result<Page, StorageError> {
+        let revision = request.revision;
+        self.read_up_to(request, usize::MAX).await.map_err(|status| self.error(&status, revision))
+    }
+
+    /// etcd limits a range only by its number of keys, so one that turns out too large is read again
+    /// with fewer.
+    async fn read_part(&self, mut request: RangeRequest) -> Result<(Page, usize), StorageError> {
+        loop {
+            let may_shrink = request.limit > 1;
+            let response_bytes = if may_shrink { REMOTE_PAGE_BYTES } else { usize::MAX };
+            match self.read_up_to(request.clone(), response_bytes).await {
+                Err(status) if may_shrink && status.code == Code::ResourceExhausted => {
+                    request.limit = (request.limit / REMOTE_PAGE_DIVISOR).max(1);
+                }
+                Err(status) => return Err(self.error(&status, request.revision)),
+                Ok(page) => {
+                    let bytes = page.items.iter().map(|stored| stored.value.len()).sum();
+                    return Ok((page, bytes));
+                }
+            }
+        }
+    }
+
+    async fn read_up_to(
+        &self,
+        request: RangeRequest,
+        response_bytes: usize,
+    ) -> Result<Page, Status> {
         let known = self.endpoints.latest_revision();
-        let result = self.call(RANGE, &request, !request.serializable, is_transient).await;
         let mut response: RangeResponse =
-            result.map_err(|status| self.error(&status, request.revision))?;
+            self.call(RANGE, &request, !request.serializable, is_transient, response_bytes).await?;
         // A member that lags may lack this process's own writes. Without a quorum, its state has to do.
         let lags = response.header.as_ref().is_some_and(|header| header.revision < known);
         if !request.serializable {
             self.notice_restore(known, response.header.as_ref());
         } else if lags && request.revision == 0 {
             let request = RangeRequest { serializable: false, ..request };
-            let reading =
-                timer::timeout(REMOTE_PROBE_TIMEOUT, self.endpoints.call(RANGE, &request, true));
+            let reading = timer::timeout(
+                REMOTE_PROBE_TIMEOUT,
+                self.endpoints.call(RANGE, &request, true, response_bytes),
+            );
             response = reading.await.and_then(Result::ok).unwrap_or(response);
         }
         let revision = self.endpoints.observe(response.header.as_ref());
@@ -139,7 +171,8 @@ impl Remote {
         }
         let request = LeaseGrantRequest { ttl: granted_seconds(ttl_seconds), id: 0 };
         let path = "/etcdserverpb.Lease/LeaseGrant";
-        let granted: LeaseGrantResponse = self.call(path, &request, true, is_transient).await?;
+        let granted: LeaseGrantResponse =
+            self.call(path, &request, true, is_transient, usize::MAX).await?;
         self.shared_lease.borrow_mut().granted(granted.id, ttl_seconds, now_ms);
         Ok(granted.id)
     }
@@ -149,7 +182,7 @@ impl Remote {
     async fn commit(&self, request: &TxnRequest) -> Result<Written, Status> {
         let known = self.endpoints.latest_revision();
         let response: TxnResponse =
-            self.call("/etcdserverpb.KV/Txn", request, true, had_no_effect).await?;
+            self.call("/etcdserverpb.KV/Txn", request, true, had_no_effect, usize::MAX).await?;
         if response.succeeded {
             self.notice_restore(known, response.header.as_ref());
         }
@@ -229,6 +262,17 @@ impl Storage for Remote {
         }))
     }
 
+    fn range_part<'a>(
+        &'a self,
+        [prefix, start]: [&'a [u8]; 2],
+        limit: usize,
+        revision: i64,
+        is_recent: bool,
+    ) -> LocalFuture<'a, Result<(Page, usize), StorageError>> {
+        let request = range_request(prefix, start, limit, revision);
+        Box::pin(self.read_part(RangeRequest { serializable: is_recent, ..request }))
+    }
+
     fn write(&self, write: Write) -> LocalFuture<'_, Result<Written, StorageError>> {
         self.transact(write, Vec::new())
     }
@@ -280,7 +324,9 @@ impl Storage for Remote {
         Box::pin(async move {
             let request = CompactionRequest { revision, physical: false };
             let path = "/etcdserverpb.KV/Compact";
-            let result = self.call::<CompactionResponse>(path, &request, true, had_no_effect).await;
+            let result = self
+                .call::<CompactionResponse>(path, &request, true, had_no_effect, usize::MAX)
+                .await;
             result.map(drop).map_err(|status| self.error(&status, revision))
         })
     }
