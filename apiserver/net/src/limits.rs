@@ -434,3 +434,6 @@ pub(crate) const PROFILE_RULES: usize = 50_000;
 
 /// The longest function name.
 pub(crate) const PROFILE_NAME_BYTES: usize = 2048;
+
+/// Connections that a listener accepts before other tasks run. Each may bring a TLS handshake's first step.
+pub(crate) const ACCEPTS_AT_ONCE: usize = 32;

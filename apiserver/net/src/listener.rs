@@ -16,7 +16,7 @@ use futures_util::future::{Either, select};
 use http::{Request, Response};
 use mainstay_runtime::context::ServerLocal;
 use mainstay_runtime::net::{DescriptorClass, Listener, Stream};
-use mainstay_runtime::{spawn_local, timer};
+use mainstay_runtime::{spawn_local, timer, yield_now};
 
 use super::body::{BoxedBody, RequestBody};
 use super::held::{Account, Name};
@@ -124,7 +124,10 @@ async fn accept<H, F>(
 {
     let refusing = Rc::new(Cell::new(0));
     let port = Port::new(&listener, Arc::as_ptr(&limiter).addr(), acceptor.clone());
-    loop {
+    for count in (1..=limits::ACCEPTS_AT_ONCE).cycle() {
+        if count == limits::ACCEPTS_AT_ONCE {
+            yield_now().await;
+        }
         let accepted = {
             let accept = pin!(next_connection(&listener, port.as_deref()));
             match select(accept, pin!(server.closing.requested())).await {

@@ -32,7 +32,7 @@ use super::{backfill, definition};
 use crate::catalog::Target;
 use crate::fairness::Held;
 use crate::fairness::shared::Counted;
-use crate::limits::LIST_CHUNK_BYTES;
+use crate::limits::{LIST_CHUNK_BYTES, WATCH_BATCH_BYTES};
 use crate::metrics::watch_cache;
 use crate::metrics::watch_cache::{CHANGES, EVENTS, INITIAL_EVENTS, TERMINATIONS};
 use crate::reader::ObjectReader;
@@ -465,6 +465,11 @@ impl Watch {
         out: &mut Vec<Bytes>,
     ) -> Result<(), ApiError> {
         watch_cache::count(&CHANGES, &self.request.target.entry, batch.changes.len());
+        let values = batch.changes.iter().flat_map(|one| [&one.value, &one.previous]).flatten();
+        if values.map(Bytes::len).sum::<usize>() >= WATCH_BATCH_BYTES / 2 {
+            // A watch that is far behind, and selects nothing, never waits for its client.
+            yield_now().await;
+        }
         let mut writer = self.writer();
         for change in batch.changes {
             out.extend(writer.event(&Arc::new(Event::new(change))).await?);

@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, USER_AGENT};
 use http::{HeaderValue, Request};
+use mainstay_engine::runtime::thread;
 use mainstay_json::Value;
 use mainstay_net::client::{Bounds, Client, Route};
 
@@ -83,10 +84,11 @@ impl Callee {
             .fetch(choose, request, route, bounds)
             .await
             .map_err(|reason| failed(&reason))?;
-        if is_large_body(response.body()) {
+        let is_large = is_large_body(response.body());
+        if is_large {
             footprint::check(footprint::of_tree(response.body()))
                 .map_err(|error| failed(&error.to_string()))?;
         }
-        response::read(&response)
+        thread::offload_if(is_large, move || response::read(&response)).await
     }
 }

@@ -1,7 +1,9 @@
 //! Calls mutating webhooks one at a time, ordered by configuration name. Each sees the result of
 //! the previous one.
 
+use mainstay_engine::runtime::thread;
 use mainstay_json::Value;
+use mainstay_json::node::Node;
 use mainstay_machinery::object::Object;
 use mainstay_machinery::patch::json as json_patch;
 use mainstay_machinery::status::{ApiError, quoted};
@@ -91,7 +93,8 @@ async fn patched(
     let undecodable = |reason: String| {
         CallError::failed(hook, format!("received undecodable patch in webhook response: {reason}"))
     };
-    let _reservation = match is_large_body(&patch.bytes) {
+    let is_large = is_large_body(&patch.bytes);
+    let _reservation = match is_large {
         true => Some(
             footprint::reserve(&Requester::current(), footprint::of_tree(&patch.bytes))
                 .await
@@ -99,14 +102,16 @@ async fn patched(
         ),
         false => None,
     };
-    let operations = mainstay_json::parser::parse(&patch.bytes)
+    let bytes = patch.bytes.clone();
+    let parse = move || mainstay_json::parser::parse(&bytes).map(Node::into_value);
+    let operations = thread::offload_if(is_large, parse)
+        .await
         .map_err(|error| undecodable(error.to_string()))?;
-    let operations = operations.into_value();
     if operations.as_array().is_some_and(Vec::is_empty) || operations.is_null() {
         return Ok(None);
     }
     if !operations.is_array() {
-        let word = mainstay_json::node::Node::from_value(&operations).word();
+        let word = Node::from_value(&operations).word();
         let reason = format!("json: cannot unmarshal {word} into Go value of type jsonpatch.Patch");
         return Err(undecodable(reason));
     }
