@@ -218,11 +218,11 @@ fn the_last_good_copy_of_every_history_restores_after_each_step() {
     }
     let seed = seed();
     eprintln!("MAINSTAY_TEST_SEED={seed} repeats this run");
-    let (mut random, has_archive) = (Random::new(seed), seed % 3 > 0);
+    let (mut random, has_archive) = (Random::new(seed), !seed.is_multiple_of(3));
     let mut steps =
         vec![Step::Crash, Step::Join, Step::LoseDisk, Step::OlderDisk, Step::Restore, Step::Force];
     (0..3).for_each(|_| steps.push(steps[random.below(6)]));
-    let mut model = Model::begin(random, has_archive, seed % 2 > 0);
+    let mut model = Model::begin(random, has_archive, !seed.is_multiple_of(2));
     while !steps.is_empty() {
         let step = steps.swap_remove(model.random.below(steps.len()));
         eprintln!("{step:?}");

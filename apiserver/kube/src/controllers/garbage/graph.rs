@@ -43,6 +43,7 @@ pub struct Graph {
     dependents: HashMap<Rc<str>, Vec<Rc<str>>>,
     /// The keys of owners that wait until their dependents are gone, by uid.
     waiting: HashMap<Rc<str>, Rc<str>>,
+    /// Also has those that have waited, and that another finalizer keeps.
     waiting_keys: HashSet<Rc<str>>,
 }
 
@@ -53,7 +54,7 @@ impl Graph {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.owners.is_empty() && self.waiting.is_empty()
+        self.owners.is_empty() && self.waiting_keys.is_empty()
     }
 
     /// Records a new or changed object.
@@ -107,7 +108,6 @@ impl Graph {
         if !metadata.has_finalizer(FOREGROUND_FINALIZER) {
             // Another deletion may add the finalizer again.
             self.waiting.remove(uid);
-            self.waiting_keys.remove(key);
         }
         if metadata.has_finalizer(ORPHAN_FINALIZER) {
             checks.push(Check::Leaving(key.to_string()));
@@ -193,10 +193,11 @@ impl Graph {
 
     /// The keys of the owners that wait for their dependents.
     pub(super) fn waiting(&self) -> impl Iterator<Item = &str> {
-        self.waiting_keys.iter().map(|key| &**key)
+        self.waiting.values().map(|key| &**key)
     }
 
-    /// Whether one of these objects waits for dependents of its own.
+    /// Whether one of these objects waits for dependents of its own or, as kube-controller-manager sees
+    /// it, ever has.
     pub fn any_waits(&self, keys: &[String]) -> bool {
         keys.iter().any(|key| self.waiting_keys.contains(key.as_str()))
     }
@@ -303,5 +304,21 @@ mod tests {
         assert!(graph.remove("a", "d").is_empty() && graph.remove("b", "d").is_empty());
         assert!(graph.is_blocked("o"));
         assert_eq!(graph.remove("c", "d"), [Check::Leaving("o".into())]);
+    }
+
+    #[test]
+    fn an_object_that_has_waited_counts_until_it_is_gone() {
+        let (mut graph, keys) = (Graph::default(), ["/k".to_owned()]);
+        for finalizers in [json!([FOREGROUND_FINALIZER, "other"]), json!(["other"])] {
+            put(
+                &mut graph,
+                "/k",
+                json!({"uid": "u", "deletionTimestamp": "t", "finalizers": finalizers}),
+            );
+            assert!(graph.any_waits(&keys) && !graph.is_empty());
+        }
+        assert_eq!(graph.waiting().count(), 0);
+        graph.remove("/k", "u");
+        assert!(!graph.any_waits(&keys) && graph.is_empty());
     }
 }
