@@ -57,8 +57,9 @@ pub(super) async fn open(core: Core, config: CoreConfig) {
         start_etcd_background(&core, &config);
         mainstay_etcd::backup::settle_forced(&core.store).await;
     }
-    let archiver = if core.number == 0 { start_backups(&core, &config) } else { None };
     let Some(made) = config.plan.prepared(&core, &config.banner).await else { return };
+    // A backup may include the keys, which a new member has only now.
+    let archiver = if core.number == 0 { start_backups(&core, &config) } else { None };
     for port in made.etcd {
         let Some(listener) = listen(&core.shutdown, &config.banner, &port.endpoint) else { return };
         let etcd = EtcdServer::on_core(
