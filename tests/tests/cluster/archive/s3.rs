@@ -167,9 +167,8 @@ impl Drop for S3 {
 /// Serves one request, and closes the connection.
 fn forward(mut client: TcpStream, port: u16, proxy: &Mutex<Proxy>) -> io::Result<()> {
     client.set_read_timeout(Some(TIMEOUT))?;
-    let (mut reader, mut head) = (BufReader::new(&client), String::new());
-    while reader.read_line(&mut head)? > 2 {}
-    let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+    let mut reader = BufReader::new(&client);
+    let (head, length) = read_head(&mut reader)?;
     let mut request = format!("{}\r\nconnection: close\r\n\r\n", head.trim_end()).into_bytes();
     reader.take(length.unwrap_or(0)).read_to_end(&mut request)?;
     let mut state = proxy.lock().unwrap();
@@ -188,12 +187,38 @@ fn forward(mut client: TcpStream, port: u16, proxy: &Mutex<Proxy>) -> io::Result
             b"HTTP/1.1 503 Slow Down\r\nconnection: close\r\ncontent-length: 0\r\n\r\n",
         );
     }
-    let (mut server, mut response) = (TcpStream::connect(("127.0.0.1", port))?, Vec::new());
+    let mut server = TcpStream::connect(("127.0.0.1", port))?;
     server.write_all(&request)?;
-    server.read_to_end(&mut response)?;
+    let response = read_response(server, request.starts_with(b"HEAD"))?;
     match fault {
         Some(3) => Ok(()),
         Some(6) => client.write_all(&response[..response.len() * 3 / 4]),
         _ => client.write_all(&response),
     }
+}
+
+/// Returns the head of a message and its `content-length`.
+fn read_head(reader: &mut impl io::BufRead) -> io::Result<(String, Option<u64>)> {
+    let mut head = String::new();
+    while reader.read_line(&mut head)? > 2 {}
+    let lower = head.to_ascii_lowercase();
+    Ok((head, lower.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok())))
+}
+
+/// Does not wait for the end of the connection, which SeaweedFS sometimes keeps open.
+fn read_response(server: TcpStream, is_to_head: bool) -> io::Result<Vec<u8>> {
+    let mut reader = BufReader::new(server);
+    let (head, length) = read_head(&mut reader)?;
+    let is_chunked = head.contains("Transfer-Encoding: chunked");
+    let mut response = head.into_bytes();
+    match (is_to_head, is_chunked) {
+        (true, _) => {}
+        (_, true) => {
+            while !response.ends_with(b"\r\n0\r\n\r\n")
+                && reader.read_until(b'\n', &mut response)? > 0
+            {}
+        }
+        _ => drop(reader.take(length.unwrap_or(0)).read_to_end(&mut response)?),
+    }
+    Ok(response)
 }
