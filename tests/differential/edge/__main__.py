@@ -88,6 +88,9 @@ def main():
         for number in range(options.requests):
             request = generate(random.Random(f"{options.seed}/{number}"), setup, number)
             reference, ours = (setup.observe(server, request) for server in setup.servers)
+            if request.transport == "http2" and reference == {"code": 400} != ours:
+                # curl 7.88 drops a response that kube-apiserver follows with a reset, as it may if the body is late.
+                reference = setup.observe(setup.servers[0], request)
             results[result := judge(request, reference, ours)] += 1
             if result == "different":
                 print(f"request {number}: {request!a}\n  expected {reference!a}\n  got      {ours!a}")

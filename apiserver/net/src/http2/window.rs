@@ -56,6 +56,11 @@ impl ReceiveWindow {
         Ok(())
     }
 
+    /// Whether the client may send `bytes` without further credit.
+    pub(super) fn admits(&self, bytes: u64) -> bool {
+        bytes <= u64::from(self.available)
+    }
+
     /// Bytes received but not yet consumed.
     pub(super) fn held(&self) -> usize {
         (self.size - self.available - self.consumed) as usize

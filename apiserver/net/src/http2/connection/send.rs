@@ -301,11 +301,14 @@ impl Connection {
         self.sent_all(key);
     }
 
-    /// Closes a stream whose response is complete, and resets it if the client is still sending.
+    /// Closes a stream whose response is complete, and resets it unless the client can finish its request.
     fn sent_all(&mut self, key: StreamKey) {
         let Some(stream) = self.streams.get(key) else { return };
         if stream.receive_ended {
             self.close(key, Closed::Finished);
+        } else if stream.content_left.is_some_and(|left| stream.receive_window.admits(left)) {
+            // The rest is ignored as after a reset. curl 7.88 drops a response that a reset follows.
+            self.close(key, Closed::ResetByUs);
         } else {
             self.reset(key, ErrorCode::NO_ERROR);
         }

@@ -24,6 +24,21 @@ fn of_field(name: &str, value: &str) -> Vec<Step> {
 }
 
 #[test]
+fn an_early_response_is_followed_by_a_reset_only_if_the_request_needs_more_credit() {
+    for (length, is_reset) in [("2", false), ("2000000000", true)] {
+        let (mut connection, block) =
+            (connected(), [POST, &field("content-length", length)].concat());
+        receive(&mut connection, &frame(kind::HEADERS, flag::END_HEADERS, 1, &block));
+        respond_ok(&mut connection, 1, true);
+        assert!(
+            receive(&mut connection, &frame(kind::DATA, flag::END_STREAM, 1, b"{}")).is_empty()
+        );
+        let frames = sent(&mut connection);
+        assert_eq!(frames[1..], ["RST_STREAM 1 NO_ERROR"][..usize::from(is_reset)], "{length}");
+    }
+}
+
+#[test]
 fn messages() {
     let trailers =
         |flags, block: &[u8]| vec![Client(post(1)), Client(frame(kind::HEADERS, flags, 1, block))];
