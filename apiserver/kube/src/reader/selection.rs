@@ -35,7 +35,7 @@ pub(crate) struct Selector {
 }
 
 impl Selection {
-    /// Refuses fields that the resource does not know.
+    /// Refuses fields that the resource does not know, and a selector that omits the name in the path.
     pub fn new(target: &Target, options: &ListOptions) -> Result<Selection, ApiError> {
         let known = &target.entry.resource.field_selectors;
         for requirement in options.fields.requirements() {
@@ -56,6 +56,13 @@ impl Selection {
                 ),
                 false => (target.entry.kind.unknown_field)(field, &target.entry.api_version),
             };
+            return Err(ApiError::bad_request(text));
+        }
+        let (fields, name) = (options.fields.requirements(), &*target.name);
+        let has_name =
+            || fields.iter().any(|it| it.equal && it.field == "metadata.name" && it.value == name);
+        if !(name.is_empty() || fields.is_empty() || has_name()) {
+            let text = "fieldSelector metadata.name doesn't match requested name";
             return Err(ApiError::bad_request(text));
         }
         let selector = Selector {

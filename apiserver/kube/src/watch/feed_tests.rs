@@ -75,6 +75,20 @@ fn observe(world: &World, interest: &Interest, event: &Event) -> Option<(i64, St
     in_directory.then_some((event.revision, text))
 }
 
+#[test]
+fn the_field_selector_of_one_object_must_have_its_name() {
+    let target = World::new().target("", "pods", "mine");
+    for (selector, is_valid) in [
+        ("", true),
+        ("metadata.name=mine", true),
+        ("metadata.name=a", false),
+        ("spec.nodeName=n", false),
+    ] {
+        let options = ListOptions::read(&Query::parse(&format!("fieldSelector={selector}")), true);
+        assert_eq!(Selection::new(&target, &options.unwrap()).is_ok(), is_valid, "{selector}");
+    }
+}
+
 impl Watch {
     fn new(world: &World, query: &str, namespace: &str) -> Watch {
         let mut target = world.target("", "pods", "");
