@@ -93,7 +93,7 @@ pub(crate) fn at(seconds: u64) -> Now {
 impl World {
     pub(crate) fn new() -> World {
         let registry = Registry {
-            storage: Rc::new(Memory::default()),
+            storage: Rc::new(Memory::embedded()),
             catalog: Catalog::new(Schema::builtin()),
             random: Random::default(),
             service_addresses: ServiceRanges::parse("10.0.0.0/24").expect("a range"),

@@ -22,10 +22,10 @@ struct State {
     is_embedded: bool,
 }
 
-#[cfg(test)]
 impl Memory {
     /// One that stands for the embedded store. The default stands for an external etcd.
-    pub(crate) fn embedded() -> Memory {
+    #[doc(hidden)]
+    pub fn embedded() -> Memory {
         Memory(RefCell::new(State { is_embedded: true, ..State::default() }))
     }
 }
