@@ -240,7 +240,7 @@ pub(super) enum Closed {
     /// Both sides ended it normally.
     Finished,
     ResetByClient,
-    /// Frames that the client sent before it saw the reset must be ignored.
+    /// Reset, or responded to before the request ended. The late frames of the client are ignored.
     ResetByUs,
 }
 

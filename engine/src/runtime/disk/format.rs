@@ -135,7 +135,7 @@ impl DirectoryFormat {
         self.update(|file| FormatFile { contents: file.contents.max(contents), ..file })
     }
 
-    /// Durably changes the file, and writes it anew if it is damaged.
+    /// Durably changes the file, and rewrites it if it is damaged.
     pub(super) fn update(&self, change: impl FnOnce(FormatFile) -> FormatFile) -> io::Result<()> {
         let Switch { root, file, is_dense } = &*self.0;
         let mut durable = file.lock().unwrap_or_else(PoisonError::into_inner);
