@@ -31,11 +31,12 @@ const CLUSTER_RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 const POLICIES: &str = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies";
 
 /// What a run must have seen, or the tenant did not do its worst.
-const EXPECTED: [(&str, u16); 14] = [
+const EXPECTED: [(&str, u16); 15] = [
     ("wide role", 403),
     ("wide review", 201),
     ("wide object", 201),
     ("wide errors", 422),
+    ("too wide", 413),
     ("YAML", 200),
     ("fill", 201),
     ("fill", 500),
@@ -106,9 +107,11 @@ impl Load {
         let role = json!({"metadata": {"name": "wide"}, "rules": [rule]}).to_string();
         let labels: BTreeMap<_, _> = many("k", 50_000).into_iter().map(|key| (key, "")).collect();
         let wide = json!({"metadata": {"name": "wide", "labels": labels}}).to_string();
-        let owners = vec![json!({}); 100_000];
-        let invalid =
-            json!({"metadata": {"name": "invalid", "ownerReferences": owners}}).to_string();
+        // The second needs more memory than one request may reserve, so it is never validated.
+        let [invalid, too_wide] = [20_000, 100_000].map(|count| {
+            let owners = vec![json!({}); count];
+            json!({"metadata": {"name": "invalid", "ownerReferences": owners}}).to_string()
+        });
         let (roles, object) = (format!("{RBAC}/roles"), format!("{MAPS}/wide"));
         let reviews = "/apis/authentication.k8s.io/v1/selfsubjectreviews";
         for turn in (0..).take_while(|_| self.goes_on()) {
@@ -116,6 +119,7 @@ impl Load {
             self.send("wide review", turn, ("POST", reviews, ""), &wide);
             self.send("wide object", turn, ("POST", MAPS, ""), &wide);
             self.send("wide errors", turn, ("POST", MAPS, ""), &invalid);
+            self.send("too wide", turn, ("POST", MAPS, ""), &too_wide);
             self.send("YAML", turn, ("GET", &object, "Accept: application/yaml\r\n"), "");
             self.send("wide deletion", turn, ("DELETE", &object, ""), "");
         }
@@ -277,10 +281,7 @@ fn metric(cluster: &Cluster, member: usize, name: &str) -> f64 {
 #[test]
 fn a_tenant_causes_no_election_crash_or_failed_renewal() {
     let Ok(seconds) = std::env::var("MAINSTAY_TEST_TENANT_SECONDS") else {
-        return mainstay_tests::skip(
-            "a tenant's long run",
-            "MAINSTAY_TEST_TENANT_SECONDS is not set",
-        );
+        return mainstay_tests::skip("a tenant's load", "MAINSTAY_TEST_TENANT_SECONDS is not set");
     };
     let (_exclusive, directory) = (one_at_a_time(), Directory::new());
     let cap = std::env::var("MAINSTAY_TEST_TENANT_CAP").unwrap_or(format!("ulimit -d {CAP_KIB}"));
@@ -339,7 +340,7 @@ fn a_tenant_causes_no_election_crash_or_failed_renewal() {
     }
     let renewals: Result<Vec<Duration>, String> = renewals.into_iter().collect();
     eprintln!("slowest renewal: {:?}", renewals.unwrap().into_iter().max().unwrap());
-    assert_eq!(load.missing(), [], "the run is too short for this machine");
+    assert_eq!(load.missing(), [], "these requests never had this status");
 }
 
 /// Ends the load when it is dropped, also by a failure.
