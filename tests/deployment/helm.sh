@@ -9,7 +9,8 @@ image=$(build_package image)
 chart=$(build_package chart)
 BED_SERVER=mainstay SERVER_FLAGS=--emulated-version=1.34 new_bed one
 on one ctr -n k8s.io images import "$image"
-on one ctr -n k8s.io images tag "$(on one ctr -n k8s.io images list -q | grep mainstay)" registry.example.com/mainstay:0.2.0
+imported=$(on one ctr -n k8s.io images list -q | grep mainstay)
+on one ctr -n k8s.io images tag "$imported" "registry.example.com/${imported##*/}"
 kube() { on one kubectl "$@"; }
 step() { guide "$1" "${2:-1}" helm | tee step.sh; on one bash -e step.sh; }
 kube label namespace default pod-security.kubernetes.io/enforce=restricted
