@@ -38,7 +38,7 @@ def is_listed(request, reference):
     """What docs/reference/compatibility.md lists as served although kube-apiserver finds it malformed."""
     has_empty_limit = "limit=" in request.path.split("&")
     if reference["code"] == 500:
-        return (reference.get("object") or {}).get("namespace") == "."
+        return (reference.get("object") or {}).get("namespace") in (".", "..")
     return (reference["code"] == 400 and has_empty_limit) or (reference["code"] == 405 and not reference["object"])
 
 

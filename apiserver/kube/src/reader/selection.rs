@@ -59,9 +59,10 @@ impl Selection {
             return Err(ApiError::bad_request(text));
         }
         let (fields, name) = (options.fields.requirements(), &*target.name);
-        let has_name =
-            || fields.iter().any(|it| it.equal && it.field == "metadata.name" && it.value == name);
-        if !(name.is_empty() || fields.is_empty() || has_name()) {
+        // Of several names, kube-apiserver checks the first in sorted order.
+        let names = fields.iter().filter(|it| it.equal && it.field == "metadata.name");
+        let selected_name = names.map(|it| it.value.as_str()).min();
+        if !(name.is_empty() || fields.is_empty() || selected_name == Some(name)) {
             let text = "fieldSelector metadata.name doesn't match requested name";
             return Err(ApiError::bad_request(text));
         }

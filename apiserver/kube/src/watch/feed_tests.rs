@@ -82,6 +82,8 @@ fn the_field_selector_of_one_object_must_have_its_name() {
         ("", true),
         ("metadata.name=mine", true),
         ("metadata.name=a", false),
+        ("metadata.name=mine,metadata.name=a", false),
+        ("metadata.name=z,metadata.name=mine", true),
         ("spec.nodeName=n", false),
     ] {
         let options = ListOptions::read(&Query::parse(&format!("fieldSelector={selector}")), true);
