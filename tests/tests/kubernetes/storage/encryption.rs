@@ -212,6 +212,9 @@ fn kms_v2_plugin() {
     let decrypted = vault.state().decrypted;
     assert!((1..=2).contains(&decrypted), "{decrypted} times, by two cores at most");
 
+    // Reads do not wait for the first probe, which has another error if it is cut off halfway.
+    until("it is probed", || administrator.get("/readyz/kms-provider-0").status == 200);
+
     // With the plugin down, cached keys keep working and readiness fails.
     drop(service);
     until("it is missed", || administrator.get("/readyz/kms-provider-0").status == 500);
