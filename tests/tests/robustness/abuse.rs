@@ -363,20 +363,34 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
     assert!(server.stop().success());
 }
 
+/// A watch stops reading when its first response meets the zero response window.
 #[test]
 fn requests_that_are_not_read_are_bounded() {
+    fill_request_windows(&watch(1, "k"));
+}
+
+/// Empty requests have no response, so the server reads all 16 million.
+#[test]
+fn empty_requests_leave_time_for_others() {
+    if std::env::var_os("MAINSTAY_TEST_PROGRAMS").is_none() {
+        let reason = "a debug build is too slow: MAINSTAY_TEST_PROGRAMS is not set";
+        return mainstay_tests::skip("a flood of empty requests", reason);
+    }
+    fill_request_windows(&raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(WATCH)));
+}
+
+/// Opens streams and fills their request windows with small frames, which would cost
+/// many times their size if each were retained.
+fn fill_request_windows(start_of_stream: &[u8]) {
     let _exclusive = one_flood_at_a_time();
     let directory = Directory::new();
     let server = start(&directory, &["--max-held-bytes=67108864"]);
     let before = server.memory_bytes();
     let bystander = Bystander::start(&server.etcd);
-    // Watches with a zero response window stop reading. Their clients fill the request window with
-    // small frames, which would cost many times their size if each were retained.
     let mut connections = Vec::new();
     for _ in 0..40 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, 0)]);
-        let head = raw::frame(kind::HEADERS, flag::END_HEADERS, 1, &raw::call_block(WATCH));
-        let mut bytes = head;
+        let mut bytes = start_of_stream.to_vec();
         for _ in 0..(limits::STREAM_WINDOW_BYTES as usize / 100) {
             bytes.extend(raw::frame(kind::DATA, 0, 1, &[0; 100]));
         }
