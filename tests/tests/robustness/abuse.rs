@@ -366,7 +366,8 @@ fn all_clients_together_hold_no_more_than_the_process_may() {
 /// A watch stops reading when its first response meets the zero response window.
 #[test]
 fn requests_that_are_not_read_are_bounded() {
-    fill_request_windows(&watch(1, "k"));
+    let peak = fill_request_windows(&watch(1, "k"));
+    assert!(peak > 32 * MIB, "the requests were read: the server grew by only {peak} bytes");
 }
 
 /// Empty requests have no response, so the server reads all 16 million.
@@ -380,14 +381,14 @@ fn empty_requests_leave_time_for_others() {
 }
 
 /// Opens streams and fills their request windows with small frames, which would cost
-/// many times their size if each were retained.
-fn fill_request_windows(start_of_stream: &[u8]) {
+/// many times their size if each were retained. Returns the server's largest growth in bytes.
+fn fill_request_windows(start_of_stream: &[u8]) -> usize {
     let _exclusive = one_flood_at_a_time();
     let directory = Directory::new();
     let server = start(&directory, &["--max-held-bytes=67108864"]);
     let before = server.memory_bytes();
     let bystander = Bystander::start(&server.etcd);
-    let mut connections = Vec::new();
+    let (mut connections, mut peak) = (Vec::new(), 0);
     for _ in 0..40 {
         let mut raw = Raw::connect(&server.etcd, &[(raw::INITIAL_WINDOW, 0)]);
         let mut bytes = start_of_stream.to_vec();
@@ -402,9 +403,11 @@ fn fill_request_windows(start_of_stream: &[u8]) {
         connections.push(raw);
         let grown = server.memory_bytes().saturating_sub(before);
         assert!(grown < 64 * MIB + SLACK, "{grown} bytes more");
+        peak = peak.max(grown);
     }
     bystander.assert_fine("beside them");
     assert!(server.stop().success());
+    peak
 }
 
 #[test]
