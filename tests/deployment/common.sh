@@ -103,4 +103,4 @@ prepare_components() {
     PATH=$work/bin:$programs:$PATH
 }
 
-build_package() { "$project/packaging/build.py" --only "$1" --programs "$programs" --output "$work"; }
+build_package() { "$project/tools/packaging/build.py" --only "$1" --programs "$programs" --output "$work"; }

@@ -1,7 +1,7 @@
 //! Fuzz targets for the parsers of untrusted input. None may panic, and each checks its parser's
 //! invariants.
 //!
-//! `fuzz/` runs them under libFuzzer; the `robustness` tests run them on a corpus and on
+//! `tests/fuzz/` runs them under libFuzzer; the `robustness` tests run them on a corpus and on
 //! [`mutations`](mutate) of it.
 
 mod credentials;
@@ -22,7 +22,7 @@ pub use wire::{etcd_message, gateway_json, grpc_framing, hpack, http2};
 /// A fuzz target.
 pub type Target = fn(&[u8]);
 
-/// All of them, by the names of their folders in `fuzz/corpus`.
+/// All of them, by the names of their folders in `tests/fuzz/corpus`.
 pub const TARGETS: [(&str, Target); 16] = [
     ("http2", http2),
     ("hpack", hpack),

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::text;
 
-const CHART: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../packaging/helm/mainstay");
+const CHART: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tools/packaging/helm/mainstay");
 
 fn has(program: &str) -> bool {
     let is_present = Command::new(program).arg("--help").output().is_ok();

@@ -7,7 +7,7 @@ use mainstay_tests::process::{Directory, Mainstay, binary};
 
 use super::wait_for;
 
-const CONFIGURATION: &str = include_str!("../../../packaging/mainstay.yaml");
+const CONFIGURATION: &str = include_str!("../../../tools/packaging/mainstay.yaml");
 
 /// A server on the default ports, in a network namespace of its own.
 fn start(data: &Path, flags: &[&str]) -> Mainstay {

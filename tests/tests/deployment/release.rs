@@ -1,6 +1,6 @@
 //! A release: how a build names itself, its files, and envtest on its asset folder.
 
-#[path = "../../../packaging/commit.rs"]
+#[path = "../../../tools/packaging/commit.rs"]
 mod commit;
 
 use std::path::{Path, PathBuf};
@@ -48,14 +48,14 @@ fn the_commit_is_found_in_a_checkout_an_archive_and_a_crate() {
     }
     let directory = Directory::new();
     let path = directory.path();
-    shell(path, "mkdir packaging src archive copy; touch src/lib.rs");
+    shell(path, "mkdir -p tools/packaging src archive copy; touch src/lib.rs");
     std::fs::copy(project().join(".gitattributes"), path.join(".gitattributes")).unwrap();
-    std::fs::write(path.join("packaging/commit.txt"), "$Format:%H$\n").unwrap();
+    std::fs::write(path.join("tools/packaging/commit.txt"), "$Format:%H$\n").unwrap();
     let full = shell(
         path,
         "git init -q; git add .
          git -c user.name=test -c user.email=test@localhost -c commit.gpgsign=false commit -qm test
-         git archive HEAD | tar -xC archive; cp -r packaging copy; git rev-parse HEAD",
+         git archive HEAD | tar -xC archive; cp -r tools copy; git rev-parse HEAD",
     );
     let (full, hash) = (full.trim(), Some(full[..12].to_owned()));
     assert_eq!(commit::find(path).commit, hash);
@@ -88,7 +88,7 @@ fn one_command_makes_a_release_with_checksums() {
     let directory = Directory::new();
     let path = directory.path();
     let line = format!("--programs {} --output .", programs.display());
-    let built = run(&project().join("packaging/build.py"), path, &line);
+    let built = run(&project().join("tools/packaging/build.py"), path, &line);
     assert!(built.status.success(), "{}", text(&built.stderr));
     let checked = shell(path, "LC_ALL=C sha256sum --check SHA256SUMS");
     for name in [

@@ -20,7 +20,7 @@ fn number(name: &str, default: u64) -> u64 {
 }
 
 fn folder(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus").join(name)
 }
 
 /// A target's inputs, sorted by file name.

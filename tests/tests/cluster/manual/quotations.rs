@@ -18,7 +18,7 @@ fn troubleshooting_quotes_real_messages() {
 
 #[test]
 fn every_alert_has_an_action() {
-    let (rules, page) = (read("monitoring/alerts.yaml"), read("docs/how-to/alerts.md"));
+    let (rules, page) = (read("tools/monitoring/alerts.yaml"), read("docs/how-to/alerts.md"));
     let alerts: Vec<&str> =
         rules.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
     let sections = page.split("\n## ").skip(1).filter(|section| section.contains("\n**Action:** "));

@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::support::{Server, until};
 
 fn shipped(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../monitoring").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../tools/monitoring").join(name)
 }
 
 pub(super) fn is_installed(program: &str, what: &str) -> bool {

@@ -18,6 +18,7 @@ import tempfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+PROJECT = HERE.parents[1]
 PROGRAMS = ["mainstay", "mainstayctl", "mainstay-bench"]
 UNITS = ["mainstay.service", "mainstay-node.target", "mainstay-node@.service", "mainstay-renew.service", "mainstay-renew.timer"]
 LINKS = ["etcd", "kube-apiserver"]
@@ -67,9 +68,9 @@ def tar_of(root: Path) -> bytes:
 def build_archive(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
     name = f"mainstay_{version}_{architecture}"
     install_programs(programs, root / name, PROGRAMS)
-    documents = [HERE.parent / file for file in ["CHANGELOG.md", "LICENSE", "NOTICE", "README.md", "SECURITY.md"]]
-    for document in [*documents, *(HERE.parent / "docs").rglob("*.md")]:
-        put(root / name / document.relative_to(HERE.parent), document.read_bytes())
+    documents = [PROJECT / file for file in ["CHANGELOG.md", "LICENSE", "NOTICE", "README.md", "SECURITY.md"]]
+    for document in [*documents, *(PROJECT / "docs").rglob("*.md")]:
+        put(root / name / document.relative_to(PROJECT), document.read_bytes())
     for file in [*UNITS, "mainstay.yaml"]:
         put(root / name / file, (HERE / file).read_bytes())
     archive = output / f"{name}.tar.gz"
@@ -83,7 +84,7 @@ def build_envtest(programs: Path, version: str, architecture: str, root: Path, o
     for name in LINKS:
         (root / name).symlink_to("mainstay")
     for name in ["LICENSE", "NOTICE"]:
-        put(root / name, (HERE.parent / name).read_bytes())
+        put(root / name, (PROJECT / name).read_bytes())
     folder = output / f"mainstay_{version}_{architecture}.envtest"
     if folder.exists():
         shutil.rmtree(folder)
@@ -115,13 +116,13 @@ def build_deb(programs: Path, version: str, architecture: str, root: Path, outpu
     for unit in UNITS:
         put(root / "lib/systemd/system" / unit, (HERE / unit).read_bytes())
     put(root / "etc/mainstay/mainstay.yaml", (HERE / "mainstay.yaml").read_bytes())
-    notices = b"\n".join((HERE.parent / name).read_bytes() for name in ["NOTICE", "LICENSE"])
+    notices = b"\n".join((PROJECT / name).read_bytes() for name in ["NOTICE", "LICENSE"])
     put(root / "usr/share/doc/mainstay/copyright", notices)
-    for document in (HERE.parent / "docs").rglob("*.md"):
-        put(root / "usr/share/doc/mainstay" / document.relative_to(HERE.parent / "docs"), document.read_bytes())
+    for document in (PROJECT / "docs").rglob("*.md"):
+        put(root / "usr/share/doc/mainstay" / document.relative_to(PROJECT / "docs"), document.read_bytes())
 
     for name in ["alerts.yaml", "dashboard.json"]:
-        put(root / "usr/share/mainstay" / name, (HERE.parent / "monitoring" / name).read_bytes())
+        put(root / "usr/share/mainstay" / name, (PROJECT / "tools/monitoring" / name).read_bytes())
 
     size = sum(path.lstat().st_size for path in root.rglob("*")) // 1024
     control = (HERE / "debian/control").read_text()
@@ -151,7 +152,7 @@ def image_layer(programs: Path, root: Path) -> bytes:
     put(root / "etc/passwd", b"root:x:0:0::/:/sbin/nologin\n")
     put(root / "etc/group", b"root:x:0:\n")
     for name in ["LICENSE", "NOTICE"]:
-        put(root / "usr/share/doc/mainstay" / name, (HERE.parent / name).read_bytes())
+        put(root / "usr/share/doc/mainstay" / name, (PROJECT / name).read_bytes())
     (root / "var/lib/mainstay").mkdir(parents=True)
     (root / "tmp").mkdir()
     (root / "tmp").chmod(0o1777)
@@ -165,7 +166,7 @@ def build_image(programs: Path, version: str, architecture: str, root: Path, out
 
 def build_kubeadm(programs: Path, version: str, architecture: str, root: Path, output: Path) -> Path:
     """An image for each release of Kubernetes. kubeadm names a release only in a tag, which a container cannot see."""
-    table = (HERE.parent / "apiserver/machinery/src/release.rs").read_text()
+    table = (PROJECT / "apiserver/machinery/src/release.rs").read_text()
     releases = re.findall(r'\(\d+, "v(1\.\d+)\.\d+"\)', table)
     if not releases:
         sys.exit("release.rs lists no releases of Kubernetes")
@@ -236,9 +237,9 @@ def build_chart(_programs: Path, version: str, _architecture: str, root: Path, o
 
 def compile_programs() -> Path:
     targets = ["--package=mainstay", "--bins", "--example=manuals"]
-    subprocess.run(["cargo", "build", "--release", "--locked", *targets], check=True, cwd=HERE.parent)
+    subprocess.run(["cargo", "build", "--release", "--locked", *targets], check=True, cwd=PROJECT)
     metadata = ["cargo", "metadata", "--no-deps", "--format-version=1"]
-    found = subprocess.run(metadata, check=True, cwd=HERE.parent, stdout=subprocess.PIPE)
+    found = subprocess.run(metadata, check=True, cwd=PROJECT, stdout=subprocess.PIPE)
     return Path(json.loads(found.stdout)["target_directory"]) / "release"
 
 
@@ -254,7 +255,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", choices=list(builders), help="build only this, and no checksums")
     parser.add_argument("--programs", type=Path, help="use the programs in this directory")
-    parser.add_argument("--output", type=Path, default=HERE.parent / "target/packages")
+    parser.add_argument("--output", type=Path, default=PROJECT / "target/packages")
     arguments = parser.parse_args()
     kinds = [arguments.only] if arguments.only else list(builders)
 

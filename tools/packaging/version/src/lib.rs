@@ -23,11 +23,13 @@ mod tests {
         for (path, prefix) in [
             ("../helm/mainstay/Chart.yaml", "version: "),
             ("../helm/mainstay/Chart.yaml", "appVersion: "),
-            ("../../CHANGELOG.md", "## "),
+            ("../../../CHANGELOG.md", "## "),
         ] {
             let text = std::fs::read_to_string(path).expect(path);
             assert_eq!(
-                text.lines().find_map(|line| line.strip_prefix(prefix)),
+                text.lines()
+                    .filter_map(|line| line.strip_prefix(prefix))
+                    .find(|one| *one != "Unreleased"),
                 Some(VERSION),
                 "{path}"
             );

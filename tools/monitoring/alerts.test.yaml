@@ -1,4 +1,4 @@
-# Run with: promtool test rules monitoring/alerts.test.yaml
+# Run with: promtool test rules tools/monitoring/alerts.test.yaml
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// `git archive` writes the commit into this file; see `.gitattributes`.
-const OF_ARCHIVE: &str = "packaging/commit.txt";
+const OF_ARCHIVE: &str = "tools/packaging/commit.txt";
 const OF_CRATE: &str = ".cargo_vcs_info.json";
 
 /// What the programs are compiled from.

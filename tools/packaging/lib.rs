@@ -1,0 +1,6 @@
+//! Mainstay is an etcd v3 store and a Kubernetes API server in one process.
+//!
+//! This package installs the three programs, and lets Rust tests start a [`TestServer`].
+
+pub use mainstay_apiserver::serve::ServeError;
+pub use mainstay_apiserver::testing::TestServer;
