@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use http::header::{self, HeaderName};
 use http::{HeaderValue, Method, Request, Response, StatusCode, Version};
-use mainstay_net::{BoxedBody, ConnectionInfo, grpc, local_user};
+use mainstay_net::{BoxedBody, ConnectionInfo, grpc, local_user, tls};
 
 use crate::endpoints::plain_text;
 
@@ -26,6 +26,9 @@ pub struct AccessPolicy {
     /// `--enable-pprof`.
     pub serves_profiles: bool,
     pub exposure: Exposure,
+    /// Client certificates are verified with the Kubernetes CA, because the operator has named none.
+    #[doc(hidden)]
+    pub falls_back_to_kubernetes_ca: bool,
 }
 
 /// Where a listener is, and who chose that.
@@ -49,8 +52,14 @@ pub(crate) enum Verdict {
     Respond(Box<Response<BoxedBody>>),
 }
 
-/// Whether a connection's client may not touch Kubernetes's keys.
-struct Restricted(bool);
+/// Why a connection's client may neither touch Kubernetes's keys nor administer the store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Restriction {
+    /// It is another local user on the default listener.
+    LocalUser,
+    /// It has a Kubernetes certificate without the group `system:masters`.
+    KubernetesUser,
+}
 
 impl AccessPolicy {
     pub(crate) fn check<B>(&self, request: &Request<B>, connection: &ConnectionInfo) -> Verdict {
@@ -121,19 +130,26 @@ impl AccessPolicy {
         }
     }
 
-    /// Whether the client is another local user on the default listener. Decided once per
-    /// connection; a client that cannot be identified counts as another user.
-    pub(crate) fn is_restricted(&self, connection: &ConnectionInfo) -> bool {
-        let Exposure::Default(listener) = self.exposure else { return false };
-        let identify = || {
-            let Some(client) = connection.peer_address else { return Restricted(true) };
-            let is_trusted = local_user::is_own_or_root(client, listener).unwrap_or_else(|error| {
-                tracing::warn!(%client, %error, "cannot identify a local client: denying it /registry/");
-                false
+    /// The restriction of a connection's client, which is decided once. A client that cannot be
+    /// identified is restricted.
+    pub(crate) fn restriction(&self, connection: &ConnectionInfo) -> Option<Restriction> {
+        if self.falls_back_to_kubernetes_ca {
+            return *connection.remembered(|| {
+                let groups = connection.peer_certificates.first().and_then(tls::organizations);
+                let is_trusted = groups.iter().flatten().any(|group| group == "system:masters");
+                (!is_trusted).then_some(Restriction::KubernetesUser)
             });
-            Restricted(!is_trusted)
-        };
-        connection.remembered(identify).0
+        }
+        let Exposure::Default(listener) = self.exposure else { return None };
+        *connection.remembered(|| {
+            let is_trusted = connection.peer_address.is_some_and(|client| {
+                local_user::is_own_or_root(client, listener).unwrap_or_else(|error| {
+                    tracing::warn!(%client, %error, "cannot identify a local client: denying it /registry/");
+                    false
+                })
+            });
+            (!is_trusted).then_some(Restriction::LocalUser)
+        })
     }
 }
 

@@ -252,9 +252,9 @@ impl EtcdServer {
         if at_gateway {
             gateway::adopt_token(request.headers_mut());
         }
-        let is_restricted = self.access.is_restricted(&connection);
+        let restriction = self.access.restriction(&connection);
         let caller = Caller::new(request.headers(), connection, at_gateway);
-        let caller = Rc::new(caller.restricted(is_restricted));
+        let caller = Rc::new(caller.restricted(restriction));
         if at_gateway {
             return Box::pin(gateway::handle(self, caller, request));
         }

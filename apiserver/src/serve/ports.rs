@@ -159,6 +159,8 @@ fn access_policy(flags: &StoreConfig, url: &ListenUrl) -> AccessPolicy {
     let advertised =
         flags.etcd.advertise_client_urls.iter().filter_map(|url| url.split('/').nth(2));
     let mut policy = AccessPolicy::default();
+    policy.falls_back_to_kubernetes_ca =
+        url.tls && flags.tls.asks_for_certificates() && flags.tls.trusted_ca_file.is_none();
     policy.serves_profiles = flags.etcd.enable_pprof;
     policy.exposure = match url.tcp() {
         Some(address) if is_default => Exposure::Default(address),

@@ -15,6 +15,7 @@ mod flag_effects;
 mod gateway;
 mod http;
 mod http1;
+mod kubernetes_certificates;
 mod lease_order;
 mod limits;
 mod listeners;

@@ -23,6 +23,7 @@ use super::permission::{Access, Span};
 use super::required::{Guarded, Identity, RequiredPermissions, View, Who};
 use super::token::SECRET_BYTES;
 use super::{AuthOptions, document, reserved};
+use crate::access::Restriction;
 use crate::errors::{EtcdError, from_store};
 use crate::{errors, limits, metrics};
 
@@ -40,8 +41,8 @@ pub(crate) struct Caller {
     /// The request came through the JSON gateway, where a client certificate identifies no user: a
     /// browser would attach it to cross-site requests.
     gateway: bool,
-    /// Another local user on the default listener; see [`reserved`].
-    is_restricted: bool,
+    /// See [`reserved`].
+    restriction: Option<Restriction>,
 }
 
 impl Caller {
@@ -63,11 +64,19 @@ impl Caller {
             Box::from(if text.len() <= limits::AUTH_TOKEN_BYTES { text } else { "" })
         });
         let agent = headers.get(http::header::USER_AGENT).cloned();
-        Caller { token, agent, connection, requires_leader, gateway, is_restricted: false }
+        Caller { token, agent, connection, requires_leader, gateway, restriction: None }
     }
 
-    pub(crate) fn restricted(self, is_restricted: bool) -> Caller {
-        Caller { is_restricted, ..self }
+    pub(crate) fn restricted(self, restriction: Option<Restriction>) -> Caller {
+        Caller { restriction, ..self }
+    }
+
+    /// The restriction that applies beside etcd's permissions.
+    fn restriction_under(&self, view: &View) -> Option<Restriction> {
+        // The name in a Kubernetes certificate is no proof of an etcd user: it may be `root`.
+        let needs_valid_token =
+            self.token.is_some() || self.restriction == Some(Restriction::LocalUser);
+        self.restriction.filter(|_| !(view.state.enabled && needs_valid_token))
     }
 
     /// Whether the call or stream must fail when there is no leader.
@@ -235,7 +244,7 @@ impl Auth {
         Ok(Some(Identity { user: claims.user, revision }))
     }
 
-    /// Authorizes a unary request. Returns `None` while authentication is disabled.
+    /// Authorizes a unary request. Returns `None` if the caller needs no permission.
     pub(crate) async fn admit<Q: Guarded>(
         &self,
         caller: &Rc<Caller>,
@@ -244,10 +253,7 @@ impl Auth {
         // Read the version first, so that no change is missed.
         let version = self.version();
         let view = self.view().await?;
-        if !view.state.enabled {
-            if caller.is_restricted {
-                Box::pin(reserved::check(&self.store, &request.required()?)).await?;
-            }
+        if !view.state.enabled && caller.restriction.is_none() {
             return Ok(None);
         }
         let permit = Permit::new(caller, request.required()?, version);
@@ -263,11 +269,7 @@ impl Auth {
     ) -> Result<Permit, Status> {
         let permit = Permit::new(caller, required, self.version());
         let view = self.view().await?;
-        if view.state.enabled {
-            self.authorize(&permit, &view).await?;
-        } else if caller.is_restricted {
-            Box::pin(reserved::check(&self.store, &permit.required)).await?;
-        }
+        self.authorize(&permit, &view).await?;
         Ok(permit)
     }
 
@@ -278,11 +280,7 @@ impl Auth {
             return Ok(());
         }
         let view = self.view().await?;
-        if view.state.enabled {
-            self.authorize(permit, &view).await?;
-        } else if permit.caller.is_restricted {
-            Box::pin(reserved::check(&self.store, &permit.required)).await?;
-        }
+        self.authorize(permit, &view).await?;
         permit.version.set(version);
         Ok(())
     }
@@ -309,7 +307,10 @@ impl Auth {
 
     async fn authorize(&self, permit: &Permit, view: &View) -> Result<(), Status> {
         let required = &permit.required;
-        if required.who == Who::Anyone {
+        if let Some(restriction) = permit.caller.restriction_under(view) {
+            Box::pin(reserved::check(&self.store, restriction, required)).await?;
+        }
+        if !view.state.enabled || required.who == Who::Anyone {
             return Ok(());
         }
         let before = permit.identity.borrow().clone();

@@ -12,6 +12,13 @@ pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
     Subject::decode(certificate.subject())?.common_names.pop()
 }
 
+/// The subject's organizations, which Kubernetes takes as the user's groups.
+#[doc(hidden)]
+pub fn organizations(certificate: &CertificateDer<'_>) -> Option<Vec<String>> {
+    let (_, certificate) = X509Certificate::from_der(certificate).ok()?;
+    Some(Subject::decode(certificate.subject())?.organizations)
+}
+
 /// A certificate must have one of these names. If both lists are empty, any name is allowed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AllowedNames {

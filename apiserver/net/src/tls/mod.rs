@@ -25,7 +25,7 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-pub use allow::{AllowedNames, common_name};
+pub use allow::{AllowedNames, common_name, organizations};
 pub use any::AnyCertificate;
 pub(crate) use chain::TrustStore;
 pub use client_verifier::ClientVerifier;

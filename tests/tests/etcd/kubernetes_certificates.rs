@@ -1,0 +1,70 @@
+//! What a certificate of the Kubernetes CA may do on an etcd listener.
+
+use std::path::Path;
+
+use mainstay_tests::etcdctl::{self, Etcdctl};
+use mainstay_tests::process::{Directory, Mainstay};
+use mainstay_tests::users::{FLAGS, set_up};
+use rcgen::{CertificateParams, DnType, Issuer, KeyPair};
+
+const SECRET: &str = "/registry/secrets/default/password";
+
+/// Signs a certificate for the Kubernetes user `root` in `group`, and returns etcdctl's flags for it.
+fn certificate(data: &Path, group: &str) -> Vec<String> {
+    let read = |name| std::fs::read_to_string(data.join("pki").join(name)).unwrap();
+    let issuer =
+        Issuer::from_ca_cert_pem(&read("ca.crt"), KeyPair::from_pem(&read("ca.key")).unwrap());
+    let (mut parameters, key) = (CertificateParams::default(), KeyPair::generate().unwrap());
+    parameters.distinguished_name.push(DnType::CommonName, "root");
+    parameters.distinguished_name.push(DnType::OrganizationName, group);
+    let signed = parameters.signed_by(&key, &issuer.unwrap()).unwrap();
+    let write = |(flag, pem): (&str, String)| {
+        let file = data.join("pki").join(format!("{group}.{flag}"));
+        std::fs::write(&file, pem).unwrap();
+        format!("--{flag}={}", file.display())
+    };
+    [("cacert", read("ca.crt")), ("cert", signed.pem()), ("key", key.serialize_pem())]
+        .map(write)
+        .into()
+}
+
+#[test]
+fn only_masters_reach_kubernetes_data_unless_the_ca_is_named() {
+    if !etcdctl::is_present() {
+        return etcdctl::skipped("Kubernetes certificates on an etcd listener");
+    }
+    let directory = Directory::new();
+    let (data, listen) = (directory.path(), "--listen-client-urls=https://127.0.0.1:0");
+    let start = |flag: &str| Mainstay::store(data, &[FLAGS[0], FLAGS[1], listen, flag]);
+    let client = |server: &Mainstay, group| {
+        Etcdctl::new(&format!("https://{}", server.etcd)).with(certificate(data, group))
+    };
+    let server = start("--client-cert-auth");
+    let [admin, user] = ["system:masters", "developers"].map(|group| client(&server, group));
+    admin.ok(&["put", SECRET, "value"]);
+    let snapshot = data.join("snapshot").display().to_string();
+    let assert_restricted = || {
+        user.ok(&["put", "own", "value"]);
+        for command in [
+            &["get", SECRET][..],
+            &["get", "--prefix", ""],
+            &["del", SECRET],
+            &["watch", SECRET],
+            &["snapshot", "save", &snapshot],
+            &["compaction", "2"],
+            &["role", "add", "mine"],
+        ] {
+            let printed = user.run_with(command, "");
+            let text = printed.stdout + &printed.stderr;
+            assert!(text.contains("system:masters"), "{command:?}: {text}");
+        }
+    };
+    assert_restricted();
+    set_up(&admin);
+    assert_restricted();
+    assert!(user.ok(&["--user=root:rp", "get", SECRET]).contains("value"));
+    assert!(server.stop().success());
+
+    let server = start(&format!("--trusted-ca-file={}/pki/ca.crt", data.display()));
+    assert!(client(&server, "developers").ok(&["get", SECRET]).contains("value"));
+}
