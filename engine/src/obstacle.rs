@@ -16,4 +16,8 @@ pub enum Obstacle {
     NoQuorum,
     #[error("it waits for entries or a snapshot from the leader: see the leader's log")]
     Behind,
+    #[error(
+        "it has lost data, and has yet to get it from a leader: a quorum of the other voters must be running"
+    )]
+    Rejoining,
 }

@@ -5,13 +5,27 @@
 //! follower that lacks such an entry has broken a promise, and may have forgotten votes too. It
 //! falls silent until the owner gives it a new incarnation. The leader then readmits it like a
 //! member that lost its disk: as a learner, until it has caught up.
+//!
+//! Heartbeats do not say which incarnation they are meant for, so they cannot show a member that it
+//! runs as an earlier one than the leader lists. The owner sends it an [`ExpectedDisk`] for that.
 
+use crate::messages::{Body, Message};
 use crate::node::Node;
+
+/// What the leader knows of a member's disk.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ExpectedDisk {
+    pub incarnation: u64,
+    /// That incarnation has acknowledged the entries up to here, and they are committed.
+    pub acknowledged: u64,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Rollback {
     /// The greatest index that the current leader has shown to be acknowledged.
     acknowledged: u64,
+    /// The greatest incarnation of this member that a leader has reported.
+    listed: u64,
     is_detected: bool,
 }
 
@@ -33,8 +47,42 @@ impl Node {
         self.incarnation
     }
 
+    /// The greatest incarnation of this member that it knows of.
+    #[doc(hidden)]
+    pub fn newest_incarnation(&self) -> u64 {
+        self.incarnation.max(self.rollback.listed)
+    }
+
+    /// On a leader, what the sender of `message` must be told, because its disk may be another than expected.
+    #[doc(hidden)]
+    pub fn expected_disk(&self, message: &Message) -> Option<ExpectedDisk> {
+        let Body::HeartbeatResponse { verified, .. } = message.body else { return None };
+        let progress = self.leading.peers.get(&message.from)?;
+        let (incarnation, acknowledged) =
+            (progress.incarnation, progress.matched.min(self.commit()));
+        // Heartbeats suffice for a member's first disk.
+        let is_in_doubt =
+            incarnation > 0 && (message.incarnation, verified) < (incarnation, acknowledged);
+        is_in_doubt.then_some(ExpectedDisk { incarnation, acknowledged })
+    }
+
+    /// Compares this member's disk with what member `from` expects.
+    #[doc(hidden)]
+    pub fn check_disk(&mut self, from: u64, expected: ExpectedDisk) {
+        if from != self.leader || self.is_installing() {
+            return;
+        }
+        if expected.incarnation > self.incarnation {
+            self.rollback.listed = self.rollback.listed.max(expected.incarnation);
+            self.rollback.is_detected = true;
+        } else if expected.incarnation == self.incarnation {
+            self.rollback.acknowledged = self.rollback.acknowledged.max(expected.acknowledged);
+            self.detect_rollback_at(self.log.last_index + 1);
+        }
+    }
+
     /// Continues after [`has_lost_entries`](Node::has_lost_entries) as a new incarnation. The owner
-    /// has made it durable, and it is greater than every earlier one of this member.
+    /// has made it durable. It is greater than the present one, and this member has never had it.
     pub fn reincarnate(&mut self, incarnation: u64) {
         assert!(self.rollback.is_detected && incarnation > self.incarnation);
         self.incarnation = incarnation;

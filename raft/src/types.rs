@@ -52,8 +52,8 @@ pub struct Config {
     /// Index and term of the newest durable entry; 0 for an empty log.
     pub last_index: u64,
     pub last_term: u64,
-    /// A member that lost its disk must return with a greater incarnation than it ever had (a
-    /// timestamp will do). See [`crate::repair`].
+    /// A member that lost its disk must return with an incarnation that it has never had. The leader
+    /// readmits it once that is greater than the one in the membership. See [`crate::repair`].
     pub incarnation: u64,
     /// Each membership with its log index (0 for the initial one, or a snapshot's index), in order:
     /// the newest at or before `base_index`, and all later ones.

@@ -12,6 +12,7 @@ pub mod limits;
 mod message;
 pub mod outbox;
 mod release;
+pub(crate) mod request_number;
 pub mod session;
 #[cfg(test)]
 mod tests;

@@ -24,6 +24,7 @@ use std::sync::Arc;
 pub use controller::StoreController;
 pub(crate) use dispatch::may_write;
 use dispatch::reply;
+pub(crate) use leadership::incarnation::incarnation_after;
 pub use leadership::installing::Installed;
 pub use leadership::raft_driver::Rules;
 use output::Outbox;

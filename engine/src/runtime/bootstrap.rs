@@ -2,19 +2,18 @@
 //! say; the decisions are in [`crate::cluster::bootstrap`].
 
 use std::sync::Arc;
-use std::time::{Duration, UNIX_EPOCH};
 
 use super::cluster_config::ClusterConfig;
 use super::disk::offline::ImportedLog;
 use super::disk::{DataDirectory, Identity, LogOptions};
 use super::executor::StartError;
 use super::peers::{JoinError, probe_acceptance, probe_all, request_join};
+use super::random;
 use super::restore::force_single_node;
-use super::{random, simulated, timer};
 use crate::cluster::bootstrap::{self, BootstrapError, Report};
 use crate::cluster::{Initial, MemberInfo, ids};
 use crate::peer::{PeerUrl, UrlError};
-use crate::replica::StoreController;
+use crate::replica::{StoreController, incarnation_after};
 
 /// Gives the directory an identity if it is to become a cluster member's, and carries out
 /// `--force-new-cluster`. A directory that stays single-node gets its identity after WAL replay.
@@ -80,7 +79,7 @@ impl ClusterConfig {
                 Ok(Identity {
                     cluster_id: response.cluster_id,
                     member_id: response.member_id,
-                    incarnation: if has_started { incarnation_of_empty_disk() } else { 0 },
+                    incarnation: if has_started { incarnation_after(0, random()?) } else { 0 },
                     voters: voters.map(|member| member.id).collect(),
                     members: response.members,
                 })
@@ -176,36 +175,4 @@ fn parse(urls: &[String]) -> Result<Vec<PeerUrl>, StartError> {
     let parse =
         |url: &String| url.parse().map_err(|error: UrlError| StartError::Join(error.to_string()));
     urls.iter().map(parse).collect()
-}
-
-/// A new incarnation. It is the wall clock in seconds, so that it also exceeds incarnations that
-/// this disk does not know of.
-pub(super) fn incarnation_after(known: u64) -> u64 {
-    let now = timer::wall_clock().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-    now.max(known + 1)
-}
-
-/// Waits for the clock's next second. The lost disk may have taken its incarnation in this one, and
-/// with the same number the member would vote before it has caught up.
-fn incarnation_of_empty_disk() -> u64 {
-    let taken = incarnation_after(0);
-    // Simulated time stands still during a start.
-    if simulated::is_entered() {
-        return taken;
-    }
-    let next = UNIX_EPOCH + Duration::from_secs(taken + 1);
-    std::thread::sleep(next.duration_since(timer::wall_clock()).unwrap_or_default());
-    incarnation_after(taken)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn disks_that_are_lost_in_quick_succession_get_rising_incarnations() {
-        let taken =
-            [incarnation_after(0), incarnation_of_empty_disk(), incarnation_of_empty_disk()];
-        assert!(taken.is_sorted_by(|earlier, later| earlier < later), "{taken:?}");
-    }
 }

@@ -7,17 +7,16 @@ use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use super::bootstrap::incarnation_after;
 use super::core::{CoreState, PeerLinks};
 use super::disk::{Identity, IdentityFile};
 use super::executor::StartError;
 use super::peers::transport::Transport;
 use super::peers::{Handler, PeerMetrics, PeerNetwork, Peers};
 use super::signal::Shutdown;
-use super::{blocking, simulated, spawn_local, timer};
+use super::{blocking, random, simulated, spawn_local, timer};
 use crate::cluster::{ClusterOptions, MemberInfo};
 use crate::peer::{JoinResponse, PeerMessage};
-use crate::replica::Rules;
+use crate::replica::{Rules, incarnation_after};
 
 /// How long a removed member keeps running so that it can respond to the request that removed it.
 const REMOVAL_GRACE: Duration = Duration::from_secs(1);
@@ -98,22 +97,27 @@ impl ClusterConfig {
 
 /// Gives the member a new incarnation whenever Raft finds that its disk has lost acknowledged
 /// entries.
-async fn recover_from_rollbacks(core: Rc<CoreState>, mut identity: Identity, file: IdentityFile) {
+async fn recover_from_rollbacks(core: Rc<CoreState>, identity: Identity, file: IdentityFile) {
     let mut has_failed = false;
     loop {
         timer::sleep(timer::until_tick(ROLLBACK_POLL)).await;
         if !core.with_controller(|member| member.sequencer().node().has_lost_entries()) {
             continue;
         }
-        identity.incarnation = incarnation_after(identity.incarnation);
-        let (file, next) = (file.clone(), identity.clone());
-        match blocking(move || file.write(&next)).await {
-            Ok(()) => {
+        let known = core.with_controller(|member| member.sequencer().node().newest_incarnation());
+        let recording = async {
+            let incarnation = incarnation_after(known, random()?);
+            let (file, next) = (file.clone(), Identity { incarnation, ..identity.clone() });
+            blocking(move || file.write(&next)).await?;
+            Ok::<_, StartError>(incarnation)
+        };
+        match recording.await {
+            Ok(incarnation) => {
                 tracing::warn!(
                     "the data directory lacks entries that this member has acknowledged, as an \
-                     older copy does; the member catches up as a learner and then votes again"
+                     older copy or a new disk does; the member catches up as a learner and then votes again"
                 );
-                let (incarnation, now_ms) = (identity.incarnation, timer::monotonic_ms());
+                let now_ms = timer::monotonic_ms();
                 core.drive(|replica, out| replica.reincarnate(incarnation, now_ms, out));
                 has_failed = false;
             }

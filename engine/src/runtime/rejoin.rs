@@ -10,17 +10,17 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use super::bootstrap::incarnation_after;
 use super::cluster_config::ClusterConfig;
 use super::core::CoreState;
 use super::disk::{DataDirectory, DiskError, Identity, SetAside};
 use super::executor::StartError;
 use super::timer::{monotonic_ms, sleep};
-use super::{blocking, simulated};
+use super::{blocking, random, simulated};
 use crate::cluster::MemberInfo;
 use crate::cluster::bootstrap::{BootstrapError, others_are_quorum};
 use crate::limits::REJOIN_WAIT_MS;
 use crate::peer::JoinResponse;
+use crate::replica::incarnation_after;
 use crate::restored::Rest;
 
 /// The pause between two queries of the peers, and between two looks at the member's progress.
@@ -48,7 +48,7 @@ pub(super) fn prepare(
     let Some(members) = peers.wait_for_quorum()? else {
         return Err(BootstrapError::DamagedWithoutQuorum { damage }.into());
     };
-    let incarnation = incarnation_after(identity.incarnation);
+    let incarnation = incarnation_after(identity.incarnation, random()?);
     // As for any member that joins, the voters come from the log.
     directory.write_identity(&Identity { incarnation, voters: Vec::new(), members, ..identity })?;
     let directory = directory.set_data_aside()?;

@@ -11,13 +11,10 @@ use mainstay_raft::{Entry, Role};
 use crate::limits::{DISK_REPORT_LIFETIME_MS, DISK_REPORT_MS, FULL_PEER_WAIT_MS};
 use crate::log::frame::frame_bytes;
 use crate::message::{Request, Response};
-use crate::peer::PeerMessage;
+use crate::peer::{PeerMessage, request_number};
 use crate::record::Revision;
 use crate::replica::{Output, StoreController};
 use crate::shared::Shared;
-
-/// The two highest bits in the numbers of reports. Those of forwarded requests start below 2^63.
-const NUMBER_TAG: u64 = 0b10;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum Disk {
@@ -48,6 +45,13 @@ pub(crate) struct DiskReports {
     sent_count: u64,
     /// The last entries of a leader did not fit.
     pub(super) drops_entries: bool,
+}
+
+impl DiskReports {
+    pub(super) fn count_report(&mut self) -> u64 {
+        self.sent_count += 1;
+        self.sent_count
+    }
 }
 
 impl StoreController {
@@ -103,13 +107,10 @@ impl StoreController {
             let mut peers = node.membership().members();
             peers.extend(Some(node.leader()).filter(|id| *id != 0 && !peers.contains(id)));
             for peer in peers.into_iter().filter(|id| *id != node.id()) {
-                reports.sent_count += 1;
+                let number = request_number::of_report(reports.count_report());
                 let request =
                     Request::Document { name: Bytes::from_static(NAMES[disk as usize].1) };
-                out.peer.push((
-                    peer,
-                    PeerMessage::Request { number: NUMBER_TAG << 62 | reports.sent_count, request },
-                ));
+                out.peer.push((peer, PeerMessage::Request { number, request }));
             }
         }
 
@@ -155,7 +156,9 @@ impl StoreController {
                     },
                 ));
             }
-            PeerMessage::Answer { number, ref outcome, .. } if number >> 62 == NUMBER_TAG => {
+            PeerMessage::Answer { number, ref outcome, .. }
+                if request_number::is_of_report(number) =>
+            {
                 // Memory follows when the compaction arrives through the log.
                 if let Ok(Response::Revision(revision @ 1..)) = *outcome {
                     shared.set_compacted(revision.min(shared.committed_revision()));

@@ -4,6 +4,7 @@
 pub(super) mod disk_monitor;
 mod disk_reports;
 mod follower_commit;
+pub(super) mod incarnation;
 pub(super) mod installing;
 pub(super) mod member_leadership;
 mod progress;

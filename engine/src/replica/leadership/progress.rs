@@ -45,7 +45,9 @@ impl StoreController {
         let (monitor, clock_ms) = (&mut self.cluster.progress, self.cluster.disk.clock_ms);
         let leads = node.role() == Role::Leader;
         let due = if leads { node.last_index() } else { monitor.known_commit.max(node.commit()) };
-        if applied > monitor.applied || applied >= due || node.leader() == 0 {
+        let is_rejoining = node.has_lost_entries()
+            || node.membership().incarnation(node.id()) != node.incarnation();
+        if applied > monitor.applied || (!is_rejoining && (applied >= due || node.leader() == 0)) {
             (monitor.applied, monitor.progress_ms) = (applied, clock_ms);
         }
         let stuck_timeouts =
@@ -59,6 +61,7 @@ impl StoreController {
             () if node.damages().next().is_some() => Obstacle::DamagedEntry,
             () if applied < node.commit() && !self.cluster.installing => Obstacle::StalledExecutor,
             () if leads => Obstacle::NoQuorum,
+            () if is_rejoining => Obstacle::Rejoining,
             () => Obstacle::Behind,
         }));
         // The members that have a copy may be out of its reach, but not of its followers'.

@@ -389,7 +389,9 @@ impl Replica {
     /// Handles a message from a peer. Malformed messages are dropped.
     pub fn peer_message(&mut self, from: u64, message: PeerMessage, now_ms: u64, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 has peers");
-        if controller.take_disk_message((from, &message), now_ms, &self.shared, out) {
+        if controller.take_disk_message((from, &message), now_ms, &self.shared, out)
+            || controller.compare_disks(from, &message, out)
+        {
             return;
         }
         controller.cluster.peer_activity.note(from, now_ms);
