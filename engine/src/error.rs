@@ -82,4 +82,8 @@ pub enum StoreError {
     RefusedByLearner,
     #[error("this member was removed from its cluster")]
     MemberRemoved,
+    /// The request had no effect, and must be authorized again.
+    #[doc(hidden)]
+    #[error("users or roles have changed since the request was authorized")]
+    AuthChanged,
 }

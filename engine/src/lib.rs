@@ -4,8 +4,11 @@
 //! `runtime` uses io_uring, files, sockets and the clock. [`Store`] is the handle through
 //! which the API layers send requests.
 
+mod admission;
 #[doc(hidden)]
 pub mod alarms;
+#[doc(hidden)]
+pub mod auth_version;
 pub mod cluster;
 mod compat;
 mod directories;

@@ -177,6 +177,10 @@ pub(crate) const REMEMBERED_COUNT_KEY_BYTES: usize = 2 << 10;
 /// deleted, or to add the conditions of a terminating namespace.
 pub(crate) const SMALL_GROWTH_BYTES: usize = 4 << 10;
 
+/// Election timeouts for which a planned change of leader waits for the requests in progress. New ones wait
+/// meanwhile, and for one more during the transfer, which is well within their own timeout.
+pub(crate) const TRANSFER_DRAIN_ELECTIONS: u64 = 2;
+
 /// Requests queued for the coordinator. Each may have the maximum request size.
 pub const COORDINATED_REQUESTS: usize = 1024;
 

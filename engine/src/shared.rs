@@ -4,6 +4,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, AtomicUsize, Ordering, fence};
 
+use crate::admission::Admission;
 use crate::alarms::Alarms;
 #[doc(hidden)]
 pub use crate::compat::shared::*;
@@ -54,10 +55,13 @@ pub struct Shared {
     /// The limit on [`Uncommitted::bytes`].
     uncommitted_bytes_max: AtomicUsize,
     alarms: Alarms,
+    admission: Admission,
     lease_clock: LeaseClock,
     /// The member that leads, as far as this one knows; 0 for none.
     leader: AtomicU64,
     leader_changes: AtomicU64,
+    /// A leadership transfer began less than an election timeout ago.
+    expects_leader: AtomicBool,
     /// This member's id.
     member: AtomicU64,
     is_learner: AtomicBool,
@@ -180,9 +184,11 @@ impl Shared {
             reserved_bytes: (0..cores).map(|_| AtomicU64::new(0)).collect(),
             uncommitted_bytes_max: AtomicUsize::new(limits::UNCOMMITTED_BYTES),
             alarms: Alarms::default(),
+            admission: Admission::new(cores),
             lease_clock: LeaseClock::new(cores),
             leader: AtomicU64::new(0),
             leader_changes: AtomicU64::new(0),
+            expects_leader: AtomicBool::new(false),
             member: AtomicU64::new(0),
             is_learner: AtomicBool::new(false),
             is_clustered: AtomicBool::new(false),
@@ -434,6 +440,10 @@ impl Shared {
         &self.alarms
     }
 
+    pub(crate) fn admission(&self) -> &Admission {
+        &self.admission
+    }
+
     pub(crate) fn lease_clock(&self) -> &LeaseClock {
         &self.lease_clock
     }
@@ -441,6 +451,15 @@ impl Shared {
     /// The member that leads, as far as this one knows; 0 for none.
     pub fn leader(&self) -> u64 {
         self.leader.load(Ordering::Relaxed)
+    }
+
+    /// Whether there is no leader, other than during a leadership transfer.
+    pub(crate) fn lacks_leader(&self) -> bool {
+        self.leader.load(Ordering::Acquire) == 0 && !self.expects_leader.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_expects_leader(&self, expects: bool) {
+        self.expects_leader.store(expects, Ordering::Relaxed);
     }
 
     /// Whether this member leads, as far as it knows.
@@ -477,7 +496,7 @@ impl Shared {
     pub(crate) fn set_roles(&self, member: u64, leader: u64, learner: bool) {
         self.member.store(member, Ordering::Relaxed);
         self.is_learner.store(learner, Ordering::Relaxed);
-        if self.leader.swap(leader, Ordering::Relaxed) != leader {
+        if self.leader.swap(leader, Ordering::Release) != leader {
             self.leader_changes.fetch_add(1, Ordering::Relaxed);
         }
     }

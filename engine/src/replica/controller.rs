@@ -218,7 +218,7 @@ impl StoreController {
         shared: &Shared,
         outbox: &mut Outbox<'_>,
     ) -> bool {
-        if !self.leads() {
+        if !self.leads() || self.is_giving_up_leadership() {
             return false;
         }
         // While the disk is stalled or revocations are queued, more work would only queue.

@@ -7,12 +7,12 @@ use super::write::coordinator::{Finished, Results, Work, refused};
 use super::write::offloaded::OffloadedResult;
 use super::{GlobalRequestId, Outbox, StoreController, owner};
 use crate::alarms::Raised;
+use crate::auth_version::AUTH_DOCUMENT;
 use crate::effect::Control;
 use crate::error::StoreError;
 use crate::lease::Time;
 use crate::limits;
 use crate::message::{Message, Outcome, ReleaseCondition, Request, Response};
-use crate::mvcc::historical_ranges;
 use crate::record::{LeaseId, Revision};
 use crate::request::{LeaseStatus, Transaction};
 use crate::shared::Shared;
@@ -103,19 +103,26 @@ impl StoreController {
         shared: &Shared,
         outbox: &mut Outbox<'_>,
     ) {
+        let state = shared.admission().receive_state(requester.core, requester.local_id());
         let outcome = match request {
             Request::Document { name } => {
                 Ok(Response::Document(self.documents.get(&name).cloned()))
             }
             Request::Members { .. } => Ok(Response::Members(self.members())),
             Request::ClusterStatus => Ok(Response::ClusterStatus(Box::new(self.status(shared)))),
-            request if self.leads() => {
+            request if state.admitted_in == Some(self.cluster.epoch) => {
                 return self.decide(requester, request, now_ms, shared, outbox);
             }
-            Request::MoveLeader { .. } => Err(StoreError::NotLeader),
+            Request::MoveLeader { .. } if !self.is_elected() => Err(StoreError::NotLeader),
             request => {
                 let deadline_ms = self.deadline_ms(now_ms);
-                return self.cluster.forwarding.take(requester, request, deadline_ms, outbox);
+                return self.cluster.forwarding.take(
+                    requester,
+                    request,
+                    state.auth,
+                    deadline_ms,
+                    outbox,
+                );
             }
         };
         reply(requester, outcome, outbox);
@@ -149,13 +156,6 @@ impl StoreController {
             return reply(requester, Err(error), outbox);
         }
         let outcome = match request {
-            // It was sent on while its core was not leading. That core reads the older revisions.
-            Request::Transact(ref transaction) if !historical_ranges(transaction).is_empty() => {
-                return outbox.send(
-                    requester.core,
-                    Message::Forward { token: requester.local_id(), request },
-                );
-            }
             Request::Transact(transaction) => {
                 return self.submit(Work::Transact { requester, transaction }, outbox);
             }
@@ -214,11 +214,18 @@ impl StoreController {
                 Err(StoreError::DocumentChanged)
             }
             Request::PutDocument { name, content, .. } => {
-                return self.order_document(name, content, AfterCommit::Response(requester));
+                // The writes that the previous users and roles allowed may not have reached the sequencer.
+                let after = if name == AUTH_DOCUMENT { shared.taken_revision() } else { 0 };
+                return self.order_document_after(
+                    after,
+                    name,
+                    content,
+                    AfterCommit::Response(requester),
+                );
             }
             Request::ChangeMember(change) => return self.change_member(requester, change, outbox),
             Request::UpdateMember(update) => return self.update_member(requester, update, outbox),
-            Request::MoveLeader { to } => return self.move_leader(requester, to, now_ms, outbox),
+            Request::MoveLeader { to } => return self.move_leader(requester, to, outbox),
             Request::Range(_)
             | Request::HashKv { .. }
             | Request::Usage { .. }
@@ -235,10 +242,20 @@ impl StoreController {
 
     /// Orders a write of a document.
     pub(super) fn order_document(&mut self, name: Bytes, content: Bytes, then: AfterCommit) {
+        self.order_document_after(0, name, content, then);
+    }
+
+    fn order_document_after(
+        &mut self,
+        after: Revision,
+        name: Bytes,
+        content: Bytes,
+        then: AfterCommit,
+    ) {
         let ordered = self.ordered_documents.entry(name.clone()).or_default();
         *ordered = (content.clone(), ordered.1 + 1);
         let control = Control::Document { name: name.clone(), content };
-        self.order(control, 0, Pending::Document { name, then });
+        self.order(control, after, Pending::Document { name, then });
     }
 
     /// A document's content once everything ordered so far is committed.
@@ -393,6 +410,11 @@ pub(crate) fn may_write(request: &Request) -> bool {
         | Request::Members { .. }
         | Request::ClusterStatus => false,
     }
+}
+
+/// Whether a request whose outcome is unknown may be sent again.
+pub(crate) fn is_repeatable(request: &Request) -> bool {
+    matches!(request, Request::LeaseKeepAlive { .. }) || !may_write(request)
 }
 
 /// Candidates for a lease's id, from one random number.

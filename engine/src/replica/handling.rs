@@ -3,8 +3,7 @@
 use super::write::collect::Collecting;
 use super::{GlobalRequestId, Outbox, Output, Replica};
 use crate::error::StoreError;
-use crate::message::{Message, Request, Response};
-use crate::mvcc::historical_ranges;
+use crate::message::{Message, Response};
 use crate::watch::Summary;
 
 impl Replica {
@@ -70,13 +69,9 @@ impl Replica {
                 out.work = true;
                 self.send(from, Message::Installed { job }, out);
             }
-            // Core 0 returns these to their core once it leads.
-            Message::Forward { token: request_id, request: Request::Transact(transaction) }
-                if from == 0
-                    && (self.core != 0 || self.leads())
-                    && !historical_ranges(&transaction).is_empty() =>
-            {
-                self.begin_request(request_id, Request::Transact(transaction), out);
+            // Core 0 returns a request that has waited for its admission.
+            Message::Forward { token: request_id, request } if self.core != 0 => {
+                self.begin_request(request_id, request, out)
             }
             Message::Forward { .. }
             | Message::Effect { .. }

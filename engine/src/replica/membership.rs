@@ -1,4 +1,4 @@
-//! Membership changes, one at a time; member attributes; leadership transfer.
+//! Membership changes, one at a time; member attributes.
 //!
 //! An added member's URLs are committed as a document before the membership entry, so that every
 //! member that learns of it can reach it.
@@ -6,10 +6,11 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use bytes::Bytes;
-use mainstay_raft::{Change, ChangeError, ProposeError, TransferError, Transition};
+use mainstay_raft::{Change, ChangeError, ProposeError, Transition};
 
 use super::leadership::raft_driver::Phase;
 use super::write::committing::AfterCommit;
+use super::write::forwarding::ForwardedRequest;
 use super::{GlobalRequestId, Outbox, StoreController, reply};
 use crate::cluster::{self, ClusterStatus, MemberChange, MemberInfo, MemberUpdate};
 use crate::effect::Control;
@@ -17,7 +18,7 @@ use crate::error::StoreError;
 use crate::limits;
 use crate::log::EntryKind;
 use crate::log::raw::RawBatch;
-use crate::message::{Outcome, Request, Response};
+use crate::message::{Request, Response};
 use crate::reconfiguration::{self, Reconfiguration, Situation};
 use crate::shared::Shared;
 
@@ -32,24 +33,24 @@ enum Stage {
     Committing(u64),
 }
 
-/// A leadership transfer that a client waits for.
-#[derive(Debug)]
-struct PendingTransfer {
-    requester: GlobalRequestId,
-    to: u64,
-    deadline_ms: u64,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct MembershipChanges {
     waiting: VecDeque<(GlobalRequestId, MemberChange)>,
     current: Option<(GlobalRequestId, MemberChange, Stage)>,
-    transfer: Option<PendingTransfer>,
 }
 
 impl MembershipChanges {
     pub(super) fn has_waiting(&self) -> bool {
         !self.waiting.is_empty()
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.waiting.is_empty() && self.current.is_none()
+    }
+
+    /// Whether the change in progress removes this member.
+    pub(super) fn removes(&self, member: u64) -> bool {
+        matches!(self.current, Some((_, MemberChange::Remove { id }, _)) if id == member)
     }
 
     /// The document about the current change is committed.
@@ -59,8 +60,7 @@ impl MembershipChanges {
         }
     }
 
-    /// Drops all changes after a loss of leadership and returns their waiters. A pending transfer
-    /// stays.
+    /// Drops all changes after a loss of leadership and returns their waiters.
     pub(super) fn abandon(&mut self) -> Vec<GlobalRequestId> {
         let current = self.current.take().map(|(requester, ..)| requester);
         self.waiting.drain(..).map(|(requester, _)| requester).chain(current).collect()
@@ -199,7 +199,7 @@ impl StoreController {
     /// leader may already have succeeded.
     pub(super) fn decide_waiting(
         &mut self,
-        (requester, request, may_have_removed): (GlobalRequestId, Request, bool),
+        ForwardedRequest { requester, request, may_have_removed, .. }: ForwardedRequest,
         now_ms: u64,
         shared: &Shared,
         outbox: &mut Outbox<'_>,
@@ -253,8 +253,7 @@ impl StoreController {
     }
 
     /// Advances the current change, or begins the next.
-    pub(super) fn reconfigure(&mut self, now_ms: u64, shared: &Shared, outbox: &mut Outbox<'_>) {
-        self.check_transfer(now_ms, outbox);
+    pub(super) fn reconfigure(&mut self, shared: &Shared, outbox: &mut Outbox<'_>) {
         if !matches!(self.cluster.phase, Phase::Leading { .. }) {
             return;
         }
@@ -263,11 +262,13 @@ impl StoreController {
         {
             self.begin_change(requester, change, outbox);
         }
+        let removes_leader = self.cluster.reconfiguring.removes(self.sequencer.node().id());
         let Some((requester, change, stage)) = self.cluster.reconfiguring.current.take() else {
             return;
         };
         let stage = match stage {
             Stage::Documenting => Stage::Documenting,
+            Stage::Proposing if removes_leader && !self.drain(shared) => Stage::Proposing,
             Stage::Proposing => match self.propose_change(&change) {
                 Ok(stage) => stage,
                 Err(error) => return reply(requester, Err(error), outbox),
@@ -357,47 +358,6 @@ impl StoreController {
             ..known
         };
         self.order_document(name, info.encode(), AfterCommit::RespondWithMembers(requester));
-    }
-
-    /// Transfers leadership to another member.
-    pub(super) fn move_leader(
-        &mut self,
-        requester: GlobalRequestId,
-        to: u64,
-        now_ms: u64,
-        outbox: &mut Outbox<'_>,
-    ) {
-        let node = self.sequencer.node_mut();
-        let outcome: Outcome = if to == node.id() {
-            Ok(Response::Done)
-        } else {
-            match node.transfer_leader(to) {
-                Err(TransferError::NotLeader) => Err(StoreError::NotLeader),
-                Err(TransferError::NotVoter { to }) => Err(StoreError::BadTransferee(to)),
-                Ok(()) => {
-                    let deadline_ms = now_ms + self.cluster.rules.election_ms;
-                    let transfer = PendingTransfer { requester, to, deadline_ms };
-                    self.cluster.raft_pending = true;
-                    let before = self.cluster.reconfiguring.transfer.replace(transfer);
-                    let Some(before) = before else { return };
-                    return reply(before.requester, Err(StoreError::TransferTimedOut), outbox);
-                }
-            }
-        };
-        reply(requester, outcome, outbox);
-    }
-
-    fn check_transfer(&mut self, now_ms: u64, outbox: &mut Outbox<'_>) {
-        let leader = self.sequencer.node().leader();
-        let over = |transfer: &mut PendingTransfer| {
-            leader == transfer.to || now_ms >= transfer.deadline_ms
-        };
-        if let Some(transfer) = self.cluster.reconfiguring.transfer.take_if(over) {
-            let arrived = leader == transfer.to;
-            let outcome =
-                if arrived { Ok(Response::Done) } else { Err(StoreError::TransferTimedOut) };
-            reply(transfer.requester, outcome, outbox);
-        }
     }
 }
 

@@ -4,6 +4,7 @@
 //! as method calls; all external actions go out in [`Output`]. Core 0 also holds the `controller`:
 //! ordering, leases and cross-shard coordination.
 
+mod admission;
 mod controller;
 mod dispatch;
 mod handling;
@@ -21,9 +22,10 @@ mod write;
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
 
+use admission::{OpenRequests, Verdict};
 pub use controller::StoreController;
-pub(crate) use dispatch::may_write;
 use dispatch::reply;
+pub(crate) use dispatch::{is_repeatable, may_write};
 pub(crate) use leadership::incarnation::incarnation_after;
 pub use leadership::installing::Installed;
 pub use leadership::raft_driver::Rules;
@@ -45,6 +47,7 @@ use write::coordinator::Coordinator;
 pub use write::offloaded::{OffloadedEvaluation, OffloadedResult};
 use write::responses::PendingResponse;
 
+use crate::auth_version::AuthVersion;
 #[doc(hidden)]
 pub use crate::compat::replica::*;
 use crate::effect::{Control, Deleted, Effect, Item, SharedBatch};
@@ -73,6 +76,7 @@ pub struct Replica {
     controller: Option<StoreController>,
     /// Messages of this core to itself.
     own: VecDeque<Message>,
+    open: OpenRequests,
     /// Responses that depend on uncommitted revisions, sorted by that revision.
     pending_responses: VecDeque<PendingResponse>,
     /// Transactions whose lease this shard does not know, retried once the index that was committed
@@ -145,6 +149,7 @@ impl Replica {
             hub,
             controller,
             own: VecDeque::new(),
+            open: OpenRequests::default(),
             pending_responses: VecDeque::new(),
             unknown_lease: VecDeque::new(),
             ending_leases: HashMap::new(),
@@ -217,6 +222,19 @@ impl Replica {
         now_ms: u64,
         out: &mut Output,
     ) {
+        self.authorized_request(request_id, request, None, now_ms, out);
+    }
+
+    /// Like [`request`](Self::request), with the version of the users and roles that have allowed it.
+    pub(crate) fn authorized_request(
+        &mut self,
+        request_id: RequestId,
+        request: Request,
+        auth: Option<AuthVersion>,
+        now_ms: u64,
+        out: &mut Output,
+    ) {
+        self.open.insert(request_id, &request, auth);
         self.begin_request(request_id, request, out);
         self.resume(now_ms, out);
     }
@@ -267,10 +285,7 @@ impl Replica {
             Request::Members { linearizable: true } if self.shared.is_clustered() => {
                 self.await_confirmation(BarrierWaiter::Members { request_id }, out);
             }
-            request => {
-                let message = Message::Forward { token: request_id, request };
-                self.send(0, message, out);
-            }
+            request => self.admit_and_forward(request_id, request, out),
         }
     }
 
@@ -348,6 +363,7 @@ impl Replica {
         }
         if self.controller.is_some() {
             self.turn(now_ms, out);
+            out.resume |= self.release_waiting(now_ms, out);
         }
         out.resume |= !self.own.is_empty();
         if let Some(controller) = &self.controller {
@@ -365,7 +381,9 @@ impl Replica {
     /// Cancels a request: a multi-slice read is dropped.
     pub fn forget(&mut self, request_id: RequestId) {
         self.reads.retain(|_, read| read.request_id != request_id);
-        self.historical.remove(&request_id);
+        if self.historical.remove(&request_id).is_some() {
+            self.open.forget(request_id);
+        }
     }
 
     /// Whether no request is pending and nothing waits to be ordered.
@@ -383,8 +401,11 @@ impl Replica {
     pub fn pump(&mut self, in_flight_max: usize, out: &mut Output) {
         let controller = self.controller.as_mut().expect("only core 0 orders");
         if controller.is_clustered() {
-            controller.propose(in_flight_max);
-            return self.turn(0, out);
+            controller.propose(in_flight_max, &self.shared, out);
+            self.turn(0, out);
+            // A commit may have ended a pause.
+            out.resume |= !self.own.is_empty();
+            return;
         }
         let committed = controller.pump(in_flight_max, out);
         // Relaxed batches hold no controls, to which the time would matter.
@@ -482,6 +503,11 @@ impl Replica {
 
     /// A transaction that reads no older revision, or has done so.
     fn transact_now(&mut self, request_id: RequestId, transaction: Transaction, out: &mut Output) {
+        match self.admit(request_id, out) {
+            Verdict::Admitted => {}
+            Verdict::Waits => return self.forward(request_id, Request::Transact(transaction), out),
+            Verdict::Refused => return,
+        }
         match owner::of_transaction(&transaction, self.placement) {
             Owner::One(core) if core == self.core && !self.is_large(&transaction) => {
                 self.evaluate(GlobalRequestId { core, token: request_id }, transaction, out);
@@ -494,10 +520,7 @@ impl Replica {
                     out,
                 );
             }
-            _ => {
-                let request = Request::Transact(transaction);
-                self.send(0, Message::Forward { token: request_id, request }, out);
-            }
+            _ => self.forward(request_id, Request::Transact(transaction), out),
         }
     }
 

@@ -14,11 +14,12 @@ use super::stop::StopProgress;
 pub use super::watcher::Watcher;
 use super::{random, timer};
 use crate::alarms::AlarmDocument;
+use crate::auth_version::AuthVersion;
 use crate::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use crate::durations::DurationCounts;
 use crate::error::StoreError;
 use crate::memory_quota::MemoryQuota;
-use crate::message::{Request, Response};
+use crate::message::{Outcome, Request, Response};
 use crate::record::{LeaseId, Record, Revision};
 use crate::request::{
     HashKv, KeyRange, LeaseStatus, PrefixUsage, RangeRequest, RangeResponse, Transaction,
@@ -31,7 +32,11 @@ use crate::snapshot::{LeaseRow, Part, Slice};
 /// Every response is as durable as configured before it is returned, and reflects only committed
 /// state.
 #[derive(Clone)]
-pub struct Store(Rc<Handle>);
+pub struct Store {
+    handle: Rc<Handle>,
+    /// What the requests through this handle carry.
+    auth: Option<AuthVersion>,
+}
 
 struct Handle {
     core: Rc<CoreState>,
@@ -92,15 +97,32 @@ impl Store {
         identity: Identity,
         stop_progress: Arc<StopProgress>,
     ) -> Store {
-        Store(Rc::new(Handle { core, identity, stop_progress }))
+        Store { handle: Rc::new(Handle { core, identity, stop_progress }), auth: None }
+    }
+
+    /// A handle for requests that this version of the users and roles allows. Those that reach the leader fail
+    /// with `AuthChanged` if it has another.
+    #[doc(hidden)]
+    pub fn authorized_by(&self, auth: AuthVersion) -> Store {
+        Store { handle: Rc::clone(&self.handle), auth: Some(auth) }
+    }
+
+    /// The version of the users and roles that this member has applied.
+    #[doc(hidden)]
+    pub fn auth_version(&self) -> AuthVersion {
+        self.core().shared().admission().auth_version()
+    }
+
+    pub(super) fn submit(&self, request: Request) -> impl Future<Output = Outcome> {
+        self.core().submit_authorized(request, self.auth)
     }
 
     pub(super) fn core(&self) -> &Rc<CoreState> {
-        &self.0.core
+        &self.handle.core
     }
 
     pub(super) fn stop_progress(&self) -> &StopProgress {
-        &self.0.stop_progress
+        &self.handle.stop_progress
     }
 
     /// Reads keys at one revision.
@@ -108,7 +130,7 @@ impl Store {
         if let Some(outcome) = self.core().range_at_hand(&request) {
             return outcome;
         }
-        expect_response!(self.core().submit(Request::Range(request)).await, Response::Range(response) => response)
+        expect_response!(self.submit(Request::Range(request)).await, Response::Range(response) => response)
     }
 
     /// Reads one key and the store's revision. A `serializable` read skips the read index check.
@@ -137,7 +159,7 @@ impl Store {
     /// `Compacted` and `FutureRevision`.
     pub async fn hash_kv(&self, revision: Revision) -> Result<HashKv, StoreError> {
         let request = Request::HashKv { revision };
-        expect_response!(self.core().submit(request).await, Response::HashKv(hash) => hash)
+        expect_response!(self.submit(request).await, Response::HashKv(hash) => hash)
     }
 
     /// Like [`hash_kv`](Store::hash_kv), for the keys of the other member `id`.
@@ -160,7 +182,7 @@ impl Store {
         top: usize,
     ) -> Result<Vec<PrefixUsage>, StoreError> {
         let request = Request::Usage { depth, top };
-        expect_response!(self.core().submit(request).await, Response::Usage(usage) => usage)
+        expect_response!(self.submit(request).await, Response::Usage(usage) => usage)
     }
 
     /// Evaluates and commits a transaction. Put and delete are single-operation transactions. Not
@@ -170,27 +192,25 @@ impl Store {
         transaction: Transaction,
     ) -> impl Future<Output = Result<TransactionResponse, StoreError>> {
         let pending = match crate::replica::has_one_key(&transaction) {
-            true => self.core().submit(Request::Transact(transaction)).left_future(),
-            false => Box::pin(self.submit_when_there_is_room(transaction)).right_future(),
+            true => self.submit(Request::Transact(transaction)).left_future(),
+            false => Box::pin(self.submit_when_there_is_room(Request::Transact(transaction)))
+                .right_future(),
         };
         pending.map(|outcome| expect_response!(outcome, Response::Transact(response) => response))
     }
 
     /// The coordinator's queue is short, and may be on another member. So the rest of a burst waits here,
-    /// where a cancelled request frees its memory. A transaction that was refused has had no effect.
-    async fn submit_when_there_is_room(
-        &self,
-        transaction: Transaction,
-    ) -> Result<Response, StoreError> {
+    /// where a cancelled request frees its memory. A request that was refused has had no effect.
+    async fn submit_when_there_is_room(&self, request: Request) -> Outcome {
         for pause_ms in crate::limits::COORDINATED_PAUSES_MS {
-            match self.core().submit(Request::Transact(transaction.clone())).await {
+            match self.submit(request.clone()).await {
                 Err(StoreError::TooManyRequests) => {
                     timer::sleep(Duration::from_millis(pause_ms)).await
                 }
                 outcome => return outcome,
             }
         }
-        self.core().submit(Request::Transact(transaction)).await
+        self.submit(request).await
     }
 
     /// Compacts history up to and including `revision` and returns the store's revision. With
@@ -201,7 +221,7 @@ impl Store {
         physical: bool,
     ) -> Result<Revision, StoreError> {
         let request = Request::Compact { revision, physical };
-        expect_response!(self.core().submit(request).await, Response::Revision(revision) => revision)
+        expect_response!(self.submit(request).await, Response::Revision(revision) => revision)
     }
 
     /// Starts a watch at `start_revision`, or else after the current revision. Fails if that is
@@ -215,19 +235,19 @@ impl Store {
     pub async fn lease_grant(&self, ttl: i64, id: LeaseId) -> Result<(LeaseId, i64), StoreError> {
         let random = random().unwrap_or(1) as LeaseId;
         let request = Request::LeaseGrant { id, ttl, random };
-        expect_response!(self.core().submit(request).await, Response::LeaseGranted { id, ttl } => (id, ttl))
+        expect_response!(self.submit(request).await, Response::LeaseGranted { id, ttl } => (id, ttl))
     }
 
     /// Revokes a lease and deletes its keys. Returns the store's revision.
     pub async fn lease_revoke(&self, id: LeaseId) -> Result<Revision, StoreError> {
         let request = Request::LeaseRevoke { id };
-        expect_response!(self.core().submit(request).await, Response::Revision(revision) => revision)
+        expect_response!(self.submit(request).await, Response::Revision(revision) => revision)
     }
 
     /// Renews a lease and returns its granted TTL.
     pub async fn lease_keep_alive(&self, id: LeaseId) -> Result<i64, StoreError> {
         let request = Request::LeaseKeepAlive { id };
-        expect_response!(self.core().submit(request).await, Response::TimeToLive(ttl) => ttl)
+        expect_response!(self.submit(request).await, Response::TimeToLive(ttl) => ttl)
     }
 
     pub async fn lease_time_to_live(
@@ -236,7 +256,7 @@ impl Store {
         keys: bool,
     ) -> Result<LeaseStatus, StoreError> {
         let request = Request::LeaseTimeToLive { id, keys };
-        expect_response!(self.core().submit(request).await, Response::LeaseStatus(status) => status)
+        expect_response!(self.submit_when_there_is_room(request).await, Response::LeaseStatus(status) => status)
     }
 
     /// All leases, in order of id.
@@ -249,7 +269,7 @@ impl Store {
     /// All leases, from the first to expire to the last.
     #[doc(hidden)]
     pub async fn leases_by_expiry(&self) -> Result<Vec<LeaseId>, StoreError> {
-        expect_response!(self.core().submit(Request::Leases).await, Response::Leases(leases) => leases)
+        expect_response!(self.submit(Request::Leases).await, Response::Leases(leases) => leases)
     }
 
     /// Sets the live size at which writes that add data fail with `NoSpace`; 0 for no limit.
@@ -290,7 +310,7 @@ impl Store {
     /// Those of a linearizable read.
     #[doc(hidden)]
     pub async fn read_barrier(&self) -> Result<(), StoreError> {
-        expect_response!(self.core().submit(Request::Confirm).await, Response::Done => ())
+        expect_response!(self.submit(Request::Confirm).await, Response::Done => ())
     }
 
     /// Bytes of live keys and values, committed or not, on all cores.
@@ -326,7 +346,7 @@ impl Store {
         let mut leases: Vec<LeaseRow> = Vec::new();
         loop {
             let part = Part::Leases { after: leases.last().map(|lease| lease.id) };
-            match self.core().submit(Request::SnapshotSlice(part)).await? {
+            match self.submit(Request::SnapshotSlice(part)).await? {
                 Response::SnapshotSlice(Slice::Leases(rows)) if rows.is_empty() => {
                     return Ok(leases);
                 }
@@ -357,8 +377,8 @@ impl Store {
             raft_index: shared.committed_index(),
             raft_applied_index: shared.committed_index(),
             raft_term: shared.committed_term(),
-            cluster_id: self.0.identity.cluster_id,
-            member_id: self.0.identity.member_id,
+            cluster_id: self.handle.identity.cluster_id,
+            member_id: self.handle.identity.member_id,
             leader: self.leader(),
             is_learner: self.is_learner(),
             leader_changes: self.leader_changes(),
@@ -382,7 +402,7 @@ impl Store {
 
     /// The cluster id.
     pub fn cluster_id(&self) -> u64 {
-        self.0.identity.cluster_id
+        self.handle.identity.cluster_id
     }
 
     /// Raft's term of the newest committed entry.
@@ -392,7 +412,7 @@ impl Store {
 
     /// This member's id.
     pub fn member_id(&self) -> u64 {
-        self.0.identity.member_id
+        self.handle.identity.member_id
     }
 
     /// The leader's id as known to this member; 0 for none.
@@ -401,6 +421,18 @@ impl Store {
             true => self.member_id(),
             false => self.core().shared().leader(),
         }
+    }
+
+    /// Whether there is no leader, other than for the moment of a planned change.
+    #[doc(hidden)]
+    pub fn lacks_leader(&self) -> bool {
+        self.core().shared().lacks_leader()
+    }
+
+    /// Whether there are, or were since the start, other members.
+    #[doc(hidden)]
+    pub fn is_clustered(&self) -> bool {
+        self.core().shared().is_clustered()
     }
 
     /// Whether this member believes that it is the leader.
@@ -424,7 +456,7 @@ impl Store {
     /// `NoLeader` and `TimedOut`, if `linearizable`.
     pub async fn members(&self, linearizable: bool) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::Members { linearizable };
-        expect_response!(self.core().submit(request).await, Response::Members(members) => members)
+        expect_response!(self.submit(request).await, Response::Members(members) => members)
     }
 
     /// Changes the membership, subject to the leader's checks. Returns the resulting members.
@@ -436,7 +468,7 @@ impl Store {
         change: MemberChange,
     ) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::ChangeMember(change);
-        expect_response!(self.core().submit(request).await, Response::Members(members) => members)
+        expect_response!(self.submit(request).await, Response::Members(members) => members)
     }
 
     /// Updates a member's attributes. Returns the resulting members.
@@ -445,7 +477,7 @@ impl Store {
     /// Those of [`check_update`](crate::reconfiguration::check_update), and `TimedOut`.
     pub async fn update_member(&self, update: MemberUpdate) -> Result<Vec<MemberInfo>, StoreError> {
         let request = Request::UpdateMember(update);
-        expect_response!(self.core().submit(request).await, Response::Members(members) => members)
+        expect_response!(self.submit(request).await, Response::Members(members) => members)
     }
 
     /// Transfers leadership to another voter and waits until it leads.
@@ -453,7 +485,7 @@ impl Store {
     /// # Errors
     /// `NotLeader`, `BadTransferee`, `TimedOut`.
     pub async fn move_leader(&self, to: u64) -> Result<(), StoreError> {
-        expect_response!(self.core().submit(Request::MoveLeader { to }).await, Response::Done => ())
+        expect_response!(self.submit(Request::MoveLeader { to }).await, Response::Done => ())
     }
 
     /// The on-disk size of the WAL and snapshots, including key indexes and spare segments.
@@ -482,7 +514,7 @@ impl Store {
     pub async fn put_document(&self, name: &[u8], content: Bytes) -> Result<(), StoreError> {
         let name = Bytes::copy_from_slice(name);
         let request = Request::PutDocument { name, content, expected: None };
-        expect_response!(self.core().submit(request).await, Response::Done => ())
+        expect_response!(self.submit(request).await, Response::Done => ())
     }
 
     /// Like [`put_document`](Store::put_document), if the document equals `expected` (`None` for
@@ -498,6 +530,6 @@ impl Store {
     ) -> Result<(), StoreError> {
         let name = Bytes::copy_from_slice(name);
         let request = Request::PutDocument { name, content, expected: Some(expected) };
-        expect_response!(self.core().submit(request).await, Response::Done => ())
+        expect_response!(self.submit(request).await, Response::Done => ())
     }
 }

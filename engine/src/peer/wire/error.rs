@@ -49,6 +49,7 @@ pub(super) fn row(error: &StoreError, contents: &mut Contents) -> ErrorRow {
         StoreError::BadTransferee(member) => (28, id(*member), 0),
         StoreError::RefusedByLearner => (29, 0, 0),
         StoreError::MemberRemoved => (30, 0, 0),
+        StoreError::AuthChanged => (31, 0, 0),
     };
     let text = match error {
         StoreError::HistoryUnreadable(text) => contents.add_text(text),
@@ -92,6 +93,7 @@ pub(super) fn error(row: &ArchivedErrorRow, reading: &mut ContentReader) -> Deco
         28 => StoreError::BadTransferee(member),
         29 => StoreError::RefusedByLearner,
         30 => StoreError::MemberRemoved,
+        31 => StoreError::AuthChanged,
         _ => return Err("unknown error code"),
     })
 }

@@ -10,6 +10,7 @@ use std::collections::VecDeque;
 
 use mainstay_raft::{Peer, PeerState, Role};
 
+use super::transfer::Urgency;
 use crate::limits;
 use crate::replica::StoreController;
 use crate::shared::Shared;
@@ -96,7 +97,10 @@ impl StoreController {
             return;
         };
         let DiskMonitor { clock_ms, transferred_ms, .. } = self.cluster.disk;
-        if transferred_ms.is_none_or(|at_ms| clock_ms - at_ms >= pause_ms) && self.hand_over() {
+        let urgency = if is_overtaken { Urgency::AtOnce } else { Urgency::Planned };
+        if transferred_ms.is_none_or(|at_ms| clock_ms - at_ms >= pause_ms)
+            && self.hand_over(urgency)
+        {
             self.cluster.disk.transferred_ms = Some(clock_ms);
         }
     }

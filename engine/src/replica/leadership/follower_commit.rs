@@ -26,7 +26,7 @@ impl StoreController {
     }
 
     /// The term in which this member evaluates requests, unless Raft has already stepped down.
-    fn leading_term(&self) -> Option<u64> {
+    pub(crate) fn leading_term(&self) -> Option<u64> {
         let node = self.sequencer.node();
         let term = node.term();
         (self.cluster.phase == Phase::Leading { term } && node.leader() == node.id())

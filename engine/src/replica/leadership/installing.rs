@@ -103,6 +103,8 @@ impl Replica {
                 .alarms()
                 .apply(controller.documents.get(name).map_or(&[], |content| content));
         }
+        self.shared.document_changed();
+        controller.publish_auth_version(&self.shared);
         // A read at the snapshot's revision must not skip a core that has yet to receive its share.
         for (core, shard) in shards.iter_mut().enumerate() {
             shard.publish_directories(self.shared.directories(), core);
@@ -111,7 +113,6 @@ impl Replica {
         self.shared.set_compacted(reached.revision);
         self.shared.skip_to(reached.revision);
         self.shared.set_committed(reached.revision, reached.index, reached.term);
-        self.shared.document_changed();
         for (core, shard) in shards.into_iter().enumerate() {
             let replacement = Box::new(Replacement { shard, reached });
             Outbox { own: &mut self.own, out }.send(core, Message::Replace(replacement));

@@ -68,6 +68,7 @@ impl StoreController {
             return;
         }
         self.cluster.progress.note(&message);
+        self.note_planned_election(&message, shared);
         if matches!(
             message.body,
             Body::AppendResponse { .. } | Body::VoteResponse { pre: false, granted: true }
@@ -113,7 +114,7 @@ impl StoreController {
             out.peer.push((from, PeerMessage::Answer { number, outcome, index: 0 }));
             None
         };
-        if !self.leads() {
+        if !self.is_elected() {
             return refuse(StoreError::NotLeader);
         }
         match self.cluster.forwarding.take_remote(from, number) {

@@ -10,6 +10,7 @@ pub(super) mod member_leadership;
 mod progress;
 pub(super) mod raft_driver;
 pub(super) mod stopping;
+mod transfer;
 
 use super::{GlobalRequestId, Output, Replica};
 use crate::effect::Change;
@@ -37,6 +38,7 @@ impl Replica {
     pub(super) fn step_down(&mut self, epoch: LeadershipEpoch, out: &mut Output) {
         assert!(epoch.is_multiple_of(2) && epoch > self.epoch, "{epoch} after {}", self.epoch);
         self.epoch = epoch;
+        self.revoke_admissions();
         self.fail_pending_responses(out);
         self.fail_unconfirmed(out);
         let committed = self.shared.committed_revision();

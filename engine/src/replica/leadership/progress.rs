@@ -21,6 +21,7 @@ pub(crate) struct ProgressMonitor {
     applied: u64,
     /// When the member last applied an entry or had none to apply.
     progress_ms: u64,
+    pub(super) is_stuck: bool,
 }
 
 impl ProgressMonitor {
@@ -53,6 +54,7 @@ impl StoreController {
         let stuck_timeouts =
             (clock_ms - monitor.progress_ms) / self.cluster.rules.election_ms.max(1);
         let is_stuck = stuck_timeouts >= STUCK_TIMEOUTS;
+        monitor.is_stuck = is_stuck;
         shared.set_obstacle(is_stuck.then(|| match () {
             () if shared.disk_is_full() && (!leads || shared.disk_is_stalled()) => {
                 Obstacle::FullDisk

@@ -9,9 +9,10 @@ use super::disk_monitor::DiskMonitor;
 use super::disk_reports::DiskReports;
 use super::progress::ProgressMonitor;
 use super::stopping::Stopping;
+use super::transfer::Transfer;
 use crate::cluster::MemberInfo;
 use crate::message::{LeadershipEpoch, Message, Response};
-use crate::peer::PeerMessage;
+use crate::peer::{PeerMessage, request_number};
 use crate::replica::membership::MembershipChanges;
 use crate::replica::read::index::ReadIndexRequests;
 use crate::replica::write::applying::{Applied, Applying};
@@ -87,6 +88,9 @@ pub(crate) struct ClusterState {
     pub(crate) reading: ReadIndexRequests,
     pub(crate) forwarding: Forwarding,
     pub(crate) reconfiguring: MembershipChanges,
+    pub(super) transfer: Option<Transfer>,
+    /// Until then, the election of a transfer may be in progress.
+    pub(super) planned_election_until_ms: u64,
     pub(crate) rules: Rules,
     pub(crate) peer_activity: PeerActivity,
     pub(crate) initial_members: Vec<MemberInfo>,
@@ -104,7 +108,8 @@ pub(crate) struct PeerActivity {
     at_ms: BTreeMap<u64, u64>,
     /// Those that have voted for this process or acknowledged its entries.
     pub(crate) have_promised: BTreeSet<u64>,
-    now_ms: u64,
+    /// The time of the last tick or message.
+    pub(super) now_ms: u64,
 }
 
 impl PeerActivity {
@@ -145,6 +150,8 @@ impl ClusterState {
             reading: ReadIndexRequests::default(),
             forwarding: Forwarding::default(),
             reconfiguring: MembershipChanges::default(),
+            transfer: None,
+            planned_election_until_ms: 0,
             rules: Rules::default(),
             peer_activity: PeerActivity::default(),
             initial_members: Vec::new(),
@@ -168,6 +175,7 @@ impl StoreController {
         if self.is_clustered() {
             shared.set_clustered();
         }
+        self.publish_auth_version(shared);
         self.publish_roles(shared);
     }
 
@@ -185,6 +193,11 @@ impl StoreController {
     /// Whether this member evaluates requests.
     pub(crate) fn leads(&self) -> bool {
         matches!(self.cluster.phase, Phase::SingleNode | Phase::Leading { .. })
+    }
+
+    /// Whether this member leads, or will once it has applied the entries of earlier terms.
+    pub(crate) fn is_elected(&self) -> bool {
+        self.sequencer.node().role() == Role::Leader
     }
 
     pub(crate) fn deadline_ms(&self, now_ms: u64) -> u64 {
@@ -283,28 +296,24 @@ impl StoreController {
 
     /// Advances reads, forwarded requests and membership changes. Returns whether Raft has new
     /// input.
-    fn advance(&mut self, now_ms: u64, shared: &Shared, outbox: &mut Outbox<'_>) -> bool {
+    fn advance(&mut self, shared: &Shared, outbox: &mut Outbox<'_>) -> bool {
         let applied = self.sequencer.tail().applied_index();
         self.cluster.reading.applied(applied, outbox);
         self.cluster.forwarding.applied(shared.newest_commit(), outbox);
         let node = self.sequencer.node_mut();
         self.cluster.raft_pending |= self.cluster.reading.retry(node, outbox);
-        let leader = node.leader();
-        match self.cluster.phase {
-            Phase::Leading { .. } => {
-                while let Some(waiting) = self.cluster.forwarding.take_waiting() {
-                    self.decide_waiting(waiting, now_ms, shared, outbox);
-                }
-            }
-            Phase::Following if leader != 0 && leader != node.id() => {
-                self.cluster.forwarding.send(leader, outbox.out);
-            }
-            _ => {}
+        let (leader, own_id) = (node.leader(), node.id());
+        if self.cluster.forwarding.set_leader(leader, own_id, outbox) {
+            self.abandon_former_leaders(outbox);
+        }
+        if self.cluster.phase == Phase::Following && leader != 0 && leader != own_id {
+            self.cluster.forwarding.send(leader, self.cluster.progress.is_stuck, outbox);
         }
         if self.cluster.phase == Phase::Following && self.cluster.applying.is_empty() {
             outbox.out.install = self.cluster.install.take().or(outbox.out.install.take());
         }
-        self.reconfigure(now_ms, shared, outbox);
+        self.reconfigure(shared, outbox);
+        self.advance_transfer(shared, outbox);
         if std::mem::take(&mut self.cluster.members_changed) {
             outbox.out.members = Some(self.members().into());
             if self.removed_members().contains(&self.sequencer.node().id()) {
@@ -314,10 +323,20 @@ impl StoreController {
         self.cluster.raft_pending
     }
 
+    /// Stops waiting for the responses of members that no longer lead.
+    fn abandon_former_leaders(&mut self, outbox: &mut Outbox<'_>) {
+        let active = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
+        self.cluster.forwarding.abandon_former_leaders(&active, self.sequencer.node().id(), outbox);
+    }
+
     /// Proposes the queued effects and controls.
-    pub(crate) fn propose(&mut self, in_flight_max: usize) {
+    pub(crate) fn propose(&mut self, in_flight_max: usize, shared: &Shared, out: &mut Output) {
         if !matches!(self.cluster.phase, Phase::Leading { .. }) {
             return;
+        }
+        // A turn may have yielded before it took a membership that Raft has appended.
+        if self.sequencer.tail().last_index() < self.sequencer.node().last_index() {
+            self.take_ready(shared, out);
         }
         let follower_commit = self.allows_follower_commit();
         while self.sequencer.may_append(in_flight_max)
@@ -346,10 +365,12 @@ impl Replica {
             controller.cluster.peer_activity.tick(now_ms);
             controller.monitor_disk(now_ms, &self.shared);
             controller.monitor_progress(&self.shared);
+            self.shared.set_expects_leader(now_ms < controller.cluster.planned_election_until_ms);
             controller.report_disk(now_ms, &self.shared, out);
             controller.sequencer.node_mut().tick();
             controller.cluster.raft_pending = true;
             let mut outbox = Outbox { own: &mut self.own, out };
+            controller.abandon_former_leaders(&mut outbox);
             controller.cluster.forwarding.tick(now_ms, &mut outbox);
             controller.cluster.reading.expire(now_ms, &mut outbox);
             controller.tick_stopping(&mut outbox);
@@ -412,6 +433,7 @@ impl Replica {
             }
             PeerMessage::Request { number, request } => {
                 if let Some(request_id) = controller.take_remote(from, number, out) {
+                    self.open.insert(request_id, &request, request_number::auth_version(number));
                     self.begin_request(request_id, request, out);
                 }
             }
@@ -464,7 +486,7 @@ impl Replica {
             more |= self.change_phase(now_ms, out);
             let controller = self.controller.as_mut().expect("just seen");
             let mut outbox = Outbox { own: &mut self.own, out };
-            more |= controller.advance(now_ms, &self.shared, &mut outbox);
+            more |= controller.advance(&self.shared, &mut outbox);
             if !more || out.resume {
                 break;
             }

@@ -1,5 +1,6 @@
 //! Graceful shutdown: transfers leadership, and fails requests that wait for members that are gone.
 
+use super::transfer::Urgency;
 use crate::replica::{Outbox, Output, Replica, StoreController};
 
 /// Ticks without a reachable quorum after which a stopping member fails its pending requests.
@@ -12,24 +13,6 @@ pub(crate) struct Stopping {
 }
 
 impl StoreController {
-    /// The most up-to-date active voter, if possible among those with space.
-    pub(super) fn successor(&self) -> Option<u64> {
-        let lately = self.cluster.peer_activity.active_within(self.cluster.rules.election_ms);
-        let node = self.sequencer.node();
-        let peers = node.peers().into_iter().filter(|(id, _)| lately.contains(id));
-        let voters = peers.filter(|(id, _)| node.membership().is_voter(*id));
-        Some(voters.max_by_key(|(id, peer)| (!self.has_full_disk(*id), peer.matched))?.0)
-    }
-
-    /// Begins a leadership transfer. Returns whether there is a successor.
-    pub(crate) fn hand_over(&mut self) -> bool {
-        let has_begun = self
-            .successor()
-            .is_some_and(|id| self.sequencer.node_mut().transfer_leader(id).is_ok());
-        self.cluster.raft_pending |= has_begun;
-        has_begun
-    }
-
     /// Steps down without a transfer, if the other voters could elect one of themselves.
     pub(super) fn yield_leadership(&mut self) {
         let node = self.sequencer.node_mut();
@@ -60,6 +43,7 @@ impl StoreController {
             if isolated { stopping.isolated_ticks.saturating_add(1) } else { 0 };
         if stopping.isolated_ticks >= ISOLATED_TICKS {
             self.sequencer.node_mut().give_up_leading();
+            self.expire_transfer();
             self.cluster.forwarding.fail_all(outbox);
             self.cluster.reading.fail_all(outbox);
         }
@@ -79,7 +63,7 @@ impl Replica {
     pub(crate) fn leave_leadership(&mut self, now_ms: u64, out: &mut Output) {
         match &mut self.controller {
             Some(controller) if self.shared.obstacle().is_some() => controller.yield_leadership(),
-            Some(controller) => _ = controller.hand_over(),
+            Some(controller) => _ = controller.hand_over(Urgency::AtOnce),
             None => {}
         }
         self.resume(now_ms, out);
@@ -90,7 +74,7 @@ impl Replica {
         if let Some(controller) = &mut self.controller
             && controller.is_clustered()
         {
-            controller.hand_over();
+            controller.hand_over(Urgency::Planned);
         }
         self.resume(now_ms, out);
     }

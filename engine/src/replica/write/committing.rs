@@ -5,6 +5,7 @@ use std::collections::hash_map::Entry;
 
 use bytes::Bytes;
 
+use crate::auth_version::{AUTH_DOCUMENT, AuthVersion};
 use crate::cluster::MemberInfo;
 use crate::durability::ceiling_of;
 use crate::effect::{Batch, Control, Item};
@@ -68,9 +69,17 @@ impl StoreController {
                     if ceiling_of(control).is_none() {
                         shared.document_changed();
                     }
+                    if name == AUTH_DOCUMENT {
+                        self.publish_auth_version(shared);
+                    }
                 }
             }
         }
+    }
+
+    /// Must follow [`Shared::document_changed`], so that whoever sees the version also reads its document.
+    pub(crate) fn publish_auth_version(&self, shared: &Shared) {
+        shared.admission().set_auth_version(AuthVersion::of(self.documents.get(AUTH_DOCUMENT)));
     }
 
     /// Completes a control that was ordered here and is committed.

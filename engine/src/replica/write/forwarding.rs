@@ -2,34 +2,40 @@
 //! releases the response once it has applied what that depends on. The leader tracks the
 //! requests forwarded to it.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 use super::unapplied::{UnappliedResponse, UnappliedResponses};
+use crate::auth_version::AuthVersion;
 use crate::cluster::MemberChange;
 use crate::error::StoreError;
 use crate::limits;
 use crate::log::replay::LogPosition;
 use crate::message::{Outcome, Request, RequestId};
-use crate::peer::{PeerMessage, PeerReleaseCondition};
-use crate::replica::{GlobalRequestId, Outbox, Output, reply};
+use crate::peer::{PeerMessage, PeerReleaseCondition, request_number};
+use crate::replica::{GlobalRequestId, Outbox, Output, is_repeatable, reply};
 
 #[derive(Debug)]
-struct ForwardedRequest {
-    requester: GlobalRequestId,
-    request: Request,
+pub(crate) struct ForwardedRequest {
+    pub(crate) requester: GlobalRequestId,
+    pub(crate) request: Request,
+    pub(crate) auth: Option<AuthVersion>,
+    /// The member that it was last sent to.
+    recipient: u64,
     deadline_ms: u64,
     /// The request removes this member or the leader that it was sent to, and their connection ended
     /// before the response, as it does when the removal succeeds.
-    may_have_removed: bool,
+    pub(crate) may_have_removed: bool,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct Forwarding {
-    /// Requests that wait for a leader, in order.
+    /// The leader at the last turn; 0 for none.
+    leader: u64,
+    /// Requests that wait for a leader, or for the end of its pause, in order.
     waiting: VecDeque<ForwardedRequest>,
-    /// Requests whose recipient was not the leader, to be retried at the next tick.
+    /// Requests to be retried at the next tick or change of leader.
     again: Vec<ForwardedRequest>,
-    /// Requests sent to the leader, by number, so that they fail in the order of their arrival.
+    /// Requests sent to the leader, by number.
     sent: BTreeMap<u64, ForwardedRequest>,
     next_number: u64,
     unapplied: UnappliedResponses,
@@ -38,9 +44,15 @@ pub(crate) struct Forwarding {
     next_request_id: RequestId,
 }
 
-fn is_idempotent(request: &Request) -> bool {
+fn is_about_leases(request: &Request) -> bool {
     use Request::{LeaseKeepAlive, LeaseTimeToLive, Leases};
     matches!(request, LeaseKeepAlive { .. } | LeaseTimeToLive { .. } | Leases)
+}
+
+/// Whether a request changes keys or leases. An operator needs the other writes to repair a member.
+fn changes_data(request: &Request) -> bool {
+    use Request::{LeaseGrant, LeaseRevoke, Transact};
+    matches!(request, Transact(_) | LeaseGrant { .. } | LeaseRevoke { .. })
 }
 
 fn removes(request: &Request, member: u64) -> bool {
@@ -67,30 +79,107 @@ impl Forwarding {
         &mut self,
         requester: GlobalRequestId,
         request: Request,
+        auth: Option<AuthVersion>,
         deadline_ms: u64,
         outbox: &mut Outbox<'_>,
     ) {
         if self.count() >= limits::FORWARDED_REQUESTS {
             return reply(requester, Err(StoreError::TooManyRequests), outbox);
         }
-        let forwarded =
-            ForwardedRequest { requester, request, deadline_ms, may_have_removed: false };
+        let forwarded = ForwardedRequest {
+            requester,
+            request,
+            auth,
+            recipient: 0,
+            deadline_ms,
+            may_have_removed: false,
+        };
         self.waiting.push_back(forwarded);
     }
 
-    /// Takes a queued request once this member is leader, with its `may_have_removed` flag.
-    pub(crate) fn take_waiting(&mut self) -> Option<(GlobalRequestId, Request, bool)> {
-        let forwarded = self.waiting.pop_front()?;
-        Some((forwarded.requester, forwarded.request, forwarded.may_have_removed))
+    pub(crate) fn first_waiting(&self) -> Option<&Request> {
+        self.waiting.front().map(|waiting| &waiting.request)
     }
 
-    /// Sends the queued requests to the leader.
-    pub(crate) fn send(&mut self, leader: u64, out: &mut Output) {
-        for forwarded in std::mem::take(&mut self.waiting) {
+    /// Takes a queued request once this member is leader.
+    pub(crate) fn take_waiting(&mut self) -> Option<ForwardedRequest> {
+        self.waiting.pop_front()
+    }
+
+    /// Takes note of the leader. Returns whether it has changed.
+    pub(crate) fn set_leader(&mut self, leader: u64, own_id: u64, outbox: &mut Outbox<'_>) -> bool {
+        if std::mem::replace(&mut self.leader, leader) == leader {
+            return false;
+        }
+        self.waiting.extend(self.again.drain(..));
+        if leader != own_id {
+            self.refuse_remote(outbox);
+        }
+        true
+    }
+
+    /// Lets other members send their requests to the next leader themselves: this one may be stopping.
+    fn refuse_remote(&mut self, outbox: &mut Outbox<'_>) {
+        self.fail_waiting(
+            |one| one.requester.local_id() & GlobalRequestId::REMOTE != 0,
+            &StoreError::NotLeader,
+            outbox,
+        );
+    }
+
+    fn fail_waiting(
+        &mut self,
+        is_one: impl Fn(&ForwardedRequest) -> bool,
+        error: &StoreError,
+        outbox: &mut Outbox<'_>,
+    ) {
+        for failed in self.waiting.iter().filter(|one| is_one(one)) {
+            reply(failed.requester, Err(error.clone()), outbox);
+        }
+        self.waiting.retain(|one| !is_one(one));
+    }
+
+    /// Sends the queued requests to the leader. A member that `is_stuck` could not apply its writes, and does
+    /// not know what has changed meanwhile, so it holds them back.
+    pub(crate) fn send(&mut self, leader: u64, is_stuck: bool, outbox: &mut Outbox<'_>) {
+        self.refuse_remote(outbox);
+        while let Some(forwarded) = self.waiting.pop_front() {
+            if is_stuck && changes_data(&forwarded.request) {
+                self.again.push(forwarded);
+                continue;
+            }
             self.next_number += 1;
-            let (number, request) = (self.next_number, forwarded.request.clone());
-            out.peer.push((leader, PeerMessage::Request { number, request }));
-            self.sent.insert(number, forwarded);
+            let number = request_number::of_forwarded(self.next_number, forwarded.auth);
+            outbox.out.peer.push((
+                leader,
+                PeerMessage::Request { number, request: forwarded.request.clone() },
+            ));
+            self.sent.insert(number, ForwardedRequest { recipient: leader, ..forwarded });
+        }
+    }
+
+    /// Repeats or fails the requests that were sent to another member than the present leader. One that is
+    /// still `active` will report the outcome of a write.
+    pub(crate) fn abandon_former_leaders(
+        &mut self,
+        active: &BTreeSet<u64>,
+        own_id: u64,
+        outbox: &mut Outbox<'_>,
+    ) {
+        let is_lost = |sent: &ForwardedRequest| {
+            ![0, sent.recipient].contains(&self.leader)
+                && (is_repeatable(&sent.request) || !active.contains(&sent.recipient))
+        };
+        let lost = self.sent.iter().filter(|(_, sent)| is_lost(sent));
+        for (number, recipient) in
+            Vec::from_iter(lost.map(|(number, sent)| (*number, sent.recipient)))
+        {
+            self.on_response(
+                (recipient, own_id),
+                (number, Err(StoreError::LeaderChanged), 0),
+                None,
+                outbox,
+            );
         }
     }
 
@@ -113,12 +202,15 @@ impl Forwarding {
         }
         forwarded.may_have_removed |=
             unknown && [leader, own_id].into_iter().any(|id| removes(&forwarded.request, id));
-        let again = unknown && (forwarded.may_have_removed || is_idempotent(&forwarded.request));
+        let again = unknown && (forwarded.may_have_removed || is_repeatable(&forwarded.request));
         let condition = PeerReleaseCondition::decode(index);
         let is_unconfirmed = matches!(condition, PeerReleaseCondition::Confirmed { term } if quorum_term != Some(term));
         if (undone && !moves) || again || is_unconfirmed {
-            self.again.push(forwarded);
-        } else if is_idempotent(&forwarded.request) {
+            match [0, leader].contains(&self.leader) {
+                true => self.again.push(forwarded),
+                false => self.waiting.push_back(forwarded),
+            }
+        } else if is_about_leases(&forwarded.request) {
             // Nothing about leases is read from this member's state, so a renewal need not wait for it.
             reply(forwarded.requester, outcome, outbox);
         } else {
@@ -148,15 +240,8 @@ impl Forwarding {
     pub(crate) fn tick(&mut self, now_ms: u64, outbox: &mut Outbox<'_>) {
         self.waiting.extend(self.again.drain(..));
         let late = |forwarded: &ForwardedRequest| forwarded.deadline_ms <= now_ms;
-        let mut expired: Vec<ForwardedRequest> = self
-            .sent
-            .extract_if(.., |_, forwarded| late(forwarded))
-            .map(|(_, forwarded)| forwarded)
-            .collect();
-        while let Some(forwarded) = self.waiting.pop_front_if(|forwarded| late(forwarded)) {
-            expired.push(forwarded);
-        }
-        for forwarded in expired {
+        self.fail_waiting(late, &StoreError::TimedOut, outbox);
+        for (_, forwarded) in self.sent.extract_if(.., |_, forwarded| late(forwarded)) {
             reply(forwarded.requester, Err(StoreError::TimedOut), outbox);
         }
         self.unapplied.expire(now_ms, outbox);
@@ -215,12 +300,12 @@ mod tests {
         let requester = GlobalRequestId { core: 1, token: 7 };
         let mut outbox = Outbox { own: &mut own, out: &mut out };
         let request = Request::ChangeMember(MemberChange::Remove { id: 2 });
-        forwarding.take(requester, request, 1_000, &mut outbox);
-        forwarding.send(2, outbox.out);
+        forwarding.take(requester, request, None, 1_000, &mut outbox);
+        forwarding.send(2, false, &mut outbox);
         let lost = (1, Err(StoreError::LeaderChanged), 0);
         assert!(forwarding.on_response((2, 1), lost, None, &mut outbox).is_none());
         forwarding.tick(100, &mut outbox);
-        forwarding.send(3, outbox.out);
+        forwarding.send(3, false, &mut outbox);
         let gone = (2, Err(StoreError::MemberNotFound(2)), 0);
         let released = forwarding.on_response((3, 1), gone, None, &mut outbox).expect("it is done");
         assert_eq!((released.core, released.local_id()), (1, 7));
@@ -237,11 +322,12 @@ mod tests {
             forwarding.take(
                 GlobalRequestId { core: 1, token: request_id },
                 request,
+                None,
                 1_000,
                 &mut outbox,
             );
         }
-        forwarding.send(2, outbox.out);
+        forwarding.send(2, false, &mut outbox);
         // The first is queued again, the second waits for a tick, and the others are still sent.
         for number in [1, 2] {
             forwarding.tick(100, &mut outbox);
@@ -262,8 +348,14 @@ mod tests {
             let mut forwarding = Forwarding::default();
             forwarding.applied(LogPosition { index: 5, term: 2, revision: 5 }, &mut outbox);
             let request = Request::Transact(Default::default());
-            forwarding.take(GlobalRequestId { core: 1, token: 7 }, request, 1_000, &mut outbox);
-            forwarding.send(2, outbox.out);
+            forwarding.take(
+                GlobalRequestId { core: 1, token: 7 },
+                request,
+                None,
+                1_000,
+                &mut outbox,
+            );
+            forwarding.send(2, false, &mut outbox);
             let condition = PeerReleaseCondition::Confirmed { term: 2 }.encode();
             let response = (1, Ok(Response::Transact(Default::default())), condition);
             forwarding.on_response((2, 1), response, quorum_term, &mut outbox);
@@ -279,8 +371,8 @@ mod tests {
             let mut forwarding = Forwarding::numbered_from(seed);
             let requester = GlobalRequestId { core: 1, token: 7 };
             let mut outbox = Outbox { own: &mut own, out: &mut out };
-            forwarding.take(requester, Request::Leases, 1_000, &mut outbox);
-            forwarding.send(2, &mut out);
+            forwarding.take(requester, Request::Leases, None, 1_000, &mut outbox);
+            forwarding.send(2, false, &mut outbox);
             let [(2, PeerMessage::Request { number, .. })] = out.peer[..] else {
                 panic!("{out:?}")
             };

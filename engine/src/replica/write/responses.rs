@@ -140,7 +140,8 @@ impl Replica {
             && let Some(controller) = &mut self.controller
             && let Some(release) = controller.early_release(request_id, &outcome, &condition)
         {
-            return controller.respond_to_peer(request_id, outcome, release, out);
+            controller.respond_to_peer(request_id, outcome, release, out);
+            return self.close_request(request_id, out);
         }
         if visible_at > self.shared.committed_revision() {
             let is_before = |other: &PendingResponse| other.visible_at <= visible_at;
@@ -180,6 +181,7 @@ impl Replica {
 
     /// Delivers a response to the local or remote requester.
     pub(crate) fn respond(&mut self, request_id: RequestId, outcome: Outcome, out: &mut Output) {
+        self.close_request(request_id, out);
         if request_id & GlobalRequestId::REMOTE == 0 {
             out.answers.push((request_id, outcome));
         } else if let Some(controller) = &mut self.controller {

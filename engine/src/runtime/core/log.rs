@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::CoreState;
+use crate::replica::StoreController;
 use crate::replica::{Output, Replica};
 use crate::runtime::cluster_config::Connected;
 use crate::runtime::pipeline::DEPTH;
@@ -150,15 +151,18 @@ impl CoreState {
 
     /// Transfers leadership before shutdown, to avoid an election timeout.
     pub(in crate::runtime) async fn hand_over(self: &Rc<Self>) {
-        const TIMEOUT: Duration = Duration::from_secs(1);
         const PAUSE: Duration = Duration::from_millis(5);
         if self.wal.is_none() || !self.shared.is_clustered() || !self.shared.is_leader() {
             return;
         }
         self.drive(|replica, out| replica.hand_over(monotonic_ms(), out));
-        let begun_ms = monotonic_ms();
-        while self.shared.is_leader() && monotonic_ms() - begun_ms < TIMEOUT.as_millis() as u64 {
+        // The transfer has its own deadlines.
+        while self.with_controller(StoreController::is_transferring) {
             sleep(PAUSE).await;
+        }
+        if !self.shared.is_leader() {
+            // Requests may still be on their way here. A closed connection would leave their outcome unknown.
+            sleep(self.heartbeat.get()).await;
         }
     }
 

@@ -7,9 +7,10 @@ use std::task::{Poll, Waker};
 use bytes::Bytes;
 
 use super::CoreState;
+use crate::auth_version::AuthVersion;
 use crate::error::StoreError;
 use crate::message::{Outcome, Request, RequestId, Response};
-use crate::replica::may_write;
+use crate::replica::{is_repeatable, may_write};
 use crate::runtime::timer::monotonic_ms;
 
 /// A pending request, or one whose response has not been collected.
@@ -21,33 +22,51 @@ pub(super) struct Slot {
 
 impl CoreState {
     /// Submits a request to the replica and waits for the response.
-    pub(in crate::runtime) async fn submit(self: &Rc<Self>, request: Request) -> Outcome {
+    pub(in crate::runtime) fn submit(
+        self: &Rc<Self>,
+        request: Request,
+    ) -> impl Future<Output = Outcome> {
+        self.submit_authorized(request, None)
+    }
+
+    /// Like [`submit`](Self::submit), with the version of the users and roles that have allowed the request.
+    pub(in crate::runtime) async fn submit_authorized(
+        self: &Rc<Self>,
+        request: Request,
+        auth: Option<AuthVersion>,
+    ) -> Outcome {
         let may_write = may_write(&request);
         let is_range = matches!(request, Request::Range(_));
+        // If this member loses the leadership, the copy goes to the next leader. A range needs no leader of its own.
+        let is_repeated = self.shared.is_clustered() && !is_range && is_repeatable(&request);
+        let copy = is_repeated.then(|| Box::new(request.clone()));
         let request_id = self.next_request_id.get();
         self.next_request_id.set(request_id + 1);
         self.slots.borrow_mut().insert(request_id, Slot::default());
         let _forget = ForgetSlot { core: self, request_id };
-        self.drive(|replica, out| replica.request(request_id, request, monotonic_ms(), out));
+        self.drive(|replica, out| {
+            replica.authorized_request(request_id, request, auth, monotonic_ms(), out)
+        });
         if is_range {
             self.run_read_of(request_id);
         }
-        poll_fn(|context| {
+        let outcome = poll_fn(|context| {
             let mut slots = self.slots.borrow_mut();
             let slot = slots.get_mut(&request_id).expect("forgotten only when this is done");
-            match slot.outcome.take() {
-                // etcd's clients take "leader changed" as proof that nothing was written.
-                Some(Err(StoreError::LeaderChanged)) if may_write => {
-                    Poll::Ready(Err(StoreError::TimedOut))
-                }
-                Some(outcome) => Poll::Ready(outcome),
-                None => {
-                    slot.waker = Some(context.waker().clone());
-                    Poll::Pending
-                }
+            if slot.outcome.is_none() {
+                slot.waker = Some(context.waker().clone());
             }
-        })
-        .await
+            slot.outcome.take().map_or(Poll::Pending, Poll::Ready)
+        });
+        match (outcome.await, copy) {
+            // Each repetition follows another change of leader.
+            (Err(StoreError::LeaderChanged), Some(copy)) => {
+                Box::pin(self.submit_authorized(*copy, auth)).await
+            }
+            // etcd's clients take "leader changed" as proof that nothing was written.
+            (Err(StoreError::LeaderChanged), None) if may_write => Err(StoreError::TimedOut),
+            (outcome, _) => outcome,
+        }
     }
 
     /// Reads the document that an API server stored under `name`.

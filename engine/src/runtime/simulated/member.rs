@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use crate::auth_version::AuthVersion;
 use crate::error::StoreError;
 use crate::message::{Outcome, Request, Response};
 use crate::record::{Record, Revision};
@@ -51,6 +52,17 @@ impl Core {
         self.0.core().shared()
     }
 
+    /// The same core, for requests that carry this version.
+    #[doc(hidden)]
+    pub fn authorized_by(&self, auth: AuthVersion) -> Core {
+        Core(self.0.authorized_by(auth))
+    }
+
+    #[doc(hidden)]
+    pub fn auth_version(&self) -> AuthVersion {
+        self.0.auth_version()
+    }
+
     /// Reads the replica.
     pub fn inspect<T>(&self, read: impl FnOnce(&Replica) -> T) -> T {
         self.0.core().with_replica(read)
@@ -65,7 +77,7 @@ impl Core {
     pub async fn request(&self, request: Request) -> Outcome {
         match request {
             Request::Range(range) => self.0.range(range).await.map(Response::Range),
-            request => self.0.core().submit(request).await,
+            request => self.0.submit(request).await,
         }
     }
 

@@ -1,0 +1,213 @@
+//! Where the leader admits a request, or makes it wait.
+//!
+//! A request is admitted on the core that received it, and is in progress until its response. If this member
+//! does not lead or has paused, it waits on core 0 instead, where it has had no effect. From there it goes
+//! to the leader, or back to its core.
+//!
+//! The leader pauses, and waits for the requests in progress, before it does one of two things:
+//!
+//! * It changes users or roles. Every write that the old ones allowed is then before the change in the log.
+//! * It gives up the leadership. No request is then left with an unknown outcome.
+
+use super::{Outbox, Output, Replica, StoreController, reply};
+use crate::admission::{Class, RequestState};
+use crate::auth_version::{AUTH_DOCUMENT, AuthVersion};
+use crate::error::StoreError;
+use crate::message::{ByRequestId, Message, Request, RequestId};
+use crate::shared::Shared;
+
+/// No job has this number, so the message only makes core 0 look at the requests in progress again.
+const WAKE_UP: Message = Message::Installed { job: 0 };
+
+/// One core's requests that need the leader and have no response yet.
+#[derive(Debug, Default)]
+pub(super) struct OpenRequests {
+    states: ByRequestId<RequestState>,
+    /// By class.
+    in_progress: [usize; 2],
+}
+
+impl OpenRequests {
+    pub(super) fn insert(
+        &mut self,
+        request_id: RequestId,
+        request: &Request,
+        auth: Option<AuthVersion>,
+    ) {
+        if auth.is_some() && needs_leader(request) {
+            self.states.insert(request_id, RequestState { auth, admitted_in: None });
+        }
+    }
+
+    /// Drops a request that was cancelled before its admission.
+    pub(super) fn forget(&mut self, request_id: RequestId) {
+        let state = self.states.remove(&request_id);
+        assert!(state.is_none_or(|state| state.admitted_in.is_none()), "it is in progress");
+    }
+}
+
+pub(super) enum Verdict {
+    Admitted,
+    /// It must be sent to core 0.
+    Waits,
+    /// It has its response.
+    Refused,
+}
+
+fn needs_leader(request: &Request) -> bool {
+    use Request::{ClusterStatus, Confirm, Document, HashKv, Members, Range, SnapshotSlice, Usage};
+    !matches!(
+        request,
+        Range(_)
+            | HashKv { .. }
+            | Usage { .. }
+            | Document { .. }
+            | SnapshotSlice(_)
+            | Confirm
+            | Members { .. }
+            | ClusterStatus
+    )
+}
+
+fn changes_auth(request: &Request) -> bool {
+    matches!(request, Request::PutDocument { name, .. } if name == AUTH_DOCUMENT)
+}
+
+/// Such a request would wait for itself if it counted as in progress, so core 0 admits it.
+fn may_pause_others(request: &Request) -> bool {
+    changes_auth(request)
+        || matches!(request, Request::MoveLeader { .. } | Request::ChangeMember(_))
+}
+
+impl Replica {
+    pub(super) fn admit(&mut self, request_id: RequestId, out: &mut Output) -> Verdict {
+        if !self.leads() {
+            return Verdict::Waits;
+        }
+        let (state, admission) =
+            (self.open.states.entry(request_id).or_default(), self.shared.admission());
+        assert!(state.admitted_in.replace(self.epoch).is_none(), "it is admitted once in an epoch");
+        let class = state.class();
+        self.open.in_progress[class as usize] += 1;
+        if self.open.in_progress[class as usize] == 1 {
+            admission.set_in_progress(self.core, class, true);
+        }
+        if admission.is_paused(class) {
+            state.admitted_in = None;
+            self.count_end(class, out);
+            Verdict::Waits
+        } else if admission.is_stale(state.auth) {
+            self.respond(request_id, Err(StoreError::AuthChanged), out);
+            Verdict::Refused
+        } else {
+            Verdict::Admitted
+        }
+    }
+
+    /// Admits a request that core 0 serves if that is possible now, and sends it there.
+    pub(super) fn admit_and_forward(
+        &mut self,
+        request_id: RequestId,
+        request: Request,
+        out: &mut Output,
+    ) {
+        let is_admitted_here = needs_leader(&request) && !may_pause_others(&request);
+        if !(is_admitted_here && matches!(self.admit(request_id, out), Verdict::Refused)) {
+            self.forward(request_id, request, out);
+        }
+    }
+
+    pub(super) fn forward(&mut self, request_id: RequestId, request: Request, out: &mut Output) {
+        if let Some(state) = self.open.states.get(&request_id) {
+            self.shared.admission().send_state(self.core, request_id, *state);
+        }
+        self.send(0, Message::Forward { token: request_id, request }, out);
+    }
+
+    /// The request gets its response.
+    pub(super) fn close_request(&mut self, request_id: RequestId, out: &mut Output) {
+        if let Some(state) = self.open.states.remove(&request_id)
+            && state.admitted_in.is_some()
+        {
+            self.count_end(state.class(), out);
+        }
+    }
+
+    fn count_end(&mut self, class: Class, out: &mut Output) {
+        self.open.in_progress[class as usize] -= 1;
+        if self.open.in_progress[class as usize] == 0 {
+            self.shared.admission().set_in_progress(self.core, class, false);
+            if self.shared.admission().is_paused(class) {
+                self.send(0, WAKE_UP, out);
+                out.resume |= self.core == 0;
+            }
+        }
+    }
+
+    /// Nothing is in progress after a loss of leadership: each request fails, or is admitted again.
+    pub(super) fn revoke_admissions(&mut self) {
+        self.open.states.values_mut().for_each(|state| state.admitted_in = None);
+        self.open.in_progress = [0; 2];
+        for class in Class::ALL {
+            self.shared.admission().set_in_progress(self.core, class, false);
+        }
+    }
+
+    /// On core 0: pauses or resumes, and lets the waiting requests go on. Returns whether any did.
+    pub(super) fn release_waiting(&mut self, now_ms: u64, out: &mut Output) -> bool {
+        let (leads, mut has_released) = (self.leads(), false);
+        loop {
+            let controller = self.controller.as_mut().expect("only core 0 has the queue");
+            if !controller.update_pause(&self.shared) || !leads {
+                return has_released;
+            }
+            let Some(waiting) = controller.cluster.forwarding.take_waiting() else {
+                return has_released;
+            };
+            has_released = true;
+            let (requester, outbox) = (waiting.requester, &mut Outbox { own: &mut self.own, out });
+            if self.shared.admission().is_stale(waiting.auth) {
+                reply(requester, Err(StoreError::AuthChanged), outbox);
+            } else if may_pause_others(&waiting.request) {
+                controller.decide_waiting(waiting, now_ms, &self.shared, outbox);
+            } else if requester.core == 0 {
+                self.begin_request(requester.local_id(), waiting.request, out);
+            } else {
+                outbox.send(
+                    requester.core,
+                    Message::Forward { token: requester.local_id(), request: waiting.request },
+                );
+            }
+        }
+    }
+}
+
+impl StoreController {
+    /// Publishes which requests must wait. Returns whether the first waiting one may go on.
+    fn update_pause(&self, shared: &Shared) -> bool {
+        let admission = shared.admission();
+        if self.is_clustered() && (self.leading_term().is_none() || self.is_giving_up_leadership())
+        {
+            admission.pause(&Class::ALL);
+            false
+        } else if self.ordered_documents.contains_key(AUTH_DOCUMENT) {
+            admission.pause(&[Class::Versioned]);
+            false
+        } else if self.cluster.forwarding.first_waiting().is_some_and(changes_auth) {
+            admission.pause(&[Class::Versioned]);
+            admission.is_drained(Class::Versioned)
+        } else {
+            admission.pause(&[]);
+            true
+        }
+    }
+
+    /// Pauses all requests. Returns whether a loss of leadership would fail none, also none whose response
+    /// a follower holds until its commit.
+    pub(super) fn drain(&self, shared: &Shared) -> bool {
+        shared.admission().pause(&Class::ALL);
+        Class::ALL.into_iter().all(|class| shared.admission().is_drained(class))
+            && shared.committed_revision() >= shared.taken_revision()
+            && self.pending.is_empty()
+    }
+}
