@@ -19,7 +19,7 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::kv::PutRequest;
 use prost::Message;
 
-use super::{EtcdServer, alarm, errors, limits, validate};
+use super::{Authorized, EtcdServer, alarm, errors, limits, validate};
 
 /// A candidate. Unless [`keep`](Candidate::keep) is called, dropping it deletes its key, so that a
 /// client that stops waiting does not block later ones.
@@ -40,7 +40,7 @@ impl Candidate {
     /// Creates this lease's key under `prefix`, or finds the existing one. Lease 0 gets a new
     /// one-minute lease that nobody renews.
     pub(super) async fn join(
-        server: &Rc<EtcdServer>,
+        server: &Authorized,
         prefix: &[u8],
         lease: LeaseId,
         value: Bytes,
@@ -70,7 +70,7 @@ impl Candidate {
         let created = existing.as_ref().map_or(revision, Record::create_revision);
         let before = existing.map(|record| record.value_bytes());
         Ok(Candidate {
-            server: server.clone(),
+            server: server.server.clone(),
             key,
             created,
             revision,
@@ -119,7 +119,7 @@ impl Drop for Candidate {
         if self.is_retained {
             return;
         }
-        let (server, created) = (self.server.clone(), self.created);
+        let (server, created) = (Authorized::unconditionally(&self.server), self.created);
         let key = std::mem::take(&mut self.key);
         spawn_local(async move {
             // A failure means that the store is stopping; the lease's expiry then deletes the key.
@@ -152,7 +152,7 @@ async fn wait_until_gone(
 /// Deletes a candidate's key if its create revision is still `created`. Returns the store's
 /// revision.
 pub(super) async fn remove(
-    server: &EtcdServer,
+    server: &Authorized,
     key: &Bytes,
     created: Revision,
 ) -> Result<Revision, Status> {
@@ -165,7 +165,7 @@ pub(super) async fn remove(
 
 /// Writes a candidate's key if its create revision is still `created`.
 pub(super) async fn rewrite(
-    server: &EtcdServer,
+    server: &Authorized,
     key: &Bytes,
     created: Revision,
     value: Bytes,

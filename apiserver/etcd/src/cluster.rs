@@ -3,8 +3,6 @@
 //! Any member accepts a change, and the leader validates and applies it. A member without a peer
 //! listener refuses additions and explains how to enable them.
 
-use std::rc::Rc;
-
 use mainstay_engine::StoreError;
 use mainstay_engine::cluster::{MemberChange, MemberInfo, MemberUpdate};
 use mainstay_net::grpc::Status;
@@ -16,10 +14,10 @@ use mainstay_proto::cluster::{
 use time::OffsetDateTime;
 
 use super::errors::{self, from_store};
-use super::{EtcdServer, standalone};
+use super::{Authorized, standalone};
 use crate::{membership, metrics};
 
-impl EtcdServer {
+impl Authorized {
     fn has_peer_listener(&self) -> bool {
         self.options.election.is_some()
     }
@@ -47,7 +45,7 @@ fn to_proto(members: Vec<MemberInfo>) -> Vec<proto::Member> {
 
 /// In etcd, this service's response headers have no revision.
 pub(super) async fn list(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: MemberListRequest,
 ) -> Result<MemberListResponse, Status> {
     let members = match server.has_peer_listener() {
@@ -58,7 +56,7 @@ pub(super) async fn list(
 }
 
 pub(super) async fn add(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: MemberAddRequest,
 ) -> Result<MemberAddResponse, Status> {
     let peer_urls = membership::peer_urls(&request.peer_urls);
@@ -76,7 +74,7 @@ pub(super) async fn add(
 }
 
 pub(super) async fn remove(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: MemberRemoveRequest,
 ) -> Result<MemberRemoveResponse, Status> {
     if !server.has_peer_listener() {
@@ -89,7 +87,7 @@ pub(super) async fn remove(
 
 /// Unlike etcd, validates the URLs, because wrong ones would isolate the member.
 pub(super) async fn update(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: MemberUpdateRequest,
 ) -> Result<MemberUpdateResponse, Status> {
     let members = if server.has_peer_listener() {
@@ -104,7 +102,7 @@ pub(super) async fn update(
 }
 
 pub(super) async fn promote(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: MemberPromoteRequest,
 ) -> Result<MemberPromoteResponse, Status> {
     if !server.has_peer_listener() {

@@ -18,12 +18,12 @@ use mainstay_proto::election::{
 
 use super::auth::{Guarded, Permit};
 use super::candidates::{self, Candidate, prefix_of};
-use super::{Caller, EtcdServer, convert, errors, limits};
+use super::{Authorized, Caller, EtcdServer, convert, errors, limits};
 use crate::metrics::CallGuard;
 
 /// Responds when the caller is elected. A caller that disconnects while waiting withdraws.
 pub(super) async fn campaign(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: CampaignRequest,
 ) -> Result<CampaignResponse, Status> {
     let prefix = prefix_of(&request.name);
@@ -31,7 +31,7 @@ pub(super) async fn campaign(
     let candidate = Candidate::join(&server, &prefix, request.lease, value).await?;
     if candidate.before.as_ref().is_some_and(|before| *before != request.value) {
         let (key, lease) = (&candidate.key, candidate.lease);
-        let created = candidate.created;
+        let (server, created) = (Authorized::unconditionally(&server.server), candidate.created);
         let written = candidates::rewrite(&server, key, created, request.value, lease).await?;
         if !written.succeeded {
             return Err(errors::ELECTION_NOT_LEADER.into());
@@ -45,7 +45,7 @@ pub(super) async fn campaign(
 }
 
 pub(super) async fn proclaim(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: ProclaimRequest,
 ) -> Result<ProclaimResponse, Status> {
     let LeaderKey { key, rev, lease, .. } = checked(request.leader)?;
@@ -58,7 +58,7 @@ pub(super) async fn proclaim(
 
 /// Resigning is not an error for a caller that no longer leads.
 pub(super) async fn resign(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: ResignRequest,
 ) -> Result<ResignResponse, Status> {
     let leader = checked(request.leader)?;
@@ -76,7 +76,7 @@ fn checked(leader: Option<LeaderKey>) -> Result<LeaderKey, Status> {
 }
 
 pub(super) async fn leader(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: LeaderRequest,
 ) -> Result<LeaderResponse, Status> {
     match current(&server, &prefix_of(&request.name)).await? {

@@ -91,7 +91,7 @@ impl EtcdServer {
         let outcome = match self.alarm(&excluded) {
             Some(reason) => Err(reason.to_owned()),
             None if !serializable && self.store.disk_is_stalled() => Err("DISK STALLED".to_owned()),
-            None if !serializable && self.store.leader() == 0 => Err("RAFT NO LEADER".to_owned()),
+            None if !serializable && self.store.lacks_leader() => Err("RAFT NO LEADER".to_owned()),
             None => {
                 let read = if serializable {
                     self.read(true).await
@@ -263,9 +263,11 @@ impl EtcdServer {
             View::Summary => {
                 // Key names are only for those who may read `/usage`.
                 let is_root = match caller {
-                    Some(caller) => {
-                        self.auth.permit(caller, RequiredPermissions::who(Who::Root)).await.is_ok()
-                    }
+                    Some(caller) => self
+                        .auth
+                        .permit_locally(caller, RequiredPermissions::who(Who::Root))
+                        .await
+                        .is_ok(),
                     None => false,
                 };
                 let visible = if is_root { Prefixes::All } else { Prefixes::OfKubernetes };

@@ -204,6 +204,7 @@ pub(super) fn from_store(error: StoreError) -> Status {
         StoreError::NoSpace => NO_SPACE.into(),
         StoreError::TooManyRequests => TOO_MANY_REQUESTS.into(),
         StoreError::Corrupt => CORRUPT.into(),
+        StoreError::AuthChanged => OLD_AUTH_REVISION.into(),
         StoreError::NoLeader => NO_LEADER.into(),
         StoreError::NotLeader => NOT_LEADER.into(),
         StoreError::LeaderChanged => LEADER_CHANGED.into(),

@@ -9,7 +9,7 @@ use mainstay_net::grpc::{Code, Status};
 use mainstay_net::{BoxedBody, RequestBody, grpc};
 use mainstay_proto::health::{HealthCheckRequest, HealthCheckResponse, ServingStatus};
 
-use super::{Caller, EtcdServer, limits};
+use super::{Authorized, Caller, EtcdServer, limits};
 use crate::metrics::CallGuard;
 
 impl EtcdServer {
@@ -27,7 +27,7 @@ impl EtcdServer {
 }
 
 pub(super) async fn check(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: HealthCheckRequest,
 ) -> Result<HealthCheckResponse, Status> {
     match server.serving(&request.service) {

@@ -1,7 +1,6 @@
 //! The KV service: Range, Put, DeleteRange, Txn and Compact.
 
 use std::any::Any;
-use std::rc::Rc;
 
 use mainstay_engine::StoreError;
 use mainstay_engine::request::{Operation, OperationResponse, Transaction, TransactionResponse};
@@ -16,12 +15,12 @@ use mainstay_proto::kv::{
 
 use super::convert::KeysOnly;
 use super::errors::from_store;
-use super::{EtcdServer, alarm, convert, previous_values, validate};
+use super::{Authorized, alarm, convert, previous_values, validate};
 use crate::limits::INLINE_ITEMS;
 use crate::metrics;
 
 pub(super) async fn range(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: RangeRequest,
 ) -> Result<RangeResponse, Status> {
     validate::range(&request)?;
@@ -38,10 +37,7 @@ pub(super) async fn range(
     Ok(offload_if(is_large, move || convert::range_response(header, &response, keys_only)).await)
 }
 
-pub(super) async fn put(
-    server: Rc<EtcdServer>,
-    request: PutRequest,
-) -> Result<PutResponse, Status> {
+pub(super) async fn put(server: Authorized, request: PutRequest) -> Result<PutResponse, Status> {
     validate::put(&request)?;
     server.check_write(alarm::put_cost(&request)).await?;
     server.metrics.put_total.add(1);
@@ -62,7 +58,7 @@ pub(super) async fn put(
 }
 
 pub(super) async fn delete_range(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: DeleteRangeRequest,
 ) -> Result<DeleteRangeResponse, Status> {
     validate::delete_range(&request)?;
@@ -80,7 +76,7 @@ pub(super) async fn delete_range(
 
 /// Commits one operation, and returns the store's revision and the operation's response.
 async fn single(
-    server: &EtcdServer,
+    server: &Authorized,
     operation: Operation,
 ) -> Result<(i64, OperationResponse), Status> {
     let transaction = Transaction::of(operation);
@@ -97,7 +93,7 @@ fn mismatch() -> Status {
 }
 
 pub(super) async fn transaction(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: TxnRequest,
 ) -> Result<TxnResponse, Status> {
     let (allowed, is_large) =
@@ -168,7 +164,7 @@ fn put_bytes(branch: &[RequestOp]) -> usize {
 }
 
 /// Whether neither branch of the transaction writes.
-fn is_read_only(request: &TxnRequest) -> bool {
+pub(super) fn is_read_only(request: &TxnRequest) -> bool {
     request.success.iter().chain(&request.failure).all(|operation| match &operation.request {
         Some(Request::Range(_)) => true,
         Some(Request::Txn(nested)) => is_read_only(nested),
@@ -177,7 +173,7 @@ fn is_read_only(request: &TxnRequest) -> bool {
 }
 
 pub(super) async fn compact(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: CompactionRequest,
 ) -> Result<CompactionResponse, Status> {
     server.check_write(0).await?;

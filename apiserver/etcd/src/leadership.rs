@@ -35,7 +35,7 @@ impl EtcdServer {
         if self.store.is_learner() && !is_served_by_learners {
             return Err(errors::NOT_FOR_LEARNER);
         }
-        if caller.requires_leader() && self.store.leader() == 0 {
+        if caller.requires_leader() && self.store.lacks_leader() {
             return Err(errors::NO_LEADER);
         }
         Ok(())

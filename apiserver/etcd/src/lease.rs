@@ -1,16 +1,8 @@
 //! The Lease service.
 
-use std::pin::pin;
-use std::rc::Rc;
-
-use bytes::Bytes;
-use futures_util::future::{Either, select};
-use futures_util::stream;
-use http::Response;
 use mainstay_engine::StoreError;
 use mainstay_engine::limits::LEASE_TTL_MAX;
-use mainstay_net::grpc::{Code, Messages, Status};
-use mainstay_net::{BoxedBody, RequestBody, grpc};
+use mainstay_net::grpc::Status;
 use mainstay_proto::lease::{
     LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse,
     LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse, LeaseStatus,
@@ -18,11 +10,10 @@ use mainstay_proto::lease::{
 };
 
 use super::errors::{self, from_store};
-use super::{Caller, EtcdServer, alarm, limits};
-use crate::metrics::CallGuard;
+use super::{Authorized, alarm};
 
 pub(super) async fn grant(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: LeaseGrantRequest,
 ) -> Result<LeaseGrantResponse, Status> {
     if request.ttl > LEASE_TTL_MAX {
@@ -37,7 +28,7 @@ pub(super) async fn grant(
 }
 
 pub(super) async fn revoke(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: LeaseRevokeRequest,
 ) -> Result<LeaseRevokeResponse, Status> {
     server.check_write(0).await?;
@@ -46,9 +37,29 @@ pub(super) async fn revoke(
     Ok(LeaseRevokeResponse { header: Some(server.header(revision)) })
 }
 
+/// As in etcd, a missing lease has a TTL of 0.
+pub(super) async fn renew(
+    server: Authorized,
+    request: LeaseKeepAliveRequest,
+) -> Result<LeaseKeepAliveResponse, Status> {
+    let ttl = match server.store.lease_keep_alive(request.id).await {
+        Ok(ttl) => {
+            server.metrics.lease_renewed_total.add(1);
+            ttl
+        }
+        Err(StoreError::LeaseNotFound(_)) => 0,
+        Err(error) => return Err(from_store(error)),
+    };
+    Ok(LeaseKeepAliveResponse {
+        header: Some(server.header(server.store.revision())),
+        id: request.id,
+        ttl,
+    })
+}
+
 /// A missing lease is not an error: its TTL is -1.
 pub(super) async fn time_to_live(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: LeaseTimeToLiveRequest,
 ) -> Result<LeaseTimeToLiveResponse, Status> {
     let response = server.store.lease_time_to_live(request.id, request.keys).await;
@@ -72,7 +83,7 @@ pub(super) async fn time_to_live(
 }
 
 pub(super) async fn leases(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     _request: LeaseLeasesRequest,
 ) -> Result<LeaseLeasesResponse, Status> {
     let ids = server.store.leases_by_expiry().await.map_err(from_store)?;
@@ -80,69 +91,4 @@ pub(super) async fn leases(
         header: Some(server.header(server.store.revision())),
         leases: ids.into_iter().map(|id| LeaseStatus { id }).collect(),
     })
-}
-
-/// Serves a stream of keep-alives in order. Each is authorized, and as in etcd a refusal ends the
-/// stream.
-pub(super) async fn keep_alive(
-    server: Rc<EtcdServer>,
-    caller: Rc<Caller>,
-    body: RequestBody,
-    call: CallGuard,
-) -> Response<BoxedBody> {
-    let requests = Messages::new(body, limits::MESSAGE_BYTES);
-    let stream = KeepAlive { server: server.clone(), caller: caller.clone(), requests, call };
-    let messages = stream::unfold(Some(stream), |stream| async {
-        let mut stream = stream?;
-        match stream.next().await {
-            Ok(Some(response)) => {
-                stream.call.sent(response.len());
-                Some((Ok(response), Some(stream)))
-            }
-            Ok(None) => {
-                stream.call.end(Code::Ok);
-                None
-            }
-            Err(status) => {
-                stream.call.end(status.code);
-                Some((Err(status), None))
-            }
-        }
-    });
-    server.stream(&caller, messages).await
-}
-
-struct KeepAlive {
-    server: Rc<EtcdServer>,
-    caller: Rc<Caller>,
-    requests: Messages<RequestBody>,
-    call: CallGuard,
-}
-
-impl KeepAlive {
-    async fn next(&mut self) -> Result<Option<Bytes>, Status> {
-        let received = {
-            let next = pin!(self.requests.next());
-            match select(next, pin!(self.server.shutdown.requested())).await {
-                Either::Left((received, _)) => received?,
-                Either::Right(_) => return Err(errors::STOPPED.into()),
-            }
-        };
-        let Some(bytes) = received else { return Ok(None) };
-        self.call.received(bytes.len());
-        let request: LeaseKeepAliveRequest = grpc::decode(bytes)?;
-        self.server.auth.admit(&self.caller, &request).await?;
-        let id = request.id;
-        // etcd reports a missing lease with a TTL of 0.
-        let ttl = match self.server.store.lease_keep_alive(id).await {
-            Ok(ttl) => {
-                self.server.metrics.lease_renewed_total.add(1);
-                ttl
-            }
-            Err(StoreError::LeaseNotFound(_)) => 0,
-            Err(error) => return Err(from_store(error)),
-        };
-        let header = Some(self.server.header(self.server.store.revision()));
-        Ok(Some(grpc::encode(&LeaseKeepAliveResponse { header, id, ttl })))
-    }
 }

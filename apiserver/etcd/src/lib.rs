@@ -23,6 +23,7 @@ mod endpoints;
 mod errors;
 mod gateway;
 mod health;
+mod keep_alive;
 mod kv;
 mod leadership;
 mod lease;
@@ -47,7 +48,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use auth::AuthOptions;
-use auth::{Auth, Caller, service as users};
+use auth::{Auth, Authorized, Caller, service as users};
 use futures_util::future::LocalBoxFuture;
 #[doc(hidden)]
 pub use gateway::gateway_paths;
@@ -165,7 +166,7 @@ impl EtcdServer {
         spawn_local(auth.clone().notify_changes(shutdown.clone()));
         let leaderless = options.election.map(|election| {
             let (leaderless, store) = (Rc::new(Leaderless::default()), store.clone());
-            let is_a_leader = move || store.leader() != 0;
+            let is_a_leader = move || !store.lacks_leader();
             spawn_local(leaderless.clone().watch(is_a_leader, election, shutdown.clone()));
             leaderless
         });
@@ -312,7 +313,7 @@ impl EtcdServer {
         }
         match method {
             Method::Watch => Box::pin(watch::serve(self, caller, body, call)),
-            Method::LeaseKeepAlive => Box::pin(lease::keep_alive(self, caller, body, call)),
+            Method::LeaseKeepAlive => Box::pin(keep_alive::serve(self, caller, body, call)),
             Method::RangeStream => Box::pin(range_stream::serve(self, caller, body, call)),
             Method::Observe => Box::pin(election::observe(self, caller, body, call)),
             Method::HealthWatch => {

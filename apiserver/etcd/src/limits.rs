@@ -205,6 +205,25 @@ pub(super) const AUTH_NAME_BYTES: usize = mainstay_bbolt::writer::KEY_BYTES_MAX;
 pub(super) const AUTH_CHANGE_ATTEMPTS: usize = 1_000;
 pub(super) const AUTH_CHANGE_WAIT: Duration = Duration::from_millis(2);
 
+/// How often a request is authorized again because users or roles have changed under it. After that, it gets
+/// the error on which etcd's clients retry.
+pub(super) const AUTHORIZATION_ATTEMPTS: usize = 32;
+
+/// Leases whose keys one request's authorization asks the leader for at a time.
+pub(super) const LEASE_LOOKUPS: usize = 256;
+
+/// The renewals in progress on one connection, beside one for each stream. They share their round trips, and
+/// take about 2 KiB each.
+pub(super) const RENEWALS_PER_CONNECTION: usize = 1024;
+
+/// The size of the requests that a watch stream reads ahead, so that their refusals share one read index.
+pub(super) const WATCH_READ_AHEAD_BYTES: usize = 64 << 10;
+
+/// For so long, a member's logins share one entry in the log. The document lists so many, because members look
+/// at it only every [`AUTH_CHANGE_INTERVAL`].
+pub(super) const LOGIN_BATCH_MS: u64 = 1_000;
+pub(super) const LOGIN_BATCHES_LISTED: usize = 64;
+
 /// How soon an idle stream notices a permission change. An active one checks before each event.
 pub(super) const AUTH_CHANGE_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -1,21 +1,16 @@
 //! The v3lockpb.Lock service: the oldest key under a lock's name holds it.
 
-use std::rc::Rc;
-
 use mainstay_engine::request::{KeyRange, RangeRequest};
 use mainstay_net::grpc::Status;
 use mainstay_proto::kv::DeleteRangeRequest;
 use mainstay_proto::lock::{LockRequest, LockResponse, UnlockRequest, UnlockResponse};
 
 use super::candidates::{Candidate, prefix_of, unknown};
-use super::{EtcdServer, errors, kv};
+use super::{Authorized, errors, kv};
 
 /// Responds when the caller holds the lock. A caller that disconnects while waiting leaves the
 /// queue.
-pub(super) async fn lock(
-    server: Rc<EtcdServer>,
-    request: LockRequest,
-) -> Result<LockResponse, Status> {
+pub(super) async fn lock(server: Authorized, request: LockRequest) -> Result<LockResponse, Status> {
     let prefix = prefix_of(&request.name);
     let candidate = Candidate::join(&server, &prefix, request.lease, Default::default()).await?;
     candidate.wait(&prefix).await?;
@@ -30,7 +25,7 @@ pub(super) async fn lock(
 }
 
 pub(super) async fn unlock(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: UnlockRequest,
 ) -> Result<UnlockResponse, Status> {
     let deletion = DeleteRangeRequest { key: request.key, ..DeleteRangeRequest::default() };

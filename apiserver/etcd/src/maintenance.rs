@@ -3,8 +3,6 @@
 //! Defragment succeeds immediately, because there is nothing to defragment. A downgrade is
 //! validated but never started.
 
-use std::rc::Rc;
-
 use mainstay_net::grpc::Status;
 use mainstay_proto::maintenance::{
     AlarmAction, AlarmMember, AlarmRequest, AlarmResponse, AlarmType, DefragmentRequest,
@@ -14,11 +12,11 @@ use mainstay_proto::maintenance::{
 };
 
 use super::errors::{self, EtcdError, from_store};
-use super::{ETCD_CLUSTER_VERSION, ETCD_MINOR_VERSION, ETCD_VERSION, EtcdServer};
+use super::{Authorized, ETCD_CLUSTER_VERSION, ETCD_MINOR_VERSION, ETCD_VERSION};
 use crate::metrics;
 
 pub(super) async fn status(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     _request: StatusRequest,
 ) -> Result<StatusResponse, Status> {
     let status = server.store.status();
@@ -45,7 +43,7 @@ pub(super) async fn status(
 /// Lists, activates and deactivates alarms. As in etcd, type NONE activates nothing, and
 /// deactivating an inactive alarm returns an empty list.
 pub(super) async fn alarm(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: AlarmRequest,
 ) -> Result<AlarmResponse, Status> {
     let kind = AlarmType::try_from(request.alarm).map_err(|_| errors::UNKNOWN_ALARM)?;
@@ -54,7 +52,7 @@ pub(super) async fn alarm(
     let listed = match AlarmAction::try_from(request.action).map_err(|_| errors::UNKNOWN_ALARM)? {
         AlarmAction::Get => {
             // Without a leader, the last known alarms help an operator more than a timeout.
-            if server.store.leader() != 0 {
+            if !server.store.lacks_leader() {
                 alarms.catch_up(&server.store).await.map_err(from_store)?;
             }
             alarms.list_of_cluster(&server.store, kind)
@@ -89,7 +87,7 @@ fn describe(alarm: &AlarmMember) -> String {
 /// Does nothing, because there is no database file with free pages. Logs that for operators who
 /// schedule it. As in etcd, the response has no header.
 pub(super) async fn defragment(
-    _server: Rc<EtcdServer>,
+    _server: Authorized,
     _request: DefragmentRequest,
 ) -> Result<DefragmentResponse, Status> {
     metrics::of_server().defragments.add(1);
@@ -101,7 +99,7 @@ pub(super) async fn defragment(
 
 /// The hash of the current state. As with etcd's file hash, it is comparable only between members.
 pub(super) async fn hash(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     _request: HashRequest,
 ) -> Result<HashResponse, Status> {
     let hashed = server.store.hash_kv(0).await.map_err(from_store)?;
@@ -113,7 +111,7 @@ pub(super) async fn hash(
 
 /// The hash of the keys that were live at a revision.
 pub(super) async fn hash_kv(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: HashKvRequest,
 ) -> Result<HashKvResponse, Status> {
     let hashed = server.store.hash_kv(request.revision).await.map_err(from_store)?;
@@ -136,7 +134,7 @@ fn folded(hash: u64) -> u32 {
 
 /// Transfers the leadership to another member. As in etcd, the response has no header.
 pub(super) async fn move_leader(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: MoveLeaderRequest,
 ) -> Result<MoveLeaderResponse, Status> {
     if !server.store.is_leader() {
@@ -151,7 +149,7 @@ pub(super) async fn move_leader(
 /// Validates the target as etcd 3.6 does, and accepts a cancellation without a downgrade. Mainstay
 /// has no older version to downgrade to.
 pub(super) async fn downgrade(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: DowngradeRequest,
 ) -> Result<DowngradeResponse, Status> {
     match request.action() {

@@ -113,6 +113,8 @@ impl Streamed {
         self.server.auth.renew(&self.permit).await?;
         if self.header_revision == 0 {
             self.header_revision = read.revision;
+            // The other chunks are read at a revision that this member has, so they need no read index.
+            self.request.serializable = true;
             if self.request.revision <= 0 {
                 self.request.revision = read.revision;
             }

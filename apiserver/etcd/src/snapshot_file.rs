@@ -59,7 +59,7 @@ async fn collect(
 /// Whether a linearizable read succeeds.
 pub(super) async fn has_quorum(store: &Store) -> bool {
     let read = timer::timeout(limits::SNAPSHOT_QUORUM_WAIT, store.members(true));
-    store.leader() != 0 && matches!(read.await, Some(Ok(_)))
+    !store.lacks_leader() && matches!(read.await, Some(Ok(_)))
 }
 
 /// Only the leader knows the exact remaining times; `is_local` takes the last checkpoints instead.

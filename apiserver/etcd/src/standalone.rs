@@ -51,7 +51,7 @@ pub(super) fn refuse_promotion(server: &EtcdServer, id: u64) -> EtcdError {
 /// Stores the new peer URLs for MemberList, although nothing listens on them. As in etcd, they are
 /// not validated.
 pub(super) async fn update(
-    server: &EtcdServer,
+    server: &super::Authorized,
     request: MemberUpdateRequest,
 ) -> Result<Vec<Member>, Status> {
     if !is_me(server, request.id) {

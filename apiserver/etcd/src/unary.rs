@@ -15,7 +15,7 @@ use mainstay_net::{BoxedBody, RequestBody, grpc, in_a_box};
 use prost::encoding::{DecodeContext, WireType, skip_field};
 use prost::{DecodeError, Message};
 
-use crate::auth::{Caller, Guarded, RequiredPermissions};
+use crate::auth::{Authorized, Caller, Guarded, RequiredPermissions};
 use crate::metrics::CallGuard;
 use crate::{EtcdServer, ResponseFuture, kv, limits, validate};
 
@@ -31,7 +31,7 @@ pub(super) struct Unary {
 impl Unary {
     pub(super) fn run<Q, A, F>(
         self,
-        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
+        handle: impl Fn(Authorized, Q) -> F + 'static,
     ) -> ResponseFuture
     where
         Q: Message + Default + Guarded + Send + 'static,
@@ -44,7 +44,7 @@ impl Unary {
     /// Like [`run_rare`](Unary::run_rare), for a function that needs the caller.
     pub(super) fn run_as<Q, A, F>(
         self,
-        handle: impl FnOnce(Rc<EtcdServer>, Rc<Caller>, Q) -> F + 'static,
+        handle: impl Fn(Authorized, Rc<Caller>, Q) -> F + 'static,
     ) -> ResponseFuture
     where
         Q: Message + Default + Guarded + Send + 'static,
@@ -52,13 +52,13 @@ impl Unary {
         F: Future<Output = Result<A, Status>> + 'static,
     {
         let caller = self.caller.clone();
-        self.run_rare(|server, request| handle(server, caller, request))
+        self.run_rare(move |server, request| handle(server, caller.clone(), request))
     }
 
     /// Like [`run`](Unary::run), with etcd's limit on the size of a write.
     pub(super) fn run_write<Q, A, F>(
         self,
-        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
+        handle: impl Fn(Authorized, Q) -> F + 'static,
     ) -> ResponseFuture
     where
         Q: Message + Default + Guarded + Send + 'static,
@@ -73,7 +73,7 @@ impl Unary {
     /// one copy of [`run_checked`](Unary::run_checked).
     pub(super) fn run_rare<Q, A, F>(
         self,
-        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F + 'static,
+        handle: impl Fn(Authorized, Q) -> F + 'static,
     ) -> ResponseFuture
     where
         Q: Message + Default + Guarded + Send + 'static,
@@ -84,7 +84,7 @@ impl Unary {
         let decode = |bytes| grpc::decode::<Q>(bytes).map(AnyRequest::of);
         self.run_erased(
             decode,
-            Box::new(|server, request| {
+            Box::new(move |server, request| {
                 let request = request.message.downcast().expect("`decode` made it");
                 Box::pin(
                     handle(server, *request).map_ok(|response| Encoded(response.encode_to_vec())),
@@ -103,8 +103,8 @@ impl Unary {
 
     async fn run_checked<Q, A, F>(
         self,
-        decode: impl FnOnce(Bytes) -> Result<Q, Status> + Send + 'static,
-        handle: impl FnOnce(Rc<EtcdServer>, Q) -> F,
+        decode: impl Fn(Bytes) -> Result<Q, Status> + Copy + Send + 'static,
+        handle: impl Fn(Authorized, Q) -> F,
         limit: usize,
     ) -> Response<BoxedBody>
     where
@@ -119,30 +119,24 @@ impl Unary {
             let size = bytes.len();
             let is_large = Q::HAS_OPERATIONS && size > limits::INLINE_REQUEST_BYTES;
             let allowed = server.options.transaction_operations;
-            let decode = move || {
-                let request: Q = decode(bytes)?;
-                if is_large {
-                    request.check_operations(allowed)?;
-                }
-                Ok::<_, Status>(request)
+            let decode = async || {
+                let bytes = bytes.clone();
+                offload_if(is_large, move || {
+                    let request: Q = decode(bytes)?;
+                    if is_large {
+                        request.check_operations(allowed)?;
+                    }
+                    Ok::<_, Status>(request)
+                })
+                .await
             };
-            let request = offload_if(is_large, decode).await?;
+            let request = decode().await?;
             let service = || received.method().service().as_bytes();
             server.auth.charge(&caller, request.first_key().map_or_else(service, key_prefix));
             received.received(size);
             server.check_leadership(&caller, request.is_served_by_learners())?;
             validate::size(size, limit).map_err(Status::from)?;
-            if Q::WAITS {
-                let permit = server.auth.permit(&caller, request.required()?).await?;
-                let waiting = handle(server.clone(), request);
-                return Box::pin(server.auth.while_permitted(&permit, waiting)).await;
-            }
-            let permit = server.auth.admit(&caller, &request).await?;
-            let response = handle(server.clone(), request).await?;
-            if let (true, Some(permit)) = (Q::READS, permit) {
-                server.auth.renew(&permit).await?;
-            }
-            Ok(response)
+            server.serve_authorized(&caller, request, decode, handle).await
         };
         let most = limits::message_bytes(request_bytes);
         let result = grpc::unary_undecoded(body, timeout, most, response).await;
@@ -163,13 +157,15 @@ impl Unary {
 }
 
 type AnyHandler =
-    Box<dyn FnOnce(Rc<EtcdServer>, AnyRequest) -> LocalBoxFuture<'static, Result<Encoded, Status>>>;
+    Box<dyn Fn(Authorized, AnyRequest) -> LocalBoxFuture<'static, Result<Encoded, Status>>>;
 
 /// A request of any type, with what [`Guarded`] says of it.
 struct AnyRequest {
     required: Result<RequiredPermissions, Status>,
     first_key: Option<Vec<u8>>,
     is_served_by_learners: bool,
+    is_read: bool,
+    needs_read_index: bool,
     message: Box<dyn Any + Send>,
 }
 
@@ -179,12 +175,22 @@ impl AnyRequest {
             required: message.required(),
             first_key: message.first_key().map(<[u8]>::to_vec),
             is_served_by_learners: message.is_served_by_learners(),
+            is_read: message.is_read(),
+            needs_read_index: message.needs_read_index(),
             message: Box::new(message),
         }
     }
 }
 
 impl Guarded for AnyRequest {
+    fn is_read(&self) -> bool {
+        self.is_read
+    }
+
+    fn needs_read_index(&self) -> bool {
+        self.needs_read_index
+    }
+
     fn is_served_by_learners(&self) -> bool {
         self.is_served_by_learners
     }

@@ -177,7 +177,8 @@ impl Alarms {
     pub(super) async fn check(&self, store: &Store, cost: u64) -> Result<(), EtcdError> {
         let blocks = |alarm: &AtomicBool| alarm.load(Ordering::Relaxed);
         // Another member may have disarmed it. Without a quorum the write could not succeed anyway.
-        if (blocks(&self.corrupt) || (cost > 0 && blocks(&self.no_space))) && store.leader() != 0 {
+        if (blocks(&self.corrupt) || (cost > 0 && blocks(&self.no_space))) && !store.lacks_leader()
+        {
             let _unconfirmed = self.catch_up(store).await;
         }
         if self.corrupt.load(Ordering::Relaxed) {

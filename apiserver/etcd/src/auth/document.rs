@@ -7,7 +7,7 @@ use prost::Message;
 use super::state::{AuthState, Role, User};
 
 /// The document's name.
-pub(super) const NAME: &[u8] = b"etcd-auth";
+pub(super) const NAME: &[u8] = mainstay_engine::auth_version::AUTH_DOCUMENT;
 
 /// This is an on-disk format: field numbers must not change.
 #[derive(Clone, PartialEq, Message)]

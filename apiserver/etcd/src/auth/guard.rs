@@ -9,26 +9,22 @@ use std::sync::Arc;
 use std::task::{Poll, Waker};
 
 use bytes::Bytes;
-use futures_util::future::{Either, select};
+use futures_util::future::{Either, LocalBoxFuture, select};
 use http::{HeaderMap, HeaderValue};
-use mainstay_engine::request::LeaseStatus;
+use mainstay_engine::Store;
+use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::runtime::signal::Shutdown;
 use mainstay_engine::runtime::timer;
-use mainstay_engine::{LeaseId, Store, StoreError};
 use mainstay_net::ConnectionInfo;
 use mainstay_net::grpc::{Code, Status, field};
 use mainstay_net::tls::common_name;
 
 use super::permission::{Access, Span};
 use super::required::{Guarded, Identity, RequiredPermissions, View, Who};
-use super::token::SECRET_BYTES;
-use super::{AuthOptions, document, reserved};
+use super::{AuthOptions, document, leases, reserved};
 use crate::access::Restriction;
 use crate::errors::{EtcdError, from_store};
 use crate::{errors, limits, metrics};
-
-/// The store document with the secret that members sign simple tokens with.
-const TOKEN_SECRET: &[u8] = b"auth/token-secret";
 
 /// The credentials and metadata of a request.
 #[derive(Debug, Clone)]
@@ -116,12 +112,12 @@ pub(crate) struct Permit {
     required: RequiredPermissions,
     /// The authenticated identity. A token that expires later does not affect it.
     identity: RefCell<Option<Identity>>,
-    /// The documents version at the last check.
-    version: Cell<u64>,
+    /// The version at the last check.
+    version: Cell<AuthVersion>,
 }
 
 impl Permit {
-    fn new(caller: &Rc<Caller>, required: RequiredPermissions, version: u64) -> Permit {
+    fn new(caller: &Rc<Caller>, required: RequiredPermissions, version: AuthVersion) -> Permit {
         let (identity, version) = (RefCell::new(None), Cell::new(version));
         Permit { caller: caller.clone(), required, identity, version }
     }
@@ -141,13 +137,14 @@ pub(crate) struct Auth {
 pub(super) struct Known {
     pub(super) content: Option<Bytes>,
     pub(super) view: Rc<View>,
+    version: AuthVersion,
 }
 
 /// The tasks that wait for a change.
 #[derive(Default)]
 struct Waiting {
     next_id: u64,
-    wakers: BTreeMap<u64, Waker>,
+    wakers: BTreeMap<u64, (AuthVersion, Waker)>,
 }
 
 impl Auth {
@@ -155,30 +152,37 @@ impl Auth {
         Rc::new(Auth { store, options, known: RefCell::default(), waiting: RefCell::default() })
     }
 
-    /// Changes whenever any store document, including users and roles, changes.
-    pub(crate) fn version(&self) -> u64 {
-        self.store.documents_version()
+    /// The version of the users and roles that this member has applied.
+    pub(crate) fn version(&self) -> AuthVersion {
+        self.store.auth_version()
     }
 
-    /// Users and roles, reflecting every acknowledged change. Costs one atomic load if nothing
-    /// changed.
+    /// Waits until this member has every change that was acknowledged before the call.
+    pub(crate) fn catch_up(&self) -> LocalBoxFuture<'_, Result<(), Status>> {
+        Box::pin(async { self.store.read_barrier().await.map_err(from_store) })
+    }
+
+    /// The users and roles that this member has applied. Costs one atomic load if nothing changed.
     pub(super) async fn view(&self) -> Result<Rc<View>, Status> {
-        let version = self.version();
+        Ok(self.versioned_view().await?.1)
+    }
+
+    async fn versioned_view(&self) -> Result<(AuthVersion, Rc<View>), Status> {
         if let Some((at, known)) = &*self.known.borrow()
-            && *at == version
+            && *at == self.store.documents_version()
         {
-            return Ok(known.view.clone());
+            return Ok((known.version, known.view.clone()));
         }
-        let newest = self.newest().await?;
-        Ok(newest.view)
+        let newest = Box::pin(self.newest()).await?;
+        Ok((newest.version, newest.view))
     }
 
     /// Reads the document from the store.
     pub(super) async fn newest(&self) -> Result<Known, Status> {
         // Read the version first: content newer than its version only causes one extra reload.
-        let version = self.version();
-        if self.options.is_clustered && self.options.tokens.lack_secret() {
-            self.load_secret().await;
+        let version = self.store.documents_version();
+        if self.options.is_clustered {
+            self.options.tokens.load_shared(&self.store).await;
         }
         let content = self.store.document(document::NAME).await;
         let before = self.known.borrow().clone();
@@ -187,7 +191,11 @@ impl Auth {
             _ => {
                 let state = document::decode(content.as_ref())
                     .map_err(|reason| Status::new(Code::Internal, reason))?;
-                Known { view: Rc::new(View::new(state)), content }
+                Known {
+                    view: Rc::new(View::new(state)),
+                    version: AuthVersion::of(content.as_ref()),
+                    content,
+                }
             }
         };
         metrics::of_server().auth_revision.set(known.view.state.revision);
@@ -196,30 +204,6 @@ impl Auth {
             *cached = Some((version, known.clone()));
         }
         Ok(known)
-    }
-
-    /// Loads the token secret, if there is one.
-    async fn load_secret(&self) {
-        if let Some(secret) = self.store.document(TOKEN_SECRET).await {
-            self.options.tokens.set_secret(&secret);
-        }
-    }
-
-    /// Ensures that the cluster has a token secret before a token is issued. The first member to
-    /// need one chooses it.
-    pub(super) async fn agree_on_secret(&self) -> Result<(), Status> {
-        if !self.options.is_clustered || !self.options.tokens.lack_secret() {
-            return Ok(());
-        }
-        let mut secret = [0; SECRET_BYTES];
-        aws_lc_rs::rand::fill(&mut secret).map_err(|_| errors::STOPPED)?;
-        let secret = Bytes::copy_from_slice(&secret);
-        match self.store.swap_document(TOKEN_SECRET, None, secret).await {
-            Ok(()) | Err(StoreError::DocumentChanged) => {}
-            Err(error) => return Err(from_store(error)),
-        }
-        self.load_secret().await;
-        Ok(())
     }
 
     /// Authenticates the caller.
@@ -244,42 +228,55 @@ impl Auth {
         Ok(Some(Identity { user: claims.user, revision }))
     }
 
-    /// Authorizes a unary request. Returns `None` if the caller needs no permission.
-    pub(crate) async fn admit<Q: Guarded>(
+    /// Authorizes a unary request. Returns the version that allows it, and no permit if it needs none.
+    pub(super) async fn admit<Q: Guarded>(
         &self,
         caller: &Rc<Caller>,
         request: &Q,
-    ) -> Result<Option<Permit>, Status> {
-        // Read the version first, so that no change is missed.
-        let version = self.version();
-        let view = self.view().await?;
-        if !view.state.enabled && caller.restriction.is_none() {
-            return Ok(None);
+    ) -> Result<(AuthVersion, Option<Permit>), Status> {
+        let (version, view) = self.versioned_view().await?;
+        if !view.state.enabled && caller.restriction.is_none() && !Q::WAITS {
+            return Ok((version, None));
         }
-        let permit = Permit::new(caller, request.required()?, version);
-        self.authorize(&permit, &view).await?;
-        Ok(Some(permit))
+        let permit = Box::pin(self.permit(caller, request.required()?)).await?;
+        Ok((permit.version.get(), Some(permit)))
     }
 
-    /// Authorizes a long-running request, which must then call [`renew`](Auth::renew).
+    /// Authorizes a request. A long-running one must then call [`renew`](Auth::renew). A refusal rests on a read
+    /// index, since the caller may have got its token or permission through another member.
     pub(crate) async fn permit(
         &self,
         caller: &Rc<Caller>,
         required: RequiredPermissions,
     ) -> Result<Permit, Status> {
         let permit = Permit::new(caller, required, self.version());
-        let view = self.view().await?;
-        self.authorize(&permit, &view).await?;
-        Ok(permit)
+        match self.check(&permit).await {
+            Ok(()) => Ok(permit),
+            Err(status) if status.code == Code::Unavailable => Err(status),
+            Err(_) => {
+                self.catch_up().await?;
+                Box::pin(self.permit_locally(caller, permit.required)).await
+            }
+        }
+    }
+
+    /// Like [`permit`](Auth::permit), by what this member has applied.
+    pub(crate) async fn permit_locally(
+        &self,
+        caller: &Rc<Caller>,
+        required: RequiredPermissions,
+    ) -> Result<Permit, Status> {
+        let permit = Permit::new(caller, required, self.version());
+        self.check(&permit).await.map(|()| permit)
     }
 
     /// Rechecks a permit. Costs one atomic load if nothing changed.
     pub(crate) async fn renew(&self, permit: &Permit) -> Result<(), Status> {
-        let version = self.version();
-        if permit.version.get() == version {
-            return Ok(());
-        }
-        let view = self.view().await?;
+        if permit.version.get() == self.version() { Ok(()) } else { self.check(permit).await }
+    }
+
+    async fn check(&self, permit: &Permit) -> Result<(), Status> {
+        let (version, view) = self.versioned_view().await?;
         self.authorize(permit, &view).await?;
         permit.version.set(version);
         Ok(())
@@ -320,7 +317,7 @@ impl Auth {
         };
         permit.identity.replace(identity.clone());
         if view.check(identity.as_ref(), required)? {
-            self.authorize_leases(identity.as_ref(), required, view).await?;
+            Box::pin(self.authorize_leases(identity.as_ref(), required, view)).await?;
         }
         Ok(())
     }
@@ -331,34 +328,15 @@ impl Auth {
         required: &RequiredPermissions,
         view: &View,
     ) -> Result<(), Status> {
-        for (access, lease) in &required.leases {
-            self.authorize_lease(who, *access, *lease, view).await?;
-        }
+        let mut all = required.leases.clone();
         if required.all_leases {
-            for lease in self.store.leases().await.map_err(from_store)? {
-                self.authorize_lease(who, Access::Read, lease, view).await?;
-            }
+            let ids = self.store.leases().await.map_err(from_store)?;
+            all.extend(ids.into_iter().map(|lease| (Access::Read, lease)));
         }
-        Ok(())
-    }
-
-    /// A missing lease is not a permission error; the request itself reports it.
-    async fn authorize_lease(
-        &self,
-        who: Option<&Identity>,
-        access: Access,
-        lease: LeaseId,
-        view: &View,
-    ) -> Result<(), Status> {
-        let keys = match self.store.lease_time_to_live(lease, true).await {
-            Ok(LeaseStatus { keys, .. }) => keys,
-            Err(StoreError::LeaseNotFound(_)) => return Ok(()),
-            Err(error) => return Err(from_store(error)),
-        };
-        for key in keys {
-            view.keys(who, access, &Span::key(&key))?;
-        }
-        Ok(())
+        leases::check_keys(&self.store, all, |access, key| {
+            Ok(view.keys(who, access, &Span::key(key))?)
+        })
+        .await
     }
 
     /// Whether a gateway request must be refused because of its client certificate.
@@ -367,11 +345,12 @@ impl Auth {
         {
             return false;
         }
-        self.view().await.is_ok_and(|view| view.state.enabled)
+        let is_enabled = async || self.view().await.is_ok_and(|view| view.state.enabled);
+        is_enabled().await && (self.catch_up().await.is_err() || is_enabled().await)
     }
 
     /// Completes shortly after the version differs from `since`.
-    pub(crate) async fn changed(&self, since: u64) {
+    pub(crate) async fn changed(&self, since: AuthVersion) {
         let id = {
             let mut waiting = self.waiting.borrow_mut();
             waiting.next_id += 1;
@@ -385,7 +364,7 @@ impl Auth {
             }
             if !known.will_wake(context.waker()) {
                 known.clone_from(context.waker());
-                self.waiting.borrow_mut().wakers.insert(id, known.clone());
+                self.waiting.borrow_mut().wakers.insert(id, (since, known.clone()));
             }
             Poll::Pending
         })
@@ -394,7 +373,7 @@ impl Auth {
 
     /// Wakes the tasks that wait for changes. Runs until shutdown.
     pub(crate) async fn notify_changes(self: Rc<Self>, shutdown: Shutdown) {
-        let mut notified = self.version();
+        let mut notified = (self.store.documents_version(), self.version());
         loop {
             // Preload for the first request after a change, which also reports any error.
             let _unreadable = self.view().await;
@@ -403,10 +382,13 @@ impl Auth {
                 return;
             }
             let version = self.version();
-            if version != notified {
-                notified = version;
-                // Keep the wakers: some tasks have already seen this change and wait for the next.
-                self.waiting.borrow().wakers.values().for_each(Waker::wake_by_ref);
+            // Keep the wakers: their tasks remove them.
+            let waiting = self.waiting.borrow();
+            if std::mem::replace(&mut notified, (self.store.documents_version(), version))
+                != notified
+            {
+                let outdated = waiting.wakers.values().filter(|(since, _)| *since != version);
+                outdated.for_each(|(_, waker)| waker.wake_by_ref());
             }
         }
     }

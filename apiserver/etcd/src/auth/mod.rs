@@ -3,8 +3,10 @@
 //! [`state`], [`permission`], [`required`] and [`token`] are pure logic. [`requests`] defines what each
 //! request needs, [`guard`] enforces it, and [`service`] implements the Auth service.
 
+mod authorized;
 mod document;
 mod guard;
+mod leases;
 mod password;
 mod permission;
 mod permits;
@@ -20,6 +22,7 @@ mod usage;
 
 use std::time::Duration;
 
+pub(super) use authorized::Authorized;
 pub(super) use guard::{Auth, Caller, Permit};
 pub(super) use required::{Guarded, RequiredPermissions, Who};
 

@@ -59,6 +59,10 @@ impl Guarded for DeleteRangeRequest {
 impl Guarded for TxnRequest {
     const HAS_OPERATIONS: bool = true;
 
+    fn is_read(&self) -> bool {
+        crate::kv::is_read_only(self)
+    }
+
     fn check_operations(&self, allowed: usize) -> Result<(), Status> {
         Ok(validate::transaction(self, allowed)?)
     }
@@ -165,9 +169,26 @@ impl Guarded for lease::LeaseLeasesRequest {
 }
 
 impl Guarded for AlarmRequest {
+    fn is_read(&self) -> bool {
+        self.action() == AlarmAction::Get
+    }
+
+    fn needs_read_index(&self) -> bool {
+        !self.is_read()
+    }
+
     fn required(&self) -> Result<RequiredPermissions, Status> {
-        let reads = self.action() == AlarmAction::Get;
-        Ok(RequiredPermissions::who(if reads { Who::User } else { Who::Root }))
+        Ok(RequiredPermissions::who(if self.is_read() { Who::User } else { Who::Root }))
+    }
+}
+
+impl Guarded for cluster::MemberListRequest {
+    fn is_read(&self) -> bool {
+        true
+    }
+
+    fn required(&self) -> Result<RequiredPermissions, Status> {
+        Ok(RequiredPermissions::who(Who::User))
     }
 }
 
@@ -232,20 +253,33 @@ impl Guarded for election::LeaderRequest {
 }
 
 impl Guarded for auth::AuthUserGetRequest {
+    fn needs_read_index(&self) -> bool {
+        true
+    }
+
     fn required(&self) -> Result<RequiredPermissions, Status> {
         Ok(RequiredPermissions::who(Who::RootOrUser(self.name.clone())))
     }
 }
 
 impl Guarded for auth::AuthRoleGetRequest {
+    fn needs_read_index(&self) -> bool {
+        true
+    }
+
     fn required(&self) -> Result<RequiredPermissions, Status> {
         Ok(RequiredPermissions::who(Who::RootOrRole(self.role.clone())))
     }
 }
 
+/// Implements [`Guarded`] for requests that need only a kind of caller.
 macro_rules! anybody {
-    ($who:ident: $($request:ty),* $(,)?) => {$(
+    ($who:ident, needs_read_index = $needs:literal: $($request:ty),* $(,)?) => {$(
         impl Guarded for $request {
+            fn needs_read_index(&self) -> bool {
+                $needs
+            }
+
             fn required(&self) -> Result<RequiredPermissions, Status> {
                 Ok(RequiredPermissions::who(Who::$who))
             }
@@ -253,13 +287,12 @@ macro_rules! anybody {
     )*};
 }
 
-anybody!(Anyone: auth::AuthenticateRequest, health::HealthCheckRequest);
+anybody!(Anyone, needs_read_index = false: health::HealthCheckRequest);
+anybody!(Anyone, needs_read_index = true: auth::AuthenticateRequest);
+anybody!(User, needs_read_index = false: lease::LeaseGrantRequest);
 anybody!(
-    User: lease::LeaseGrantRequest,
-    cluster::MemberListRequest,
-);
-anybody!(
-    Root: CompactionRequest,
+    Root, needs_read_index = false:
+    CompactionRequest,
     cluster::MemberAddRequest,
     cluster::MemberRemoveRequest,
     cluster::MemberUpdateRequest,
@@ -269,6 +302,9 @@ anybody!(
     HashKvRequest,
     MoveLeaderRequest,
     DowngradeRequest,
+);
+anybody!(
+    Root, needs_read_index = true:
     auth::AuthEnableRequest,
     auth::AuthDisableRequest,
     auth::AuthStatusRequest,

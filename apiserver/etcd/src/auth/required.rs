@@ -16,7 +16,7 @@ use crate::errors::EtcdError;
 /// A request that declares its required permissions. Every unary request must implement it, so none
 /// is overlooked.
 pub(crate) trait Guarded {
-    /// The response reveals data, so permissions are rechecked before it is sent.
+    /// The method changes nothing, and its response reveals data.
     const READS: bool = false;
 
     /// The method blocks on other clients, so permissions are rechecked while it waits.
@@ -28,6 +28,16 @@ pub(crate) trait Guarded {
     /// Refuses a request that has too many of them, before any is looked at on the executor.
     fn check_operations(&self, _allowed: usize) -> Result<(), Status> {
         Ok(())
+    }
+
+    /// Whether this request changes nothing, so that permissions are rechecked before its response is sent.
+    fn is_read(&self) -> bool {
+        Self::READS
+    }
+
+    /// Whether the outcome may rest on this member's users, roles or alarms alone, so that they must be current.
+    fn needs_read_index(&self) -> bool {
+        false
     }
 
     /// Whether a learner serves the request, which is true if it reads only local state.

@@ -1,13 +1,12 @@
 //! What a client with a [`Restriction`] may not use: Kubernetes's keys, and the administrative calls
 //! that would reveal or destroy them.
 
-use mainstay_engine::{Store, StoreError};
+use mainstay_engine::Store;
 use mainstay_net::grpc::{Code, Status};
 
 use super::permission::{Access, Span};
 use super::required::{RequiredPermissions, Who};
 use crate::access::Restriction;
-use crate::errors::from_store;
 
 const KUBERNETES_PREFIX: &[u8] = b"/registry/";
 
@@ -28,17 +27,13 @@ pub(super) async fn check(
     if is_administrative || required.keys.iter().any(is_reserved) {
         return Err(denied(restriction));
     }
-    for (_, lease) in &required.leases {
-        let keys = match store.lease_time_to_live(*lease, true).await {
-            Ok(status) => status.keys,
-            Err(StoreError::LeaseNotFound(_)) => continue,
-            Err(error) => return Err(from_store(error)),
-        };
-        if keys.iter().any(|key| key.starts_with(KUBERNETES_PREFIX) || key == COMPACTION_KEY) {
-            return Err(denied(restriction));
+    super::leases::check_keys(store, required.leases.clone(), |_, key| {
+        match key.starts_with(KUBERNETES_PREFIX) || key == COMPACTION_KEY {
+            true => Err(denied(restriction)),
+            false => Ok(()),
         }
-    }
-    Ok(())
+    })
+    .await
 }
 
 fn denied(restriction: Restriction) -> Status {

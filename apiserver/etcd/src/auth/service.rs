@@ -19,7 +19,7 @@ use super::guard::Caller;
 use super::required::{RequiredPermissions, Who};
 use super::state::AuthState;
 use crate::errors::{EtcdError, from_store};
-use crate::{EtcdServer, errors, limits};
+use crate::{Authorized, EtcdServer, errors, limits};
 
 /// Login retries when the password changes during verification.
 const LOGIN_ATTEMPTS: usize = 8;
@@ -63,7 +63,7 @@ async fn change(
 }
 
 pub(crate) async fn status(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     _request: AuthStatusRequest,
 ) -> Result<AuthStatusResponse, Status> {
     let view = server.auth.view().await?;
@@ -73,7 +73,7 @@ pub(crate) async fn status(
 
 /// Issues a token for a valid password.
 pub(crate) async fn authenticate(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: AuthenticateRequest,
 ) -> Result<AuthenticateResponse, Status> {
     let options = server.auth.options.clone();
@@ -98,9 +98,12 @@ pub(crate) async fn authenticate(
         if since(&newest.state) != since(&view.state) {
             continue;
         }
-        server.auth.agree_on_secret().await?;
+        let batch = match options.is_clustered {
+            true => options.tokens.share_login(&server.server.store).await?,
+            false => None,
+        };
         let (name, revision) = (request.name.clone(), newest.state.revision);
-        let token = run_blocking(move || options.tokens.make(&name, revision)).await;
+        let token = run_blocking(move || options.tokens.make(&name, revision, batch)).await;
         let token = token.map_err(|_| errors::TOO_MANY_REQUESTS)??;
         return Ok(AuthenticateResponse { header: header(&server), token });
     }
@@ -118,7 +121,7 @@ async fn hashed(server: &EtcdServer, password: String, hash: &str) -> Result<Byt
 
 /// An empty password is valid, unless the options say `no_password`.
 pub(crate) async fn user_add(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     caller: Rc<Caller>,
     request: proto::AuthUserAddRequest,
 ) -> Result<proto::AuthUserAddResponse, Status> {
@@ -133,7 +136,7 @@ pub(crate) async fn user_add(
 
 /// As in etcd, an empty new password disables password logins.
 pub(crate) async fn user_change_password(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     caller: Rc<Caller>,
     request: proto::AuthUserChangePasswordRequest,
 ) -> Result<proto::AuthUserChangePasswordResponse, Status> {
@@ -147,7 +150,7 @@ pub(crate) async fn user_change_password(
 }
 
 pub(crate) async fn user_get(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: proto::AuthUserGetRequest,
 ) -> Result<proto::AuthUserGetResponse, Status> {
     let roles = server.auth.view().await?.state.roles_of(&request.name)?;
@@ -155,7 +158,7 @@ pub(crate) async fn user_get(
 }
 
 pub(crate) async fn user_list(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     _request: proto::AuthUserListRequest,
 ) -> Result<proto::AuthUserListResponse, Status> {
     let users = server.auth.view().await?.state.users.keys().cloned().collect();
@@ -163,7 +166,7 @@ pub(crate) async fn user_list(
 }
 
 pub(crate) async fn role_get(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     request: proto::AuthRoleGetRequest,
 ) -> Result<proto::AuthRoleGetResponse, Status> {
     let permissions = server.auth.view().await?.state.permissions_of(&request.role)?;
@@ -171,7 +174,7 @@ pub(crate) async fn role_get(
 }
 
 pub(crate) async fn role_list(
-    server: Rc<EtcdServer>,
+    server: Authorized,
     _request: proto::AuthRoleListRequest,
 ) -> Result<proto::AuthRoleListResponse, Status> {
     let roles = server.auth.view().await?.state.roles.keys().cloned().collect();
@@ -182,7 +185,7 @@ pub(crate) async fn role_list(
 macro_rules! changes {
     ($($name:ident($request:ty) -> $response:ident: |$state:ident, $argument:ident| $apply:expr;)*) => {$(
         pub(in crate) async fn $name(
-            server: Rc<EtcdServer>,
+            server: Authorized,
             caller: Rc<Caller>,
             $argument: $request,
         ) -> Result<proto::$response, Status> {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use mainstay_engine::StoreError;
+use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::request::WatchBatch;
 use mainstay_engine::runtime::pacer;
 use mainstay_engine::runtime::spawn_local;
@@ -42,7 +43,7 @@ struct Member {
     stream: Waker,
     outlet: Outlet,
     /// The auth version at which its stream last let it read.
-    permitted_at: Option<u64>,
+    permitted_at: Option<AuthVersion>,
 }
 
 /// A watcher's place in the dispatcher, until it is dropped.
@@ -79,7 +80,7 @@ impl Membership {
     /// Reads for the stream, whose watchers were checked at `auth_version`.
     pub(super) fn poll_next(
         &self,
-        auth_version: u64,
+        auth_version: AuthVersion,
         max_bytes: usize,
     ) -> Poll<Result<WatchBatch, StoreError>> {
         let member = &mut *self.member();

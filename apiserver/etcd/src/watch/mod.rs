@@ -12,6 +12,7 @@ mod dispatcher;
 mod message;
 mod progress;
 mod recent;
+mod requests;
 mod rights;
 mod session;
 mod watchers;

@@ -4,6 +4,7 @@ use std::rc::Rc;
 use std::task::{Context, Poll};
 
 use futures_util::future::{FutureExt, LocalBoxFuture};
+use mainstay_engine::auth_version::AuthVersion;
 use mainstay_net::grpc::{Code, Status};
 use mainstay_proto::watch::WatchCreateRequest;
 
@@ -14,7 +15,7 @@ pub(super) struct Rights {
     auth: Rc<Auth>,
     caller: Rc<Caller>,
     /// The auth version that the stream's watchers were last checked against.
-    version: u64,
+    version: AuthVersion,
     changed: LocalBoxFuture<'static, ()>,
 }
 
@@ -25,13 +26,20 @@ impl Rights {
         Rights { auth, caller, version, changed }
     }
 
-    /// A permit for the watcher, or etcd's cancel reason.
+    /// A permit for the watcher, or etcd's cancel reason. A refusal is checked again after a read index if
+    /// `needs_read_index` says so.
     pub(super) async fn permit(
         &self,
         create: &WatchCreateRequest,
+        needs_read_index: impl FnOnce() -> bool,
     ) -> Result<Result<Permit, String>, Status> {
         self.auth.charge(&self.caller, mainstay_net::usage::key_prefix(&create.key));
-        match self.auth.permit(&self.caller, create.required()?).await {
+        let mut permit = self.auth.permit_locally(&self.caller, create.required()?).await;
+        if permit.is_err() && needs_read_index() {
+            self.auth.catch_up().await?;
+            permit = self.auth.permit_locally(&self.caller, create.required()?).await;
+        }
+        match permit {
             Ok(permit) => Ok(Ok(permit)),
             // etcd checks this before permissions.
             Err(_) if create.start_revision < 0 => Ok(Err(errors::WATCH_COMPACTED.to_owned())),
@@ -48,7 +56,7 @@ impl Rights {
     }
 
     /// The auth version that the stream's watchers were last checked against.
-    pub(super) fn version(&self) -> u64 {
+    pub(super) fn version(&self) -> AuthVersion {
         self.version
     }
 
@@ -72,7 +80,7 @@ impl Rights {
     }
 }
 
-fn changed(auth: &Rc<Auth>, since: u64) -> LocalBoxFuture<'static, ()> {
+fn changed(auth: &Rc<Auth>, since: AuthVersion) -> LocalBoxFuture<'static, ()> {
     let auth = auth.clone();
     Box::pin(async move { auth.changed(since).await })
 }

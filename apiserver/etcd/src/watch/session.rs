@@ -12,7 +12,7 @@ use mainstay_engine::request::{KeyRange, WatchBatch};
 use mainstay_engine::runtime::{timer, yield_now};
 use mainstay_engine::{Revision, StoreError, request};
 use mainstay_net::client_memory::ReservedBytes;
-use mainstay_net::grpc::{Messages, Status};
+use mainstay_net::grpc::Status;
 use mainstay_net::outlet::Outlet;
 use mainstay_net::usage::OpenWatch;
 use mainstay_net::wake_flag::WakeFlag;
@@ -23,11 +23,12 @@ use super::capacity::WatcherCapacity;
 use super::cursor::{self, Cursor};
 use super::dispatcher::Membership;
 use super::progress::Progress;
+use super::requests::Requests;
 use super::rights::Rights;
 use super::watchers::{Entry, Slot, Watchers};
 use super::{capacity, message};
 use crate::metrics::{CallGuard, Counted};
-use crate::{Caller, EtcdServer, convert, errors, limits};
+use crate::{Caller, EtcdServer, convert, errors};
 
 /// Watchers rechecked against changed permissions before yielding: about a millisecond.
 const RECHECKS_PER_TURN: usize = 512;
@@ -89,7 +90,7 @@ struct Session {
 /// What a stream waits for, other than events and permission changes.
 struct RareEvents {
     /// `None` once the client has closed its side; the watchers continue.
-    requests: Option<Messages<RequestBody>>,
+    requests: Option<Requests>,
     /// Runs while any watcher wants progress notifications.
     interval: Option<LocalBoxFuture<'static, ()>>,
     /// This stream's offset, in sixteenths of a tenth of the interval.
@@ -151,7 +152,7 @@ impl Session {
             progress: Progress::default(),
             wake_flag: WakeFlag::default(),
             rare: Box::new(RareEvents {
-                requests: Some(Messages::new(body, limits::MESSAGE_BYTES)),
+                requests: Some(Requests::new(body)),
                 interval: None,
                 jitter: server.count_stream() % 16,
                 stopping: Box::pin(async move { shutdown.requested().await }),
@@ -273,7 +274,9 @@ impl Session {
             range_end: Bytes::copy_from_slice(&create.range_end),
             ..create
         };
-        let permit = match self.rights.permit(&create).await? {
+        let needs_read_index =
+            || self.rare.requests.as_mut().is_none_or(Requests::needs_read_index);
+        let permit = match self.rights.permit(&create, needs_read_index).await? {
             Ok(permit) => permit,
             Err(reason) => {
                 let header = self.server.header(self.server.store.revision());

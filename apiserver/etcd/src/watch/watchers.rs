@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
+use mainstay_engine::auth_version::AuthVersion;
 use mainstay_engine::request::WatchBatch;
 use mainstay_engine::{Revision, StoreError};
 use mainstay_net::ready;
@@ -89,7 +90,7 @@ impl Watchers {
     pub(super) fn poll_next(
         &mut self,
         context: &Context<'_>,
-        auth_version: u64,
+        auth_version: AuthVersion,
     ) -> Poll<(Slot, Result<WatchBatch, StoreError>)> {
         let max_bytes = limits::watch_batch_bytes();
         self.ready.start(context.waker());

@@ -5,7 +5,9 @@
 
 mod jwt;
 mod keys;
+mod logins;
 mod sealed;
+mod shared;
 mod simple;
 
 use std::collections::BTreeMap;
@@ -17,7 +19,6 @@ use mainstay_duration as duration;
 use mainstay_engine::runtime::timer;
 
 use self::jwt::Jwt;
-pub(super) use self::sealed::SECRET_BYTES;
 use self::simple::SimpleTokens;
 use crate::errors::EtcdError;
 use crate::{errors, limits};
@@ -58,20 +59,6 @@ impl Tokens {
         }
     }
 
-    /// Whether the provider needs the cluster's shared secret and does not have it yet.
-    pub(super) fn lack_secret(&self) -> bool {
-        match self {
-            Tokens::Simple(tokens) => !tokens.seal().is_known(),
-            Tokens::Jwt(_) => false,
-        }
-    }
-
-    pub(super) fn set_secret(&self, secret: &[u8]) {
-        if let Tokens::Simple(tokens) = self {
-            tokens.seal().set(secret);
-        }
-    }
-
     pub(super) fn find(&self, token: &str) -> Option<TokenClaims> {
         match self {
             Tokens::Simple(tokens) => {
@@ -85,13 +72,18 @@ impl Tokens {
 
     /// Issues a token for `user`, whose password was verified at `revision`. Signing can take a
     /// millisecond.
-    pub(super) fn make(&self, user: &str, revision: u64) -> Result<String, EtcdError> {
+    pub(super) fn make(
+        &self,
+        user: &str,
+        revision: u64,
+        batch: Option<u64>,
+    ) -> Result<String, EtcdError> {
         match self {
             Tokens::Simple(tokens) => {
                 let mut random = [0; simple::LETTERS];
                 aws_lc_rs::rand::fill(&mut random).map_err(|_| errors::STOPPED)?;
                 let now = (timer::monotonic_ms(), wall_seconds());
-                Ok(tokens.make(user, revision, random, now))
+                Ok(tokens.make(user, revision, batch, random, now))
             }
             Tokens::Jwt(jwt) => jwt.make(user, revision, wall_seconds()),
         }

@@ -3,14 +3,18 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
 use super::TokenClaims;
+use super::logins::Logins;
 use super::sealed::{Seal, SealedClaims};
 
 /// The random letters in a token: 91 bits.
 pub(super) const LETTERS: usize = 16;
+
+/// Begins the part of a token that names its batch of logins. Base64 does not have this character.
+const BATCH_MARK: char = '~';
 
 const ALPHABET: &[u8; 52] = b"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
@@ -24,6 +28,7 @@ pub(in crate::auth) struct SimpleTokens {
     made: AtomicU64,
     /// Signs this member's tokens and verifies those of others.
     seal: Seal,
+    logins: Box<Mutex<Logins>>,
 }
 
 #[derive(Debug)]
@@ -39,11 +44,22 @@ impl SimpleTokens {
     pub(super) fn new(ttl: Duration, most: usize) -> SimpleTokens {
         let ttl_ms = u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX).max(1);
         let (table, made, seal) = (RwLock::default(), AtomicU64::new(0), Seal::default());
-        SimpleTokens { ttl_ms, most, table, made, seal }
+        SimpleTokens {
+            ttl_ms,
+            most,
+            table,
+            made,
+            seal,
+            logins: Box::new(Mutex::new(Logins::new(ttl_ms))),
+        }
     }
 
     pub(super) fn seal(&self) -> &Seal {
         &self.seal
+    }
+
+    pub(super) fn logins(&self) -> MutexGuard<'_, Logins> {
+        self.logins.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn find(&self, token: &str, now_ms: u64) -> Option<TokenClaims> {
@@ -61,10 +77,14 @@ impl SimpleTokens {
     }
 
     /// Like [`find`](SimpleTokens::find), for a token from another member. It is accepted for one
-    /// TTL after issuance, because its uses elsewhere are unknown.
+    /// TTL after issuance, because its uses elsewhere are unknown. The wall clock decides only if the log
+    /// does not tell when that was.
     pub(super) fn adopt(&self, token: &str, now_ms: u64, now_s: u64) -> Option<TokenClaims> {
         let SealedClaims { user, made_at, issued_s } = self.seal.open(token)?;
-        if now_s.saturating_sub(issued_s).saturating_mul(1_000) >= self.ttl_ms {
+        let batch =
+            token.split('.').nth(2).and_then(|part| part.strip_prefix(BATCH_MARK)?.parse().ok());
+        let is_recent = batch.and_then(|batch| self.logins().is_recent(batch, now_ms));
+        if !is_recent.unwrap_or(now_s.abs_diff(issued_s).saturating_mul(1_000) < self.ttl_ms) {
             return None;
         }
         self.remember(token.to_owned(), user.clone(), made_at, now_ms);
@@ -75,13 +95,15 @@ impl SimpleTokens {
         &self,
         user: &str,
         revision: u64,
+        batch: Option<u64>,
         random: [u8; LETTERS],
         (now_ms, now_s): (u64, u64),
     ) -> String {
         // The modulo bias costs a fraction of a bit.
         let letters = random.map(|byte| ALPHABET[usize::from(byte) % ALPHABET.len()]);
         let number = self.made.fetch_add(1, Ordering::Relaxed);
-        let token = format!("{}.{number}", String::from_utf8_lossy(&letters));
+        let batch = batch.map(|batch| format!(".{BATCH_MARK}{batch}")).unwrap_or_default();
+        let token = format!("{}.{number}{batch}", String::from_utf8_lossy(&letters));
         let sealed_claims = SealedClaims { user: user.into(), made_at: revision, issued_s: now_s };
         let token = self.seal.seal(&token, &sealed_claims).unwrap_or(token);
         self.remember(token.clone(), sealed_claims.user, revision, now_ms);
@@ -127,7 +149,7 @@ mod tests {
     #[test]
     fn use_keeps_a_token_alive() {
         let tokens = SimpleTokens::new(Duration::from_millis(100), 10);
-        let token = tokens.make("u", 7, random(1), (0, 0));
+        let token = tokens.make("u", 7, None, random(1), (0, 0));
         assert!(token.ends_with(".0") && token.len() == LETTERS + 2, "{token}");
         let claims = TokenClaims { user: "u".into(), made_at: 7, tracks_permissions: true };
         for now_ms in [0, 99, 198, 297] {
@@ -141,8 +163,10 @@ mod tests {
     #[test]
     fn the_same_chance_makes_another_token() {
         let tokens = SimpleTokens::new(Duration::from_millis(100), 10);
-        let (first, second) =
-            (tokens.make("a", 1, random(1), (0, 0)), tokens.make("b", 1, random(1), (0, 0)));
+        let (first, second) = (
+            tokens.make("a", 1, None, random(1), (0, 0)),
+            tokens.make("b", 1, None, random(1), (0, 0)),
+        );
         assert_ne!(first, second);
         assert_eq!(&*tokens.find(&first, 1).expect("good").user, "a");
     }
@@ -155,7 +179,7 @@ mod tests {
             tokens
         };
         let (one, two) = (member(), member());
-        let token = one.make("u", 7, random(1), (5, 1_000));
+        let token = one.make("u", 7, None, random(1), (5, 1_000));
         let claims = TokenClaims { user: "u".into(), made_at: 7, tracks_permissions: true };
         assert_eq!(two.find(&token, 9), None, "never seen");
         assert_eq!(two.adopt(&token, 9, 1_300), None, "too old to be known by its seal");
@@ -168,19 +192,32 @@ mod tests {
     }
 
     #[test]
+    fn a_logged_token_lasts_one_ttl_whatever_the_clocks_say() {
+        let [one, two] = [(); 2].map(|()| SimpleTokens::new(Duration::from_secs(300), 10));
+        [&one, &two].into_iter().for_each(|tokens| tokens.seal().set(&[7; 32]));
+        let token = one.make("u", 7, Some(42), random(1), (0, 50_000));
+        two.logins().observe(&[], 0);
+        two.logins().observe(&[42], 1_000);
+        for now_s in [0, 50_000, 100_000] {
+            assert!(two.adopt(&token, 300_999, now_s).is_some(), "at {now_s}");
+            assert!(two.adopt(&token, 301_000, now_s).is_none(), "at {now_s}");
+        }
+    }
+
+    #[test]
     fn the_table_is_bounded() {
         let tokens = SimpleTokens::new(Duration::from_millis(100), 32);
         let made: Vec<String> = (0..32)
-            .map(|number| tokens.make("u", 1, random(number), (u64::from(number), 0)))
+            .map(|number| tokens.make("u", 1, None, random(number), (u64::from(number), 0)))
             .collect();
         assert!(tokens.find(&made[0], 40).is_some(), "used: not the oldest any more");
-        let newest = tokens.make("u", 1, random(99), (50, 0));
+        let newest = tokens.make("u", 1, None, random(99), (50, 0));
         let good = |token: &String| tokens.find(token, 60).is_some();
         assert!(good(&newest) && good(&made[0]) && good(&made[31]));
         assert!(!good(&made[1]), "made room");
         // All but the newest have expired.
         for number in 0..100 {
-            tokens.make("u", 1, random(number), (500, 0));
+            tokens.make("u", 1, None, random(number), (500, 0));
         }
         assert!(tokens.table.read().unwrap().len() <= 32);
     }

@@ -1,0 +1,134 @@
+//! The LeaseKeepAlive stream. A client renews all its leases on one, so the renewals that have arrived run
+//! together and share their round trips. The responses keep their order.
+
+use std::cell::Cell;
+use std::future::{poll_fn, ready};
+use std::pin::pin;
+use std::rc::Rc;
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use futures_util::future::{Either, LocalBoxFuture, select};
+use futures_util::stream::{self, FuturesOrdered, StreamExt as _};
+use http::Response;
+use mainstay_net::grpc::{Code, Messages, Status};
+use mainstay_net::{BoxedBody, RequestBody, grpc};
+use mainstay_proto::lease::LeaseKeepAliveRequest;
+
+use super::{Caller, EtcdServer, errors, lease, limits};
+use crate::metrics::CallGuard;
+
+/// Each renewal is authorized, and as in etcd a refusal ends the stream.
+pub(super) async fn serve(
+    server: Rc<EtcdServer>,
+    caller: Rc<Caller>,
+    body: RequestBody,
+    call: CallGuard,
+) -> Response<BoxedBody> {
+    let renewals = Renewals {
+        server: server.clone(),
+        caller: caller.clone(),
+        requests: Some(Messages::new(body, limits::MESSAGE_BYTES)),
+        running: FuturesOrdered::new(),
+        of_connection: caller.connection().remembered(RenewalCount::default),
+    };
+    let messages = stream::unfold(Some((renewals, call)), |state| async {
+        let (mut renewals, call) = state?;
+        match renewals.next(&call).await {
+            Some(Ok(response)) => {
+                call.sent(response.len());
+                Some((Ok(response), Some((renewals, call))))
+            }
+            Some(Err(status)) => {
+                call.end(status.code);
+                Some((Err(status), None))
+            }
+            None => {
+                call.end(Code::Ok);
+                None
+            }
+        }
+    });
+    server.stream(&caller, messages).await
+}
+
+/// The renewals of a connection whose responses have not been sent.
+#[derive(Default)]
+struct RenewalCount(Cell<usize>);
+
+type Renewal = LocalBoxFuture<'static, Result<Bytes, Status>>;
+
+struct Renewals {
+    server: Rc<EtcdServer>,
+    caller: Rc<Caller>,
+    /// `None` after their end or an error.
+    requests: Option<Messages<RequestBody>>,
+    running: FuturesOrdered<Renewal>,
+    of_connection: Rc<RenewalCount>,
+}
+
+impl Renewals {
+    async fn next(&mut self, call: &CallGuard) -> Option<Result<Bytes, Status>> {
+        let server = self.server.clone();
+        match select(
+            poll_fn(|context| self.poll_next(context, call)),
+            pin!(server.shutdown.requested()),
+        )
+        .await
+        {
+            Either::Left((response, _)) => response,
+            Either::Right(_) => Some(Err(errors::STOPPED.into())),
+        }
+    }
+
+    fn poll_next(
+        &mut self,
+        context: &mut Context<'_>,
+        call: &CallGuard,
+    ) -> Poll<Option<Result<Bytes, Status>>> {
+        while (self.running.is_empty()
+            || self.of_connection.0.get() < limits::RENEWALS_PER_CONNECTION)
+            && let Some(requests) = &mut self.requests
+            && let Poll::Ready(received) = requests.poll_next(context)
+        {
+            let decode = |bytes: Bytes| {
+                call.received(bytes.len());
+                grpc::decode(bytes)
+            };
+            match received.and_then(|bytes| bytes.map(decode).transpose()) {
+                Ok(Some(LeaseKeepAliveRequest { id })) => self.push(self.renew(id)),
+                Ok(None) => self.requests = None,
+                Err(status) => {
+                    self.requests = None;
+                    self.push(Box::pin(ready(Err(status))));
+                }
+            }
+        }
+        if self.running.is_empty() && self.requests.is_some() {
+            return Poll::Pending;
+        }
+        let response = std::task::ready!(self.running.poll_next_unpin(context));
+        Poll::Ready(response.inspect(|_| self.of_connection.0.update(|count| count - 1)))
+    }
+
+    fn push(&mut self, renewal: Renewal) {
+        self.of_connection.0.update(|count| count + 1);
+        self.running.push_back(renewal);
+    }
+
+    fn renew(&self, id: i64) -> Renewal {
+        let (server, caller) = (self.server.clone(), self.caller.clone());
+        Box::pin(async move {
+            let request = || LeaseKeepAliveRequest { id };
+            let renewing =
+                server.serve_authorized(&caller, request(), async || Ok(request()), lease::renew);
+            Ok(grpc::encode(&renewing.await?))
+        })
+    }
+}
+
+impl Drop for Renewals {
+    fn drop(&mut self) {
+        self.of_connection.0.update(|count| count - self.running.len());
+    }
+}
